@@ -1,4 +1,5 @@
-// ESLint finds mistakes that the type checker does not see, and checks which folder may import which. Prettier checks the layout.
+// ESLint finds mistakes that the type checker does not see, and checks which folder may import which. Prettier checks
+// the layout.
 import { readdirSync } from 'node:fs'
 import js from '@eslint/js'
 import importX, { createNodeResolver } from 'eslint-plugin-import-x'

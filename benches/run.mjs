@@ -11,8 +11,8 @@ import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 const REMOVED = ['flushes', 'lab', 'log', 'page', 'reopen', 'salvage', 'simulator']
 
 /**
- * Each is a folder with a bench.mjs. `seconds`: about what it takes on two idle cores. `prepares`: it exports `prepare`,
- * which compiles or downloads. `printsOnly`: PAGE has no table for it.
+ * Each is a folder with a bench.mjs. `seconds`: about what it takes on two idle cores. `prepares`: it exports
+ * `prepare`, which compiles or downloads. `printsOnly`: PAGE has no table for it.
  * @type {Record<string, { what: string, seconds: number, prepares?: boolean, printsOnly?: boolean }>}
  */
 const BENCHMARKS = {
@@ -74,7 +74,10 @@ ${Object.entries(BENCHMARKS)
   --prepare        only compile and download what the benchmarks need
   --limit SECONDS  the time limit of each benchmark`
 
-/** @param {string} reason @returns {never} */
+/**
+ * @param {string} reason
+ * @returns {never}
+ */
 function refuse(reason) {
   console.error(`tabmq: ${reason}`)
   process.exit(2)
@@ -108,7 +111,8 @@ function wholeNumber(option) {
 
 /**
  * Only the release build's figures are published. Another one may be named for a comparison.
- * @param {string} dist @param {boolean} isNamed by an option
+ * @param {string} dist
+ * @param {boolean} isNamed by an option
  */
 function checkBuild(dist, isNamed) {
   if (!existsSync(join(dist, 'sdk/index.js'))) refuse(`There is no build in ${dist}: run \`make build\`.`)
@@ -139,7 +143,10 @@ const baseline = given.baseline && resolve(given.baseline)
 if (baseline) checkBuild(baseline, true)
 const settings = { dist, baseline, scale, smoke: given.smoke ?? false }
 
-/** The benchmarks that were skipped or have failed. @type {Map<string, import('./harness/supervise.mjs').Problem>} */
+/**
+ * The benchmarks that were skipped or have failed.
+ * @type {Map<string, import('./harness/supervise.mjs').Problem>}
+ */
 const problems = new Map()
 
 // Before any measuring, so that no compiler runs beside a benchmark.

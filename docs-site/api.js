@@ -43,11 +43,18 @@ async function generate(options) {
   if (!project || app.logger.hasErrors() || app.logger.hasWarnings()) throw new Error('TypeDoc reported a problem')
 }
 
-/** True for a section that adds neither a link nor a description to the signature above it. @param {string} section */
+/**
+ * True for a section that adds neither a link nor a description to the signature above it.
+ * @param {string} section
+ */
 const repeatsSignature = (section) =>
   /^#+ (Parameters\n\n\| Parameter \| Type \|\n|Returns\n\n.*\s*$)/.test(section) && !section.includes('](')
 
-/** Shortens a page, and links the pages of the manual that its comments name. @param {string} path @param {string} markdown */
+/**
+ * Shortens a page, and links the pages of the manual that its comments name.
+ * @param {string} path
+ * @param {string} markdown
+ */
 function edited(path, markdown) {
   return markdown
     .split(/^(?=#|\*\*\*$)/m)
@@ -56,7 +63,9 @@ function edited(path, markdown) {
     .replace(/\bdocs\/[\w/-]+\.md/g, (page) => `[${page}](${slashed(relative(dirname(path), page))})`)
 }
 
-/** @returns {Promise<Map<string, string>>} the Markdown of each page, by the path that it would have in the repository */
+/**
+ * @returns {Promise<Map<string, string>>} the Markdown of each page, by the path that it would have in the repository
+ */
 export async function apiPages() {
   const out = mkdtempSync(join(tmpdir(), 'tabmq-api-'))
   try {

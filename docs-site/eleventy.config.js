@@ -10,10 +10,16 @@ import { API, ASSETS, IMAGE, MOVED, collectSources, navigation, targetOf, urlOf 
 const sources = collectSources()
 for (const [path, markdown] of await apiPages()) sources.set(path, { url: urlOf(path), markdown })
 
-/** The relative URL of the site's root, from a page. @param {string} url */
+/**
+ * The relative URL of the site's root, from a page.
+ * @param {string} url
+ */
 const rootOf = (url) => '../'.repeat(url.split('/').length - 1)
 
-/** Points links and images at the site's files. @param {State} state */
+/**
+ * Points links and images at the site's files.
+ * @param {State} state
+ */
 function rewriteLinks({ tokens, env: { source, root } }) {
   for (const token of tokens.flatMap(({ children }) => children ?? [])) {
     const attribute = token.type === 'image' ? 'src' : 'href'
@@ -25,7 +31,10 @@ function rewriteLinks({ tokens, env: { source, root } }) {
   }
 }
 
-/** Gives the headings the same anchors as on GitHub. @param {State} state */
+/**
+ * Gives the headings the same anchors as on GitHub.
+ * @param {State} state
+ */
 function addAnchors({ tokens }) {
   const slugger = new Slugger()
   tokens.forEach((token, at) => {
@@ -34,7 +43,10 @@ function addAnchors({ tokens }) {
   })
 }
 
-/** The CSP forbids the `style` that aligns a column. @param {State} state */
+/**
+ * The CSP forbids the `style` that aligns a column.
+ * @param {State} state
+ */
 function alignCells({ tokens }) {
   for (const token of tokens) {
     const side = token.attrGet('style')?.split(':')[1]

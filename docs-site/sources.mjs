@@ -23,7 +23,10 @@ const LANGUAGES = { mjs: 'js', rs: 'rust', svelte: 'html', vue: 'html' }
 
 const read = (/** @type {string} */ path) => readFileSync(join(ROOT, path), 'utf8')
 
-/** Addresses of earlier releases, each with the file that it redirects to if the site lacks it. @type {Record<string, string>} */
+/**
+ * Addresses of earlier releases, each with the file that it redirects to if the site lacks it.
+ * @type {Record<string, string>}
+ */
 export const MOVED = JSON.parse(read('docs-site/moved.json'))
 
 /** @type {{ types?: string }[]} */
@@ -33,7 +36,10 @@ export const ENTRY_TYPES = [
   ...new Set(entries.flatMap(({ types }) => (types ? [slashed(join('www/sdk', types))] : []))),
 ]
 
-/** The page of the API reference that the site shows in place of a file with types. @param {string} path */
+/**
+ * The page of the API reference that the site shows in place of a file with types.
+ * @param {string} path
+ */
 function referenceOf(path) {
   if (path === 'www/sdk/events.d.ts') return `${API}tabmq/interfaces/ClusterEventFacts.md`
   if (!ENTRY_TYPES.includes(path)) return undefined
@@ -44,7 +50,8 @@ function referenceOf(path) {
 
 /**
  * The path from the root that a link leads to. Undefined for another site, or for a heading of the same page.
- * @param {string} page @param {string} link
+ * @param {string} page
+ * @param {string} link
  */
 export function targetOf(page, link) {
   if (/^(#|[a-z]+:)/.test(link)) return undefined
@@ -65,7 +72,10 @@ const BUILD_STEPS = /^ {4}npm start\b.*?\n\n.*?\n\n/ms
 const FIRST_STEPS = `To try it, click **Playground** above, and take the [tour](docs/start/playground.md). You can also
 [install the package](docs/start/install.md) or [host this site yourself](docs/start/install.md#host-the-page).\n\n`
 
-/** A source file is shown as code, and a folder as a list. @param {string} path */
+/**
+ * A source file is shown as code, and a folder as a list.
+ * @param {string} path
+ */
 function markdownOf(path) {
   if (path === 'README.md') return read(path).replace(BUILD_STEPS, FIRST_STEPS)
   if (path.endsWith('.md')) return read(path)
@@ -79,7 +89,10 @@ function markdownOf(path) {
   return `# \`${path}\`\n\n${fence}${LANGUAGES[extension] ?? extension}\n${read(path).trimEnd()}\n${fence}\n`
 }
 
-/** @param {string} path @returns {Source} */
+/**
+ * @param {string} path
+ * @returns {Source}
+ */
 function sourceOf(path) {
   const reference = referenceOf(path)
   return { url: urlOf(reference ?? path), markdown: reference || IMAGE.test(path) ? undefined : markdownOf(path) }

@@ -1,4 +1,5 @@
-// The exports of vendor/amqp-clients.js (bundle-amqplib.mjs): the clients for AMQP and STOMP, unmodified, for the Code view.
+// The exports of vendor/amqp-clients.js (bundle-amqplib.mjs): the clients for AMQP and STOMP, unmodified, for the Code
+// view.
 export { default as amqplib } from 'amqplib'
 export * as cloudamqp from '@cloudamqp/amqp-client/amqp-websocket-client'
 export { default as rhea } from 'rhea'

@@ -8,7 +8,8 @@
 //   pack       the licences, and the package for npm: tabmq.tgz
 //   docs       the docs site, docs/. Until it is built, the page's link leads to a notice
 //
-// Until `queues`, `lab` or `registry` is built, a stand-in takes the place of its script, and waits while the site has PART/status.txt.
+// Until `queues`, `lab` or `registry` is built, a stand-in takes the place of its script, and waits while the site has
+// PART/status.txt.
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import { copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'

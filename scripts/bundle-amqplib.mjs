@@ -17,7 +17,10 @@ const ownProcess = {
   setup: ({ onResolve }) => onResolve({ filter: /^process\/?$/ }, () => ({ path: shim('process.cjs') })),
 }
 
-/** Writes the package's shims and plugins. @param {string} outdir */
+/**
+ * Writes the package's shims and plugins.
+ * @param {string} outdir
+ */
 export async function bundleShims(outdir) {
   const shims = { 'amqp-shims': shim('index.js'), 'kafkajs-shims': here('../www/sdk/kafkajs/index.js') }
   const plugins = { 'amqp-plugin': shim('plugin.js'), 'kafkajs-plugin': here('../www/sdk/kafkajs/plugin.js') }

@@ -18,7 +18,10 @@ import { CLIENTS } from './bundle-amqplib.mjs'
 import { PAGE_OPTIONS } from './page-options.mjs'
 import { gzipped, slashed } from './lib/portable.mjs'
 
-/** @typedef {import('esbuild').BuildOptions} Options @typedef {import('esbuild').Plugin} Plugin */
+/**
+ * @typedef {import('esbuild').BuildOptions} Options
+ * @typedef {import('esbuild').Plugin} Plugin
+ */
 
 const site = resolve(process.argv[2])
 const root = fileURLToPath(new URL('../', import.meta.url))
@@ -43,7 +46,10 @@ const IN_FRAME = {
 /** Vite turns a smaller asset into a data: URL, which a CSP refuses as a worker. */
 const ASSET_BYTES_MIN = 4096
 
-/** @param {string} path in the package @param {string} text */
+/**
+ * @param {string} path in the package
+ * @param {string} text
+ */
 async function write(path, text) {
   await mkdir(dirname(join(site, 'sdk', path)), { recursive: true })
   await writeFile(join(site, 'sdk', path), text)
@@ -53,23 +59,41 @@ async function write(path, text) {
 const run = (options) =>
   build({ ...PAGE_OPTIONS, minify: true, logOverride: { 'empty-import-meta': 'silent' }, ...options, write: false })
 
-/** @param {string} entry in www/ @param {Options} options */
+/**
+ * @param {string} entry in www/
+ * @param {Options} options
+ */
 const bundle = async (entry, options) =>
   (await run({ target: 'es2022', ...options, entryPoints: [join(www, entry)] })).outputFiles[0].text
 
-/** @param {string} text @param {RegExp} pattern @param {string} replacement */
+/**
+ * @param {string} text
+ * @param {RegExp} pattern
+ * @param {string} replacement
+ */
 function replace(text, pattern, replacement) {
   assert.match(text, pattern)
   return text.replace(pattern, () => replacement)
 }
 
-/** The export of a string that `unpack` reads. @param {string} name @param {string | Uint8Array} data */
+/**
+ * The export of a string that `unpack` reads.
+ * @param {string} name
+ * @param {string | Uint8Array} data
+ */
 const packed = (name, data) => `export const ${name} = "${toBase91(gzipped(data))}"\n`
 
-/** Lets the slashes of a pattern match Windows's backslashes, too. @param {RegExp} pattern */
+/**
+ * Lets the slashes of a pattern match Windows's backslashes, too.
+ * @param {RegExp} pattern
+ */
 const onAnySystem = ({ source }) => new RegExp(source.replaceAll('\\/', '[\\\\/]'))
 
-/** @param {RegExp} filter @param {(text: string, path: string) => string | Promise<string>} edit @returns {Plugin} */
+/**
+ * @param {RegExp} filter
+ * @param {(text: string, path: string) => string | Promise<string>} edit
+ * @returns {Plugin}
+ */
 const editing = (filter, edit) => ({
   name: 'editing',
   setup: ({ onLoad }) =>
@@ -78,19 +102,30 @@ const editing = (filter, edit) => ({
     })),
 })
 
-/** @param {RegExp} filter @param {(path: string) => import('esbuild').OnResolveResult} to @returns {Plugin} */
+/**
+ * @param {RegExp} filter
+ * @param {(path: string) => import('esbuild').OnResolveResult} to
+ * @returns {Plugin}
+ */
 const resolving = (filter, to) => ({
   name: 'resolving',
   setup: ({ onResolve }) => onResolve({ filter }, ({ path }) => to(path)),
 })
 
-/** The names that a module exports, separated by commas. @param {string} path in www/ */
+/**
+ * The names that a module exports, separated by commas.
+ * @param {string} path in www/
+ */
 async function exportsOf(path) {
   const { metafile } = await build({ entryPoints: [join(www, path)], format: 'esm', metafile: true, write: false })
   return Object.values(metafile.outputs)[0].exports.join()
 }
 
-/** Replaces a module with an object of the host. @param {string} path in www/ @param {string} expression */
+/**
+ * Replaces a module with an object of the host.
+ * @param {string} path in www/
+ * @param {string} expression
+ */
 async function provided(path, expression) {
   const names = await exportsOf(path)
   return editing(new RegExp(`/www/${path}$`), () => `export const {${names}} = ${expression}`)
@@ -102,7 +137,8 @@ const glue = resolving(/^(\.\.\/)+tabmq\.js$/, () => ({ path: join(site, 'sdk/ta
 
 async function writePage() {
   const EDITOR = 'js/views/code/codemirror.js'
-  /** @type {Record<string, object>} */ const catalogues = {}
+  /** @type {Record<string, object>} */
+  const catalogues = {}
   const plugins = [
     glue,
     editing(/\/i18n\/(areas\/.*\.)?(en|ko)\.js$/, async (_, path) => {
@@ -140,7 +176,12 @@ async function writePage() {
   await write('ui/js/editor.js', asFunction(`${editor}return editor`))
 }
 
-/** Writes a `WorkerScript` and its file. @param {string} name @param {Plugin[]} plugins @param {Uint8Array} [input] */
+/**
+ * Writes a `WorkerScript` and its file.
+ * @param {string} name
+ * @param {Plugin[]} plugins
+ * @param {Uint8Array} [input]
+ */
 async function writeWorker(name, plugins, input) {
   const text = `${await bundle(`js/${name}/worker.js`, { format: 'iife', plugins })}postMessage('loaded')\n`
   await write(`ui/js/${name}-worker.js`, text.padEnd(ASSET_BYTES_MIN))
@@ -154,7 +195,8 @@ async function writeCourse() {
     resolving(/^part:glue$/, () => ({ path: join(site, 'lab/lab.js') })),
   ]
   await writeWorker('lab', plugins, await readFile(join(site, 'lab/lab_bg.wasm')))
-  /** @type {Record<string, string>} */ const lessons = {}
+  /** @type {Record<string, string>} */
+  const lessons = {}
   for (const name of (await readdir(join(www, 'lessons'))).sort())
     lessons[basename(name, '.json')] = JSON.stringify(JSON.parse(await readFile(join(www, 'lessons', name), 'utf8')))
   await write('ui/js/lessons.js', packed('data', JSON.stringify(lessons)))
@@ -175,7 +217,9 @@ async function writeSandbox() {
 }
 
 /**
- * @param {string} path in the package @param {string} source in www/sdk/ @param {string} folder of the parts
+ * @param {string} path in the package
+ * @param {string} source in www/sdk/
+ * @param {string} folder of the parts
  * @param {Record<string, string>} specifiers of the package's own entry points
  */
 async function writeEntry(path, source, folder, specifiers) {

@@ -25,7 +25,10 @@ const MAIN = 'www/js/main.js'
 const FIRST_VIEW = 'www/js/views/play/play.js'
 /** What workers load by URL. Each is one file. */
 const WORKERS = ['js/work/worker.js', 'js/lab/worker.js', 'js/views/code/sandbox.js', 'js/views/code/queues/clients.js']
-/** Tests, benchmarks and pending-sdk.js import these from a running page. Each gets a file that exports it from its chunk. */
+/**
+ * Tests, benchmarks and pending-sdk.js import these from a running page. Each gets a file that exports it from its
+ * chunk.
+ */
 const EXPOSED = {
   ...Object.fromEntries(
     [
@@ -53,7 +56,8 @@ const run = (options) =>
 
 /**
  * Keeps the imports of files that the site has beside the bundle.
- * @param {string} folder of the output, in the site @returns {import('esbuild').Plugin}
+ * @param {string} folder of the output, in the site
+ * @returns {import('esbuild').Plugin}
  */
 const externals = (folder) => ({
   name: 'externals',
@@ -65,7 +69,11 @@ const externals = (folder) => ({
     }),
 })
 
-/** The files with all that they import. @param {string[]} files @param {(file: string) => string[]} importsOf */
+/**
+ * The files with all that they import.
+ * @param {string[]} files
+ * @param {(file: string) => string[]} importsOf
+ */
 function closure(files, importsOf) {
   const found = new Set(files)
   for (const file of found) for (const next of importsOf(file)) found.add(next)

@@ -1,5 +1,6 @@
 // Bundles the package's JavaScript from www/sdk/: `node scripts/bundle-sdk.mjs FOLDER [engine|queues|registry]`. A part
-// needs its wasm file in the folder, and the glue of all parts up to it (lib/package.mjs). The default is each part that is there.
+// needs its wasm file in the folder, and the glue of all parts up to it (lib/package.mjs). The default is each part
+// that is there.
 //
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
@@ -52,8 +53,8 @@ const replacing = (texts) => ({
 })
 
 /**
- * Begins the wasm's glue for Node. A client's timers must not keep the process alive: stayAlive in node/platform.js does,
- * while a call is pending. A look at `Response` or `Request` would load all of fetch, which takes 50 ms.
+ * Begins the wasm's glue for Node. A client's timers must not keep the process alive: stayAlive in node/platform.js
+ * does, while a call is pending. A look at `Response` or `Request` would load all of fetch, which takes 50 ms.
  * @param {string} timers the module that has them, in quotes
  */
 const glue = (timers) => `import { setTimeout as realTimeout } from ${timers}
@@ -200,7 +201,10 @@ async function bundle(name, { format, texts = {}, source = name, node = false, c
   return (script?.text ?? '').replace(/\n\/\/# sourceMappingURL=.*\n*$/, '')
 }
 
-/** Removes the replaced texts from a source map, since the bundle contains them. @param {string} map */
+/**
+ * Removes the replaced texts from a source map, since the bundle contains them.
+ * @param {string} map
+ */
 function withoutTexts(map) {
   /** @type {{ sources: string[], sourcesContent: string[] }} */
   const { sources, sourcesContent, ...rest } = JSON.parse(map)
@@ -218,13 +222,17 @@ const NO_FILES = ['wasmFile', 'workerFile', 'hubFile']
   .map((name) => `export const ${name} = () => undefined\n`)
   .join('')
 
-/** A wasm file as `inline.js` has it. @param {string} name */
+/**
+ * A wasm file as `inline.js` has it.
+ * @param {string} name
+ */
 const packed = async (name) => gzipped(await readFile(join(out, name))).toString('base64')
 
 /**
  * Writes the entry for Angular, which package.json recognises by the condition `es2020`. Angular copies no files from a
  * package and limits the initial bundle, so the wasm must be in a chunk.
- * @param {string} main the bundle without the wasm @param {string} prefix of the other files' names
+ * @param {string} main the bundle without the wasm
+ * @param {string} prefix of the other files' names
  */
 async function writeLazyEntry(main, prefix, name = `${prefix}lazy.js`) {
   const entry = `import { _wasm } from './${main}'
@@ -241,11 +249,18 @@ const LAZY_JOBS = `export async function openJobs(...given) {
 }
 `
 
-/** The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers cache. */
+/**
+ * The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers
+ * cache.
+ */
 const INLINE_LIMIT_BYTES = 4096
 const HUB_PADDING = `// Padding: Vite turns a smaller file into a data: URL, which tabs can't share.\n//${'.'.repeat(INLINE_LIMIT_BYTES)}\n`
 
-/** The script of a thread that serves ports, for the bundle that starts it. @param {string} folder @param {string} name */
+/**
+ * The script of a thread that serves ports, for the bundle that starts it.
+ * @param {string} folder
+ * @param {string} name
+ */
 const portsThread = async (folder, name) => ({
   'ports-embedded.js': exporting({
     portsText: await bundle(`${name}-thread.js`, {
@@ -266,7 +281,10 @@ async function bundleAmqp() {
       INLINE_NAME: 'tabmq/amqp/inline',
     }),
   }
-  /** @param {string} workerText @param {string} [wasmText] */
+  /**
+   * @param {string} workerText
+   * @param {string} [wasmText]
+   */
   const having = (workerText, wasmText) => ({
     ...files,
     'embedded.js': exporting({ workerText, wasmText, hubText: undefined }),

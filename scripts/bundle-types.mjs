@@ -1,5 +1,5 @@
-// Prints the package's index.d.ts: www/sdk/index.d.ts with the declarations of www/sdk/types/ in place of their exports.
-// The package has one file, because apps copy it, augment it, and name its types in their own declarations.
+// Prints the package's index.d.ts: www/sdk/index.d.ts with the declarations of www/sdk/types/ in place of their
+// exports. The package has one file, because apps copy it, augment it, and name its types in their own declarations.
 import { readFileSync } from 'node:fs'
 
 const PART = /^export \* from '\.\/(types\/.+)\.js'\n/gm

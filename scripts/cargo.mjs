@@ -1,4 +1,5 @@
-// Runs Cargo with this clone's own folder, even if Cargo's settings name a shared one: node scripts/cargo.mjs ARGUMENT...
+// Runs Cargo with this clone's own folder, even if Cargo's settings name a shared one: node scripts/cargo.mjs
+// ARGUMENT...
 import { exitCodeOf, main } from './lib/processes.mjs'
 import { useCargoFolders } from './lib/target.mjs'
 

@@ -1,5 +1,5 @@
-// `npm run dev`: serves the page with source maps, and reloads it after each change. After a change to Rust the page comes first,
-// and the other parts and the docs follow.
+// `npm run dev`: serves the page with source maps, and reloads it after each change. After a change to Rust the page
+// comes first, and the other parts and the docs follow.
 import { watch } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT, say } from './lib/env.mjs'
@@ -53,7 +53,10 @@ async function bundlePage() {
 const due = new Set()
 let last = Promise.resolve()
 
-/** Runs `job` after those before it, and once for many changes in a row. @param {() => unknown} job */
+/**
+ * Runs `job` after those before it, and once for many changes in a row.
+ * @param {() => unknown} job
+ */
 function schedule(job) {
   if (due.has(job)) return
   due.add(job)

@@ -30,9 +30,19 @@ const OTHERS = {
   TopicPartition: '{ topic: string; partition: number }',
 }
 
-/** A variant with its fields, or a field with its Rust type. @typedef {{ name: string, doc: string[], type?: string, fields: Item[] }} Item */
+/**
+ * A variant with its fields, or a field with its Rust type.
+ * @typedef {object} Item
+ * @property {string} name
+ * @property {string[]} doc
+ * @property {string} [type]
+ * @property {Item[]} fields
+ */
 
-/** The texts that the generated files must have, by their paths. @param {string} source of event.rs */
+/**
+ * The texts that the generated files must have, by their paths.
+ * @param {string} source of event.rs
+ */
 export async function generate(source) {
   const events = itemsOf(source, 'enum ClusterEvent')
   for (const { name, fields } of events) {
@@ -58,18 +68,24 @@ export async function generate(source) {
   return texts
 }
 
-/** The variants of an enum, or the fields of a struct. @param {string} source @param {string} head */
+/**
+ * The variants of an enum, or the fields of a struct.
+ * @param {string} source
+ * @param {string} head
+ */
 function itemsOf(source, head) {
   const body = source.match(new RegExp(`^pub ${head} \\{\\n(.*?)\\n\\}`, 'ms'))?.[1]
   if (!body) throw new Error(`event.rs has no \`${head}\`: give its JavaScript type in scripts/event-types.mjs`)
-  /** @type {Item[]} */ const items = []
+  /** @type {Item[]} */
+  const items = []
   let [into, doc] = [items, /** @type {string[]} */ ([])]
   for (const line of body.split('\n').map((line) => line.trim())) {
     const [, name, type, opens] = line.match(/^(?:pub )?(\w+)(?:: (.+),|( \{)|,)$/) ?? []
     if (line.startsWith('///')) doc.push(line.slice(4))
     else if (line === '},') into = items
     else if (name) {
-      /** @type {Item} */ const item = { name, type, doc, fields: [] }
+      /** @type {Item} */
+      const item = { name, type, doc, fields: [] }
       into.push(item)
       doc = []
       if (opens) into = item.fields
@@ -78,7 +94,11 @@ function itemsOf(source, head) {
   return items
 }
 
-/** The variants that `state_key` names. Their doc comments must say so. @param {string} source @param {Item[]} events */
+/**
+ * The variants that `state_key` names. Their doc comments must say so.
+ * @param {string} source
+ * @param {Item[]} events
+ */
 function frequentOf(source, events) {
   const body = source.match(/fn state_key\(.*?\n {4}\}/s)?.[0] ?? ''
   const named = [...body.matchAll(/(?:ClusterEvent|Self)::(\w+)/g)].map(([, name]) => name)
@@ -87,7 +107,12 @@ function frequentOf(source, events) {
   return named
 }
 
-/** The members of an interface. @param {Item[]} items @param {string} source @returns {string} */
+/**
+ * The members of an interface.
+ * @param {Item[]} items
+ * @param {string} source
+ * @returns {string}
+ */
 function declared(items, source) {
   const members = items.map(({ name, doc, type, fields }) => {
     const optional = type?.match(/^Option<(.+)>$/)?.[1]
@@ -97,14 +122,19 @@ function declared(items, source) {
   return members.join('\n')
 }
 
-/** @param {Item[]} fields @param {string} source */
+/**
+ * @param {Item[]} fields
+ * @param {string} source
+ */
 function objectOf(fields, source) {
   return fields.length === 0 ? '{}' : `{\n${declared(fields, source)}\n}`
 }
 
 /**
  * A `&'static str` is one of the words in backticks in its doc comment. A `reason` stays a string, as in all events.
- * @param {string} name @param {string} type @param {string[]} doc
+ * @param {string} name
+ * @param {string} type
+ * @param {string[]} doc
  */
 function wordsOf(name, type, doc) {
   if (type !== "&'static str" || name === 'reason') return undefined
@@ -113,7 +143,12 @@ function wordsOf(name, type, doc) {
   return words.join(' | ').replaceAll('`', "'")
 }
 
-/** The type to which serde converts a Rust type. @param {string} rust @param {string} source @returns {string} */
+/**
+ * The type to which serde converts a Rust type.
+ * @param {string} rust
+ * @param {string} source
+ * @returns {string}
+ */
 function typeOf(rust, source) {
   const [, item, tuple] = rust.match(/^(?:Vec<(.+)>|\((.+)\))$/) ?? []
   if (item) return `${typeOf(item, source)}[]`
@@ -121,7 +156,11 @@ function typeOf(rust, source) {
   return NUMBER.test(rust) ? 'number' : (OTHERS[rust] ?? objectOf(itemsOf(source, `struct ${rust}`), source))
 }
 
-/** A doc comment, with JavaScript's names for variants and fields. @param {string[]} doc @param {string} source */
+/**
+ * A doc comment, with JavaScript's names for variants and fields.
+ * @param {string[]} doc
+ * @param {string} source
+ */
 function comment(doc, source) {
   const isItem = (/** @type {string} */ name) => new RegExp(`^ +(pub )?${name}(:| \\{|,$)`, 'm').test(source)
   const lines = doc.map((line) =>

@@ -1,6 +1,6 @@
-// npm's `prepare` script. For `npm install git+…`, npm clones the repository into a folder of its cache, runs this script there, and
-// installs what that folder's package.json then lists. So this builds the package and puts it at the top of that clone, which gives
-// the same files as the tarball.
+// npm's `prepare` script. For `npm install git+…`, npm clones the repository into a folder of its cache, runs this
+// script there, and installs what that folder's package.json then lists. So this builds the package and puts it at the
+// top of that clone, which gives the same files as the tarball.
 import { basename, join } from 'node:path'
 import { ROOT } from './lib/env.mjs'
 import { remove } from './lib/files.mjs'
@@ -8,7 +8,8 @@ import { main, run } from './lib/processes.mjs'
 
 async function prepare() {
   const parts = ['page', 'queues', 'lab', 'registry', 'pack']
-  // npm makes a new clone for each install, so a subfolder in a shared Cargo folder would be neither used again nor deleted.
+  // npm makes a new clone for each install, so a subfolder in a shared Cargo folder would be neither used again nor
+  // deleted.
   const target = process.env.TABMQ_TARGET_DIR || process.env.CARGO_TARGET_DIR || 'target'
   const env = { TABMQ_NPM_READY: '1', TABMQ_TARGET_DIR: target }
   await run(['node', 'scripts/build.mjs', 'release', 'dist', ...parts], { env })

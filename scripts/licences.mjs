@@ -47,7 +47,8 @@ function textOf({ licence, folder, source }) {
 
 /**
  * Lists packages with the same licence text together.
- * @param {string} path @param {Parameters<typeof textOf>[0][]} packages
+ * @param {string} path
+ * @param {Parameters<typeof textOf>[0][]} packages
  */
 function write(path, packages) {
   /** @type {Map<string, string[]>} */
@@ -62,12 +63,23 @@ function write(path, packages) {
 
 /**
  * The part of `cargo metadata`'s output that is used here.
- * @typedef {{ id: string, deps: { pkg: string, dep_kinds: { kind: string | null }[] }[] }} Node
- * @typedef {{ id: string, name: string, license: string, manifest_path: string, repository: string,
- *   targets: { kind: string[] }[] }} Crate
+ * @typedef {object} Node
+ * @property {string} id
+ * @property {{ pkg: string, dep_kinds: { kind: string | null }[] }[]} deps
+ *
+ * @typedef {object} Crate
+ * @property {string} id
+ * @property {string} name
+ * @property {string} license
+ * @property {string} manifest_path
+ * @property {string} repository
+ * @property {{ kind: string[] }[]} targets
  */
 
-/** The crates in wasm files: the run-time dependencies of ours, direct and indirect. @param {...string} ours */
+/**
+ * The crates in wasm files: the run-time dependencies of ours, direct and indirect.
+ * @param {...string} ours
+ */
 function crates(...ours) {
   const args = ['metadata', '--format-version=1', '--locked', '--filter-platform=wasm32-unknown-unknown']
   /** @type {{ packages: Crate[], resolve: { nodes: Node[] } }} */
@@ -95,7 +107,10 @@ function crates(...ours) {
     }))
 }
 
-/** The npm packages with these names, and their dependencies. @param {string[]} names */
+/**
+ * The npm packages with these names, and their dependencies.
+ * @param {string[]} names
+ */
 function libraries(names) {
   const found = new Map()
   const visit = (/** @type {string} */ name) => {

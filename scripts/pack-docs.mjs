@@ -7,7 +7,10 @@ import { slashed } from './lib/portable.mjs'
 
 const out = process.argv[2]
 
-/** @param {string} base @param {string} folder */
+/**
+ * @param {string} base
+ * @param {string} folder
+ */
 const pagesIn = (base, folder) =>
   readdirSync(join(base, folder), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))

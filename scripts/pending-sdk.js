@@ -1,6 +1,6 @@
-// Is a site's sdk/amqp.js or sdk/registry.js while the page is served and that part is still being built (build.mjs). The
-// part's status.txt says `building` or `failed`, and is deleted once the real script is there. Importing this file never
-// waits, so only what calls the part does.
+// Is a site's sdk/amqp.js or sdk/registry.js while the page is served and that part is still being built (build.mjs).
+// The part's status.txt says `building` or `failed`, and is deleted once the real script is there. Importing this file
+// never waits, so only what calls the part does.
 import { t } from '../js/i18n/index.js'
 import { toast } from '../js/kit/toasts.js'
 

@@ -1,5 +1,6 @@
 // Downloads the tools' files for every system, and pins their checksums: node scripts/pin-tools.mjs [archives] [wheels]
-// A pinned checksum never changes, and those of other versions are dropped. The archives come from GitHub, and ruff's wheels from PyPI.
+// A pinned checksum never changes, and those of other versions are dropped. The archives come from GitHub, and ruff's
+// wheels from PyPI.
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { checksumOf, readChecksums, writeChecksums } from './lib/checksums.mjs'

@@ -27,7 +27,10 @@ const REPEATED_LINES = 40
 
 /**
  * @typedef {import('./lib/schedule.mjs').TestFile} TestFile
- * @typedef {{ failure?: string, printed: string, tap: string }} Result
+ * @typedef {object} Result
+ * @property {string} [failure]
+ * @property {string} printed
+ * @property {string} tap
  */
 
 const args = process.argv.slice(2)
@@ -100,7 +103,11 @@ async function runAll() {
   return failed.length > 0 ? 1 : 0
 }
 
-/** Runs one file, and prints its line; after a failure, its output too. @param {TestFile} file @returns {Promise<Result>} */
+/**
+ * Runs one file, and prints its line; after a failure, its output too.
+ * @param {TestFile} file
+ * @returns {Promise<Result>}
+ */
 async function run(file) {
   const name = nameOf(file)
   const begun = performance.now()
@@ -175,7 +182,11 @@ function nameOf({ path }) {
   return relative(process.cwd(), path)
 }
 
-/** Adds lines to the file that a variable names. False if it names none. @param {string} variable @param {string[]} lines */
+/**
+ * Adds lines to the file that a variable names. False if it names none.
+ * @param {string} variable
+ * @param {string[]} lines
+ */
 function append(variable, lines) {
   const file = process.env[variable]
   if (file) appendFileSync(file, lines.map((line) => `${line}\n`).join(''))
@@ -187,7 +198,10 @@ function secondsSince(begun) {
   return ((performance.now() - begun) / 1000).toFixed(1)
 }
 
-/** @param {string} reason @returns {never} */
+/**
+ * @param {string} reason
+ * @returns {never}
+ */
 function refuse(reason) {
   throw new Failure(reason)
 }

@@ -1,4 +1,5 @@
-// `npm start`: builds the page with the profile `quick`, and serves it while the other parts, the tarball and the docs follow.
+// `npm start`: builds the page with the profile `quick`, and serves it while the other parts, the tarball and the docs
+// follow.
 import { join } from 'node:path'
 import { Failure, ROOT, say } from './lib/env.mjs'
 import { buildPart, followWithDocs, followWithParts } from './lib/follow.mjs'

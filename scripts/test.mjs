@@ -1,7 +1,8 @@
-// `npm test`: runs steps or tiers of lib/test-steps.mjs, and prints the time of each step: node scripts/test.mjs [NAME...]
+// `npm test`: runs steps or tiers of lib/test-steps.mjs, and prints the time of each step: node scripts/test.mjs
+// [NAME...]
 //
-// A step that fails stops only those that need it. Skipped tests are listed at the end; where CI is set, they fail the run.
-// TABMQ_STEP_LIMIT_S is the longest time of one step (default: 5400).
+// A step that fails stops only those that need it. Skipped tests are listed at the end; where CI is set, they fail the
+// run. TABMQ_STEP_LIMIT_S is the longest time of one step (default: 5400).
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure, numberOf } from './lib/env.mjs'

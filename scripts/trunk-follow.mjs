@@ -1,5 +1,5 @@
-// Under `trunk serve`, builds the other parts once the page is served. trunk-hook.mjs starts it in the background, with the
-// process ids of Trunk and of itself. It ends with Trunk, or at the next hook.
+// Under `trunk serve`, builds the other parts once the page is served. trunk-hook.mjs starts it in the background, with
+// the process ids of Trunk and of itself. It ends with Trunk, or at the next hook.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'

@@ -8,7 +8,9 @@ import { main, run } from './lib/processes.mjs'
 
 const { TRUNK_STAGING_DIR: stage, TRUNK_DIST_DIR: site = '', TRUNK_PROFILE } = process.env
 
-/** Trunk serves nothing before its hooks have ended, so the other parts are built by a process that outlives this one. */
+/**
+ * Trunk serves nothing before its hooks have ended, so the other parts are built by a process that outlives this one.
+ */
 function follow() {
   const args = ['scripts/trunk-follow.mjs', String(process.ppid), String(process.pid)]
   const options = /** @type {const} */ ({ cwd: ROOT, stdio: 'inherit' })

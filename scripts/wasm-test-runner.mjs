@@ -1,5 +1,6 @@
 // Cargo's runner for wasm32 (.cargo/config.toml): runs a test binary in headless Chromium, Chrome or Edge, or with
-// TABMQ_BROWSER=firefox in Firefox. It installs wasm-bindgen's test runner and the browser's driver if they are missing.
+// TABMQ_BROWSER=firefox in Firefox. It installs wasm-bindgen's test runner and the browser's driver if they are
+// missing.
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { chromium, firefox } from './lib/browsers.mjs'

@@ -11,7 +11,11 @@ import { fromRoot } from '../harness/tools.mjs'
 import { startTabmq, stopAll } from '../kafka/servers.mjs'
 import { read, send } from './stomp.mjs'
 
-/** @typedef {{ stompUrl: string, openwireUrl: string }} Broker */
+/**
+ * @typedef {object} Broker
+ * @property {string} stompUrl
+ * @property {string} openwireUrl
+ */
 
 const COUNT = sized(30_000, 300)
 const BACKLOG = sized(100_000, 2000)
@@ -29,7 +33,10 @@ export async function measure() {
   await search()
 }
 
-/** @param {number} brokers @returns {Promise<Broker>} */
+/**
+ * @param {number} brokers
+ * @returns {Promise<Broker>}
+ */
 async function inNode(brokers) {
   const args = ['--brokers', `${brokers}`, '--stomp-port', '0', '--openwire-port', '0']
   const urls = await startTabmq(args, /(stomp:\S+\s.* tcp:\S+)\s/s)
@@ -47,7 +54,10 @@ async function compare() {
   ]
   const client = await java('client', fromRoot('benches/activemq/Speed.java'), [], JAVA_FLAGS)
   const lines = createInterface({ input: client.child.stdout })
-  /** Each gives the rates of sending and of reading. @type {Record<string, (broker: Broker, queue: string) => Promise<number[]>>} */
+  /**
+   * Each gives the rates of sending and of reading.
+   * @type {Record<string, (broker: Broker, queue: string) => Promise<number[]>>}
+   */
   const protocols = {
     STOMP: async ({ stompUrl }, queue) => [await send(stompUrl, queue, COUNT), await read(stompUrl, queue, COUNT)],
     async OpenWire({ openwireUrl }, queue) {
@@ -58,7 +68,11 @@ async function compare() {
   }
   const rows = []
   for (const [protocol, work] of Object.entries(protocols)) {
-    /** By broker and round. @type {number[][][]} */ const rates = brokers.map(() => [])
+    /**
+     * By broker and round.
+     * @type {number[][][]}
+     */
+    const rates = brokers.map(() => [])
     for (let round = -WARM_UPS; round < rounds(5).length; round++) {
       progress(`${protocol}: ${round < 0 ? 'warming up' : `round ${round + 1}`}`)
       for (const [at, [, broker]] of brokers.entries()) rates[at][round] = await work(broker, `${protocol}${round}`)
@@ -83,7 +97,8 @@ async function compare() {
 /** One consumer reads the head of a backlog: alone, and while another looks for the last message. */
 async function search() {
   const { stompUrl } = await inNode(1)
-  /** @type {number[][]} */ const [found, alone, beside] = [[], [], []]
+  /** @type {number[][]} */
+  const [found, alone, beside] = [[], [], []]
   const readHead = () => read(stompUrl, 'backlog', BACKLOG / 5, "kind = 'usual'")
   await send(stompUrl, 'backlog', BACKLOG)
   for (const round of rounds(3)) {

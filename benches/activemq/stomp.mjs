@@ -6,7 +6,8 @@ const [OUTSTANDING, BODY_BYTES] = [100, 1024]
 
 /**
  * Resolves with a connection's socket. Bodies are text, so a zero byte ends each frame.
- * @param {string} url @param {(frame: string) => string} answer gets each frame after CONNECTED, and returns what is to be sent
+ * @param {string} url
+ * @param {(frame: string) => string} answer gets each frame after CONNECTED, and returns what is to be sent
  * @returns {Promise<import('node:net').Socket>}
  */
 function open(url, answer) {
@@ -29,12 +30,18 @@ function open(url, answer) {
   })
 }
 
-/** Sends persistent messages, each with a receipt. Returns messages per second. @param {string} url @param {string} queue @param {number} count */
+/**
+ * Sends persistent messages, each with a receipt. Returns messages per second.
+ * @param {string} url
+ * @param {string} queue
+ * @param {number} count
+ */
 export async function send(url, queue, count, kind = 'usual') {
   const body = randomBytes((BODY_BYTES * 3) / 4).toString('base64')
   const frame = `SEND\ndestination:/queue/${queue}\npersistent:true\nkind:${kind}\nreceipt:r\n\n${body}\0`
   let [sent, stored] = [Math.min(OUTSTANDING, count), 0]
-  /** @type {(value: null) => void} */ let finish
+  /** @type {(value: null) => void} */
+  let finish
   const done = new Promise((resolve) => (finish = resolve))
   const socket = await open(url, () => {
     if (++stored === count) finish(null)
@@ -47,10 +54,16 @@ export async function send(url, queue, count, kind = 'usual') {
   return (1000 * count) / (performance.now() - begun)
 }
 
-/** Reads and acks, until the last ack has its receipt. Returns messages per second. @param {string} url @param {string} queue @param {number} count */
+/**
+ * Reads and acks, until the last ack has its receipt. Returns messages per second.
+ * @param {string} url
+ * @param {string} queue
+ * @param {number} count
+ */
 export async function read(url, queue, count, selector = '') {
   let received = 0
-  /** @type {(value: null) => void} */ let finish
+  /** @type {(value: null) => void} */
+  let finish
   const done = new Promise((resolve) => (finish = resolve))
   const socket = await open(url, (frame) => {
     if (frame.startsWith('RECEIPT')) finish(null)

@@ -45,7 +45,9 @@ function checkRecords(text) {
 
 /**
  * The command's resident bytes when it is ready, and their peak up to the end of `work`. Removes the folder.
- * @param {string} dataDir @param {string[]} flags @param {(url: string, printed: string) => unknown} work
+ * @param {string} dataDir
+ * @param {string[]} flags
+ * @param {(url: string, printed: string) => unknown} work
  */
 async function memoryOf(dataDir, flags, work) {
   progress(['tabmq', ...flags].join(' '))

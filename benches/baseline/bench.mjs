@@ -25,7 +25,10 @@ import { serveSlowly } from './slow-host.mjs'
 /**
  * @typedef {import('./workload.js').Load} Load
  * @typedef {import('../rabbitmq/workload.js').Round} Round
- * @typedef {{ produce: (load: Load) => Promise<number>, close: () => Promise<unknown> }} Cluster
+ * @typedef {object} Cluster
+ * @property {(load: Load) => Promise<number>} produce
+ * @property {() => Promise<unknown>} close
+ *
  * @typedef {{ flow: (round: Round) => Promise<number> }} Queues
  */
 
@@ -66,7 +69,9 @@ export async function measure() {
 /**
  * Returns each build's results by round, without the warm-up. The builds alternate in going first.
  * @template Build, Result
- * @param {string} name @param {Build[]} builds @param {(build: Build) => Promise<Result>} work
+ * @param {string} name
+ * @param {Build[]} builds
+ * @param {(build: Build) => Promise<Result>} work
  */
 async function inTurns(name, builds, work) {
   /** @type {Result[][]} */
@@ -78,13 +83,20 @@ async function inTurns(name, builds, work) {
   return results.map((own) => own.slice(1))
 }
 
-/** @param {string} name @param {number[][]} results by build and round */
+/**
+ * @param {string} name
+ * @param {number[][]} results by build and round
+ */
 function row(name, [own, baseline]) {
   const ratios = own.map((value, round) => value / baseline[round])
   return [name, whole(median(own)), whole(median(baseline)), spread(ratios, ratio)]
 }
 
-/** Closes the clusters afterwards. @param {string} runtime @param {Cluster[]} clusters */
+/**
+ * Closes the clusters afterwards.
+ * @param {string} runtime
+ * @param {Cluster[]} clusters
+ */
 async function records(runtime, clusters) {
   const rows = []
   for (const partitions of [1, 100]) {
@@ -95,14 +107,20 @@ async function records(runtime, clusters) {
   return rows
 }
 
-/** @param {string} setup @param {Queues[]} servers */
+/**
+ * @param {string} setup
+ * @param {Queues[]} servers
+ */
 async function confirms(setup, servers) {
   const name = `single AMQP messages/s: ${setup}`
   for (const { flow } of servers) await flow(AMQP_WARM_UP)
   return row(name, await inTurns(name, servers, ({ flow }) => flow(ONE_BY_ONE)))
 }
 
-/** @param {string} dist @returns {Promise<Cluster & Queues & { openQueues: () => Promise<void> }>} */
+/**
+ * @param {string} dist
+ * @returns {Promise<Cluster & Queues & { openQueues: () => Promise<void> }>}
+ */
 async function inTab(dist) {
   const browser = await openChromium()
   const page = await browser.open()
@@ -117,7 +135,10 @@ async function inTab(dist) {
   }
 }
 
-/** @param {string} dist @returns {Cluster} */
+/**
+ * @param {string} dist
+ * @returns {Cluster}
+ */
 function inProcess(dist) {
   const child = fork(fromRoot('benches/baseline/node.mjs'), [JSON.stringify({ ...job, dist })])
   const exited = once(child, 'exit').then(() => null)
@@ -154,5 +175,8 @@ async function firstVisit(host) {
   return { ms, requests: after.requests - before.requests, kB: (after.bytes - before.bytes) / 1000 }
 }
 
-/** The package has no dependencies, so npm installs only the tarball's files. @param {string} dist */
+/**
+ * The package has no dependencies, so npm installs only the tarball's files.
+ * @param {string} dist
+ */
 const installedBytes = (dist) => execFileSync('tar', ['-xzOf', join(dist, 'tabmq.tgz')], { maxBuffer: Infinity }).length

@@ -10,7 +10,10 @@ const BYTES_PER_MS = 9e6 / 8 / 1000
 /** Concurrent responses take turns after this many bytes. */
 const CHUNK_BYTES = 8192
 
-/** Sends no CSP, which would block the import map of release 0.3.0. @param {string} url */
+/**
+ * Sends no CSP, which would block the import map of release 0.3.0.
+ * @param {string} url
+ */
 async function compress(url) {
   const response = await fetch(url)
   const body = gzipSync(await response.arrayBuffer())
@@ -23,7 +26,10 @@ async function compress(url) {
   return { status: response.status, headers, body }
 }
 
-/** Serves a build. Each file is compressed on its first request, so do not time the first visit. @param {string} dist */
+/**
+ * Serves a build. Each file is compressed on its first request, so do not time the first visit.
+ * @param {string} dist
+ */
 export async function serveSlowly(dist) {
   const origin = await serve({ mounts: { '/': dist } })
   /** @type {Map<string, ReturnType<typeof compress>>} */

@@ -2,13 +2,24 @@
 import { REPLICATED, createTopic } from '../harness/cluster.js'
 import { produceRate } from '../partitions/workload.js'
 
-/** @typedef {{ partitions: number, sends: number }} Load */
+/**
+ * @typedef {object} Load
+ * @property {number} partitions
+ * @property {number} sends
+ */
 
-/** Shared by all rounds, so that its code stays optimized. @type {import('/sdk/index.js').Cluster | undefined} */
+/**
+ * Shared by all rounds, so that its code stays optimized.
+ * @type {import('/sdk/index.js').Cluster | undefined}
+ */
 let cluster
 let topics = 0
 
-/** Returns records per second. @param {typeof import('/sdk/index.js').createCluster} createCluster @param {Load} load */
+/**
+ * Returns records per second.
+ * @param {typeof import('/sdk/index.js').createCluster} createCluster
+ * @param {Load} load
+ */
 export async function produceInMemory(createCluster, { partitions, sends }) {
   // With Kafka's timeouts, a busy machine causes no elections.
   cluster ??= await createCluster({ ...REPLICATED, profile: 'kafka', storage: 'memory' })

@@ -11,7 +11,10 @@ let cluster
 /** @type {import('/sdk/index.js').Admin} */
 let admin
 
-/** @param {'lab' | 'kafka'} profile @param {number} numPartitions at least 3, so that each broker leads one */
+/**
+ * @param {'lab' | 'kafka'} profile
+ * @param {number} numPartitions at least 3, so that each broker leads one
+ */
 export async function open(profile, numPartitions) {
   cluster = await createCluster({ ...REPLICATED, profile })
   admin = cluster.kafka().admin()
@@ -20,7 +23,10 @@ export async function open(profile, numPartitions) {
 
 export const destroy = () => cluster.destroy()
 
-/** Waits until all partitions fulfil a condition, and returns them. @param {(partition: import('/sdk/index.js').PartitionMetadata) => boolean} holds */
+/**
+ * Waits until all partitions fulfil a condition, and returns them.
+ * @param {(partition: import('/sdk/index.js').PartitionMetadata) => boolean} holds
+ */
 async function partitionsWhere(holds) {
   for (;;) {
     const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
@@ -30,7 +36,8 @@ async function partitionsWhere(holds) {
 }
 
 /**
- * Kills a broker, and starts it again afterwards. Returns the ms until the first and the last probed partition has acked.
+ * Kills a broker, and starts it again afterwards. Returns the ms until the first and the last probed partition has
+ * acked.
  * @param {boolean} isController whether to choose the active controller
  */
 export async function kill(isController) {

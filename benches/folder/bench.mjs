@@ -24,7 +24,10 @@ export function prepare() {
 }
 
 export async function measure() {
-  /** Apache Kafka and tabmq, in each round. @type {Server[][]} */
+  /**
+   * Apache Kafka and tabmq, in each round.
+   * @type {Server[][]}
+   */
   const starts = []
   for (const round of rounds(3)) {
     progress(`start ${round}`)
@@ -54,7 +57,12 @@ export async function measure() {
   )
 }
 
-/** @template {string} K @param {string} name @param {Record<K, number>[][]} pairs @param {K} field */
+/**
+ * @template {string} K
+ * @param {string} name
+ * @param {Record<K, number>[][]} pairs
+ * @param {K} field
+ */
 function row(name, pairs, field) {
   const values = pairs.map((pair) => column(pair, field))
   const medians = [0, 1].map((at) => whole(median(values.map((pair) => pair[at]))))
@@ -62,7 +70,11 @@ function row(name, pairs, field) {
   return [name, ...medians, spread(ratios, ratio)]
 }
 
-/** @param {Server} server @param {string} topic @param {number} batches */
+/**
+ * @param {Server} server
+ * @param {string} topic
+ * @param {number} batches
+ */
 async function run({ address, pid }, topic, batches) {
   const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
   const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry })
@@ -98,7 +110,11 @@ async function startApacheKafka() {
   return timedStart(address, () => start(KAFKA_TOOLS, ['kafka.Kafka', file], env))
 }
 
-/** @param {string} address @param {() => ReturnType<typeof start>} launch @returns {Promise<Server>} */
+/**
+ * @param {string} address
+ * @param {() => ReturnType<typeof start>} launch
+ * @returns {Promise<Server>}
+ */
 async function timedStart(address, launch) {
   const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry: { retries: 0 } })
   const begun = performance.now()

@@ -9,7 +9,8 @@ import { chromiumPath, fromRoot } from './tools.mjs'
 /**
  * Calls a function that the module M exports. Arguments and results are copied.
  * @template {Record<string, (...args: never[]) => unknown>} M
- * @typedef {<K extends keyof M & string>(name: K, ...args: Parameters<M[K]>) => Promise<Awaited<ReturnType<M[K]>>>} Call
+ * @typedef {<K extends keyof M & string>(name: K, ...args: Parameters<M[K]>) => Promise<Awaited<ReturnType<M[K]>>>}
+ *   Call
  */
 
 /** Chromium has two engines for IndexedDB. */
@@ -34,7 +35,10 @@ export const site = await serve({
   mounts: { '/': job.dist, '/benches/': fromRoot('benches'), '/dist-test/': fromRoot('dist-test') },
 })
 
-/** Opens Chromium with a new profile. @param {(typeof ENGINES)[number]} [engine] by default Chromium's choice */
+/**
+ * Opens Chromium with a new profile.
+ * @param {(typeof ENGINES)[number]} [engine] by default Chromium's choice
+ */
 export async function openChromium(engine) {
   const profile = await scratchFolder()
   const choice = engine ? [`--${engine === 'SQLite' ? 'enable' : 'disable'}-features=IdbSqliteBackingStore`] : []
@@ -52,7 +56,10 @@ export async function openChromium(engine) {
   if (!devtools) throw new Error('Playwright gives no session of the browser.')
 
   return {
-    /** A new tab. @param {string} [path] */
+    /**
+     * A new tab.
+     * @param {string} [path]
+     */
     async open(path = '/benches/harness/blank.html') {
       const page = await context.newPage()
       await page.goto(site.url + path, { waitUntil: 'commit' })
@@ -73,7 +80,8 @@ export async function openChromium(engine) {
 
 /**
  * Opens an empty page on a new origin, which serves the given build and has its own storage.
- * @param {import('playwright-core').Page} page @param {string} dist
+ * @param {import('playwright-core').Page} page
+ * @param {string} dist
  */
 export async function visitBuild(page, dist) {
   const { url } = await serve({ mounts: { '/': dist, '/benches/': fromRoot('benches') } })
@@ -83,7 +91,8 @@ export async function visitBuild(page, dist) {
 /**
  * Calls functions of the running benchmark's page.js in a tab.
  * @template {Record<string, (...args: never[]) => unknown>} M
- * @param {import('playwright-core').Page} page @returns {Call<M>}
+ * @param {import('playwright-core').Page} page
+ * @returns {Call<M>}
  */
 export const callsOf =
   (page) =>

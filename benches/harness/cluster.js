@@ -5,19 +5,27 @@
 /** A group's first member does not wait for others. */
 export const NO_JOIN_DELAY = { 'group.initial.rebalance.delay.ms': 0 }
 
-/** Three brokers that survive the loss of one, and notice it soon. @type {import('/sdk/index.js').ClusterOptions} */
+/**
+ * Three brokers that survive the loss of one, and notice it soon.
+ * @type {import('/sdk/index.js').ClusterOptions}
+ */
 export const REPLICATED = {
   brokers: 3,
   profile: 'lab',
   config: { 'default.replication.factor': 3, 'min.insync.replicas': 2 },
 }
 
-/** One broker with Kafka's timeouts. @type {import('/sdk/index.js').ClusterOptions} */
+/**
+ * One broker with Kafka's timeouts.
+ * @type {import('/sdk/index.js').ClusterOptions}
+ */
 export const SINGLE = { brokers: 1, profile: 'kafka', config: NO_JOIN_DELAY }
 
 /**
  * Creates a topic with a replica on each broker.
- * @param {Cluster} cluster @param {string} topic @param {Omit<import('/sdk/index.js').TopicSpec, 'topic'>} [options]
+ * @param {Cluster} cluster
+ * @param {string} topic
+ * @param {Omit<import('/sdk/index.js').TopicSpec, 'topic'>} [options]
  */
 export async function createTopic(cluster, topic, options) {
   const admin = cluster.kafka().admin()
@@ -29,7 +37,8 @@ export async function createTopic(cluster, topic, options) {
 /**
  * Reads `count` records with an empty handler, and disconnects. Resolves with the ms from the first record to the last.
  * @param {import('/sdk/index.js').Consumer | import('/sdk/index.js').ShareConsumer} consumer
- * @param {string} topic @param {number} count
+ * @param {string} topic
+ * @param {number} count
  */
 export async function timeOfReading(consumer, topic, count) {
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
@@ -46,5 +55,8 @@ export async function timeOfReading(consumer, topic, count) {
   return ms
 }
 
-/** Random bytes, because the browser compresses others before it stores them. @param {number} length at most 65,536 */
+/**
+ * Random bytes, because the browser compresses others before it stores them.
+ * @param {number} length at most 65,536
+ */
 export const noise = (length) => crypto.getRandomValues(new Uint8Array(length))

@@ -13,16 +13,27 @@ export const isOtherBuild = job.dist !== fromRoot('dist')
 /** Thrown where this machine lacks something. The message says what to install. */
 export class Skip extends Error {}
 
-/** Chooses by `--smoke`. @template T @param {T} usual @param {T} smallest */
+/**
+ * Chooses by `--smoke`.
+ * @template T
+ * @param {T} usual
+ * @param {T} smallest
+ */
 export const sized = (usual, smallest) => (job.smoke ? smallest : usual)
 
-/** The numbers of the rounds, from 1. @param {number} count without `--scale` and `--smoke` */
+/**
+ * The numbers of the rounds, from 1.
+ * @param {number} count without `--scale` and `--smoke`
+ */
 export const rounds = (count) => Array.from({ length: sized(count * job.scale, 1) }, (_, at) => at + 1)
 
 /** A new folder on the disk, which is deleted after the benchmark. */
 export const scratchFolder = () => mkdtemp(join(job.scratch, 'folder-'))
 
-/** The package for Node, of the build that is measured. @returns {Promise<typeof import('/sdk/index.js')>} */
+/**
+ * The package for Node, of the build that is measured.
+ * @returns {Promise<typeof import('/sdk/index.js')>}
+ */
 export const nodePackage = () => import(pathToFileURL(join(job.dist, 'sdk/node.js')).href)
 
 /**
@@ -40,7 +51,8 @@ export const send = (message) => new Promise((resolve) => process.send?.(message
 /**
  * Reports a finished table.
  * @param {string} id of its marks in docs/reference/benchmarks.md
- * @param {string[]} header @param {(string | number)[][]} rows
+ * @param {string[]} header
+ * @param {(string | number)[][]} rows
  */
 export function report(id, header, rows) {
   const lines = [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`)

@@ -4,7 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 /**
  * Replaces what stands between `<!-- bench:ID -->` and the next `<!-- /bench -->`.
  * The hardware is named below the table, unless the page already states it for the tables at that place.
- * @param {string} file @param {string} id @param {string} table @param {string} hardware
+ * @param {string} file
+ * @param {string} id
+ * @param {string} table
+ * @param {string} hardware
  */
 export function publish(file, id, table, hardware) {
   const page = readFileSync(file, 'utf8')

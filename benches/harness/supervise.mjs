@@ -1,12 +1,23 @@
-// Runs a step of a benchmark in a process group of its own, so that a crash or a hang costs no other benchmark its result.
+// Runs a step of a benchmark in a process group of its own, so that a crash or a hang costs no other benchmark its
+// result.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { fromRoot } from './tools.mjs'
 
 /**
- * @typedef {{ name: string, step: 'prepare' | 'measure', dist: string, baseline?: string, scale: number, smoke: boolean }} Job
- * @typedef {{ outcome: 'skipped' | 'failed', reason: string }} Problem
+ * @typedef {object} Job
+ * @property {string} name
+ * @property {'prepare' | 'measure'} step
+ * @property {string} dist
+ * @property {string} [baseline]
+ * @property {number} scale
+ * @property {boolean} smoke
+ *
+ * @typedef {object} Problem
+ * @property {'skipped' | 'failed'} outcome
+ * @property {string} reason
+ *
  * @typedef {Problem | { id: string, table: string }} Message from the step's process
  */
 
@@ -15,7 +26,9 @@ const GRACE_MS = 5000
 
 /**
  * Resolves when the step and all that it has started have ended, and its files are deleted.
- * @param {Job} job @param {number} secondsMax @param {(id: string, table: string) => void} onTable
+ * @param {Job} job
+ * @param {number} secondsMax
+ * @param {(id: string, table: string) => void} onTable
  * @returns {Promise<Problem | undefined>}
  */
 export async function supervise(job, secondsMax, onTable) {

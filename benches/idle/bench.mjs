@@ -35,7 +35,10 @@ export async function measure() {
   )
 }
 
-/** The % of a core that all of the browser's processes take. @param {(call: Call) => Promise<void>} start */
+/**
+ * The % of a core that all of the browser's processes take.
+ * @param {(call: Call) => Promise<void>} start
+ */
 async function loadAfter(start) {
   const browser = await openChromium()
   await start(callsOf(await browser.open()))

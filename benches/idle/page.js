@@ -3,10 +3,16 @@ import { NO_JOIN_DELAY, REPLICATED, createTopic } from '../harness/cluster.js'
 
 const topic = 'orders'
 
-/** Or the browser would collect them. @type {object[]} */
+/**
+ * Or the browser would collect them.
+ * @type {object[]}
+ */
 const kept = []
 
-/** @param {number} numPartitions @param {boolean} hasConsumer */
+/**
+ * @param {number} numPartitions
+ * @param {boolean} hasConsumer
+ */
 export async function cluster(numPartitions, hasConsumer) {
   const cluster = await createCluster({ ...REPLICATED, config: { ...REPLICATED.config, ...NO_JOIN_DELAY } })
   kept.push(cluster)

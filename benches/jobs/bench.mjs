@@ -6,7 +6,10 @@ import { Skip, job, nodePackage, progress, report, rounds, scratchFolder, sized 
 import { isInstalled, shell } from '../harness/tools.mjs'
 import { freePorts, start } from '../kafka/servers.mjs'
 
-/** @typedef {{ add(data: object): Promise<unknown>, work(handler: () => Promise<void>): { close(): Promise<void> }, counts(): Promise<object> }} System */
+/**
+ * @typedef {{ add(data: object): Promise<unknown>, work(handler: () => Promise<void>): { close(): Promise<void> },
+ *   counts(): Promise<object> }} System
+ */
 
 const [COUNT, CONCURRENCY] = [sized(10_000, 200), 100]
 const TEXT = 'x'.repeat(100)
@@ -53,7 +56,8 @@ export async function measure() {
     const seconds = [...(await redis.info('cpu')).matchAll(/used_cpu_(?:sys|user):(\S+)/g)]
     return seconds.reduce((sum, [, each]) => sum + each * 1e6, user + system)
   }
-  /** @type {{ step: typeof add, system: System, rate: number, cpu: number }[]} */ const results = []
+  /** @type {{ step: typeof add, system: System, rate: number, cpu: number }[]} */
+  const results = []
   for (const round of [0, ...rounds(5)]) {
     progress(round ? `round ${round}` : 'warming up')
     for (const system of round % 2 ? [bullmq, tabmq] : [tabmq, bullmq])
@@ -86,7 +90,10 @@ async function add(system) {
   await Promise.all(Array.from({ length: CONCURRENCY }, loop))
 }
 
-/** Ends when the server has recorded all jobs as done. @param {System} system */
+/**
+ * Ends when the server has recorded all jobs as done.
+ * @param {System} system
+ */
 async function work(system) {
   let handled = 0
   const worker = system.work(async () => void handled++)

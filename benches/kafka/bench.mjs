@@ -34,14 +34,20 @@ export async function measure() {
   await report('kafka', ['brokers', 'setup', 'write, records/s', 'of Kafka', 'read, records/s', 'of Kafka'], rows)
 }
 
-/** @param {string} address @returns {Setup} */
+/**
+ * @param {string} address
+ * @returns {Setup}
+ */
 const overTcp = (address) => (round) => {
   const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
   const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry })
   return writeAndRead(kafka, (bytes) => Buffer.from(bytes), round)
 }
 
-/** @param {number} brokers @returns {Promise<Record<string, Setup>>} */
+/**
+ * @param {number} brokers
+ * @returns {Promise<Record<string, Setup>>}
+ */
 async function startAll(brokers) {
   progress(`${brokers} broker(s): starting`)
   const apache = await startApacheKafka(brokers)
@@ -61,10 +67,17 @@ async function startAll(brokers) {
   }
 }
 
-/** The setups take turns, so that other load slows all of them. @param {number} replicas @param {Record<string, Setup>} setups */
+/**
+ * The setups take turns, so that other load slows all of them.
+ * @param {number} replicas
+ * @param {Record<string, Setup>} setups
+ */
 async function compare(replicas, setups) {
   let topics = 0
-  /** @param {string} name @param {number} batches */
+  /**
+   * @param {string} name
+   * @param {number} batches
+   */
   const run = (name, batches) => setups[name]({ topic: `speed-${topics++}`, replicas, batches })
   const names = Object.keys(setups)
   progress('warming up')

@@ -11,13 +11,20 @@ let stored
 /** @type {import('/sdk/index.js').Cluster} */
 let inMemory
 
-/** @param {import('/sdk/index.js').Cluster} cluster @param {Round} round */
+/**
+ * @param {import('/sdk/index.js').Cluster} cluster
+ * @param {Round} round
+ */
 function withKafkajs(cluster, round) {
   const kafka = new Kafka({ brokers: cluster.bootstrapServers(), socketFactory: cluster.socketFactory(), logLevel: 0 })
   return writeAndRead(kafka, (bytes) => Buffer.from(bytes), round)
 }
 
-/** Opens both clusters, and returns the TCP addresses of the stored one. @param {number} brokers @param {string} url */
+/**
+ * Opens both clusters, and returns the TCP addresses of the stored one.
+ * @param {number} brokers
+ * @param {string} url
+ */
 export async function open(brokers, url) {
   stored = await createCluster({ brokers, config: NO_JOIN_DELAY })
   inMemory = await createCluster({ brokers, config: NO_JOIN_DELAY, name: 'in-memory', storage: 'memory' })
@@ -30,7 +37,10 @@ export const kafkajs = (round) => withKafkajs(stored, round)
 /** @param {Round} round */
 export const kafkajsInMemory = (round) => withKafkajs(inMemory, round)
 
-/** The package's client has kafkajs's shape, and takes any Uint8Array. @param {Round} round */
+/**
+ * The package's client has kafkajs's shape, and takes any Uint8Array.
+ * @param {Round} round
+ */
 export function ownClient(round) {
   const kafka = /** @type {import('kafkajs').Kafka} */ (/** @type {unknown} */ (stored.kafka()))
   return writeAndRead(kafka, (bytes) => /** @type {Buffer} */ (bytes), round)

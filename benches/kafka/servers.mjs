@@ -13,8 +13,11 @@ import { fromRoot, shell } from '../harness/tools.mjs'
 const running = new Set()
 
 /**
- * Starts a program, and returns a function that gives what it has printed so far. That throws once the program has ended.
- * @param {string} program @param {string[]} args @param {Record<string, string>} [env]
+ * Starts a program, and returns a function that gives what it has printed so far. That throws once the program has
+ * ended.
+ * @param {string} program
+ * @param {string[]} args
+ * @param {Record<string, string>} [env]
  */
 export function start(program, args, env) {
   const child = spawn(program, args, { env: { ...process.env, ...env } })
@@ -36,14 +39,21 @@ export const stopAll = () =>
     ),
   )
 
-/** Runs the package's command, and returns the address that it prints. @param {string[]} args @param {RegExp} address */
+/**
+ * Runs the package's command, and returns the address that it prints.
+ * @param {string[]} args
+ * @param {RegExp} address
+ */
 export async function startTabmq(args, address, dist = job.dist) {
   const printed = start(process.execPath, [join(dist, 'sdk/cli.js'), ...args, '--port', '0'])
   await until(() => address.test(printed()))
   return String(address.exec(printed())?.[1])
 }
 
-/** Ports that were free a moment ago. @param {number} count */
+/**
+ * Ports that were free a moment ago.
+ * @param {number} count
+ */
 export async function freePorts(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
@@ -57,7 +67,11 @@ export function downloadApacheKafka() {
     throw new Skip('Apache Kafka needs a JDK 17 or later and Maven: install them.')
 }
 
-/** Each broker is a controller, too. Returns the address of the first. @param {number} brokers @param {string[]} [more] configs */
+/**
+ * Each broker is a controller, too. Returns the address of the first.
+ * @param {number} brokers
+ * @param {string[]} [more] configs
+ */
 export async function startApacheKafka(brokers, more = []) {
   const { connectKafka } = await nodePackage()
   const addresses = (await freePorts(2 * brokers)).map((port) => `127.0.0.1:${port}`)
@@ -84,8 +98,8 @@ export async function startApacheKafka(brokers, more = []) {
 }
 
 /**
- * Opens page.html. Not with Playwright: that copies each message of a WebSocket to its own process, which makes `attach` much
- * slower.
+ * Opens page.html. Not with Playwright: that copies each message of a WebSocket to its own process, which makes
+ * `attach` much slower.
  * @returns {Promise<import('../harness/browser.mjs').Call<typeof import('./page.js')>>}
  */
 export async function openTab() {

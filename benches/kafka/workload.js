@@ -12,8 +12,10 @@ const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
 
 /**
  * Writes batches to a new topic with one partition, each after the ack of the one before. Then reads them in a group.
- * @param {import('kafkajs').Kafka} kafka @param {(bytes: Uint8Array) => Buffer} toValue what this client sends for bytes
- * @param {Round} round @returns {Promise<Rates>}
+ * @param {import('kafkajs').Kafka} kafka
+ * @param {(bytes: Uint8Array) => Buffer} toValue what this client sends for bytes
+ * @param {Round} round
+ * @returns {Promise<Rates>}
  */
 export async function writeAndRead(kafka, toValue, { topic, replicas, batches, later = 0 }) {
   const [admin, producer] = [kafka.admin(), kafka.producer()]

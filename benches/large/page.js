@@ -3,10 +3,16 @@ import { SINGLE, createTopic, noise, timeOfReading } from '../harness/cluster.js
 import { timed } from '../harness/figures.js'
 
 const topic = 'large'
-/** Each send has a record for each partition. @param {number} partitions */
+/**
+ * Each send has a record for each partition.
+ * @param {number} partitions
+ */
 const recordsPerMb = (partitions) => Math.max(20, partitions)
 
-/** @param {number} megabytes @param {number} numPartitions */
+/**
+ * @param {number} megabytes
+ * @param {number} numPartitions
+ */
 export async function write(megabytes, numPartitions) {
   const cluster = await createCluster(SINGLE)
   await createTopic(cluster, topic, { numPartitions })
@@ -19,7 +25,10 @@ export async function write(megabytes, numPartitions) {
   return closing(cluster, ms)
 }
 
-/** @param {number} megabytes @param {number} partitions */
+/**
+ * @param {number} megabytes
+ * @param {number} partitions
+ */
 export async function read(megabytes, partitions) {
   const cluster = await createCluster(SINGLE)
   const consumer = cluster.kafka().consumer({ groupId: 'readers' })
@@ -31,7 +40,10 @@ export async function open() {
   return closing(await createCluster(SINGLE), performance.now() - begun)
 }
 
-/** @param {import('/sdk/index.js').Cluster} cluster @param {number} ms */
+/**
+ * @param {import('/sdk/index.js').Cluster} cluster
+ * @param {number} ms
+ */
 async function closing(cluster, ms) {
   const [{ memoryBytes }] = cluster.brokers()
   await cluster.close()

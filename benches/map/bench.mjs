@@ -15,15 +15,20 @@ export async function measure() {
   const call = callsOf(page)
   await call('build', CHAINS, RATE)
 
-  /** @param {string} hash @param {string} selector */
+  /**
+   * @param {string} hash
+   * @param {string} selector
+   */
   async function watch(hash, selector) {
     await page.evaluate((hash) => void (location.hash = hash), hash)
     await page.locator(selector).first().waitFor()
     await call('watch', SETTLE_MS)
     return call('watch', WATCH_MS)
   }
-  /** @type {Awaited<ReturnType<typeof watch>>[][]} */ const [play, map, playHandled, mapHandled] = [[], [], [], []]
-  /** @type {number[][]} */ const [heaps, nodes] = [[], []]
+  /** @type {Awaited<ReturnType<typeof watch>>[][]} */
+  const [play, map, playHandled, mapHandled] = [[], [], [], []]
+  /** @type {number[][]} */
+  const [heaps, nodes] = [[], []]
   for (const round of rounds(4)) {
     progress(`round ${round}`)
     play.push(await watch('#/play/orders0', '.pic-cell'))

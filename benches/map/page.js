@@ -2,7 +2,11 @@
 import { servicesOf } from '/js/views/services/index.js'
 import { until } from '../harness/figures.js'
 
-/** Each chain has a source, a service in the middle, and one at the end. @param {number} chains @param {number} rate of all sources */
+/**
+ * Each chain has a source, a service in the middle, and one at the end.
+ * @param {number} chains
+ * @param {number} rate of all sources
+ */
 export async function build(chains, rate) {
   const services = await servicesOf('kafka')
   const options = { partitions: 1 }
@@ -16,7 +20,10 @@ export async function build(chains, rate) {
   await until(() => services.counts().completed)
 }
 
-/** Gives each service in the middle a handler with state, or takes it away. @param {boolean} isWanted */
+/**
+ * Gives each service in the middle a handler with state, or takes it away.
+ * @param {boolean} isWanted
+ */
 export async function useHandlers(isWanted) {
   const services = await servicesOf('kafka')
   for (const one of services.list().filter(({ inputs, outputs }) => inputs.length && outputs.length)) {
@@ -28,7 +35,10 @@ export async function useHandlers(isWanted) {
   if (isWanted) await until(() => services.stateOf('payment0').rows.length)
 }
 
-/** Frames and messages per second. @param {number} ms */
+/**
+ * Frames and messages per second.
+ * @param {number} ms
+ */
 export async function watch(ms) {
   const services = await servicesOf('kafka')
   const [before, begun] = [services.counts(), performance.now()]

@@ -24,7 +24,11 @@ const MESSAGES = Array.from({ length: SEND_RECORDS }, (_, at) => ({
   value: randomBytes(RECORD_BYTES),
 }))
 
-/** @typedef {{ address: string, kafka: Kafka }} Target */
+/**
+ * @typedef {object} Target
+ * @property {string} address
+ * @property {Kafka} kafka
+ */
 
 const sendsOf = (/** @type {number} */ megabytes) => (megabytes * 1e6) / (SEND_RECORDS * RECORD_BYTES)
 
@@ -50,7 +54,13 @@ export async function measure() {
   await report('migrate', header, [...folders, ...snapshots])
 }
 
-/** @param {string} name @param {string} source @param {number} megabytes @param {Target} target @param {number} count of rounds */
+/**
+ * @param {string} name
+ * @param {string} source
+ * @param {number} megabytes
+ * @param {Target} target
+ * @param {number} count of rounds
+ */
 async function row(name, source, megabytes, target, count) {
   const results = []
   for (const round of rounds(count)) {
@@ -64,7 +74,11 @@ async function row(name, source, megabytes, target, count) {
   return [name, whole(megabytes), ...rates, spread(column(results, 'share'), ratio), memory]
 }
 
-/** A closed data folder in which each broker has all records. @param {number} brokers @param {number} megabytes */
+/**
+ * A closed data folder in which each broker has all records.
+ * @param {number} brokers
+ * @param {number} megabytes
+ */
 async function filled(brokers, megabytes) {
   progress(`filling a folder with ${megabytes} MB`)
   const dataDir = await scratchFolder()
@@ -76,14 +90,21 @@ async function filled(brokers, megabytes) {
   return dataDir
 }
 
-/** With `salvage`, which does not hold the file in memory. @param {string} dataDir */
+/**
+ * With `salvage`, which does not hold the file in memory.
+ * @param {string} dataDir
+ */
 async function snapshotOf(dataDir) {
   const file = join(await scratchFolder(), 'snapshot.zip')
   await (await nodePackage()).salvage({ dataDir, write: (bytes) => appendFileSync(file, bytes) })
   return file
 }
 
-/** In MB/s. Each send waits for the ack of the one before. @param {Target} target @param {number} megabytes */
+/**
+ * In MB/s. Each send waits for the ack of the one before.
+ * @param {Target} target
+ * @param {number} megabytes
+ */
 async function writeWithKafkajs(target, megabytes) {
   const [admin, producer] = [target.kafka.admin(), target.kafka.producer()]
   await Promise.all([admin.connect(), producer.connect()])
@@ -99,7 +120,12 @@ async function writeWithKafkajs(target, megabytes) {
   return (1000 * megabytes) / ms
 }
 
-/** The whole command, from its start to its exit. @param {string} source @param {number} megabytes @param {Target} target */
+/**
+ * The whole command, from its start to its exit.
+ * @param {string} source
+ * @param {number} megabytes
+ * @param {Target} target
+ */
 async function migrate(source, megabytes, target) {
   const command = [join(job.dist, 'sdk/cli.js'), 'migrate', source, '--to', target.address]
   const args = ['--require', fromRoot('benches/migrate/print-peak.cjs'), ...command]
@@ -113,7 +139,10 @@ async function migrate(source, megabytes, target) {
   return { rate: (1000 * megabytes) / ms, memory: (1024 * Number(/^peak (\d+)/m.exec(stdout)?.[1])) / 1e6 }
 }
 
-/** @param {Target} target @param {string} topic */
+/**
+ * @param {Target} target
+ * @param {string} topic
+ */
 async function recordsIn({ kafka }, topic) {
   const admin = kafka.admin()
   await admin.connect()
@@ -121,7 +150,10 @@ async function recordsIn({ kafka }, topic) {
   return offsets.reduce((sum, { high }) => sum + Number(high), 0)
 }
 
-/** @param {Target} target @param {string} topic */
+/**
+ * @param {Target} target
+ * @param {string} topic
+ */
 async function deleteTopic({ kafka }, topic) {
   const admin = kafka.admin()
   await admin.connect()

@@ -25,7 +25,10 @@ export async function measure() {
       results[at].push(await measureWith(partitions))
     }
   const rows = results.map((own, at) => {
-    /** The median, and the ratios to one partition. @param {keyof Figures} field */
+    /**
+     * The median, and the ratios to one partition.
+     * @param {keyof Figures} field
+     */
     const compared = (field, format = whole) => {
       const ratios = own.map((figures, round) => figures[field] / results[0][round][field])
       return [format(median(column(own, field))), at === 0 ? '' : spread(ratios, ratio)]
@@ -42,7 +45,11 @@ export async function measure() {
   await report('partitions', ['partitions', 'created, ms', ...ofOne], rows)
 }
 
-/** In a new profile. @param {number} partitions @returns {Promise<Figures>} */
+/**
+ * In a new profile.
+ * @param {number} partitions
+ * @returns {Promise<Figures>}
+ */
 async function measureWith(partitions) {
   const browser = await openChromium()
   const page = await browser.open()

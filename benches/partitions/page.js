@@ -9,10 +9,16 @@ const OPTIONS = { ...REPLICATED, config: { ...REPLICATED.config, ...NO_JOIN_DELA
 /** @type {import('/sdk/index.js').Cluster} */
 let cluster
 
-/** A record for each partition. @param {number} length */
+/**
+ * A record for each partition.
+ * @param {number} length
+ */
 const inEach = (length) => Array.from({ length }, (_, partition) => ({ partition, value: 'one' }))
 
-/** Returns the ms until the new topic's partitions have each acked a record. @param {number} numPartitions */
+/**
+ * Returns the ms until the new topic's partitions have each acked a record.
+ * @param {number} numPartitions
+ */
 export async function create(numPartitions) {
   cluster = await createCluster(OPTIONS)
   const producer = cluster.kafka().producer()
@@ -37,12 +43,19 @@ export const reopen = () =>
 /** @param {number} sends */
 export const throughput = (sends) => produceRate(cluster, topic, sends)
 
-/** The median ms from the send of a record to its consumer. @param {number} numPartitions @param {number} count */
+/**
+ * The median ms from the send of a record to its consumer.
+ * @param {number} numPartitions
+ * @param {number} count
+ */
 export async function latency(numPartitions, count) {
   const [producer, consumer] = [cluster.kafka().producer(), cluster.kafka().consumer({ groupId: 'readers' })]
   let missing = numPartitions + 1
   let arrived = () => {}
-  /** @param {import('/sdk/index.js').Message[]} messages @returns {Promise<number>} */
+  /**
+   * @param {import('/sdk/index.js').Message[]} messages
+   * @returns {Promise<number>}
+   */
   async function deliver(messages) {
     const begun = performance.now()
     /** @type {Promise<number>} */

@@ -6,12 +6,17 @@ const [SEND_RECORDS, RECORD_BYTES] = [1000, 100]
 
 const values = Array.from({ length: SEND_RECORDS }, () => noise(RECORD_BYTES))
 let keys = 0
-/** Records whose keys spread them over all partitions. @param {number} count */
+/**
+ * Records whose keys spread them over all partitions.
+ * @param {number} count
+ */
 export const keyed = (count) => values.slice(0, count).map((value) => ({ key: `${keys++}`, value }))
 
 /**
  * The records per second of consecutive sends.
- * @param {import('/sdk/index.js').Cluster} cluster @param {string} topic @param {number} sends
+ * @param {import('/sdk/index.js').Cluster} cluster
+ * @param {string} topic
+ * @param {number} sends
  */
 export async function produceRate(cluster, topic, sends) {
   const producer = cluster.kafka().producer()

@@ -11,13 +11,17 @@ const [PHOTOS, VIDEO_MB, BACKLOG] = [sized(50, 2), sized(1000, 20), sized(100_00
 export async function measure() {
   const folder = await scratchFolder()
   const photos = Array.from({ length: PHOTOS }, (_, at) => fileOf(join(folder, `${at}.jpg`), 3))
-  /** @type {Awaited<ReturnType<typeof withPhotos>>[][]} */ const [peer, own] = [[], []]
+  /** @type {Awaited<ReturnType<typeof withPhotos>>[][]} */
+  const [peer, own] = [[], []]
   for (const round of rounds(5)) {
     progress(`round ${round}`)
     for (const isPeer of round % 2 ? [true, false] : [false, true])
       (isPeer ? peer : own).push(await withPhotos(isPeer, photos))
   }
-  /** @param {string} title @param {keyof (typeof own)[0]} field */
+  /**
+   * @param {string} title
+   * @param {keyof (typeof own)[0]} field
+   */
   const row = (title, field) => [title, ...[peer, own].map((all) => whole(median(all.map((one) => one[field]))))]
   const rates = own.map(({ addMs }, at) => peer[at].addMs / addMs)
   const reopenings = own.map(({ fullMs, emptyMs }) => fullMs / emptyMs)
@@ -43,7 +47,10 @@ export async function measure() {
   )
 }
 
-/** @param {string} path @param {number} megabytes */
+/**
+ * @param {string} path
+ * @param {number} megabytes
+ */
 function fileOf(path, megabytes) {
   for (let written = 0; written < megabytes; written++) appendFileSync(path, randomBytes(1e6))
   return path
@@ -51,7 +58,9 @@ function fileOf(path, megabytes) {
 
 /**
  * Opens a queue in a new profile, in a page where the user has picked these files.
- * @template T @param {boolean} isPeer @param {string[]} files
+ * @template T
+ * @param {boolean} isPeer
+ * @param {string[]} files
  * @param {(tab: { call: import('../harness/browser.mjs').Call<typeof import('./page.js')>, openMb: number,
  *   page: import('playwright-core').Page, pick: () => Promise<void>, memory: () => number }) => Promise<T>} work
  */
@@ -68,7 +77,8 @@ async function inTab(isPeer, files, work) {
   const processes = await browser.processes()
   const memory = () => processes.reduce((sum, { id }) => sum + megabytes(id), 0)
   const before = memory()
-  /** @type {Parameters<typeof work>[0]['call']} */ const call = callsOf(page)
+  /** @type {Parameters<typeof work>[0]['call']} */
+  const call = callsOf(page)
   await call('open', isPeer)
   await page.requestGC()
   const result = await work({ call, page, pick, memory, openMb: memory() - before })
@@ -76,7 +86,10 @@ async function inTab(isPeer, files, work) {
   return result
 }
 
-/** @param {boolean} isPeer @param {string[]} photos */
+/**
+ * @param {boolean} isPeer
+ * @param {string[]} photos
+ */
 const withPhotos = (isPeer, photos) =>
   inTab(isPeer, photos, async ({ call, page, pick, openMb }) => {
     let count = 1
@@ -100,7 +113,10 @@ const withPhotos = (isPeer, photos) =>
     return { openMb, emptyMs, addMs, fullMs: await reopen() }
   })
 
-/** @param {boolean} isPeer @param {string} video */
+/**
+ * @param {boolean} isPeer
+ * @param {string} video
+ */
 const withVideo = (isPeer, video) =>
   inTab(isPeer, [video], async ({ call, page, pick, memory }) => {
     await pick()
@@ -112,7 +128,10 @@ const withVideo = (isPeer, video) =>
     return { adding, checking: { ...checking, frameMs } }
   })
 
-/** @param {() => number} memory @param {() => Promise<unknown>} work */
+/**
+ * @param {() => number} memory
+ * @param {() => Promise<unknown>} work
+ */
 async function withPeak(memory, work) {
   // From the lowest point so far, since the browser may still be freeing what it has needed earlier.
   let [least, riseMb] = [memory(), 0]
@@ -126,7 +145,10 @@ async function withPeak(memory, work) {
   return { ms, riseMb }
 }
 
-/** 0 for a process that has ended. @param {number} pid */
+/**
+ * 0 for a process that has ended.
+ * @param {number} pid
+ */
 function megabytes(pid) {
   try {
     return (Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024) / 1e6

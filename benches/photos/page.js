@@ -2,8 +2,10 @@
 
 /** @typedef {{ add(file: Blob): Promise<unknown>, count(): Promise<number> }} Queue */
 
-/** @type {Queue} */ let queue
-/** @type {import('/sdk/jobs.js').Jobs<{ file?: Blob }>} */ let jobs
+/** @type {Queue} */
+let queue
+/** @type {import('/sdk/jobs.js').Jobs<{ file?: Blob }>} */
+let jobs
 
 /** @returns {Promise<Queue>} */
 async function openTabmq() {
@@ -20,7 +22,11 @@ async function openPeer() {
   const opening = indexedDB.open('queue')
   opening.onupgradeneeded = () => opening.result.createObjectStore('jobs', { autoIncrement: true })
   await new Promise((resolve) => (opening.onsuccess = resolve))
-  /** @template T @param {(store: IDBObjectStore) => IDBRequest<T>} ask @returns {Promise<T>} */
+  /**
+   * @template T
+   * @param {(store: IDBObjectStore) => IDBRequest<T>} ask
+   * @returns {Promise<T>}
+   */
   const transact = (ask) =>
     new Promise((resolve, reject) => {
       const transaction = opening.result.transaction('jobs', 'readwrite', { durability: 'strict' })
@@ -34,7 +40,10 @@ async function openPeer() {
   }
 }
 
-/** Resolves with the number of waiting jobs, when one more is stored. @param {boolean} isPeer */
+/**
+ * Resolves with the number of waiting jobs, when one more is stored.
+ * @param {boolean} isPeer
+ */
 export async function open(isPeer) {
   queue = await (isPeer ? openPeer() : openTabmq())
   await queue.add(new Blob(['a']))
@@ -58,7 +67,10 @@ export async function check() {
   return longest
 }
 
-/** Resolves with the ms of the first limited list and the first `cancel`. @param {number} count of waiting jobs */
+/**
+ * Resolves with the ms of the first limited list and the first `cancel`.
+ * @param {number} count of waiting jobs
+ */
 export async function backlog(count) {
   const ids = await Promise.all(Array.from({ length: count }, () => jobs.add({})))
   const times = []

@@ -1,4 +1,5 @@
-// The same amqplib with RabbitMQ's classic queue and with tabmq, in Node and in a tab. Then the same rhea, with a data folder.
+// The same amqplib with RabbitMQ's classic queue and with tabmq, in Node and in a tab. Then the same rhea, with a data
+// folder.
 //
 // The publisher and the consumer have a connection each. The backlog's "memory" is the anonymous memory of the tab's
 // process after a garbage collection. It includes the client, the broker and the queue server.
@@ -33,13 +34,22 @@ export async function measure() {
   await backlog()
 }
 
-/** @param {string} url @returns {Setup} */
+/**
+ * @param {string} url
+ * @returns {Setup}
+ */
 const overTcp = (url) => workload(() => amqplib.connect(url, { noDelay: true }), Buffer)
 
-/** @param {string[]} flags @param {string} [dist] */
+/**
+ * @param {string[]} flags
+ * @param {string} [dist]
+ */
 const startQueues = (flags, dist) => startTabmq([...flags, '--amqp-port', '0'], /(amqp:\/\/\S+)\s/, dist)
 
-/** @param {number} brokers @param {string} [dist] */
+/**
+ * @param {number} brokers
+ * @param {string} [dist]
+ */
 export const inNode = async (brokers, dist) => overTcp(await startQueues(['--brokers', `${brokers}`], dist))
 
 /** @param {number} brokers */
@@ -62,9 +72,13 @@ async function inTab(brokers) {
   return { browser, page, setup, reload }
 }
 
-/** The rates of each kind of work, round by round. They take turns, so that other load slows all. @param {(() => Promise<number>)[]} works */
+/**
+ * The rates of each kind of work, round by round. They take turns, so that other load slows all.
+ * @param {(() => Promise<number>)[]} works
+ */
 async function inTurns(works) {
-  /** @type {number[][]} */ const rates = works.map(() => [])
+  /** @type {number[][]} */
+  const rates = works.map(() => [])
   for (const round of [0, ...rounds(3)]) {
     progress(round ? `round ${round}` : 'warming up')
     for (const [at, work] of works.entries()) rates[at].push(await work())

@@ -1,4 +1,5 @@
-// The work that RabbitMQ and tabmq get from rhea, over AMQP 1.0: durable messages with their outcomes, and a credit of 100.
+// The work that RabbitMQ and tabmq get from rhea, over AMQP 1.0: durable messages with their outcomes, and a credit
+// of 100.
 import { once } from 'node:events'
 import rhea from 'rhea'
 import { timed } from '../harness/figures.js'
@@ -33,7 +34,13 @@ export const consume = (connection, source, count) =>
     })
   })
 
-/** Messages per second. @param {Work} work @param {string} url @param {string} queue @param {number} count */
+/**
+ * Messages per second.
+ * @param {Work} work
+ * @param {string} url
+ * @param {string} queue
+ * @param {number} count
+ */
 export async function rateOf(work, url, queue, count) {
   const { hostname: host, port } = new URL(url)
   const options = { username: 'guest', password: 'guest', tcp_no_delay: true, reconnect: false }

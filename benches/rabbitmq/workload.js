@@ -1,4 +1,5 @@
-// The work that RabbitMQ and tabmq get from amqplib: persistent messages, confirms, and a consumer with a prefetch of 100.
+// The work that RabbitMQ and tabmq get from amqplib: persistent messages, confirms, and a consumer with a prefetch
+// of 100.
 
 /** @typedef {import('amqplib').ChannelModel} Connection */
 /**
@@ -14,7 +15,10 @@ export const [PREFETCH, UNCONFIRMED, BODY_BYTES] = [100, 1000, 1024]
 /** Random bytes, because the browser compresses others before it stores them. */
 export const NOISE = crypto.getRandomValues(new Uint8Array(65536))
 
-/** @param {Connection} connection @param {Round} round */
+/**
+ * @param {Connection} connection
+ * @param {Round} round
+ */
 async function declare(connection, { queues = 1, name = 'speed' }) {
   const channel = await connection.createChannel()
   const names = Array.from({ length: queues }, (_, at) => `${name}-${at}`)
@@ -23,7 +27,12 @@ async function declare(connection, { queues = 1, name = 'speed' }) {
   return names
 }
 
-/** @param {Connection} connection @param {BufferConstructor} Bytes @param {string[]} names @param {Round} round */
+/**
+ * @param {Connection} connection
+ * @param {BufferConstructor} Bytes
+ * @param {string[]} names
+ * @param {Round} round
+ */
 async function publish(connection, Bytes, names, { count, unconfirmed = UNCONFIRMED, bytes = BODY_BYTES }) {
   const channel = await connection.createConfirmChannel()
   let [sent, confirmed] = [0, 0]
@@ -42,12 +51,18 @@ async function publish(connection, Bytes, names, { count, unconfirmed = UNCONFIR
   await channel.close()
 }
 
-/** Resolves when the consumers run. @param {Connection} connection @param {string[]} names @param {number} count */
+/**
+ * Resolves when the consumers run.
+ * @param {Connection} connection
+ * @param {string[]} names
+ * @param {number} count
+ */
 async function consume(connection, names, count) {
   const channel = await connection.createChannel()
   await channel.prefetch(PREFETCH)
   let received = 0
-  /** @type {(value: null) => void} */ let finish
+  /** @type {(value: null) => void} */
+  let finish
   const done = new Promise((resolve) => (finish = resolve))
   for (const queue of names)
     await channel.consume(queue, (message) => {
@@ -58,9 +73,15 @@ async function consume(connection, names, count) {
   return { done, channel }
 }
 
-/** @param {() => Promise<Connection>} connect @param {BufferConstructor} Bytes */
+/**
+ * @param {() => Promise<Connection>} connect
+ * @param {BufferConstructor} Bytes
+ */
 export const workload = (connect, Bytes) => ({
-  /** Publishes and consumes at the same time, and returns messages per second. @param {Round} round */
+  /**
+   * Publishes and consumes at the same time, and returns messages per second.
+   * @param {Round} round
+   */
   async flow(round) {
     const [sender, receiver] = [await connect(), await connect()]
     const names = await declare(sender, round)
@@ -72,13 +93,19 @@ export const workload = (connect, Bytes) => ({
     await Promise.all([sender.close(), receiver.close()])
     return rate
   },
-  /** Publishes only. @param {Round} round */
+  /**
+   * Publishes only.
+   * @param {Round} round
+   */
   async fill(round) {
     const sender = await connect()
     await publish(sender, Bytes, await declare(sender, round), round)
     await sender.close()
   },
-  /** Consumes only. @param {Round} round */
+  /**
+   * Consumes only.
+   * @param {Round} round
+   */
   async empty(round) {
     const receiver = await connect()
     const { done, channel } = await consume(receiver, await declare(receiver, round), round.count)

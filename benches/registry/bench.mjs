@@ -1,7 +1,8 @@
 // The schema registry beside a bare Node HTTP server, and `tabmq consume` beside Kafka's console consumer.
 //
-// The schemas are Avro records of 10 fields, which are written straight to `_schemas`. The extra memory is the difference
-// between the resident sets of two `tabmq` commands that store those records, of which one has served the lookups.
+// The schemas are Avro records of 10 fields, which are written straight to `_schemas`. The extra memory is the
+// difference between the resident sets of two `tabmq` commands that store those records, of which one has served the
+// lookups.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -58,7 +59,11 @@ export async function measure() {
   )
 }
 
-/** The cells of two medians and their ratio. @param {() => Promise<number>} other @param {() => Promise<number>} tabmq */
+/**
+ * The cells of two medians and their ratio.
+ * @param {() => Promise<number>} other
+ * @param {() => Promise<number>} tabmq
+ */
 async function inTurns(other, tabmq) {
   const results = []
   for (const round of rounds(3)) {
@@ -80,7 +85,10 @@ function schemaRecord(id) {
   }
 }
 
-/** Starts one broker, with the schemas and one order. @param {string[]} flags */
+/**
+ * Starts one broker, with the schemas and one order.
+ * @param {string[]} flags
+ */
 async function filled(...flags) {
   const printed = start(process.execPath, [COMMAND, '--brokers', '1', '--port', '0', ...flags])
   await until(() => /^ready$/m.test(printed()))
@@ -96,7 +104,11 @@ async function filled(...flags) {
   return { address, megabytes: () => (1024 * Number(execFileSync('ps', ['-o', 'rss=', '-p', `${printed.pid}`]))) / 1e6 }
 }
 
-/** From the start of a consumer until it prints the order. @param {string} program @param {string[]} args */
+/**
+ * From the start of a consumer until it prints the order.
+ * @param {string} program
+ * @param {string[]} args
+ */
 async function firstRecordMs(program, ...args) {
   const begun = performance.now()
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] })

@@ -1,4 +1,5 @@
-// Node's HTTP clients are slower than its server, so this one pipelines requests on plain sockets and only counts status lines.
+// Node's HTTP clients are slower than its server, so this one pipelines requests on plain sockets and only counts
+// status lines.
 import { connect } from 'node:net'
 import { timed } from '../harness/figures.js'
 
@@ -8,7 +9,9 @@ const OK = 'HTTP/1.1 200'
 
 /**
  * Looks up the ids from 1 to `ids` in turn. `busy` is the share of one core that this process used.
- * @param {number} port @param {number} ids @param {number} lookups
+ * @param {number} port
+ * @param {number} ids
+ * @param {number} lookups
  */
 export async function lookUp(port, ids, lookups) {
   let sent = 0

@@ -16,7 +16,8 @@ export async function measure() {
   const browser = await openChromium()
   /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
   const call = callsOf(await browser.open())
-  /** @type {{ js: number[], rust: number[] }[]} */ const results = []
+  /** @type {{ js: number[], rust: number[] }[]} */
+  const results = []
   for (const round of [0, ...rounds(7)]) {
     progress(round === 0 ? 'warming up' : `round ${round}`)
     const times = { js: await call('inJavaScript', batches, RECORDS), rust: await call('inRust', batches, RECORDS) }

@@ -3,7 +3,12 @@ import { createCluster } from '/sdk/index.js'
 const VALUE = crypto.getRandomValues(new Uint8Array(100))
 const GLUE = '/dist-test/bench-rust/workload.js'
 
-/** The ms for writing and for reading. @param {number} batches @param {number} records @returns {Promise<number[]>} */
+/**
+ * The ms for writing and for reading.
+ * @param {number} batches
+ * @param {number} records
+ * @returns {Promise<number[]>}
+ */
 export async function inRust(batches, records) {
   const glue = await import(GLUE)
   await glue.default()

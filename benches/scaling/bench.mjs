@@ -8,9 +8,14 @@ import { openCluster } from '../harness/node-cluster.mjs'
  * @typedef {object} Row
  * @property {string} name
  * @property {number} count the smaller one
- * @property {(cluster: Cluster, count: number) => Promise<() => Promise<unknown>>} prepare returns the work that is measured
+ * @property {(cluster: Cluster, count: number) => Promise<() => Promise<unknown>>} prepare returns the work that is
+ *   measured
  */
-/** @typedef {{ ms: number, cpuMs: number }} Cost */
+/**
+ * @typedef {object} Cost
+ * @property {number} ms
+ * @property {number} cpuMs
+ */
 
 const HOUR_MS = 3_600_000
 /** A prime that divides none of the counts. Its multiples visit all numbers below a count, out of order. */

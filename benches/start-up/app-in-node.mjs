@@ -1,4 +1,5 @@
-// Runs one of apps.js in a new process, and prints its time in ms. The arguments are the job, the app and the number of brokers.
+// Runs one of apps.js in a new process, and prints its time in ms. The arguments are the job, the app and the number of
+// brokers.
 import { timed } from '../harness/figures.js'
 import { jobsPackage, nodePackage } from '../harness/job.mjs'
 import { APPS } from './apps.js'

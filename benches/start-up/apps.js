@@ -1,4 +1,5 @@
-// Small apps for a page or for Node. Each imports what it needs, and resolves when it has stored something or can take a client.
+// Small apps for a page or for Node. Each imports what it needs, and resolves when it has stored something or can take
+// a client.
 
 /**
  * The package's entry points.

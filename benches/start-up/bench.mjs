@@ -1,4 +1,5 @@
-// How long three brokers take to be ready: in a tab, on the first visit of the page, and in Node. first-write.mjs has the second table.
+// How long three brokers take to be ready: in a tab, on the first visit of the page, and in Node. first-write.mjs has
+// the second table.
 import { execFileSync } from 'node:child_process'
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, spread } from '../harness/figures.js'

@@ -1,6 +1,8 @@
-// Ten kinds of start, each from the import of the package until the app has stored something, or until its port is open.
+// Ten kinds of start, each from the import of the package until the app has stored something, or until its port is
+// open.
 //
-// A first visit is a new origin in a running browser, and a later visit is a reload of it. Node has a new process each time.
+// A first visit is a new origin in a running browser, and a later visit is a reload of it. Node has a new process each
+// time.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'

@@ -56,7 +56,11 @@ export async function measure() {
   await report('stores-rates', ['records/s', ...COLUMNS], rates)
 }
 
-/** The median of the rounds' ratios. @param {number[]} theirs @param {number[]} ours */
+/**
+ * The median of the rounds' ratios.
+ * @param {number[]} theirs
+ * @param {number[]} ours
+ */
 const quotient = (theirs, ours) => ratio(median(ours.map((rate, at) => rate / theirs[at])))
 
 /** @param {(typeof ENGINES)[number]} engine */
@@ -73,9 +77,15 @@ async function measureWith(engine) {
     for (const [size, bytes] of Object.entries(SIZES)) {
       progress(`${engine}, round ${round}, ${size}`)
       for (const [store] of STORES) {
-        /** @param {number} batch @param {number} outstanding */
+        /**
+         * @param {number} batch
+         * @param {number} outstanding
+         */
         const run = (batch, outstanding) => call(store, { bytes, batch, outstanding, ms: sized(400, 20) })
-        /** @param {string} column @param {number} rate */
+        /**
+         * @param {string} column
+         * @param {number} rate
+         */
         const note = (column, rate) => {
           const key = `${size} ${store} ${column}`
           results.set(key, [...(results.get(key) ?? []), rate])

@@ -4,7 +4,10 @@
 
 const LOG = 'log'
 
-/** One `put` for each record. @returns {Promise<Store>} */
+/**
+ * One `put` for each record.
+ * @returns {Promise<Store>}
+ */
 export const openRecords = () => open('records', 5000)
 
 /**
@@ -25,7 +28,11 @@ export async function openChunks() {
   }
 }
 
-/** @param {string} name @param {number} valuesPerRead @returns {Promise<Store>} */
+/**
+ * @param {string} name
+ * @param {number} valuesPerRead
+ * @returns {Promise<Store>}
+ */
 async function open(name, valuesPerRead) {
   const opening = indexedDB.open(name)
   opening.onupgradeneeded = () => opening.result.createObjectStore(LOG)
@@ -55,14 +62,21 @@ async function open(name, valuesPerRead) {
   }
 }
 
-/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
+/**
+ * @template T
+ * @param {IDBRequest<T>} request
+ * @returns {Promise<T>}
+ */
 const resultOf = (request) =>
   new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result)
     request.onerror = () => reject(request.error)
   })
 
-/** Each value follows its length, which has four bytes. @param {Uint8Array[]} values */
+/**
+ * Each value follows its length, which has four bytes.
+ * @param {Uint8Array[]} values
+ */
 function pack(values) {
   const chunk = new Uint8Array(values.reduce((size, value) => size + 4 + value.length, 0))
   const view = new DataView(chunk.buffer)
@@ -75,7 +89,10 @@ function pack(values) {
   return chunk
 }
 
-/** @param {Uint8Array} chunk @param {Uint8Array[]} values gets its values */
+/**
+ * @param {Uint8Array} chunk
+ * @param {Uint8Array[]} values gets its values
+ */
 function unpack(chunk, values) {
   const view = new DataView(chunk.buffer, chunk.byteOffset)
   for (let at = 0; at < chunk.length;) {

@@ -7,7 +7,12 @@ import { writeAndRead } from './workload.js'
 
 const worker = new Worker(new URL('worker.js', import.meta.url), { type: 'module' })
 
-/** @template T @param {string} name @param {unknown} [argument] @returns {Promise<T>} */
+/**
+ * @template T
+ * @param {string} name
+ * @param {unknown} [argument]
+ * @returns {Promise<T>}
+ */
 const inWorker = (name, argument) =>
   new Promise((resolve, reject) => {
     worker.onmessage = ({ data }) => (data.error ? reject(new Error(data.error)) : resolve(data.result))
@@ -18,7 +23,10 @@ const inWorker = (name, argument) =>
 /** @type {Measure} */
 export const records = async (load) => writeAndRead(await openRecords(), load)
 
-/** The records begin and end in the page, as those of tabmq do. @type {Measure} */
+/**
+ * The records begin and end in the page, as those of tabmq do.
+ * @type {Measure}
+ */
 export async function chunks(load) {
   await inWorker('open')
   /** @type {import('./workload.js').Store} */
@@ -30,7 +38,10 @@ export async function chunks(load) {
   return writeAndRead(store, load)
 }
 
-/** The records begin and end in the worker. @type {Measure} */
+/**
+ * The records begin and end in the worker.
+ * @type {Measure}
+ */
 export const sqlite = (load) => inWorker('sqlite', load)
 
 /** @type {Measure} */

@@ -4,7 +4,10 @@ import { SINGLE, createTopic } from '../harness/cluster.js'
 
 const topic = 'log'
 
-/** @param {import('/sdk/index.js').ClusterOptions} [options] @returns {Promise<import('./workload.js').Store>} */
+/**
+ * @param {import('/sdk/index.js').ClusterOptions} [options]
+ * @returns {Promise<import('./workload.js').Store>}
+ */
 export async function openTabmq(options) {
   const cluster = await createCluster({ ...SINGLE, ...options })
   await createTopic(cluster, topic)

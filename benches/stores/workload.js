@@ -8,15 +8,19 @@ import { noise } from '../harness/cluster.js'
  * @property {() => Promise<Uint8Array[]>} readAll in the order of writing
  * @property {() => unknown} destroy
  *
- * @typedef {{ bytes: number, batch: number, outstanding: number, ms: number }} Load `batch` records in each write, of which
- *   `outstanding` wait for their commit at once
+ * @typedef {{ bytes: number, batch: number, outstanding: number, ms: number }} Load `batch` records in each write, of
+ *   which `outstanding` wait for their commit at once
  * @typedef {{ write: number, read: number }} Rates records per second
  */
 
 /** Different values, so that no store gains by compressing. A multiple of every batch's size. */
 const VALUES = 16_000
 
-/** @param {Store} store which is destroyed afterwards @param {Load} load @returns {Promise<Rates>} */
+/**
+ * @param {Store} store which is destroyed afterwards
+ * @param {Load} load
+ * @returns {Promise<Rates>}
+ */
 export async function writeAndRead(store, { bytes, batch, outstanding, ms }) {
   const values = Array.from({ length: VALUES }, () => noise(bytes))
   const pending = []
@@ -41,7 +45,10 @@ export async function writeAndRead(store, { bytes, batch, outstanding, ms }) {
   return { write: (1000 * (count - batch)) / (written - begun), read: (1000 * count) / (read - written) }
 }
 
-/** @param {Uint8Array} one @param {Uint8Array} other */
+/**
+ * @param {Uint8Array} one
+ * @param {Uint8Array} other
+ */
 function areEqual(one, other) {
   for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false
   return one.length === other.length

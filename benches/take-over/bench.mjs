@@ -27,7 +27,11 @@ export async function measure() {
   await report('take-over', ['the owner is', 'another tab is the owner, ms', 'all tabs have acks again, ms'], rows)
 }
 
-/** @param {Browser} browser @param {string} name of the cluster @param {boolean} isFirst */
+/**
+ * @param {Browser} browser
+ * @param {string} name of the cluster
+ * @param {boolean} isFirst
+ */
 async function openTab(browser, name, isFirst) {
   const page = await browser.open()
   /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
@@ -36,7 +40,11 @@ async function openTab(browser, name, isFirst) {
   return { page, call }
 }
 
-/** @param {Browser} browser @param {string} name of a new cluster @param {(typeof ENDINGS)[number]} ending */
+/**
+ * @param {Browser} browser
+ * @param {string} name of a new cluster
+ * @param {(typeof ENDINGS)[number]} ending
+ */
 async function replaceOwner(browser, name, ending) {
   const earlier = new Map((await browser.processes()).map(({ id, cpuTime }) => [id, cpuTime]))
   const owner = await openTab(browser, name, true)

@@ -10,7 +10,11 @@ let acks = 0
 /** @type {Error | undefined} */
 let failure
 
-/** Opens or joins the cluster, and sends small batches for as long as the tab lives. @param {string} name @param {boolean} isFirst */
+/**
+ * Opens or joins the cluster, and sends small batches for as long as the tab lives.
+ * @param {string} name
+ * @param {boolean} isFirst
+ */
 export async function produce(name, isFirst) {
   cluster = await createCluster({ ...REPLICATED, name })
   if (isFirst) await createTopic(cluster, topic, { numPartitions: 3 })
@@ -24,7 +28,10 @@ export async function produce(name, isFirst) {
 
 export const role = () => cluster.role
 
-/** Resolves when this many more sends are acked. @param {number} count */
+/**
+ * Resolves when this many more sends are acked.
+ * @param {number} count
+ */
 export async function moreAcks(count) {
   const wanted = acks + count
   await until(() => acks >= wanted || failure)

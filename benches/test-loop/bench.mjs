@@ -1,7 +1,7 @@
 // What each test of a suite takes in Node, and calls that tests repeat.
 //
-// A test resets the cluster, subscribes, sends one message, awaits `drained`, and disconnects. Its figure is the median of the
-// later half of the tests on one cluster. Each row has a new cluster in each round.
+// A test resets the cluster, subscribes, sends one message, awaits `drained`, and disconnects. Its figure is the median
+// of the later half of the tests on one cluster. Each row has a new cluster in each round.
 import amqp from 'amqplib'
 import { Kafka, logLevel } from 'kafkajs'
 import { median, spread, timed } from '../harness/figures.js'

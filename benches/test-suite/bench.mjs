@@ -1,10 +1,12 @@
 // A suite of 100 tests of a kafkajs app, from the start of the broker to the end of the last test.
 //
-// Each test starts the app, sends an order, waits until the app has committed it, checks the invoice, and stops the app. With a
-// new topic and group for each test, both brokers run in a process of their own and get the same calls of kafkajs.
+// Each test starts the app, sends an order, waits until the app has committed it, checks the invoice, and stops the
+// app. With a new topic and group for each test, both brokers run in a process of their own and get the same calls of
+// kafkajs.
 //
-// Apache Kafka has the settings that its test containers have: one broker that is its own controller, one partition for each internal
-// topic, and group.initial.rebalance.delay.ms=0. It runs without Docker, and its start includes formatting its folder.
+// Apache Kafka has the settings that its test containers have: one broker that is its own controller, one partition for
+// each internal topic, and group.initial.rebalance.delay.ms=0. It runs without Docker, and its start includes
+// formatting its folder.
 import assert from 'node:assert/strict'
 import { figure, timed, until } from '../harness/figures.js'
 import { nodePackage, progress, report, sized } from '../harness/job.mjs'

@@ -29,7 +29,11 @@ export async function measure() {
   await Promise.all([browser.close(), stopAll()])
 }
 
-/** Runs `npx tabmq` with one broker. @param {string[]} args @param {string} dist */
+/**
+ * Runs `npx tabmq` with one broker.
+ * @param {string[]} args
+ * @param {string} dist
+ */
 async function serve(args, dist = job.dist) {
   const printed = start(process.execPath, [join(dist, 'sdk/cli.js'), '--port', '0', '--amqp-port', '0', ...args])
   await until(() => /^ready$/m.test(printed()))
@@ -39,7 +43,10 @@ async function serve(args, dist = job.dist) {
   return { pageUrl, broker, ...workload(() => amqplib.connect(amqpUrl, { noDelay: true }), Buffer) }
 }
 
-/** @param {Page} page @param {Awaited<ReturnType<typeof serve>>} watched */
+/**
+ * @param {Page} page
+ * @param {Awaited<ReturnType<typeof serve>>} watched
+ */
 async function throughput(page, watched) {
   const [plain, other] = [await serve([]), job.baseline && (await serve([], job.baseline))]
   async function withViewer() {
@@ -77,7 +84,10 @@ async function throughput(page, watched) {
   )
 }
 
-/** @param {Page} page @param {Awaited<ReturnType<typeof serve>>} server */
+/**
+ * @param {Page} page
+ * @param {Awaited<ReturnType<typeof serve>>} server
+ */
 async function scrolling(page, server) {
   progress('filling a queue and a topic')
   await server.fill({ count: BACKLOG, name: 'scroll', bytes: 100 })
@@ -115,7 +125,10 @@ async function scrolling(page, server) {
   )
 }
 
-/** Turns the wheel above the list as fast as the page takes it. @param {Page} page */
+/**
+ * Turns the wheel above the list as fast as the page takes it.
+ * @param {Page} page
+ */
 async function scroll(page) {
   await page.hover('.virtual')
   const frames = page.evaluate(async (ms) => {

@@ -36,7 +36,10 @@ export async function measure() {
   await report('transactions', header, rows)
 }
 
-/** @param {string} cluster @param {import('./workload.js').Rates[]} results */
+/**
+ * @param {string} cluster
+ * @param {import('./workload.js').Rates[]} results
+ */
 function row(cluster, results) {
   const transactions = results.map(({ transactional, plain }) => transactional / plain)
   const shares = results.map(({ share, group }) => share / group)

@@ -5,11 +5,16 @@ import { timed } from '../harness/figures.js'
 const [BATCH_RECORDS, RECORD_BYTES, TRANSACTIONS] = [1000, 100, 20]
 
 /**
- * @typedef {{ brokers: number, batches: number, rounds: number }} Plan `batches` are sent plainly, and read by each group
+ * @typedef {{ brokers: number, batches: number, rounds: number }} Plan `batches` are sent plainly, and read by each
+ *   group
  * @typedef {Record<'plain' | 'transactional' | 'group' | 'share', number>} Rates records per second
  */
 
-/** @param {typeof import('/sdk/index.js').createCluster} createCluster @param {Plan} plan @returns {Promise<Rates[]>} */
+/**
+ * @param {typeof import('/sdk/index.js').createCluster} createCluster
+ * @param {Plan} plan
+ * @returns {Promise<Rates[]>}
+ */
 export async function compare(createCluster, { brokers, batches, rounds }) {
   const cluster = await createCluster({ brokers, config: NO_JOIN_DELAY })
   // So that the code is compiled, and the coordinators have their topics.
@@ -20,7 +25,11 @@ export async function compare(createCluster, { brokers, batches, rounds }) {
   return results
 }
 
-/** @param {import('/sdk/index.js').Cluster} cluster @param {string} topic @param {number} batches */
+/**
+ * @param {import('/sdk/index.js').Cluster} cluster
+ * @param {string} topic
+ * @param {number} batches
+ */
 async function round(cluster, topic, batches) {
   const kafka = cluster.kafka()
   const [admin, producer, inTransactions] = [
@@ -44,7 +53,11 @@ async function round(cluster, topic, batches) {
   return { plain, transactional, group: (1000 * count) / groupMs, share: (1000 * count) / shareMs }
 }
 
-/** Sends one batch more than it measures: the first opens the connections. @param {number} batches @param {() => unknown} send */
+/**
+ * Sends one batch more than it measures: the first opens the connections.
+ * @param {number} batches
+ * @param {() => unknown} send
+ */
 async function rateOfSending(batches, send) {
   await send()
   const ms = await timed(async () => {

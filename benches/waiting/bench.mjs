@@ -1,7 +1,8 @@
-// What clients cost in Node while they wait: the processor time of an idle app, and the requests while a broker is down.
+// What clients cost in Node while they wait: the processor time of an idle app, and the requests while a broker is
+// down.
 //
-// The CPU time is that of all threads of this process, so it includes the brokers and the clients. Requests are those that the
-// running brokers have answered, also each other's.
+// The CPU time is that of all threads of this process, so it includes the brokers and the clients. Requests are those
+// that the running brokers have answered, also each other's.
 import amqp from 'amqplib'
 import { Kafka, logLevel } from 'kafkajs'
 import { sleep, spread, until } from '../harness/figures.js'
@@ -13,7 +14,8 @@ import { openCluster } from '../harness/node-cluster.mjs'
  * @typedef {object} Row
  * @property {string} name
  * @property {import('/sdk/index.js').ClusterOptions} [options]
- * @property {(cluster: Cluster) => Promise<(() => Promise<unknown>) | void>} start returns how to stop a client that outlives the cluster
+ * @property {(cluster: Cluster) => Promise<(() => Promise<unknown>) | void>} start returns how to stop a client that
+ *   outlives the cluster
  */
 
 const SETTLE_MS = sized(3000, 1)

@@ -1,8 +1,11 @@
-// A small service: writes an invoice for each thing that a customer has ordered. The invoices of an order and the group's new offset are one
-// transaction, so others see each invoice once, however often the service fails.
+// A small service: writes an invoice for each thing that a customer has ordered. The invoices of an order and the
+// group's new offset are one transaction, so others see each invoice once, however often the service fails.
 const { Kafka } = require('kafkajs')
 
-/** @param {string[]} brokers @param {(thing: string) => Promise<number>} priceOf */
+/**
+ * @param {string[]} brokers
+ * @param {(thing: string) => Promise<number>} priceOf
+ */
 async function startBilling(brokers, priceOf) {
   const kafka = new Kafka({ clientId: 'billing', brokers })
   const producer = kafka.producer({ transactionalId: 'billing', idempotent: true, maxInFlightRequests: 1 })

@@ -1,4 +1,7 @@
-/** Sends a file with XMLHttpRequest, because `fetch` reports no progress. Resolves with the request, whatever its status. */
+/**
+ * Sends a file with XMLHttpRequest, because `fetch` reports no progress. Resolves with the request, whatever its
+ * status.
+ */
 export function upload(url, file, { signal, onProgress }) {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()

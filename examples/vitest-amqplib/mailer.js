@@ -1,7 +1,10 @@
 // A small service: sends each mail of a queue. A mail that has failed three times goes to the queue `undeliverable`.
 import amqplib from 'amqplib'
 
-/** @param {string} url @param {(mail: { to: string }) => Promise<void>} send */
+/**
+ * @param {string} url
+ * @param {(mail: { to: string }) => Promise<void>} send
+ */
 export async function startMailer(url, send) {
   const connection = await amqplib.connect(url)
   const channel = await connection.createChannel()

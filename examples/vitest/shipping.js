@@ -1,7 +1,10 @@
 // A small service: ships each order. If that fails, Kafka delivers the order again.
 import { Kafka } from 'kafkajs'
 
-/** @param {string[]} brokers @param {(order: { customer: string }) => Promise<void>} ship */
+/**
+ * @param {string[]} brokers
+ * @param {(order: { customer: string }) => Promise<void>} ship
+ */
 export async function startShipping(brokers, ship) {
   const consumer = new Kafka({ clientId: 'shipping', brokers }).consumer({
     groupId: 'shipping',

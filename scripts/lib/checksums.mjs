@@ -1,5 +1,5 @@
-// The pinned SHA-256 checksums of the tools' files. A line has a checksum, two spaces, and an archive's URL or a wheel's name.
-// TABMQ_CHECKSUMS names another list than scripts/checksums.txt.
+// The pinned SHA-256 checksums of the tools' files. A line has a checksum, two spaces, and an archive's URL or a
+// wheel's name. TABMQ_CHECKSUMS names another list than scripts/checksums.txt.
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'

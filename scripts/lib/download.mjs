@@ -16,14 +16,17 @@ const REDIRECTS_MAX = 10
 
 const REDIRECTS = [301, 302, 303, 307, 308]
 const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504]
-/** A host that can't be reached is not tried again, because a machine without network must get to the next source soon. */
+/**
+ * A host that can't be reached is not tried again, because a machine without network must get to the next source soon.
+ */
 const TRANSIENT_CODES = ['ECONNRESET', 'EPIPE', 'UND_ERR_BODY_TIMEOUT', 'UND_ERR_SOCKET']
 
 /** @param {number} status */
 const statusError = (status) => Object.assign(new Error(`status ${status}`), { status })
 
 /**
- * Keeps the status with which a proxy refuses a tunnel. If it closes the connection instead, undici would reconnect without end.
+ * Keeps the status with which a proxy refuses a tunnel. If it closes the connection instead, undici would reconnect
+ * without end.
  * @param {import('undici').Pool} pool the connections to a proxy
  */
 function withTunnelErrors(pool) {

@@ -1,5 +1,5 @@
-// The folders and the programs that the scripts use. Importing this puts the project's own tools first on the PATH, and adjusts the
-// proxy variables.
+// The folders and the programs that the scripts use. Importing this puts the project's own tools first on the PATH, and
+// adjusts the proxy variables.
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, statSync } from 'node:fs'
 import { homedir } from 'node:os'

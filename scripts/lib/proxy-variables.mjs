@@ -20,8 +20,8 @@ function withLoopback(list) {
 }
 
 /**
- * Gives each proxy a scheme, and keeps requests for this machine away from it. Otherwise wasm-bindgen's test runner, Python and curl
- * would ask the proxy for a browser's driver or a test's server.
+ * Gives each proxy a scheme, and keeps requests for this machine away from it. Otherwise wasm-bindgen's test runner,
+ * Python and curl would ask the proxy for a browser's driver or a test's server.
  * @param {NodeJS.ProcessEnv} env
  */
 export function adjustProxyVariables(env) {

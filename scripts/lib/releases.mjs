@@ -1,4 +1,5 @@
-// The tools whose versions are pinned, and their archives on GitHub. After a change here, run `node scripts/pin-tools.mjs`.
+// The tools whose versions are pinned, and their archives on GitHub. After a change here, run
+// `node scripts/pin-tools.mjs`.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './env.mjs'

@@ -26,7 +26,9 @@ function hasWasm(rustc = 'rustc', env = {}) {
   return existsSync(folder) && readdirSync(folder).some((name) => /^libtest-.*\.rlib$/.test(name))
 }
 
-/** Debian's Rust then compiles native code too, because two compilers in one folder would rebuild each other's output. */
+/**
+ * Debian's Rust then compiles native code too, because two compilers in one folder would rebuild each other's output.
+ */
 function chooseToolchain() {
   if (hasWasm()) return true
   const debian = { RUSTUP_TOOLCHAIN: 'debian' }

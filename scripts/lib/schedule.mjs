@@ -8,7 +8,8 @@ export const TIERS = ['quick', 'ci', 'more', 'tools', 'release', 'compare']
  * @typedef {object} TestFile
  * @property {string} path absolute
  * @property {string} tier of the tests that no exception names
- * @property {{ tier: string, words: string }[]} exceptions a test has the tier of the first one whose words are in its title
+ * @property {{ tier: string, words: string }[]} exceptions a test has the tier of the first one whose words are in its
+ *   title
  * @property {boolean} isAlone
  * @property {boolean} isSlow
  */

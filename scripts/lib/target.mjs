@@ -1,7 +1,7 @@
 // Chooses the folder in which Cargo compiles this clone.
 //
-// Cargo names a workspace's outputs without the workspace's path, and compares only file times. In a folder that two clones share,
-// it would therefore take one's outputs for the other's. So each clone gets its own subfolder there.
+// Cargo names a workspace's outputs without the workspace's path, and compares only file times. In a folder that two
+// clones share, it would therefore take one's outputs for the other's. So each clone gets its own subfolder there.
 import { createHash } from 'node:crypto'
 import { basename, join, relative, resolve } from 'node:path'
 import { ROOT, TARGET, outputOf } from './env.mjs'

@@ -1,4 +1,5 @@
-// The steps of the tests, and the tiers that stand for several. tests/schedule.txt says which files each step tests-… runs.
+// The steps of the tests, and the tiers that stand for several. tests/schedule.txt says which files each step tests-…
+// runs.
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// Compiles the wasm files. The queue server, the schema registry and the Lab have their own, which load only when they are used.
+// Compiles the wasm files. The queue server, the schema registry and the Lab have their own, which load only when they
+// are used.
 import { statSync } from 'node:fs'
 import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -21,8 +22,8 @@ export const MODULES = {
 /** Merges the crates' copies of generic functions, groups similar ones for gzip, and drops their names. */
 const OPTIMIZE = ['--duplicate-function-elimination', '--reorder-functions-by-name', '--strip-producers']
 /**
- * Saves 1% for most of a minute's work, which is worth it for the file that every app downloads. The skipped passes make
- * similar functions differ, so that the file would be larger after gzip.
+ * Saves 1% for most of a minute's work, which is worth it for the file that every app downloads. The skipped passes
+ * make similar functions differ, so that the file would be larger after gzip.
  */
 const SHRINK = [
   '-O2',

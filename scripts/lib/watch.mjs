@@ -3,14 +3,18 @@ import { readdirSync, statSync, watch } from 'node:fs'
 import { join } from 'node:path'
 
 /**
- * @param {string} root @param {(path: string) => unknown} changed called for what is written, created or deleted
+ * @param {string} root
+ * @param {(path: string) => unknown} changed called for what is written, created or deleted
  * @returns {() => void} ends the watch
  */
 export function watchTree(root, changed) {
   /** @type {Map<string, import('node:fs').FSWatcher>} */
   const watchers = new Map()
 
-  /** @param {string} path @param {boolean} isNew if so, its files may have been written before it was watched */
+  /**
+   * @param {string} path
+   * @param {boolean} isNew if so, its files may have been written before it was watched
+   */
   function enter(path, isNew) {
     if (isNew) changed(path)
     try {

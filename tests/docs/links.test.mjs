@@ -10,11 +10,17 @@ import { ROOT, pagesIn, proseOf, read, sectionOf } from './pages.mjs'
 const PAGES = pagesIn('.')
 const exists = (/** @type {string} */ path) => existsSync(join(ROOT, path))
 
-/** The targets of links and images, without those on other sites. @param {string} text */
+/**
+ * The targets of links and images, without those on other sites.
+ * @param {string} text
+ */
 const linksOf = (text) =>
   [...text.replace(/`[^`\n]+`/g, '').matchAll(/\]\((?!https?:)([^)]+)\)/g)].map(([, target]) => target)
 
-/** The anchors that GitHub gives to the headings. @param {string} page */
+/**
+ * The anchors that GitHub gives to the headings.
+ * @param {string} page
+ */
 const anchorsOf = (page) =>
   [...proseOf(page).matchAll(/^#+ (.+)$/gm)].map(([, title]) =>
     title
@@ -23,7 +29,10 @@ const anchorsOf = (page) =>
       .replaceAll(' ', '-'),
   )
 
-/** @param {string[]} pages @param {string} [within] the folder that links must not leave */
+/**
+ * @param {string[]} pages
+ * @param {string} [within] the folder that links must not leave
+ */
 function brokenLinks(pages, within = '') {
   return pages.flatMap((page) =>
     linksOf(proseOf(page))
@@ -39,7 +48,8 @@ function brokenLinks(pages, within = '') {
 
 /**
  * What `pattern` captures in the pages, and `isKnown` refuses. Fails if it captures nothing at all.
- * @param {RegExp} pattern @param {(found: string, page: string) => boolean} isKnown
+ * @param {RegExp} pattern
+ * @param {(found: string, page: string) => boolean} isKnown
  */
 function unknown(pattern, isKnown) {
   const all = PAGES.flatMap((page) => [...proseOf(page).matchAll(pattern)].map(([, found]) => ({ page, found })))

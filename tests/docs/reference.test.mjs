@@ -7,13 +7,23 @@ import { ROOT, read, sectionOf, spansOf } from './pages.mjs'
 
 const API = 'docs/reference/api.md'
 
-/** A page of the reference that the docs site generates from the types. @param {string} name */
+/**
+ * A page of the reference that the docs site generates from the types.
+ * @param {string} name
+ */
 const generated = (name) => read(`dist/docs/reference/api/tabmq/${name}.html`)
 
-/** The exports of a bundle. @param {string} file */
+/**
+ * The exports of a bundle.
+ * @param {string} file
+ */
 const exportsOf = async (file) => Object.keys(await import(pathToFileURL(join(ROOT, 'dist/sdk', file)).href))
 
-/** The members of the interfaces whose names match. @param {string} file @param {string} name a pattern */
+/**
+ * The members of the interfaces whose names match.
+ * @param {string} file
+ * @param {string} name a pattern
+ */
 function membersOf(file, name) {
   const bodies = read(`dist/sdk/${file}`).matchAll(
     new RegExp(`^export interface ${name}\\b[^{]*\\{\\n(.*?)^\\}`, 'gms'),
@@ -21,7 +31,11 @@ function membersOf(file, name) {
   return [...bodies].flatMap(([, body]) => [...body.matchAll(/^ {2}(?:readonly )?(\w+)[?:(<]/gm)].map(([, one]) => one))
 }
 
-/** Each name must begin a span of code in the text. @param {string} text @param {string[]} names */
+/**
+ * Each name must begin a span of code in the text.
+ * @param {string} text
+ * @param {string[]} names
+ */
 function assertNames(text, names) {
   assert.notEqual(names.length, 0)
   const named = spansOf(text).map((span) => span.split('(')[0])

@@ -8,7 +8,10 @@ import { until } from '../support/node.mjs'
 
 const PAGE = '/pages/blank.html'
 
-/** @param {import('node:test').TestContext} t @param {(url: string) => Record<string, string>} headers */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {(url: string) => Record<string, string>} headers
+ */
 async function site(t, headers) {
   const mounts = { '/': fromRoot('dist'), '/pages/': fromRoot('tests/support/pages') }
   const { url, close } = await serve({ mounts, headers })
@@ -16,7 +19,10 @@ async function site(t, headers) {
   return url
 }
 
-/** Uses the package in a page. @param {import('playwright-core').Page | import('playwright-core').Frame} page */
+/**
+ * Uses the package in a page.
+ * @param {import('playwright-core').Page | import('playwright-core').Frame} page
+ */
 const use = (page, from = '/sdk/index.js', options = {}) =>
   page.evaluate(
     async ({ from, options }) => {

@@ -46,7 +46,10 @@ async function dropTools(url) {
   await run('git', [...git, 'commit', '--quiet', '--no-gpg-sign', '--message', 'Without tools'], { cwd })
 }
 
-/** What `make build` has compiled from the same sources. It is dated a day later, or Cargo would take npm's clone for newer. */
+/**
+ * What `make build` has compiled from the same sources. It is dated a day later, or Cargo would take npm's clone for
+ * newer.
+ */
 async function copyOfCompiled(copy) {
   const { build } = useCargoFolders()
   for (const folder of ['release', 'wasm32-unknown-unknown/release'])
@@ -87,7 +90,8 @@ test('an install from a git URL has the files of the tarball, and they produce a
 test('without Rust the install fails with a sentence that says what to do', async (t) => {
   const { app, url } = await appAndRepository(t)
   await dropTools(url)
-  // What the shell does for a command that it can't find. Cargo may be in one folder with Node, so no folder leaves the PATH.
+  // What the shell does for a command that it can't find. Cargo may be in one folder with Node, so no folder leaves the
+  // PATH.
   const commands = join(app, 'commands')
   await mkdir(commands)
   await writeFile(join(commands, 'cargo'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })

@@ -53,7 +53,10 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
 })
 
-/** Runs the first commands of the install page, which end by printing the version. @param {{ cwd: string }} here */
+/**
+ * Runs the first commands of the install page, which end by printing the version.
+ * @param {{ cwd: string }} here
+ */
 async function installAsDocumented(here) {
   const [, commands] = /^```sh\n(.*?)^```/ms.exec(await readFile(fromRoot('docs/start/install.md'), 'utf8'))
   const env = { ...process.env, CLONE: fromRoot('.'), npm_config_offline: 'true' }
@@ -62,7 +65,10 @@ async function installAsDocumented(here) {
   assert.equal(stdout.trim().split('\n').at(-1), version)
 }
 
-/** stompjs sends through tabmq/stomp and reads from the WebSocket port, with `import` and with `require`. @param {{ cwd: string }} here */
+/**
+ * stompjs sends through tabmq/stomp and reads from the WebSocket port, with `import` and with `require`.
+ * @param {{ cwd: string }} here
+ */
 async function checkStomp(here) {
   const tool = (name) => `require(${JSON.stringify(fromRoot(`node_modules/${name}`))})`
   for (const load of ['await import', 'require']) {
@@ -84,7 +90,10 @@ async function checkStomp(here) {
   }
 }
 
-/** The package has its licence, and each file that its guides link to. @param {string} folder */
+/**
+ * The package has its licence, and each file that its guides link to.
+ * @param {string} folder
+ */
 async function checkContents(folder) {
   for (const name of ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt']) await access(join(folder, name))
   for (const guide of (await readdir(folder, { recursive: true })).filter((name) => name.endsWith('.md'))) {
@@ -93,7 +102,11 @@ async function checkContents(folder) {
   }
 }
 
-/** True if nobody listens on a port of this machine. @param {number} port @returns {Promise<boolean>} */
+/**
+ * True if nobody listens on a port of this machine.
+ * @param {number} port
+ * @returns {Promise<boolean>}
+ */
 const isRefused = (port) =>
   new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1', () => {

@@ -1,4 +1,5 @@
-// The command as npm installs it from the tarball. The Windows job runs this file, so it needs only Node and dist/tabmq.tgz.
+// The command as npm installs it from the tarball. The Windows job runs this file, so it needs only Node and
+// dist/tabmq.tgz.
 import assert from 'node:assert/strict'
 import { execSync, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -25,7 +25,10 @@ const addresses = ({ topic, group }) => [
     'destinations/subscription://manager/urgent-news',
   ],
 ]
-/** The visible texts whose type is smaller than 13 px. @param {Page} page */
+/**
+ * The visible texts whose type is smaller than 13 px.
+ * @param {Page} page
+ */
 const tinyTexts = (page) =>
   page.evaluate(() => {
     const found = new Set()

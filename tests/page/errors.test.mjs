@@ -15,7 +15,10 @@ import { becomes, openPage, ready, says } from '../support/page.mjs'
 
 const en = { ...ofPage, ...ofLabQueues }
 
-/** The files of some folders as one text, without tests and comments. @param {string[]} folders */
+/**
+ * The files of some folders as one text, without tests and comments.
+ * @param {string[]} folders
+ */
 async function sourceOf(...folders) {
   const texts = []
   for (const folder of folders)
@@ -25,7 +28,10 @@ async function sourceOf(...folders) {
   return texts.join('\n').replace(/^\s*(\/\/|\*).*$/gm, '')
 }
 
-/** Each call of `coded`, with the words among its arguments and the values in its sentence. @param {string} source */
+/**
+ * Each call of `coded`, with the words among its arguments and the values in its sentence.
+ * @param {string} source
+ */
 function callsIn(source) {
   return [...source.matchAll(/\bcoded!?\(\s*["'](\w+)["']/g)].map(({ 1: code, index }) => {
     let [depth, end] = [0, source.indexOf('(', index)]
@@ -69,7 +75,10 @@ test('each code of the brokers, the clients and the Lab has a text with its valu
   )
 })
 
-/** Kafka's errors that no action of the page ends with: they are for brokers or other programs, or a client deals with them. */
+/**
+ * Kafka's errors that no action of the page ends with: they are for brokers or other programs, or a client deals with
+ * them.
+ */
 const INTERNAL = `DUPLICATE_BROKER_REGISTRATION DUPLICATE_SEQUENCE_NUMBER FENCED_MEMBER_EPOCH FENCED_STATE_EPOCH
   FETCH_SESSION_ID_NOT_FOUND FETCH_SESSION_TOPIC_ID_ERROR INCONSISTENT_CLUSTER_ID INELIGIBLE_REPLICA
   INVALID_COMMIT_OFFSET_SIZE INVALID_FETCH_SESSION_EPOCH INVALID_FETCH_SIZE INVALID_REGISTRATION
@@ -144,7 +153,10 @@ const mistakes = (page) =>
     }
   })
 
-/** The reasons that the page has for the brokers' states. @param {Page} page */
+/**
+ * The reasons that the page has for the brokers' states.
+ * @param {Page} page
+ */
 const brokerReasons = (page) =>
   page.evaluate(async () => {
     const { reasonOf } = await import(`${location.origin}/js/i18n/index.js`)

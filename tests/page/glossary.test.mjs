@@ -1,5 +1,6 @@
 // Every technical term on the page's labels has a glossary entry. A word counts as technical unless it is listed in
-// ordinary-words.txt. i18n.test.mjs checks that Korean has the same labels, and lab/search.test.mjs that they are found.
+// ordinary-words.txt. i18n.test.mjs checks that Korean has the same labels, and lab/search.test.mjs that they are
+// found.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'

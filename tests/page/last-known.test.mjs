@@ -1,5 +1,5 @@
-// While the majority of the voters, a partition's leader, a group's coordinator or the tab that runs the brokers is down, the page
-// shows only current information, or marks it as last known.
+// While the majority of the voters, a partition's leader, a group's coordinator or the tab that runs the brokers is
+// down, the page shows only current information, or marks it as last known.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ClusterModel } from '../../www/sdk/model.js'
@@ -13,7 +13,12 @@ import { services } from './services.mjs'
 /** @typedef {import('playwright-core').Page} Page */
 const CATALOGUES = { en, ko }
 
-/** A sentence of the catalogue with these parameters. @param {'en' | 'ko'} lang @param {string} key @param {Record<string, string | number>} [facts] */
+/**
+ * A sentence of the catalogue with these parameters.
+ * @param {'en' | 'ko'} lang
+ * @param {string} key
+ * @param {Record<string, string | number>} [facts]
+ */
 const sentence = (lang, key, facts = {}) =>
   new RegExp(
     (CATALOGUES[lang][key].other ?? CATALOGUES[lang][key])
@@ -23,7 +28,10 @@ const sentence = (lang, key, facts = {}) =>
       .replace(/\{(\w+)\}/g, (_, name) => (facts[name] === undefined ? '.+?' : String(facts[name]))),
   )
 
-/** The state of a cluster whose first brokers are voters. @param {{ voters: number, brokers?: number }} size */
+/**
+ * The state of a cluster whose first brokers are voters.
+ * @param {{ voters: number, brokers?: number }} size
+ */
 function clusterOf({ voters, brokers = voters }) {
   const model = new ClusterModel()
   const source = { role: 'owner', can: () => true }
@@ -110,7 +118,11 @@ test('a partition is led by no broker that is down, and none of its replicas the
   assert.equal(sources.partitions('orders')[0].silence?.why, 'owner')
 })
 
-/** The actual state, from the brokers' workers. @param {Page} page @param {string} topic */
+/**
+ * The actual state, from the brokers' workers.
+ * @param {Page} page
+ * @param {string} topic
+ */
 const truth = (page, topic) =>
   page.evaluate((topic) => {
     const { cluster } = /** @type {any} */ (globalThis).tabmq
@@ -128,7 +140,10 @@ const truth = (page, topic) =>
     }
   }, topic)
 
-/** @param {Page} page @param {string} hash */
+/**
+ * @param {Page} page
+ * @param {string} hash
+ */
 async function show(page, hash) {
   await page.evaluate((hash) => {
     location.hash = hash
@@ -136,7 +151,10 @@ async function show(page, hash) {
   await page.waitForSelector(`tabmq-${/\w+/.exec(hash)[0]}`)
 }
 
-/** The partitions as the topic's page shows them. @param {Page} page */
+/**
+ * The partitions as the topic's page shows them.
+ * @param {Page} page
+ */
 const saidOfPartitions = (page) =>
   page.$$eval('[data-partition]', (articles) =>
     articles.map((article) => {
@@ -149,13 +167,20 @@ const saidOfPartitions = (page) =>
     }),
   )
 
-/** Freezes brokers. @param {Page} page @param {number[]} ids */
+/**
+ * Freezes brokers.
+ * @param {Page} page
+ * @param {number[]} ids
+ */
 const kill = (page, ids) =>
   page.evaluate(async (ids) => {
     for (const id of ids) await /** @type {any} */ (globalThis).tabmq.cluster.kill(id, { silent: true })
   }, ids)
 
-/** Creates a topic with a running generator and consumer group. @param {Page} page */
+/**
+ * Creates a topic with a running generator and consumer group.
+ * @param {Page} page
+ */
 async function atWork(page) {
   await page.evaluate(async () => {
     const { admin } = /** @type {any} */ (globalThis).tabmq

@@ -1,4 +1,5 @@
-// What follows from services and their reports without a cluster: repeats, order, moves, outcomes, and handlers that would do nothing.
+// What follows from services and their reports without a cluster: repeats, order, moves, outcomes, and handlers that
+// would do nothing.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { app } from '../../www/js/app.js'
@@ -50,7 +51,8 @@ test('order counts only among messages that shared a key at every step', () => {
 /**
  * A service gets messages with one key, in this order. Each is sent round again until its last turn, and then sent on.
  * @param {number[]} turns the messages' numbers
- * @param {{ retriesIn?: string, readers?: string[] }} [places] where a message comes back, and who reads the last result
+ * @param {{ retriesIn?: string, readers?: string[] }} [places] where a message comes back, and who reads the last
+ *   result
  */
 function sentRound(turns, { retriesIn = 'work', readers = [] } = {}) {
   const ledger = new Ledger()
@@ -259,7 +261,10 @@ test('a run without the crash is left out if it has not finished', () => {
   assert.deepEqual(leftOut, ['kafka'])
 })
 
-/** Sends two messages with a delay of a minute. Returns a function that lets time pass, and gives the figures and losses. */
+/**
+ * Sends two messages with a delay of a minute. Returns a function that lets time pass, and gives the figures and
+ * losses.
+ */
 function delayed(t, output, describe) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: 1.8e12 })
   const accounts = new Accounts(async () => describe())

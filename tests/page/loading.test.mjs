@@ -19,7 +19,10 @@ for (const folder of ['/', '/sdk/ui/']) {
   })
 }
 
-/** Serves the site, and lists the requests. @param {import('node:test').TestContext} t */
+/**
+ * Serves the site, and lists the requests.
+ * @param {import('node:test').TestContext} t
+ */
 async function watchSite(t) {
   /** @type {string[]} */
   const requests = []

@@ -1,5 +1,5 @@
-// `npx tabmq pipe --ui`: the page's views on a cluster that it reaches only with Kafka's protocol. That is a cluster in Node,
-// or Apache Kafka.
+// `npx tabmq pipe --ui`: the page's views on a cluster that it reaches only with Kafka's protocol. That is a cluster in
+// Node, or Apache Kafka.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka } from '../../dist/sdk/node.js'

@@ -8,7 +8,11 @@ import { seeded } from '../support/seeded.mjs'
 
 const SOUND = { cut: false, delayMs: 0, lossRatio: 0 }
 
-/** A cluster of voters whose controller is broker 1. @param {number} count @param {object} [settings] */
+/**
+ * A cluster of voters whose controller is broker 1.
+ * @param {number} count
+ * @param {object} [settings]
+ */
 function clusterOf(count, settings) {
   const model = new ClusterModel()
   /** @type {Map<string, Partial<typeof SOUND>>} */

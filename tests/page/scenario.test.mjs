@@ -34,7 +34,10 @@ const linkOf = (json) => seal(JSON.stringify(json))
 /** A name that does not compress. */
 const random = (seed, length) => createHash('sha256').update(String(seed)).digest('hex').slice(0, length)
 
-/** Each queue has arguments, a binding, and a name of its own. @param {number} count */
+/**
+ * Each queue has arguments, a binding, and a name of its own.
+ * @param {number} count
+ */
 function manyQueues(count) {
   const names = Array.from({ length: count }, (_, n) => `billing.${random(n, 24)}`)
   const definitions = {

@@ -3,7 +3,11 @@ import { submit } from './views/queues/queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** The methods of `Services` (www/js/services/types.d.ts). @param {Page} page @returns {Record<string, Function>} */
+/**
+ * The methods of `Services` (www/js/services/types.d.ts).
+ * @param {Page} page
+ * @returns {Record<string, Function>}
+ */
 export const services = (page, broker = 'kafka', vhost = undefined) =>
   new Proxy(
     {},
@@ -19,13 +23,21 @@ export const services = (page, broker = 'kafka', vhost = undefined) =>
     },
   )
 
-/** In the view Produce. @param {Page} page @param {Record<string, string>} values */
+/**
+ * In the view Produce.
+ * @param {Page} page
+ * @param {Record<string, string>} values
+ */
 export async function startGenerator(page, values, preset = 'gentle') {
   await page.click(`[data-preset=${preset}]`)
   await submit(page, values)
 }
 
-/** A handler's state as an object. @param {ReturnType<typeof services>} system @param {string} name */
+/**
+ * A handler's state as an object.
+ * @param {ReturnType<typeof services>} system
+ * @param {string} name
+ */
 export const stateOf = async (system, name) =>
   Object.fromEntries((await system.stateOf(name)).rows.map(({ key, json }) => [key, JSON.parse(json)]))
 

@@ -7,7 +7,8 @@ import { defer, fromRoot, openChromium } from '../support/browser.mjs'
 import { openPage } from '../support/page.mjs'
 
 /**
- * @param {import('node:test').TestContext} t @param {number} budget in bytes
+ * @param {import('node:test').TestContext} t
+ * @param {number} budget in bytes
  * @param {(site: { url: string }) => Promise<import('playwright-core').Page>} visit
  */
 async function checkDownloads(t, budget, visit) {

@@ -9,7 +9,10 @@ import { RELEASES } from './harness.mjs'
 
 const linkOf = (path) => readFile(new URL(path, import.meta.url), 'utf8')
 
-/** The rows of `LIVE` for the links that these releases have made. @param {string[]} releases */
+/**
+ * The rows of `LIVE` for the links that these releases have made.
+ * @param {string[]} releases
+ */
 async function linksOf(releases) {
   const rows = releases.map(async (release) => [
     [await linkOf(`${release}/files/lesson.link`), '#/lessons/own', 'h1:has-text("Mine")'],
@@ -94,7 +97,11 @@ test("the older releases' links lead to their lesson and their script", async (t
   await follow(t, page, await linksOf(RELEASES.slice(1, -2)))
 })
 
-/** @param {import('node:test').TestContext} t @param {import('playwright-core').Page} page @param {string[][]} rows */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {import('playwright-core').Page} page
+ * @param {string[][]} rows
+ */
 async function follow(t, page, rows) {
   for (const [released, own, subject] of rows)
     await t.test(released.slice(0, 50), async () => {

@@ -1,4 +1,5 @@
-// A message of AMQP 1.0 that a receiver has failed and modified. `fillAmqp1` runs with a release, `checkAmqp1` with this build.
+// A message of AMQP 1.0 that a receiver has failed and modified. `fillAmqp1` runs with a release, `checkAmqp1` with
+// this build.
 import assert from 'node:assert/strict'
 import { Peer } from '../clients/amqp1/peer.mjs'
 import { showMessage, symbol, ulong } from '../clients/amqp1/values.mjs'
@@ -17,7 +18,10 @@ const MESSAGE = {
   footer: { 'x-sum': 'ok' },
 }
 
-/** @param {TestContext} t @param {string} amqpUrl */
+/**
+ * @param {TestContext} t
+ * @param {string} amqpUrl
+ */
 async function connect(t, amqpUrl) {
   const peer = new Peer(amqpUrl)
   defer(t, () => peer.socket.destroy())
@@ -26,7 +30,10 @@ async function connect(t, amqpUrl) {
   return peer
 }
 
-/** @param {TestContext} t @param {string} amqpUrl */
+/**
+ * @param {TestContext} t
+ * @param {string} amqpUrl
+ */
 export async function fillAmqp1(t, amqpUrl) {
   const { channel } = await client(t, amqpUrl)
   await channel.assertQueue('parcels', { arguments: { 'x-queue-type': 'quorum' } })

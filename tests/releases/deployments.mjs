@@ -6,7 +6,8 @@ import { inTab, startRelease } from './harness.mjs'
 const REFUSED = /in use|different version of tabmq/
 
 /**
- * Returns two functions that open a tab with the cluster of pages/uploads.js. A tab is a function that calls that script.
+ * Returns two functions that open a tab with the cluster of pages/uploads.js. A tab is a function that calls that
+ * script.
  * @param {import('node:test').TestContext} t
  * @param {string} [released] the older build. Without it, this build pretends to be older
  */

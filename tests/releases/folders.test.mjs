@@ -17,7 +17,11 @@ import { checkSchemas } from './schemas.mjs'
 
 const kept = (/** @type {string} */ path) => gunzipSync(readFileSync(new URL(path, import.meta.url)))
 
-/** Opens a kept folder, and checks its topics, groups and settings. @param {import('node:test').TestContext} t @param {string} path */
+/**
+ * Opens a kept folder, and checks its topics, groups and settings.
+ * @param {import('node:test').TestContext} t
+ * @param {string} path
+ */
 async function openWhole(t, path) {
   const { contents, settings, files } = JSON.parse(kept(path).toString())
   const dataDir = scratch(t)
@@ -87,7 +91,8 @@ for (const release of since('7b325069'))
     await checkJobs(cluster)
   })
 
-// The classic queue has 50 messages. Its policy has `delivery-limit`, and outranks a general one with a `max-length` of 10.
+// The classic queue has 50 messages. Its policy has `delivery-limit`, and outranks a general one with a `max-length`
+// of 10.
 test('a queue of 3576a2af keeps a policy that it would skip today, and so its messages', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const dataDir = scratch(t)

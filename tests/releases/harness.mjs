@@ -5,7 +5,10 @@ import { fromRoot, startSite } from '../support/browser.mjs'
 
 export const RELEASES = ['6da9f85', 'd79f899', '3576a2af', '322de5ff', '75605cbf', '7b325069', '1dd14190']
 
-/** This release and the later ones. @param {string} commit */
+/**
+ * This release and the later ones.
+ * @param {string} commit
+ */
 export const since = (commit) => RELEASES.slice(RELEASES.indexOf(commit))
 
 export const databasesOf = (commit) => new URL(`${commit}/databases.json.gz`, import.meta.url)

@@ -129,7 +129,10 @@ async function shared(page) {
   return { link: hash, setup }
 }
 
-/** The values of localStorage whose keys begin so, as JSON. @param {Page} page */
+/**
+ * The values of localStorage whose keys begin so, as JSON.
+ * @param {Page} page
+ */
 async function storedIn(page, prefix = '') {
   const values = await page.evaluate(() => Object.entries(localStorage).sort())
   return `${JSON.stringify(Object.fromEntries(values.filter(([key]) => key.startsWith(prefix))), null, 2)}\n`
@@ -152,7 +155,10 @@ async function ofCluster(page) {
   return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': link, 'setup.json': setup }
 }
 
-/** Only a cluster on IndexedDB saves its services. @param {Page} page */
+/**
+ * Only a cluster on IndexedDB saves its services.
+ * @param {Page} page
+ */
 async function ofHandlers(page) {
   await page.goto(new URL('/?demo=off&lang=en#/map/rabbitmq', page.url()).href)
   await ready(page)
@@ -227,7 +233,10 @@ async function ofSettings(page) {
   return { 'local-storage.json': await storedIn(page) }
 }
 
-/** @param {import('node:test').TestContext} t @param {string} dist */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string} dist
+ */
 export async function filesOf(t, dist) {
   const site = await startSite(t, { '/': dist })
   // The page of an older release has an inline import map.

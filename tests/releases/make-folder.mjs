@@ -1,4 +1,5 @@
-// Lets a release fill a data folder of three brokers with topics, queues, jobs and schemas, and keeps it with its snapshot:
+// Lets a release fill a data folder of three brokers with topics, queues, jobs and schemas, and keeps it with its
+// snapshot:
 //
 //   node tests/releases/make-folder.mjs COMMIT DIST      writes folder.json.gz and queues.zip.gz in tests/releases/COMMIT/
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

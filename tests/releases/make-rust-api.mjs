@@ -19,7 +19,10 @@ if (!/^[0-9a-f]{7,40}$/.test(commit)) {
 const root = fileURLToPath(new URL('../../', import.meta.url))
 const work = join(root, 'target/rust-api')
 
-/** Returns a folder with rustdoc's JSON of `tabmq` and the crates under it. @param {string} [target] */
+/**
+ * Returns a folder with rustdoc's JSON of `tabmq` and the crates under it.
+ * @param {string} [target]
+ */
 function document(target) {
   const folder = join(work, `${commit}-${target ?? 'native'}`)
   if (existsSync(folder)) return folder

@@ -11,7 +11,9 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 /**
  * `own`: the names that must be listed. `reachable`: other names that work, such as a field through a type's alias.
- * @typedef {{ own: string[], reachable: string[] }} Names
+ * @typedef {object} Names
+ * @property {string[]} own
+ * @property {string[]} reachable
  */
 
 /** The lines of names.txt: its comments, and the names. */
@@ -36,13 +38,19 @@ export async function compare(root = ROOT) {
   }
 }
 
-/** @param {string} root @returns {Promise<Names>} */
+/**
+ * @param {string} root
+ * @returns {Promise<Names>}
+ */
 async function flagNames(root) {
   const file = join(root, 'www/sdk/node/cli/flags.js')
   // The releases without this file have all their flags in the list.
   if (!existsSync(file)) return { own: [], reachable: [] }
   const { CLUSTER } = await import(pathToFileURL(file).href)
-  /** @param {string} title @param {import('../../www/sdk/node/cli/help.js').Command} command */
+  /**
+   * @param {string} title
+   * @param {import('../../www/sdk/node/cli/help.js').Command} command
+   */
   const namesOf = (title, { flags }) =>
     Object.entries(flags).flatMap(([name, { short }]) => [
       `flag ${title} --${name}`,
@@ -56,9 +64,16 @@ async function flagNames(root) {
   }
 }
 
-/** Configs, page addresses, elements and make targets. @param {string} root */
+/**
+ * Configs, page addresses, elements and make targets.
+ * @param {string} root
+ */
 function sourceNames(root) {
-  /** The first group of each match in a file or folder. @param {string} path @param {RegExp} pattern */
+  /**
+   * The first group of each match in a file or folder.
+   * @param {string} path
+   * @param {RegExp} pattern
+   */
   const find = (path, pattern) =>
     filesOf(join(root, path)).flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(pattern)].map(([, name]) => name),
@@ -94,7 +109,10 @@ function filesOf(path) {
   return readdirSync(path).flatMap((name) => filesOf(join(path, name)))
 }
 
-/** What the built package exports, and what its objects have and take. @param {string} root */
+/**
+ * What the built package exports, and what its objects have and take.
+ * @param {string} root
+ */
 async function builtNames(root) {
   const folder = join(root, 'dist/sdk')
   const { exports, bin = {} } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
@@ -146,7 +164,11 @@ async function liveNames({ createCluster }) {
   }
 }
 
-/** A call names its options when it refuses another one. @param {string} name @param {(given: object) => unknown} call */
+/**
+ * A call names its options when it refuses another one.
+ * @param {string} name
+ * @param {(given: object) => unknown} call
+ */
 async function optionsOf(name, call) {
   try {
     await call({ noSuchOption: true })

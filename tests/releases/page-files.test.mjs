@@ -34,7 +34,10 @@ const UNRELEASED = {
 /** @param {string[]} shape of saved services of version 4 */
 const withoutHandlerData = (shape) => [...shape.filter((part) => !/\.(state|outbox)\b/.test(part)), '.revision:number']
 
-/** The place and type of each part of a JSON value. @returns {string[]} */
+/**
+ * The place and type of each part of a JSON value.
+ * @returns {string[]}
+ */
 function partsOf(value, place = '') {
   const type = Array.isArray(value) ? 'list' : typeof value
   const parts = Object.entries(typeof value === 'object' ? (value ?? {}) : {}).filter(([key]) => key !== 'version')
@@ -44,7 +47,10 @@ function partsOf(value, place = '') {
   ]
 }
 
-/** The shape of each format, by its name and version. @param {Record<string, Buffer | string>} files */
+/**
+ * The shape of each format, by its name and version.
+ * @param {Record<string, Buffer | string>} files
+ */
 function shapesOf(files) {
   /** @type {Map<string, string[]>} */
   const shapes = new Map()

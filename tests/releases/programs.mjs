@@ -1,5 +1,6 @@
-// Programs for the first release (6da9f85), each with the result that it had there. Each gets the package, and a cluster
-// whose topic `orders` has the records a, b and c. They use nothing of Node, because that release ran in pages only.
+// Programs for the first release (6da9f85), each with the result that it had there. Each gets the package, and a
+// cluster whose topic `orders` has the records a, b and c. They use nothing of Node, because that release ran in pages
+// only.
 
 const topic = 'orders'
 const text = (bytes) => new TextDecoder().decode(bytes)

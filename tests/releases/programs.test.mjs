@@ -3,7 +3,8 @@ import { after, before, test } from 'node:test'
 import * as sdk from '../../dist/sdk/node.js'
 import { PROGRAMS, openShop } from './programs.mjs'
 
-/** @type {sdk.Cluster} */ let cluster
+/** @type {sdk.Cluster} */
+let cluster
 before(async () => (cluster = await openShop(sdk)))
 after(() => cluster.close())
 

@@ -36,7 +36,10 @@ const LARGE = 'large '.repeat(100_000)
 const DURABLE = { id: 'news', destination: '/topic/news', 'activemq.subscriptionName': 'news', selector: "lang = 'ko'" }
 const CENTURY_MS = 100 * 365 * 86_400_000
 
-/** @param {TestContext} t @param {Cluster} cluster */
+/**
+ * @param {TestContext} t
+ * @param {Cluster} cluster
+ */
 async function connect(t, cluster, options = {}) {
   const {
     amqpUrl = '',
@@ -50,10 +53,18 @@ async function connect(t, cluster, options = {}) {
   return { channel, team, stomp, amqpUrl, managementUrl }
 }
 
-/** @param {import('amqplib').Channel} channel @param {string} name @returns {Promise<import('amqplib').GetMessage>} */
+/**
+ * @param {import('amqplib').Channel} channel
+ * @param {string} name
+ * @returns {Promise<import('amqplib').GetMessage>}
+ */
 const next = async (channel, name) => (await until(`${name} has a message`, () => channel.get(name))) || assert.fail()
 
-/** Returns the address of the AMQP port. @param {TestContext} t @param {Cluster} cluster */
+/**
+ * Returns the address of the AMQP port.
+ * @param {TestContext} t
+ * @param {Cluster} cluster
+ */
 export async function fillQueues(t, cluster) {
   await cluster
     .kafka()
@@ -82,7 +93,11 @@ export async function fillQueues(t, cluster) {
   return amqpUrl
 }
 
-/** Takes all messages, and returns the address of the AMQP port. @param {TestContext} t @param {Cluster} cluster */
+/**
+ * Takes all messages, and returns the address of the AMQP port.
+ * @param {TestContext} t
+ * @param {Cluster} cluster
+ */
 export async function checkQueues(t, cluster) {
   const { channel, team, stomp, amqpUrl, managementUrl } = await connect(t, cluster)
   const has = async (name, bodies, on = channel) => {

@@ -1,5 +1,5 @@
-// Prints what a build stores for an outbox and a mirror: `node tests/releases/released-state.mjs DIST`. stored-state.test.mjs
-// has the output of each release.
+// Prints what a build stores for an outbox and a mirror: `node tests/releases/released-state.mjs DIST`.
+// stored-state.test.mjs has the output of each release.
 import { resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'

@@ -44,7 +44,10 @@ function callsOf(registry) {
   }
 }
 
-/** @param {Cluster} cluster @param {typeof openRegistry} open the release's */
+/**
+ * @param {Cluster} cluster
+ * @param {typeof openRegistry} open the release's
+ */
 export async function fillSchemas(cluster, open) {
   const registry = await open(cluster)
   const call = callsOf(registry)
@@ -55,7 +58,10 @@ export async function fillSchemas(cluster, open) {
   await registry.close()
 }
 
-/** @param {Cluster} cluster @param {boolean} hasBill false for 0.5.0 */
+/**
+ * @param {Cluster} cluster
+ * @param {boolean} hasBill false for 0.5.0
+ */
 export async function checkSchemas(cluster, hasBill) {
   const registry = await openRegistry(cluster)
   const call = callsOf(registry)

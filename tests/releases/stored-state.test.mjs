@@ -22,7 +22,11 @@ const REFUSAL = /has version 2, and this tabmq reads up to version 1\. Update ta
 
 /** @typedef {import('../package/outbox/tools.mjs').Cluster} Cluster */
 
-/** Joins a group, and commits in partition 0. @param {Cluster} cluster @param {{ offset: string, metadata: string | null }} state */
+/**
+ * Joins a group, and commits in partition 0.
+ * @param {Cluster} cluster
+ * @param {{ offset: string, metadata: string | null }} state
+ */
 async function commit(cluster, /** @type {string} */ groupId, /** @type {string} */ topic, state) {
   const consumer = cluster.kafka().consumer({ groupId })
   await consumer.subscribe({ topic })
@@ -31,14 +35,21 @@ async function commit(cluster, /** @type {string} */ groupId, /** @type {string}
   await consumer.disconnect()
 }
 
-/** A cluster with the records a to f. @param {import('node:test').TestContext} t @param {string} topic */
+/**
+ * A cluster with the records a to f.
+ * @param {import('node:test').TestContext} t
+ * @param {string} topic
+ */
 async function filled(t, topic) {
   const cluster = await quietCluster(t)
   const admin = cluster.kafka().admin()
   await sendTo(cluster.kafka().producer(), topic, ...'abcdef')
   const [{ topicId }] = (await admin.describeTopics({ topics: [topic] })).topics
   const { clusterId } = await admin.describeCluster()
-  /** The group and its commit in a line of STORED. @param {string} line */
+  /**
+   * The group and its commit in a line of STORED.
+   * @param {string} line
+   */
   const stateOf = (line) => {
     const [group, json] = line.replace('TOPIC_ID', topicId).replace('CLUSTER', clusterId).split(' ')
     return { group, state: JSON.parse(json)[0].partitions[0] }
@@ -46,7 +57,10 @@ async function filled(t, topic) {
   return { cluster, admin, stateOf }
 }
 
-/** What an outbox sends until the topic is empty, each value with its tries. @param {Cluster} cluster */
+/**
+ * What an outbox sends until the topic is empty, each value with its tries.
+ * @param {Cluster} cluster
+ */
 async function sentBy(cluster) {
   let sent = ''
   const send = (records) => void (sent += records.map(({ value, tries }) => `${value}${tries}`).join(''))

@@ -7,7 +7,10 @@ import { parsers } from 'prettier/plugins/typescript'
 /** The most declared types that a name leads through. */
 const DEPTH_MAX = 3
 
-/** @param {string} root @returns {Promise<import('./names.mjs').Names>} */
+/**
+ * @param {string} root
+ * @returns {Promise<import('./names.mjs').Names>}
+ */
 export async function typeNames(root) {
   const declarations = new Map()
   const exported = []
@@ -31,7 +34,10 @@ export async function typeNames(root) {
   }
   const [own, reachable] = [[], []]
 
-  /** @param {string} path @param {number} depth the number of declared types that the path has led through */
+  /**
+   * @param {string} path
+   * @param {number} depth the number of declared types that the path has led through
+   */
   const visit = (node, path, depth) => {
     if (!node || depth > DEPTH_MAX) return
     const add = (/** @type {string} */ name) => (depth === 0 ? own : reachable).push(`type ${name}`)

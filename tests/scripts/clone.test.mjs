@@ -1,5 +1,5 @@
-// The README's commands in a new clone, which has Git's defaults of Windows, a path with a space and Korean letters, and a Cargo
-// folder outside it.
+// The README's commands in a new clone, which has Git's defaults of Windows, a path with a space and Korean letters,
+// and a Cargo folder outside it.
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'

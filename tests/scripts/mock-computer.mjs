@@ -1,4 +1,5 @@
-// A computer on which the set-up runs, with a mock server for its downloads. The programs are scripts that print a version.
+// A computer on which the set-up runs, with a mock server for its downloads. The programs are scripts that print a
+// version.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'

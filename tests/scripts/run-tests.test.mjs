@@ -44,7 +44,9 @@ async function prepare(t, files, rows = Object.keys(files).map((name) => `quick 
   return { run, path: (name) => join(folder, name), read: (name) => readFile(join(folder, name), 'utf8') }
 }
 
-/** A test that never ends, with a child that ignores SIGINT. The child has a connection to this process while it lives. */
+/**
+ * A test that never ends, with a child that ignores SIGINT. The child has a connection to this process while it lives.
+ */
 async function hanging(t) {
   const server = createServer().listen(0, '127.0.0.1')
   defer(t, () => server.close())

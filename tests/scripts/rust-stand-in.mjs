@@ -1,4 +1,5 @@
-// Stands in for cargo, rustc and wasm-bindgen under Wine, and copies what Linux has built. wine.test.mjs writes its settings.
+// Stands in for cargo, rustc and wasm-bindgen under Wine, and copies what Linux has built. wine.test.mjs writes its
+// settings.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 

@@ -1,4 +1,5 @@
-// Two clones whose Cargo settings name one folder. Each has the real scripts, and a crate of one line in place of the Lab.
+// Two clones whose Cargo settings name one folder. Each has the real scripts, and a crate of one line in place of the
+// Lab.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'

@@ -16,7 +16,10 @@ test('each save is seen, also of a file that an editor has replaced, and in a ne
   const stop = watchTree(root, (path) => seen.add(path))
   defer(t, stop)
 
-  /** @param {string} path @param {() => void} save */
+  /**
+   * @param {string} path
+   * @param {() => void} save
+   */
   async function sees(path, save) {
     seen.clear()
     save()

@@ -18,7 +18,10 @@ export const BRIEFLY = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 export const lacksJava = () =>
   ['javac', 'mvn'].some((tool) => spawnSync('which', [tool]).status !== 0) && 'needs a JDK and Maven'
 
-/** The class path of a profile of pom.xml. The first call downloads its jars. @param {string} profile */
+/**
+ * The class path of a profile of pom.xml. The first call downloads its jars.
+ * @param {string} profile
+ */
 export async function jarsOf(profile, pom = join(FOLDER, 'pom.xml')) {
   const digest = createHash('sha256')
     .update(await readFile(pom))
@@ -35,7 +38,11 @@ export async function jarsOf(profile, pom = join(FOLDER, 'pom.xml')) {
 
 /**
  * Starts a program, by default of tests/clients/activemq/java.
- * @param {string} profile @param {string} file @param {string[]} args @param {string[]} flags @param {string} [pom]
+ * @param {string} profile
+ * @param {string} file
+ * @param {string[]} args
+ * @param {string[]} flags
+ * @param {string} [pom]
  */
 export async function java(profile, file, args, flags = BRIEFLY, pom) {
   const jars = await jarsOf(profile, pom)
@@ -61,7 +68,10 @@ export async function java(profile, file, args, flags = BRIEFLY, pom) {
   return { child, printed, output, kill: () => (end(), closed) }
 }
 
-/** The caller must call `close`. @param {string[]} [flags] of Java */
+/**
+ * The caller must call `close`.
+ * @param {string[]} [flags] of Java
+ */
 export async function startActiveMq(flags) {
   const port = await freePorts(3)
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-activemq-'))

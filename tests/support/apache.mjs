@@ -17,8 +17,8 @@ const SECURITY = 'org.apache.kafka.common.security'
 /**
  * Resolves with the address of the first broker, or with null if Kafka is not to be had here.
  * @param {import('node:test').TestContext} t
- * @param {{ brokers?: number, configs?: string[], features?: string[], version?: string }} [options] configs and features:
- *   `name=value`
+ * @param {{ brokers?: number, configs?: string[], features?: string[], version?: string }} [options] configs and
+ *   features: `name=value`
  */
 export async function startKafka(t, { brokers = 1, configs = [], features = [], version } = {}) {
   const first = await freePorts(2 * brokers)
@@ -75,7 +75,12 @@ export async function startKafkaWithLogins(t, { users, configs = [] }) {
   return isRunning ? { open, sasl, saslTls, tls } : null
 }
 
-/** @param {import('node:test').TestContext} t @param {number} port @param {string | undefined} version @param {string[]} configs */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {number} port
+ * @param {string | undefined} version
+ * @param {string[]} configs
+ */
 async function startBroker(t, port, version, configs) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-kafka-'))
   const child = spawn(SCRIPT, ['Broker.java', String(port), folder, ...configs], {

@@ -6,7 +6,8 @@ import { promisify } from 'node:util'
 /**
  * The time is the processor's, so a busy machine does not use it up.
  * @param {Record<string, string>} modules paths from the repository's root, or names of packages
- * @param {(modules: Record<string, Record<string, Function>>) => unknown} work sees only globals, `assert` and its modules
+ * @param {(modules: Record<string, Record<string, Function>>) => unknown} work sees only globals, `assert` and its
+ *   modules
  * @param {{ memoryMb?: number, seconds?: number }} [caps]
  */
 export async function capped(modules, work, { memoryMb = 600, seconds = 30 } = {}) {

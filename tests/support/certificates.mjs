@@ -29,7 +29,10 @@ function altName(entry) {
   return der(FIELDS[kind], kind === 'IP' ? name.split('.').map(Number) : name)
 }
 
-/** @param {string} commonName @param {string} names */
+/**
+ * @param {string} commonName
+ * @param {string} names
+ */
 function selfSigned(commonName, names) {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const algorithm = sequence(oid('ecdsaSha256'))
@@ -52,7 +55,8 @@ function selfSigned(commonName, names) {
 /**
  * A self-signed certificate for localhost and 127.0.0.1 and its key, as PEM texts and as files that last until the end
  * of the test. A client trusts it with `ca: cert`.
- * @param {import('node:test').TestContext} t @param {string} [names] other ones, as in 'DNS:localhost'
+ * @param {import('node:test').TestContext} t
+ * @param {string} [names] other ones, as in 'DNS:localhost'
  */
 export async function certificate(t, names) {
   // Without a DNS name, clients would accept the common name.

@@ -12,8 +12,16 @@ import { LATE_TIER_UP } from './v8-flags.mjs'
 
 /**
  * @typedef {import('playwright-core').BrowserContext} BrowserContext
- * @typedef {{ options?: object, args?: string[], engine?: 'LevelDB' | 'SQLite' }} Settings
- * @typedef {{ context: BrowserContext, settings: Settings, reset: () => Promise<void>, close: () => Promise<void> }} Reusable
+ * @typedef {object} Settings
+ * @property {object} [options]
+ * @property {string[]} [args]
+ * @property {'LevelDB' | 'SQLite'} [engine]
+ *
+ * @typedef {object} Reusable
+ * @property {BrowserContext} context
+ * @property {Settings} settings
+ * @property {() => Promise<void>} reset
+ * @property {() => Promise<void>} close
  */
 
 /** Chromium takes only the last such list, so this one repeats what the tests need of Playwright's. */
@@ -45,7 +53,10 @@ const LASTING = [
 
 const WASM = { kafka: '/sdk/tabmq_bg.wasm', queues: '/sdk/queues_bg.wasm', lab: '/lab/lab_bg.wasm' }
 
-/** The paths of the wasm files that a shared renderer keeps compiled. @type {string[] | undefined} */
+/**
+ * The paths of the wasm files that a shared renderer keeps compiled.
+ * @type {string[] | undefined}
+ */
 let keptWasm
 /** @type {WeakSet<BrowserContext>} */
 const changed = new WeakSet()
@@ -59,7 +70,10 @@ if (keepsIdle)
     await takeIdle()?.close()
   })
 
-/** @param {string} profile @param {Settings} settings */
+/**
+ * @param {string} profile
+ * @param {Settings} settings
+ */
 export async function launch(profile, { options, args = [], engine }) {
   // An import would take twice as long, and tests without Chromium would pay for it too.
   /** @type {typeof import('playwright-core')} */
@@ -106,7 +120,8 @@ export function shareRenderer(...modules) {
 
 /**
  * V8 reuses the code of a module with the same bytes while that module is alive in the process.
- * @param {import('playwright-core').Page} page @param {string[]} paths
+ * @param {import('playwright-core').Page} page
+ * @param {string[]} paths
  */
 async function keepCompiled(page, paths) {
   const site = await serve({ mounts: { '/': [fromRoot('dist'), fromRoot('tests/support/pages')] } })
@@ -121,7 +136,10 @@ async function keepCompiled(page, paths) {
   }
 }
 
-/** Keeps later tests from getting this browser. @param {BrowserContext} context */
+/**
+ * Keeps later tests from getting this browser.
+ * @param {BrowserContext} context
+ */
 export const preventReuse = (context) => void changed.add(context)
 
 /**
@@ -152,7 +170,10 @@ function takeIdle() {
   return browser
 }
 
-/** @param {Settings} settings @returns {Promise<Reusable>} */
+/**
+ * @param {Settings} settings
+ * @returns {Promise<Reusable>}
+ */
 async function launchReusable(settings) {
   const profile = await mkdtemp(join(tmpdir(), 'tabmq-profile-'))
   const args = [...(settings.args ?? []), ...(keptWasm ? ['--process-per-site'] : [])]

@@ -3,7 +3,11 @@ import { decodeBatches } from '../../dist/sdk/node.js'
 
 /** @typedef {import('../../dist/sdk/node.js').Cluster} Cluster */
 
-/** The records of each partition. @param {Cluster} cluster @param {string} topic */
+/**
+ * The records of each partition.
+ * @param {Cluster} cluster
+ * @param {string} topic
+ */
 export async function recordsOf(cluster, topic) {
   const admin = cluster.kafka().admin()
   const ranges = await admin.fetchTopicOffsets(topic)
@@ -28,7 +32,10 @@ export async function recordsOf(cluster, topic) {
   return partitions
 }
 
-/** Topics and groups, with their own configs. @param {Cluster} cluster */
+/**
+ * Topics and groups, with their own configs.
+ * @param {Cluster} cluster
+ */
 export async function contentsOf(cluster) {
   const admin = cluster.kafka().admin()
   const configsOf = async (type, name) => {

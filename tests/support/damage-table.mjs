@@ -15,7 +15,8 @@ export const optionsOf = (brokers) => ({
 
 /**
  * The ways to damage each kind of file or row. `damage` gives null for a deletion.
- * @param {string[]} kinds @param {number} brokers
+ * @param {string[]} kinds
+ * @param {number} brokers
  * @returns {{ kind: string, how: string, broker: number, damage: (bytes: Buffer) => Buffer | null }[]}
  */
 export function casesOf(kinds, brokers) {
@@ -34,10 +35,9 @@ export function casesOf(kinds, brokers) {
 }
 
 /**
- * @param {{ brokers: number, before: Buffer, after: Buffer | null, warnings: string[], salvaged: () => Promise<string[]>,
- *   found: { refusal?: string, names?: string[], ends?: object, committed?: string, unreported?: unknown[],
- *   losses?: unknown[] } }} outcome
- *   before and after: the damaged file or row
+ * @param {{ brokers: number, before: Buffer, after: Buffer | null, warnings: string[], salvaged: () =>
+ *   Promise<string[]>, found: { refusal?: string, names?: string[], ends?: object, committed?: string, unreported?:
+ *   unknown[], losses?: unknown[] } }} outcome before and after: the damaged file or row
  */
 export async function assertOnlyDamageIsLost({ brokers, before, after, found, warnings, salvaged }) {
   const names = found.refusal ? await salvaged() : found.names

@@ -6,8 +6,8 @@
 const cleanups = new WeakMap()
 
 /**
- * Runs `undo` at the end of the test, the last one first. (t.after runs the first one first, which would delete a browser's
- * profile while it runs.) Runs all of them, even if one throws.
+ * Runs `undo` at the end of the test, the last one first. (t.after runs the first one first, which would delete a
+ * browser's profile while it runs.) Runs all of them, even if one throws.
  * @param {TestContext} t
  * @param {() => unknown} undo
  * @param {{ last?: boolean }} [order] last: after everything that is deferred so far, too

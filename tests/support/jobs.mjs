@@ -2,7 +2,10 @@
 
 export const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
-/** Runs in the page, and gives it the globals `sdk`, `cluster`, `queues`, `jobs`, `fileOf`, `isWhole` and `storedFiles`. @param {any} [defaults] */
+/**
+ * Runs in the page, and gives it the globals `sdk`, `cluster`, `queues`, `jobs`, `fileOf`, `isWhole` and `storedFiles`.
+ * @param {any} [defaults]
+ */
 export async function openInPage({ takeOver, ...defaults } = {}) {
   const [sdk, amqp, { openJobs }] = await Promise.all(['index', 'amqp', 'jobs'].map((it) => import(`/sdk/${it}.js`)))
   const cluster = await sdk.createCluster({ name: 'album', brokers: 1, takeOver })
@@ -28,9 +31,16 @@ export async function openInPage({ takeOver, ...defaults } = {}) {
   Object.assign(globalThis, { sdk, cluster, queues, jobs, fileOf, isWhole, storedFiles })
 }
 
-/** Calls a method of the page's jobs. @param {import('playwright-core').Page} page @param {string} method */
+/**
+ * Calls a method of the page's jobs.
+ * @param {import('playwright-core').Page} page
+ * @param {string} method
+ */
 export const call = (page, method, ...args) =>
   page.evaluate(([name, all]) => globalThis.jobs[String(name)](...all), [method, args])
 
-/** @param {import('playwright-core').Page} page @returns {Promise<string[]>} */
+/**
+ * @param {import('playwright-core').Page} page
+ * @returns {Promise<string[]>}
+ */
 export const storedFiles = (page) => page.evaluate(() => globalThis.storedFiles())

@@ -32,7 +32,10 @@ export async function toldAt(broker) {
   return told
 }
 
-/** Resolves with 'connected', or with the error's code. @param {string} address */
+/**
+ * Resolves with 'connected', or with the error's code.
+ * @param {string} address
+ */
 export async function knock(address) {
   const socket = connect(placeOf(address))
   try {
@@ -45,7 +48,10 @@ export async function knock(address) {
   }
 }
 
-/** Holds a port until the end of the test. @param {import('node:test').TestContext} t */
+/**
+ * Holds a port until the end of the test.
+ * @param {import('node:test').TestContext} t
+ */
 export async function occupy(t, port = 0, host = '127.0.0.1') {
   const server = createServer()
   await once(server.listen(port, host), 'listening')
@@ -53,7 +59,10 @@ export async function occupy(t, port = 0, host = '127.0.0.1') {
   return /** @type {import('node:net').AddressInfo} */ (server.address()).port
 }
 
-/** Collects the package's warnings. @param {import('node:test').TestContext} t */
+/**
+ * Collects the package's warnings.
+ * @param {import('node:test').TestContext} t
+ */
 export function warningsOf(t) {
   const { mock } = t.mock.method(console, 'warn', () => {})
   return () => mock.calls.map((call) => call.arguments[0]).join('\n')

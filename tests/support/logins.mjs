@@ -16,7 +16,10 @@ export const ALICE = { username: 'alice', password: 'down the: rabbit-hole' }
 export const USERS = { [ALICE.username]: ALICE.password }
 const WRONG = 'through the looking-glass'
 
-/** @param {TestContext} t @param {import('../../dist/sdk/node.js').ConnectOptions} options */
+/**
+ * @param {TestContext} t
+ * @param {import('../../dist/sdk/node.js').ConnectOptions} options
+ */
 export async function reach(t, options) {
   const kafka = await connectKafka({ logLevel: logLevel.ERROR, ...options })
   defer(t, () => kafka.close())
@@ -25,7 +28,10 @@ export async function reach(t, options) {
 
 /**
  * Runs `npx tabmq`. Resolves when it has printed an address, or has ended.
- * @param {TestContext} t @param {string[]} flags @param {Record<string, string>} env @param {RegExp} address
+ * @param {TestContext} t
+ * @param {string[]} flags
+ * @param {Record<string, string>} env
+ * @param {RegExp} address
  */
 async function started(t, flags, env, address) {
   const child = spawn(process.execPath, [COMMAND, ...flags], { env: { ...process.env, ...env } })
@@ -38,12 +44,22 @@ async function started(t, flags, env, address) {
   return Object.assign(command, { url: url() })
 }
 
-/** @param {TestContext} t @param {string[]} flags @param {Record<string, string>} [env] */
+/**
+ * @param {TestContext} t
+ * @param {string[]} flags
+ * @param {Record<string, string>} [env]
+ */
 export const pipe = (t, flags, env = {}) => started(t, ['pipe', ...flags], env, /^ {4}(ws:\S+)$/m)
 
-/** The first values of a topic. @param {import('../../dist/sdk/node.js').Kafka} kafka @param {string} topic @param {number} count */
+/**
+ * The first values of a topic.
+ * @param {import('../../dist/sdk/node.js').Kafka} kafka
+ * @param {string} topic
+ * @param {number} count
+ */
 async function valuesOf(kafka, topic, count) {
-  /** @type {string[]} */ const values = []
+  /** @type {string[]} */
+  const values = []
   for await (const { message } of kafka.consumer({ topic, from: 'earliest' }))
     if (values.push(message.value.text()) === count) break
   return values
@@ -56,7 +72,10 @@ async function valuesOf(kafka, topic, count) {
  */
 export async function checkLogins(t, { sasl: address, saslTls, tls }) {
   let topics = 0
-  /** Writes and reads more than a connection's window. @param {import('../../dist/sdk/node.js').Kafka} kafka */
+  /**
+   * Writes and reads more than a connection's window.
+   * @param {import('../../dist/sdk/node.js').Kafka} kafka
+   */
   const roundTrip = async (kafka) => {
     const topic = `login-${++topics}`
     const values = ['a', 'b'.repeat(700_000), 'c']
@@ -69,7 +88,8 @@ export async function checkLogins(t, { sasl: address, saslTls, tls }) {
   for (const mechanism of MECHANISMS)
     for (const [way, place] of Object.entries(ways))
       await t.test(`${mechanism} ${way} takes the password, and no other`, async (t) => {
-        /** @type {unknown[]} */ const seen = []
+        /** @type {unknown[]} */
+        const seen = []
         const logged = {
           logLevel: logLevel.DEBUG,
           logCreator: () => (/** @type {unknown} */ entry) => seen.push(entry),

@@ -37,7 +37,11 @@ export async function open(t, options = {}) {
 
 export const COMMAND = fromRoot('dist/sdk/cli.js')
 
-/** Runs `npx tabmq` until the end of the test. @param {import('node:test').TestContext} t @param {string[]} options */
+/**
+ * Runs `npx tabmq` until the end of the test.
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} options
+ */
 export function tabmq(t, ...options) {
   const child = spawn(process.execPath, [LATE_TIER_UP, COMMAND, ...options])
   defer(t, () => child.kill('SIGKILL'))
@@ -47,7 +51,11 @@ export function tabmq(t, ...options) {
   return { child, printed, closed: once(child, 'close') }
 }
 
-/** Runs one of the commands that wait for a page. @param {import('node:test').TestContext} t @param {string[]} options */
+/**
+ * Runs one of the commands that wait for a page.
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} options
+ */
 export async function gateway(t, ...options) {
   const command = tabmq(t, ...options)
   /** The address that the command has printed last. */
@@ -56,7 +64,11 @@ export async function gateway(t, ...options) {
   return { ...command, url }
 }
 
-/** The unmodified kafkajs. @param {string[]} brokers @param {Partial<import('kafkajs').KafkaConfig>} [options] */
+/**
+ * The unmodified kafkajs.
+ * @param {string[]} brokers
+ * @param {Partial<import('kafkajs').KafkaConfig>} [options]
+ */
 export function kafkajs(brokers, options = {}) {
   return new Kafka({
     clientId: 'kafkajs',
@@ -76,7 +88,11 @@ export function socketTo(address) {
   return connect({ host, port: Number(port) }).on('error', () => {})
 }
 
-/** Fetch 4 of partition 0 from its beginning. @param {string} topic @param {number} bytes the most bytes */
+/**
+ * Fetch 4 of partition 0 from its beginning.
+ * @param {string} topic
+ * @param {number} bytes the most bytes
+ */
 export function fetchRequest(topic, bytes) {
   const frame = Buffer.alloc(14 + 17 + 4 + 2 + topic.length + 4 + 16)
   let at = 0
@@ -103,6 +119,10 @@ export function fetchRequest(topic, bytes) {
   return frame
 }
 
-/** Sends one batch. @param {Pick<import('../../dist/sdk/node.js').Producer, 'send'>} sender @param {string} topic */
+/**
+ * Sends one batch.
+ * @param {Pick<import('../../dist/sdk/node.js').Producer, 'send'>} sender
+ * @param {string} topic
+ */
 export const sendTo = (sender, topic, /** @type {string[]} */ ...values) =>
   sender.send({ topic, messages: values.map((value) => ({ value })) })

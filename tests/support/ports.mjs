@@ -7,7 +7,10 @@ import { createServer } from 'node:net'
 const [LOWEST, HIGHEST] = [20_000, 32_000]
 const TRIES = 100
 
-/** The first of `count` free ports in a row. @param {number} count */
+/**
+ * The first of `count` free ports in a row.
+ * @param {number} count
+ */
 export async function freePorts(count) {
   for (let tries = 0; tries < TRIES; tries++) {
     const first = randomInt(LOWEST, HIGHEST)

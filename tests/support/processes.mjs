@@ -3,7 +3,10 @@ import { preventReuse } from './chromium.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** The process of a page: the renderer that uses CPU time while the page works. @param {Page} page */
+/**
+ * The process of a page: the renderer that uses CPU time while the page works.
+ * @param {Page} page
+ */
 export async function rendererOf(page) {
   preventReuse(page.context())
   const devtools = await page.context().browser().newBrowserCDPSession()
@@ -19,7 +22,10 @@ export async function rendererOf(page) {
   return worked.toSorted((a, b) => b.seconds - a.seconds)[0].id
 }
 
-/** Returns a function that kills the browser of a page at once. @param {Page} page */
+/**
+ * Returns a function that kills the browser of a page at once.
+ * @param {Page} page
+ */
 export async function killerOf(page) {
   const devtools = await page.context().browser().newBrowserCDPSession()
   const { id } = (await devtools.send('SystemInfo.getProcessInfo')).processInfo.find(({ type }) => type === 'browser')

@@ -7,10 +7,12 @@ import { defer } from './node.mjs'
 
 /**
  * Serves connections until the end of the test. Resolves with the address.
- * @param {import('node:test').TestContext} t @param {(socket: Socket) => void} serve
+ * @param {import('node:test').TestContext} t
+ * @param {(socket: Socket) => void} serve
  */
 export async function serving(t, serve) {
-  /** @type {Set<Socket>} */ const sockets = new Set()
+  /** @type {Set<Socket>} */
+  const sockets = new Set()
   const server = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket.on('error', () => {}))
     serve(socket)
@@ -25,7 +27,8 @@ export async function serving(t, serve) {
 
 /**
  * Passes a client's connection on to a broker.
- * @param {Socket} client @param {string} address
+ * @param {Socket} client
+ * @param {string} address
  * @param {{ delay?: number, passes?: (api: number, request: Buffer) => boolean }} [how] delay: of each response, in ms;
  *   passes: false keeps a request from the broker
  */

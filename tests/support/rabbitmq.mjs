@@ -20,7 +20,8 @@ export async function startRabbitMq(ports, { stomp = false, version } = {}) {
   if (version) Object.assign(env, { RABBITMQ_RELEASE: version })
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
   const [script, args] = [fromRoot('scripts/unix/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`]]
-  /** @type {() => Promise<void>} */ let kill
+  /** @type {() => Promise<void>} */
+  let kill
   async function start() {
     const child = spawn(script, args, { detached: true, env })
     const closed = once(child, 'close')

@@ -5,7 +5,10 @@ import { fromRoot } from './root.mjs'
 
 const run = promisify(execFile)
 
-/** Makes a repository that has the working copy's files, also those that are not committed, and returns its URL. @param {string} folder */
+/**
+ * Makes a repository that has the working copy's files, also those that are not committed, and returns its URL.
+ * @param {string} folder
+ */
 export async function repositoryIn(folder) {
   const repository = join(folder, 'tabmq.git')
   await run('git', ['init', '--bare', repository])

@@ -7,7 +7,10 @@ initSync({ module: readFileSync(fromRoot('dist/sdk/schemas_bg.wasm')) })
 
 /** @param {string} schemaType */
 export function schemaFormat(schemaType) {
-  /** @param {string} text @param {Record<string, unknown>} imports */
+  /**
+   * @param {string} text
+   * @param {Record<string, unknown>} imports
+   */
   const parseText = (text, imports = {}) =>
     new Schema(
       schemaType,
@@ -16,7 +19,11 @@ export function schemaFormat(schemaType) {
     )
   /** @param {unknown} schema */
   const parse = (schema, imports = {}) => parseText(JSON.stringify(schema), imports)
-  /** The code and path of each problem. @param {unknown} reader @param {unknown} writer */
+  /**
+   * The code and path of each problem.
+   * @param {unknown} reader
+   * @param {unknown} writer
+   */
   function problems(reader, writer, readerImports = {}, writerImports = {}) {
     const both = [parse(reader, readerImports), parse(writer, writerImports)]
     /** @type {{ code: string, path: string }[]} */
@@ -24,7 +31,10 @@ export function schemaFormat(schemaType) {
     for (const schema of both) schema.free()
     return found.map(({ code, path }) => `${code} ${path}`.trim()).join(', ')
   }
-  /** The ids that these texts get in a new registry, each in its own subject. @param {string[]} texts */
+  /**
+   * The ids that these texts get in a new registry, each in its own subject.
+   * @param {string[]} texts
+   */
   function ids(...texts) {
     const registry = new Registry()
     const found = texts.map((schema, subject) => {
@@ -40,7 +50,11 @@ export function schemaFormat(schemaType) {
   return { parse, parseText, problems, ids }
 }
 
-/** The result, or undefined after a refusal. A trap or a stack overflow is thrown. @template T @param {() => T} run */
+/**
+ * The result, or undefined after a refusal. A trap or a stack overflow is thrown.
+ * @template T
+ * @param {() => T} run
+ */
 export function unlessRefused(run) {
   try {
     return run()

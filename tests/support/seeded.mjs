@@ -1,4 +1,7 @@
-/** Whole numbers from 0 to below a bound, the same for the same seed. @param {number} seed */
+/**
+ * Whole numbers from 0 to below a bound, the same for the same seed.
+ * @param {number} seed
+ */
 export function seeded(seed) {
   let state = Math.imul(seed, 0x9e3779b1)
   return (/** @type {number} */ bound) => {

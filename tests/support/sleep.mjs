@@ -21,7 +21,8 @@ function inPageAndWorkers(script) {
 
 /**
  * A tab that is opened after the computer has slept for so many ms.
- * @param {import('playwright-core').BrowserContext} context @param {string} url
+ * @param {import('playwright-core').BrowserContext} context
+ * @param {string} url
  */
 export async function openAfterSleep(context, url, slept = 0) {
   const page = await context.newPage()
@@ -32,7 +33,8 @@ export async function openAfterSleep(context, url, slept = 0) {
 
 /**
  * A computer's threads wake together. Here the brokers go first, so that no record comes from their future.
- * @param {import('playwright-core').Page} page @param {number} ms
+ * @param {import('playwright-core').Page} page
+ * @param {number} ms
  */
 export async function sleep(page, ms) {
   // Workers are listed in the order of their start.

@@ -6,17 +6,28 @@ import { untilWith } from './pages/until.js'
 
 const until = untilWith({ timeoutMs: 25_000, pauseMs: 2 })
 
-/** Without escaping. @param {string} command @param {Record<string, unknown>} headers @param {string | Buffer} body */
+/**
+ * Without escaping.
+ * @param {string} command
+ * @param {Record<string, unknown>} headers
+ * @param {string | Buffer} body
+ */
 export function frameOf(command, headers = {}, body = '') {
   const lines = Object.entries(headers).map(([name, value]) => `${name}:${value}\n`)
   return Buffer.concat([Buffer.from(`${command}\n${lines.join('')}\n`), Buffer.from(body), Buffer.alloc(1)])
 }
 
 export class Stomp {
-  /** Those that were not taken. @type {Frame[]} */ frames = []
+  /**
+   * Those that were not taken.
+   * @type {Frame[]}
+   */
+  frames = []
+
   heartbeats = 0
   isClosed = false
-  /** @type {Buffer} */ #rest = Buffer.alloc(0)
+  /** @type {Buffer} */
+  #rest = Buffer.alloc(0)
   #receipts = 0
 
   /** @param {string} url */
@@ -27,7 +38,10 @@ export class Stomp {
     this.socket.on('data', (chunk) => this.#read(Buffer.concat([this.#rest, chunk])))
   }
 
-  /** @param {string} url @param {Record<string, unknown>} [headers] */
+  /**
+   * @param {string} url
+   * @param {Record<string, unknown>} [headers]
+   */
   static async open(url, headers = {}) {
     const client = new Stomp(url)
     client.write('CONNECT', { 'accept-version': '1.2', ...headers })
@@ -41,7 +55,10 @@ export class Stomp {
     this.socket.write(frameOf(...frame))
   }
 
-  /** Resolves with the RECEIPT or the ERROR. @param {Parameters<typeof frameOf>} frame */
+  /**
+   * Resolves with the RECEIPT or the ERROR.
+   * @param {Parameters<typeof frameOf>} frame
+   */
   async ask(...[command, headers, body]) {
     const receipt = `r${++this.#receipts}`
     this.write(command, { ...headers, receipt }, body)
@@ -51,7 +68,10 @@ export class Stomp {
     return this.frames.splice(find(), 1)[0]
   }
 
-  /** The same, and rejects for an ERROR. @param {Parameters<typeof frameOf>} frame */
+  /**
+   * The same, and rejects for an ERROR.
+   * @param {Parameters<typeof frameOf>} frame
+   */
   async call(...frame) {
     const { command, headers } = await this.ask(...frame)
     if (command !== 'RECEIPT') throw new Error(`${frame[0]}: ${headers.message}`)

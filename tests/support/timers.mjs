@@ -1,4 +1,5 @@
-// Stops this thread's timers. A test runner's fake timers can't do that, because the package uses Node's real ones in spite of them.
+// Stops this thread's timers. A test runner's fake timers can't do that, because the package uses Node's real ones in
+// spite of them.
 import { createHook } from 'node:async_hooks'
 import { Worker } from 'node:worker_threads'
 

@@ -46,7 +46,10 @@ int main(void) {
   return status;
 }`
 
-/** The name that Windows programs have for a file. @param {string} path */
+/**
+ * The name that Windows programs have for a file.
+ * @param {string} path
+ */
 export const inWindows = (path) =>
   (path.startsWith(DRIVE) ? `C:/${relative(DRIVE, path)}` : `Z:${path}`).replaceAll('/', '\\')
 
@@ -67,7 +70,12 @@ const ENV = {
   WINEPREFIX: PREFIX,
 }
 
-/** Compiles C for Windows. @param {string} source @param {string} file @param {string[]} flags */
+/**
+ * Compiles C for Windows.
+ * @param {string} source
+ * @param {string} file
+ * @param {string[]} flags
+ */
 const compile = (source, file, ...flags) =>
   execFileSync(MINGW, [...flags, '-o', file, '-x', 'c', '-'], { input: source })
 
@@ -83,7 +91,10 @@ function setUpPrefix() {
   fs.writeFileSync(last, PRELOAD)
 }
 
-/** Lays out Node and npm as their installer does, and returns the folder. @param {string} version */
+/**
+ * Lays out Node and npm as their installer does, and returns the folder.
+ * @param {string} version
+ */
 function installNode(version) {
   const folder = join(DRIVE, `node-${version}`)
   const exe = join(folder, 'node.exe')
@@ -101,7 +112,10 @@ function installNode(version) {
   return folder
 }
 
-/** The processes that work in or below a folder. @param {string} folder */
+/**
+ * The processes that work in or below a folder.
+ * @param {string} folder
+ */
 function processesIn(folder) {
   return fs.readdirSync('/proc').flatMap((id) => {
     try {
@@ -115,7 +129,8 @@ function processesIn(folder) {
 }
 
 /**
- * A folder on C: with spaces and Korean letters in its path, and a Node that runs in it. Both last until the end of the test.
+ * A folder on C: with spaces and Korean letters in its path, and a Node that runs in it. Both last until the end of the
+ * test.
  * @param {TestContext} t
  */
 export function openWindows(t, version = NODE) {
@@ -125,7 +140,10 @@ export function openWindows(t, version = NODE) {
   const [folder, temp, bin] = ['tabmq', 'temp', 'bin'].map((name) => join(home, name))
   for (const each of [folder, temp, bin]) fs.mkdirSync(each)
   const running = () => processesIn(home)
-  /** SIGINT is Ctrl+C, which a console tells to each of its processes. @param {NodeJS.Signals} signal */
+  /**
+   * SIGINT is Ctrl+C, which a console tells to each of its processes.
+   * @param {NodeJS.Signals} signal
+   */
   function signalAll(signal) {
     for (const { id } of running())
       try {
@@ -140,7 +158,11 @@ export function openWindows(t, version = NODE) {
   })
 
   let started = 0
-  /** Starts node.exe. @param {string[]} args @param {Record<string, string>} [env] */
+  /**
+   * Starts node.exe.
+   * @param {string[]} args
+   * @param {Record<string, string>} [env]
+   */
   function start(args, env) {
     // Under Wine, Node can't write to a Unix pipe.
     const log = join(home, `${++started}.log`)
@@ -154,7 +176,10 @@ export function openWindows(t, version = NODE) {
     return { child, exited: once(child, 'exit'), printed: () => fs.readFileSync(log, 'utf8') }
   }
 
-  /** Returns what node.exe has printed, and fails if it does. @param {Parameters<typeof start>} how */
+  /**
+   * Returns what node.exe has printed, and fails if it does.
+   * @param {Parameters<typeof start>} how
+   */
   async function run(...how) {
     const { exited, printed } = start(...how)
     assert.deepEqual(await exited, [0, null], printed())
@@ -162,7 +187,10 @@ export function openWindows(t, version = NODE) {
   }
 
   const [npm, npx] = ['npm', 'npx'].map((name) => inWindows(join(nodeFolder, `node_modules/npm/bin/${name}-cli.js`)))
-  /** Puts a program on the PATH that runs a module. Node's spawn would not find a .cmd file. @param {string} name */
+  /**
+   * Puts a program on the PATH that runs a module. Node's spawn would not find a .cmd file.
+   * @param {string} name
+   */
   const addStandIn = (name) => compile(LAUNCHER, join(bin, `${name}.exe`))
 
   return { folder, addStandIn, npm, npx, start, run, running, signalAll }

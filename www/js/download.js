@@ -1,4 +1,8 @@
-/** Saves a file as a download. @param {string} name @param {Uint8Array<ArrayBuffer> | Blob} bytes */
+/**
+ * Saves a file as a download.
+ * @param {string} name
+ * @param {Uint8Array<ArrayBuffer> | Blob} bytes
+ */
 export function download(name, bytes, type = 'application/zip') {
   const url = URL.createObjectURL(new Blob([bytes], { type }))
   const link = Object.assign(document.createElement('a'), { href: url, download: name })

@@ -1,9 +1,13 @@
 // Tells listeners that something outside the store has changed.
 
 export class Notifier {
-  /** @type {Set<() => void>} */ #listeners = new Set()
+  /** @type {Set<() => void>} */
+  #listeners = new Set()
 
-  /** @param {() => void} listener @returns {() => void} removes the listener */
+  /**
+   * @param {() => void} listener
+   * @returns {() => void} removes the listener
+   */
   onChange(listener) {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)

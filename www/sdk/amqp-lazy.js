@@ -5,5 +5,8 @@ import { importAmqp } from './platform/index.js'
 /** @param {unknown[]} given */
 export const openQueues = async (...given) => Reflect.apply((await importAmqp()).openQueues, undefined, given)
 
-/** @param {unknown} source @param {unknown} [options] */
+/**
+ * @param {unknown} source
+ * @param {unknown} [options]
+ */
 export const webSocketFactory = (source, options = {}) => stompSockets(source, options, openQueues)

@@ -14,7 +14,10 @@
  */
 export function useQueues(queues: { connect(): MessagePort }): () => void
 
-/** Node's `Buffer`, from the npm package buffer. amqplib takes no other type for a body. Its type is that of `@types/node`, if the project has it. */
+/**
+ * Node's `Buffer`, from the npm package buffer. amqplib takes no other type for a body. Its type is that of
+ * `@types/node`, if the project has it.
+ */
 export const Buffer: typeof globalThis extends { Buffer: infer Node }
   ? Node
   : { from(data: string | ArrayBuffer | ArrayLike<number>, encoding?: string): Uint8Array }

@@ -3,12 +3,17 @@ import init, { throwPanics } from './queues.js'
 import { QUEUES_VERSION, otherScript } from './base/index.js'
 import { Driver } from './amqp/index.js'
 
-/** @param {import('./amqp/messages.js').FromWorker} message @param {Transferable[]} [transfer] */
+/**
+ * @param {import('./amqp/messages.js').FromWorker} message
+ * @param {Transferable[]} [transfer]
+ */
 const post = (message, transfer = []) => self.postMessage(message, { transfer })
-/** @type {Driver | undefined} */ let driver
+/** @type {Driver | undefined} */
+let driver
 
 self.onmessage = async ({ data, ports }) => {
-  /** @type {import('./amqp/messages.js').ToWorker} */ const message = data
+  /** @type {import('./amqp/messages.js').ToWorker} */
+  const message = data
   if (message.type !== 'open') return driver?.heard(message, ports[0])
   try {
     if (message.version !== QUEUES_VERSION) throw new WebAssembly.LinkError()

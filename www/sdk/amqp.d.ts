@@ -8,21 +8,23 @@ import type { Cluster } from './index.js'
 /**
  * Starts the cluster's queue server, or finds it in another tab. Resolves when it has loaded its journal and has
  * imported the definitions. Each call with one cluster gives the same object, until that is closed. Of a later call,
- * only `definitions`, `timeout` and `signal` count. If the queues are closed while a call is pending, it opens them again.
- * @throws TabmqOptionError for wrong options or definitions; TabmqStartError if the server fails or is not ready in time
+ * only `definitions`, `timeout` and `signal` count. If the queues are closed while a call is pending, it opens them
+ * again.
+ * @throws TabmqOptionError for wrong options or definitions; TabmqStartError if the server fails or is not ready in
+ *   time
  */
 export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Queues>
 /** In Node: a standby, which also resolves while it waits. */
 export function openQueues(options: JournalOptions & { standby: boolean }): Promise<Queues<StandbyState>>
 /**
- * In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. It takes over from a
- * running server, unless it is a standby. If it can't start, the running server goes on. See docs/operate/journal.md.
+ * In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. It takes over from
+ * a running server, unless it is a standby. If it can't start, the running server goes on. See docs/operate/journal.md.
  */
 export function openQueues(options: JournalOptions): Promise<Queues>
 
 /**
- * The option `webSocketFactory` of `@stomp/stompjs`: each socket speaks STOMP with the queue server. With a cluster, the
- * first socket opens its queues.
+ * The option `webSocketFactory` of `@stomp/stompjs`: each socket speaks STOMP with the queue server. With a cluster,
+ * the first socket opens its queues.
  */
 export function webSocketFactory(
   source: Cluster | Queues<StandbyState>,
@@ -37,17 +39,25 @@ export interface StompOptions {
   stompDialect?: StompDialect
 }
 
-/** What a connection speaks. 'stomp' is STOMP in ActiveMQ's dialect, and 'activemq-amqp' is AMQP 1.0 in that dialect. */
+/**
+ * What a connection speaks. 'stomp' is STOMP in ActiveMQ's dialect, and 'activemq-amqp' is AMQP 1.0 in that dialect.
+ */
 export type Protocol = 'amqp' | 'stomp' | 'rabbitmq-stomp' | 'openwire' | 'activemq-amqp'
 
 export interface QueuesOptions {
   /** The dialect of each `webSocketFactory` that names none. Ports have their own option. Default: 'activemq'. */
   stompDialect?: StompDialect
-  /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while these queues are open. */
+  /**
+   * RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while
+   * these queues are open.
+   */
   definitions?: Definitions | string
   /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 16 MiB. */
   cacheBytes?: number
-  /** The time in which the server must have loaded, or 8 MiB more of its journal, in ms; also after `start`. Default: 60000. */
+  /**
+   * The time in which the server must have loaded, or 8 MiB more of its journal, in ms; also after `start`.
+   * Default: 60000.
+   */
   timeout?: number
   /** Ends the wait. */
   signal?: AbortSignal
@@ -65,8 +75,8 @@ export interface JournalOptions extends QueuesOptions {
   /** The login, as for `connectKafka`. */
   sasl?: import('./index.js').SaslOptions
   /**
-   * Waits while another server is active, takes over when that one ends, and waits again if it is replaced. `openQueues`
-   * then also resolves in the state `standby`. Default: false.
+   * Waits while another server is active, takes over when that one ends, and waits again if it is replaced.
+   * `openQueues` then also resolves in the state `standby`. Default: false.
    */
   standby?: boolean
   /** A standby takes over after this long without a heartbeat of this server, in ms: 500 to 1800000. Default: 6000. */
@@ -95,12 +105,17 @@ export interface Definitions {
  */
 export type QueuesState = 'loading' | 'running' | 'blocked' | 'killed' | 'failed' | 'closed'
 
-/** In the state `standby`, the server waits for the given reason. Connections are closed at once, and requests get status 503. */
+/**
+ * In the state `standby`, the server waits for the given reason. Connections are closed at once, and requests get
+ * status 503.
+ */
 export type StandbyState = QueuesState | 'standby'
 
 export interface StateChange<State = QueuesState> {
   state: State
-  /** For `blocked`, `standby` and `failed`; for `loading`, why the last server has ended, or what this one waits for. */
+  /**
+   * For `blocked`, `standby` and `failed`; for `loading`, why the last server has ended, or what this one waits for.
+   */
   reason: string | undefined
 }
 
@@ -140,17 +155,18 @@ export interface Queues<State = QueuesState> extends AsyncDisposable {
   /** What was found wrong with the journal, also while it was loaded. */
   readonly damage: JournalDamage[]
   /**
-   * A class whose sockets lead to this server, whatever their URL. The package `@cloudamqp/amqp-client` calls the global
-   * `WebSocket`: `install` makes that one use this class for one URL, by default `ws://tabmq`, and returns its undo.
+   * A class whose sockets lead to this server, whatever their URL. The package `@cloudamqp/amqp-client` calls the
+   * global `WebSocket`: `install` makes that one use this class for one URL, by default `ws://tabmq`, and returns its
+   * undo.
    */
   readonly WebSocket: WebSocketClass & { install(url?: string | URL): () => void }
   /** The latest option `stompDialect` of `openQueues`. */
   readonly stompDialect: StompDialect
   /**
-   * A connection, by default for AMQP. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more bytes
-   * that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
-   * @param name of the connection in the management API, up to 255 characters. A connection without one counts as part of
-   *   this program, and needs no heartbeats
+   * A connection, by default for AMQP. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more
+   * bytes that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
+   * @param name of the connection in the management API, up to 255 characters. A connection without one counts as part
+   *   of this program, and needs no heartbeats
    */
   connect(name?: string, protocol?: Protocol): InstanceType<typeof MessagePort>
   /**
@@ -169,7 +185,9 @@ export interface Queues<State = QueuesState> extends AsyncDisposable {
   on(name: 'state', listener: (change: StateChange<State>) => void): () => void
   /** Gives each new element of `damage`. */
   on(name: 'damage', listener: (damage: JournalDamage) => void): () => void
-  /** The steps of messages, in batches. They cost time only while a tab listens, and are dropped if it can't keep up. */
+  /**
+   * The steps of messages, in batches. They cost time only while a tab listens, and are dropped if it can't keep up.
+   */
   on(name: 'trace', listener: (events: TraceEvent[]) => void): () => void
   /** Ends the server as a crash would, in whichever tab it runs. All connections are closed. */
   kill(): Promise<void>

@@ -6,7 +6,10 @@ import { serveAttached } from './net/index.js'
 // For `attach`. It is no part of the package's API.
 export { serveAttached }
 
-/** @param {unknown} cluster @param {unknown} [options] */
+/**
+ * @param {unknown} cluster
+ * @param {unknown} [options]
+ */
 export function openQueues(cluster, options) {
   // For `attach`: a bundler has renamed this file, so the cluster could not import it.
   const link = linkOf(cluster)
@@ -14,5 +17,8 @@ export function openQueues(cluster, options) {
   return openOnCluster(cluster, options)
 }
 
-/** @param {unknown} source @param {unknown} [options] */
+/**
+ * @param {unknown} source
+ * @param {unknown} [options]
+ */
 export const webSocketFactory = (source, options = {}) => stompSockets(source, options, openQueues)

@@ -2,7 +2,10 @@
 import { QUEUE_LINK, TabmqOptionError, by, check, flag, flattened, oneOf, recordTraffic, text } from './base/index.js'
 import { CORE_PARTS, PageFrame, checkCluster, createDock, pageUrl } from './embed/index.js'
 
-/** The function that unmounts the panel in each target. The docked panel's key is the document. @type {WeakMap<Node, () => void>} */
+/**
+ * The function that unmounts the panel in each target. The docked panel's key is the document.
+ * @type {WeakMap<Node, () => void>}
+ */
 const mounted = new WeakMap()
 
 /** @type {typeof import('./devtools.js').mountDevtools} */
@@ -17,8 +20,12 @@ export function mountDevtools(given, options = {}) {
   const place = target ?? document
   const element = document.createElement('tabmq-devtools')
   const root = element.attachShadow({ mode: 'open' })
-  /** @type {PageFrame | undefined} */ let frame
-  /** @param {ParentNode} parent @param {boolean} isOpen */
+  /** @type {PageFrame | undefined} */
+  let frame
+  /**
+   * @param {ParentNode} parent
+   * @param {boolean} isOpen
+   */
   function toggle(parent, isOpen) {
     if (frame || !isOpen) return frame?.setHidden(!isOpen)
     frame = new PageFrame(parent, CORE_PARTS, 'devtools')
@@ -50,7 +57,10 @@ export function mountDevtools(given, options = {}) {
   return { unmount }
 }
 
-/** @param {import('./index.js').Cluster} cluster @param {import('./devtools.js').DevtoolsOptions} options */
+/**
+ * @param {import('./index.js').Cluster} cluster
+ * @param {import('./devtools.js').DevtoolsOptions} options
+ */
 function checkOptions(cluster, options) {
   /** @type {import('./base/options.js').Rule<Element | undefined>} */
   const target = { check: (value) => value === undefined || value.nodeType === Node.ELEMENT_NODE, want: 'an element' }

@@ -1,7 +1,7 @@
 // `<tabmq-lab>` and `<tabmq-cluster>`: one view of tabmq's page in another site. Importing this file defines them.
 //
-// Each is a frame, so that neither the site's styles and keys nor the view's reach the other. Nothing is loaded until the
-// element is seen, and nothing needs storage.
+// Each is a frame, so that neither the site's styles and keys nor the view's reach the other. Nothing is loaded until
+// the element is seen, and nothing needs storage.
 import { ALL_PARTS, PageFrame, pageUrl } from './embed/index.js'
 
 /** @param {(element: HTMLElement) => string} viewOf the address behind `#/` */
@@ -10,8 +10,15 @@ const embedding = (viewOf) =>
     static observedAttributes = ['src', 'lang', 'lesson', 'step', 'view']
     #box = document.createElement('div')
     #frame = new PageFrame(this.#box, ALL_PARTS, 'element')
-    /** Undefined for the demo, and null while the app's cluster is not open yet. @type {unknown} */ #cluster
-    /** The address that the frame was last given. */ #href = ''
+
+    /**
+     * Undefined for the demo, and null while the app's cluster is not open yet.
+     * @type {unknown}
+     */
+    #cluster
+
+    /** The address that the frame was last given. */
+    #href = ''
     #isSeen = false
     #sight = new IntersectionObserver((entries) => {
       this.#isSeen ||= entries.some(({ isIntersecting }) => isIntersecting)

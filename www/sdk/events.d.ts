@@ -41,7 +41,9 @@ export interface ClusterEventFacts {
     /** `registered` (fenced) or `running` (may lead partitions). */
     state: 'registered' | 'running'
   }
-  /** This broker was frozen for so long that other brokers may have become leaders. It checks this before it continues. */
+  /**
+   * This broker was frozen for so long that other brokers may have become leaders. It checks this before it continues.
+   */
   paused: {
     /** Duration in ms. */
     forMs: number
@@ -409,7 +411,9 @@ export interface ClusterEventFacts {
     /** `reason` as a code with values. */
     coded: Coded
   }
-  /** The browser's quota, the disk or the memory is full: this broker refuses records of clients until there is room. */
+  /**
+   * The browser's quota, the disk or the memory is full: this broker refuses records of clients until there is room.
+   */
   storageFull: {
     /** In Node: what is full, and what helps. */
     coded?: Coded
@@ -439,7 +443,10 @@ export interface ClusterEventFacts {
   }
   /** After `storageFailed`, this broker's storage has worked for some seconds, or its pending call has ended. */
   storageRecovered: {}
-  /** No replica has these records. It replaces the losses that it includes, and comes at each opening until it is accepted. */
+  /**
+   * No replica has these records. It replaces the losses that it includes, and comes at each opening until it is
+   * accepted.
+   */
   dataLost: Loss
   /** `cluster.acceptLoss` has accepted all losses so far. */
   lossAccepted: {}

@@ -78,8 +78,8 @@ export interface WorkOptions {
   stallTimeout?: number
   /**
    * HTTP statuses from 400 to 599. If the handler returns or throws a response with one, the job loses no attempt and
-   * goes behind the others. The workers of all tabs pause for its `Retry-After` (at most 31 days), or else for the job's `backoff` (at
-   * least 100 ms), which doubles with each pause in a row, up to a minute. Default: none.
+   * goes behind the others. The workers of all tabs pause for its `Retry-After` (at most 31 days), or else for the
+   * job's `backoff` (at least 100 ms), which doubles with each pause in a row, up to a minute. Default: none.
    */
   pauseOnStatus?: readonly number[]
   /** Takes no jobs while the browser is offline. A failure during that time costs no attempt. Default: false. */
@@ -94,7 +94,10 @@ export interface WorkOptions {
 }
 
 export interface Job<Data = unknown> {
-  /** The same in each attempt. Unless you have chosen it, it is unique among all users. A server can recognize repetitions by it. */
+  /**
+   * The same in each attempt. Unless you have chosen it, it is unique among all users. A server can recognize
+   * repetitions by it.
+   */
   readonly id: string
   readonly data: Data
   /** Counts from 1. */
@@ -174,7 +177,9 @@ export interface JobCounts {
 }
 
 export interface JobsSnapshot extends JobCounts {
-  /** Only while the jobs are paused: by `pause`, or by a status in `pauseOnStatus`. `until` is a time like `Date.now()`. */
+  /**
+   * Only while the jobs are paused: by `pause`, or by a status in `pauseOnStatus`. `until` is a time like `Date.now()`.
+   */
   paused?: { reason: 'manual' } | { reason: 'status'; status: number; until: number }
 }
 

@@ -2,5 +2,9 @@
 import { openQueues } from './amqp.js'
 import { Jobs } from './jobs/index.js'
 
-/** @param {unknown} source @param {unknown} name @param {unknown} [defaults] */
+/**
+ * @param {unknown} source
+ * @param {unknown} name
+ * @param {unknown} [defaults]
+ */
 export const openJobs = (source, name, defaults = {}) => Jobs.open(source, name, defaults, openQueues)

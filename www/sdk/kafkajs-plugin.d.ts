@@ -5,7 +5,9 @@
 import type { amqplibForEsbuild, amqplibForVite } from './amqp-plugin.js'
 
 export interface Options {
-  /** The module from which kafkajs's files require the shims. Default: the path of this package's `kafkajs-shims.js`. */
+  /**
+   * The module from which kafkajs's files require the shims. Default: the path of this package's `kafkajs-shims.js`.
+   */
   shims?: string
 }
 

@@ -26,8 +26,8 @@ export type ToBroker =
   | { type: 'connectPeer'; broker: number }
   | { type: 'disconnectPeer'; broker: number }
   /**
-   * With the broker's end of a client's connection; `host` as in tabs/client-hosts.js. For a client that came through TCP: its
-   * address, and the address at which it has `reached` the broker.
+   * With the broker's end of a client's connection; `host` as in tabs/client-hosts.js. For a client that came through
+   * TCP: its address, and the address at which it has `reached` the broker.
    */
   | { type: 'connectClient'; host: string; reached?: string | undefined }
   /** With a port that brings further connections: see node/ports/acceptors.js. */

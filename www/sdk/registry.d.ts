@@ -1,5 +1,6 @@
 /**
- * A schema registry with Confluent's API. Start with {@link openRegistry}. `tabmq/registry/inline` has the same exports.
+ * A schema registry with Confluent's API. Start with {@link openRegistry}. `tabmq/registry/inline` has the same
+ * exports.
  * @module tabmq/registry
  */
 import type { Cluster, RemoteKafka } from './index.js'
@@ -7,7 +8,8 @@ import type { Cluster, RemoteKafka } from './index.js'
 export interface RegistryOptions {
   /**
    * Time limit of a request in ms; default 15000. After that, the answer has the status 500 and the `error_code` 50002,
-   * and a change may or may not have been stored. If a change waits behind others, its time starts again as each is stored.
+   * and a change may or may not have been stored. If a change waits behind others, its time starts again as each is
+   * stored.
    */
   timeout?: number
   /** Where schemas_bg.wasm is, if not beside the package's script. */

@@ -1,13 +1,18 @@
-// The package's clients in the form that js.rs binds. Records cross as one array of bytes and one of numbers, because a call
-// between wasm and JavaScript costs as much as a small record.
+// The package's clients in the form that js.rs binds. Records cross as one array of bytes and one of numbers, because a
+// call between wasm and JavaScript costs as much as a small record.
 
-/** @import { Admin, Cluster, ClusterEvent, ConsumerOptions, EachBatchPayload, MessageInput } from '../../../www/sdk/index.js' */
+/**
+ * @import { Admin, Cluster, ClusterEvent, ConsumerOptions, EachBatchPayload, MessageInput } from
+ *   '../../../www/sdk/index.js'
+ */
 
 /** The most events that a stream keeps unread. */
 const EVENTS_MAX = 10_000
 /** The longest time for which `close` waits for sends, in ms. */
 const FLUSH_MS = 10_000
-/** How long the app gets messages of one batch, in ms. Then other partitions get their turn, and the page its thread. */
+/**
+ * How long the app gets messages of one batch, in ms. Then other partitions get their turn, and the page its thread.
+ */
 const TURN_MS = 40
 /** The most records of a batch. Those that are left after its turn were copied in vain. */
 const BATCH_RECORDS_MAX = 1000
@@ -20,8 +25,10 @@ export const clientsOf = (cluster) => new Clients(cluster)
 class Clients {
   #cluster
   #producer
-  /** @type {Set<Reader>} */ #readers = new Set()
-  /** @type {Set<Promise<unknown>>} */ #sends = new Set()
+  /** @type {Set<Reader>} */
+  #readers = new Set()
+  /** @type {Set<Promise<unknown>>} */
+  #sends = new Set()
 
   /** @param {Cluster} cluster */
   constructor(cluster) {
@@ -36,7 +43,12 @@ class Clients {
     return this.#cluster.closed.reason
   }
 
-  /** See `pack` in producer.rs. @param {Uint8Array} bytes @param {Float64Array} numbers @param {string[]} names */
+  /**
+   * See `pack` in producer.rs.
+   * @param {Uint8Array} bytes
+   * @param {Float64Array} numbers
+   * @param {string[]} names
+   */
   async send(bytes, numbers, names) {
     let [n, at] = [0, 0]
     const optional = () => (Number.isNaN(numbers[n++]) ? undefined : numbers[n - 1])
@@ -65,7 +77,10 @@ class Clients {
     }))
   }
 
-  /** @param {ConsumerOptions} options @param {() => void} wake */
+  /**
+   * @param {ConsumerOptions} options
+   * @param {() => void} wake
+   */
   reader(options, wake) {
     const reader = new Reader(this.#cluster, this.admin, options, wake, () => this.#readers.delete(reader))
     this.#readers.add(reader)
@@ -74,7 +89,8 @@ class Clients {
 
   /** @param {() => void} wake */
   events(wake) {
-    /** @type {ClusterEvent[]} */ const events = []
+    /** @type {ClusterEvent[]} */
+    const events = []
     const { closed } = this.#cluster
     const unlisten = this.#cluster.on('event', (event) => {
       if (events.push(event) > EVENTS_MAX) events.shift()
@@ -110,25 +126,33 @@ class Reader {
   #closed
   #wake
   #forget
-  /** @type {{ payload: EachBatchPayload, taken: number, release: () => void } | null} */ #held = null
+  /** @type {{ payload: EachBatchPayload, taken: number, release: () => void } | null} */
+  #held = null
   /** When the app took the first message of the batch. */
   #turnBegan = 0
   /** True from the delivery of a message until the app commits it or asks for the next. */
   #isWorking = false
   #isAbandoned = false
-  /** @type {unknown} */ #error
-  /** @type {Record<string, number[]>} */ #assignment = {}
+  /** @type {unknown} */
+  #error
+  /** @type {Record<string, number[]>} */
+  #assignment = {}
+
   /**
    * For a `Committer`, by partition: the offset after the last delivered message, and the unfinished offsets in order.
    * @type {Map<string, { next: number, open: Set<number> }> | undefined}
    */
   #delivered
+
   hasEnded = false
   #onClosed = () => this.#fail(this.#closed.reason, true)
 
   /**
-   * @param {Cluster} cluster @param {Admin} admin @param {ConsumerOptions} options
-   * @param {() => void} wake @param {() => void} forget
+   * @param {Cluster} cluster
+   * @param {Admin} admin
+   * @param {ConsumerOptions} options
+   * @param {() => void} wake
+   * @param {() => void} forget
    */
   constructor(cluster, admin, options, wake, forget) {
     this.#admin = admin
@@ -155,7 +179,10 @@ class Reader {
     return Object.entries(this.#assignment).flatMap(([topic, partitions]) => partitions.map((one) => [topic, one]))
   }
 
-  /** @param {string[]} topics @param {boolean} fromBeginning */
+  /**
+   * @param {string[]} topics
+   * @param {boolean} fromBeginning
+   */
   async subscribe(topics, fromBeginning) {
     await this.#consumer.subscribe({ topics, fromBeginning })
     if (this.#isAbandoned) return
@@ -217,7 +244,10 @@ class Reader {
     return this.#held.taken++
   }
 
-  /** @param {EachBatchPayload['batch']} batch @param {number} index */
+  /**
+   * @param {EachBatchPayload['batch']} batch
+   * @param {number} index
+   */
   #noteDelivery(batch, index) {
     if (!this.#delivered) return
     const [key, at] = [`${batch.topic}-${batch.partition}`, Number(batch.messages[index].offset)]
@@ -230,9 +260,12 @@ class Reader {
   /** The current batch, for `Batch` in consumer.rs. Its keys, values and headers are views of one buffer. */
   batch() {
     const { topic, partition, messages = [] } = this.#held?.payload.batch ?? {}
-    /** @type {number[]} */ const numbers = []
-    /** @type {string[]} */ const names = []
-    /** @type {ArrayBufferLike | undefined} */ let buffer
+    /** @type {number[]} */
+    const numbers = []
+    /** @type {string[]} */
+    const names = []
+    /** @type {ArrayBufferLike | undefined} */
+    let buffer
     /** @param {Uint8Array | null | undefined} piece */
     const put = (piece) => {
       buffer ??= piece?.buffer
@@ -258,7 +291,11 @@ class Reader {
     }
   }
 
-  /** @param {string} topic @param {number} partition @param {number} offset */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   * @param {number} offset
+   */
   async finish(topic, partition, offset) {
     const { open, next } = this.#delivered?.get(`${topic}-${partition}`) ?? {}
     if (!open)
@@ -274,7 +311,11 @@ class Reader {
     if (this.#isWorking && this.#held?.taken) this.#noteDelivery(this.#held.payload.batch, this.#held.taken - 1)
   }
 
-  /** @param {string} topic @param {number} partition @param {number} offset */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   * @param {number} offset
+   */
   async commit(topic, partition, offset, next = offset + 1) {
     // The consumer's own commit finishes all earlier messages.
     const open = this.#delivered?.get(`${topic}-${partition}`)?.open
@@ -322,7 +363,10 @@ class Reader {
     release()
   }
 
-  /** @param {unknown} error @param {boolean} isFinal */
+  /**
+   * @param {unknown} error
+   * @param {boolean} isFinal
+   */
   #fail(error, isFinal) {
     if (this.hasEnded) return
     this.#error = error

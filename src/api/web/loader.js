@@ -1,9 +1,10 @@
-// Runs the npm package's modules on the wasm of a Rust app, which contains the engine. Workers start from texts in memory.
-// If a CSP refuses those, this script is the entry of the brokers' workers and of the hub where tabs meet.
+// Runs the npm package's modules on the wasm of a Rust app, which contains the engine. Workers start from texts in
+// memory. If a CSP refuses those, this script is the entry of the brokers' workers and of the hub where tabs meet.
 /* global MODULES */
 
 /**
- * @typedef {{ initSync: (options: { module: WebAssembly.Module }) => object, __tabmq: { Xxh64: new () => object } }} Glue what wasm-bindgen has generated
+ * @typedef {{ initSync: (options: { module: WebAssembly.Module }) => object, __tabmq: { Xxh64: new () => object } }}
+ *   Glue what wasm-bindgen has generated
  * @typedef {typeof import('../../../www/sdk/index.js').createCluster} CreateCluster
  * @typedef {(data: Uint8Array, bytesMax: number) => Uint8Array | undefined} Inflate
  */
@@ -11,10 +12,20 @@
 /** The longest wait for the text of the glue, in ms. */
 const GLUE_WAIT_MS = 60_000
 
-/** @type {Promise<CreateCluster> | undefined} */ let prepared
-/** The npm package's wasm, once the devtools have loaded it. @type {WebAssembly.Module | undefined} */ let lentModule
+/** @type {Promise<CreateCluster> | undefined} */
+let prepared
+/**
+ * The npm package's wasm, once the devtools have loaded it.
+ * @type {WebAssembly.Module | undefined}
+ */
+let lentModule
 
-/** @param {string} glueUrl @param {WebAssembly.Module} module @param {Inflate} inflate @param {Parameters<CreateCluster>[0]} options */
+/**
+ * @param {string} glueUrl
+ * @param {WebAssembly.Module} module
+ * @param {Inflate} inflate
+ * @param {Parameters<CreateCluster>[0]} options
+ */
 export async function openCluster(glueUrl, module, inflate, options) {
   const createCluster = await (prepared ??= prepare(glueUrl, module, inflate).catch((cause) => {
     prepared = undefined
@@ -28,7 +39,11 @@ export async function openCluster(glueUrl, module, inflate, options) {
   })
 }
 
-/** @param {string} glueUrl @param {WebAssembly.Module} module @param {Inflate} inflate */
+/**
+ * @param {string} glueUrl
+ * @param {WebAssembly.Module} module
+ * @param {Inflate} inflate
+ */
 async function prepare(glueUrl, module, inflate) {
   const glue = await importGlue(glueUrl)
   // The cache has the version that this page runs, even after a site update.
@@ -69,12 +84,18 @@ async function prepare(glueUrl, module, inflate) {
     })
 }
 
-/** Runs a broker on the glue's file, which imports the app's own JavaScript. @param {string} glueUrl */
+/**
+ * Runs a broker on the glue's file, which imports the app's own JavaScript.
+ * @param {string} glueUrl
+ */
 export async function runFromFile(glueUrl) {
   runBroker(loaderOf, MODULES, await importGlue(glueUrl))
 }
 
-/** @param {string} url @returns {Promise<Glue>} */
+/**
+ * @param {string} url
+ * @returns {Promise<Glue>}
+ */
 async function importGlue(url) {
   // In a bundle, this script and the glue have one URL.
   const glue = url === import.meta.url ? {} : await import(/* webpackIgnore: true */ /* @vite-ignore */ url)
@@ -83,14 +104,18 @@ async function importGlue(url) {
 }
 
 /**
- * Turns the glue, which may be minified, into an expression of the type `Glue`. Its imports are the app's own JavaScript,
- * which the engine never calls, so they become stubs. If the result does not parse, workers start from the files.
+ * Turns the glue, which may be minified, into an expression of the type `Glue`. Its imports are the app's own
+ * JavaScript, which the engine never calls, so they become stubs. If the result does not parse, workers start from the
+ * files.
  * @param {string} glue
  */
 function withoutImports(glue) {
   const stub =
     "new Proxy(() => { throw new Error('A broker cannot call JavaScript of the app') }, { get: (fail) => fail })"
-  /** @param {string} _ @param {string} names */
+  /**
+   * @param {string} _
+   * @param {string} names
+   */
   const stubs = (_, names) =>
     (names.match(/[^\s,{}]+(?=\s*([,}]|$))/g) ?? []).map((name) => `const ${name} = ${stub};`).join('')
   const body = glue
@@ -104,28 +129,41 @@ function withoutImports(glue) {
 
 // Workers get the next two functions as text, so these can use nothing else of this file.
 
-/** @param {typeof MODULES} modules @param {Record<string, object>} loaded the exports of the modules that this file provides */
+/**
+ * @param {typeof MODULES} modules
+ * @param {Record<string, object>} loaded the exports of the modules that this file provides
+ */
 function loaderOf(modules, loaded) {
   // Only Node needs this, and an app's build may rename the exports that it uses.
   loaded['broker/memory-growth.js'] = { headroom: () => undefined }
-  /** @param {string} path @returns {object} */
+  /**
+   * @param {string} path
+   * @returns {object}
+   */
   const load = (path) => (loaded[path] ??= modules[path](load))
   return load
 }
 
-/** @param {typeof loaderOf} makeLoader @param {typeof MODULES} modules @param {Glue} glue */
+/**
+ * @param {typeof loaderOf} makeLoader
+ * @param {typeof MODULES} modules
+ * @param {Glue} glue
+ */
 function runBroker(makeLoader, modules, glue) {
   makeLoader(modules, { 'tabmq.js': { ...glue.__tabmq, default: initWithoutMain } })('worker.js')
 
   /**
-   * The glue always calls the start function, which prepares the table of JavaScript values and then runs the app's `main`. A
-   * broker needs only the table, so the glue gets an instance with another start function.
+   * The glue always calls the start function, which prepares the table of JavaScript values and then runs the app's
+   * `main`. A broker needs only the table, so the glue gets an instance with another start function.
    * @param {{ module_or_path: WebAssembly.Module }} options
    */
   function initWithoutMain({ module_or_path: module }) {
     const { Instance } = WebAssembly
     WebAssembly.Instance = class {
-      /** @param {WebAssembly.Module} module @param {WebAssembly.Imports} imports */
+      /**
+       * @param {WebAssembly.Module} module
+       * @param {WebAssembly.Imports} imports
+       */
       constructor(module, imports = {}) {
         const name = '__wbindgen_init_externref_table'
         const initTable = Object.values(imports).find((one) => name in one)?.[name] ?? (() => {})
@@ -145,6 +183,7 @@ function runBroker(makeLoader, modules, glue) {
 
 const here = new URL(import.meta.url)
 if (here.searchParams.has('hub')) loaderOf(MODULES, {})('hub.js')
-// Only a file name, so that nobody can make this script import code from elsewhere. wasm-bindgen puts it two folders down.
+// Only a file name, so that nobody can make this script import code from elsewhere. wasm-bindgen puts it two folders
+// down.
 const glueName = /^[\w.-]+$/.exec(here.searchParams.get('broker') ?? '')
 if (glueName) runFromFile(new URL(`../../${glueName[0]}`, here).href).catch((error) => reportError(error))

@@ -1,5 +1,5 @@
-// Programs with unmodified clients. Each checks what it gets from a broker: from tabmq in applications.test.mjs, and from
-// ActiveMQ in compare.mjs.
+// Programs with unmodified clients. Each checks what it gets from a broker: from tabmq in applications.test.mjs, and
+// from ActiveMQ in compare.mjs.
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,7 +26,10 @@ export const APPLICATIONS = [
   { name: 'Spring Boot', skip: lacksJava(), check: checkSpring },
 ]
 
-/** @param {TestContext} t @param {Broker} broker */
+/**
+ * @param {TestContext} t
+ * @param {Broker} broker
+ */
 async function checkStompit(t, { stompUrl }) {
   const { hostname: host, port } = new URL(stompUrl)
   const connectHeaders = { host: '/', login: 'admin', passcode: 'admin', 'heart-beat': '5000,5000' }
@@ -60,7 +63,11 @@ async function checkStompit(t, { stompUrl }) {
   await Promise.all([once(client, 'end'), promisify(client.disconnect).call(client)])
 }
 
-/** The first run installs stomp.py. @param {TestContext} _ @param {Broker} broker */
+/**
+ * The first run installs stomp.py.
+ * @param {TestContext} _
+ * @param {Broker} broker
+ */
 async function checkStompPy(_, { stompUrl }) {
   const venv = fromRoot(`target/stomp.py-${STOMP_PY}`)
   if (!existsSync(join(venv, 'ready'))) {
@@ -75,7 +82,10 @@ async function checkStompPy(_, { stompUrl }) {
   assert.deepEqual(stdout.trimEnd().split('\n'), [...worked, "durable b'rain'"])
 }
 
-/** @param {TestContext} t @param {Broker} broker */
+/**
+ * @param {TestContext} t
+ * @param {Broker} broker
+ */
 async function checkSpring(t, { openwireUrl }) {
   const program = await java('spring', 'Shop.java', [openwireUrl])
   defer(t, program.kill)

@@ -1,4 +1,5 @@
-// `make compare`: runs one program for each protocol with ActiveMQ and with tabmq. With UPDATE=1 it records ActiveMQ's answers anew.
+// `make compare`: runs one program for each protocol with ActiveMQ and with tabmq. With UPDATE=1 it records ActiveMQ's
+// answers anew.
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
-// Where tabmq answers the programs otherwise than ActiveMQ 6.3.3, and why. In the case's answers, `activemq` becomes `tabmq`.
+// Where tabmq answers the programs otherwise than ActiveMQ 6.3.3, and why. In the case's answers, `activemq` becomes
+// `tabmq`.
 import assert from 'node:assert/strict'
 
 /** @type {{ name: string | RegExp, reason: string, activemq: RegExp, tabmq: string }[]} */
@@ -59,7 +60,11 @@ const DIFFERENCES = [
   },
 ]
 
-/** What tabmq answers in a case. @param {string} name @param {string[]} lines ActiveMQ's */
+/**
+ * What tabmq answers in a case.
+ * @param {string} name
+ * @param {string[]} lines ActiveMQ's
+ */
 export function expected(name, lines) {
   let text = lines.join('\n')
   for (const { name: cases, activemq, tabmq } of DIFFERENCES) {

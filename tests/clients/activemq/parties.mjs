@@ -7,7 +7,11 @@ import { Stomp } from '../../support/stomp.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** @param {TestContext} t @param {string} url @param {Record<string, string>} [login] */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ * @param {Record<string, string>} [login]
+ */
 export async function stompParty(t, url, login) {
   const stomp = await Stomp.open(url, login)
   defer(t, () => stomp.socket.destroy())
@@ -29,7 +33,10 @@ export async function stompParty(t, url, login) {
   }
 }
 
-/** @param {TestContext} t @param {string} url */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ */
 export async function amqpParty(t, url) {
   const { channel } = await client(t, url)
   return {
@@ -66,7 +73,11 @@ export function kafkaParty(cluster) {
   }
 }
 
-/** java/Driven.java. @param {TestContext} t @param {string} url */
+/**
+ * java/Driven.java.
+ * @param {TestContext} t
+ * @param {string} url
+ */
 export async function jmsParty(t, url) {
   const program = await java('client', 'Driven.java', [url])
   defer(t, program.kill)

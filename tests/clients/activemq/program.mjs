@@ -1,4 +1,5 @@
-// One program for each protocol, for ActiveMQ and for tabmq. Each returns, by case, the lines of what the broker has answered.
+// One program for each protocol, for ActiveMQ and for tabmq. Each returns, by case, the lines of what the broker has
+// answered.
 import { readFile } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import { java } from '../../support/activemq.mjs'
@@ -11,10 +12,19 @@ const CASES = { ...frames, ...queues, ...topics }
 /** Their values differ from run to run. */
 const VARYING = ['message-id', 'ack', 'timestamp', 'scheduledJobId', 'orignalMessageId', 'originalExpiration']
 
-/** ActiveMQ's answers, so that the tests need no ActiveMQ. `UPDATE=1 make compare` writes them. @param {string} protocol */
+/**
+ * ActiveMQ's answers, so that the tests need no ActiveMQ. `UPDATE=1 make compare` writes them.
+ * @param {string} protocol
+ */
 export const recordingOf = (protocol) => new URL(`${protocol}-answers.txt`, import.meta.url)
 
-/** @typedef {{ stompUrl: string, openwireUrl: string, settleMs: number, crash: () => Promise<void> }} Broker */
+/**
+ * @typedef {object} Broker
+ * @property {string} stompUrl
+ * @property {string} openwireUrl
+ * @property {number} settleMs
+ * @property {() => Promise<void>} crash
+ */
 
 /** @param {Broker} broker */
 export async function runStomp(broker) {
@@ -23,7 +33,10 @@ export async function runStomp(broker) {
   return answers
 }
 
-/** @param {Broker} broker @param {string} name */
+/**
+ * @param {Broker} broker
+ * @param {string} name
+ */
 async function runCase({ stompUrl, settleMs, crash }, name) {
   const [lines, clients] = [[], []]
   const log = (line) =>
@@ -79,7 +92,10 @@ function shown({ command, headers, body }) {
   return line.replace(/ID(:|\\c)[\w\\:.-]+/g, 'ID').replace(/(127\.0\.0\.1(:|\\c))\d+|(?<=Expiration\\c)\d+/g, '$1')
 }
 
-/** @param {Broker} broker @param {string} client a profile of java/pom.xml */
+/**
+ * @param {Broker} broker
+ * @param {string} client a profile of java/pom.xml
+ */
 export async function runJms({ openwireUrl, settleMs, crash }, client = 'client') {
   const program = await java(client, 'Cases.java', [openwireUrl, `${settleMs}`])
   program.child.stdout.on('data', () => {
@@ -94,7 +110,10 @@ export const format = (answers) =>
     .map(([name, lines]) => [`## ${name}`, ...lines, ''].join('\n'))
     .join('')
 
-/** @param {string} text @returns {Record<string, string[]>} */
+/**
+ * @param {string} text
+ * @returns {Record<string, string[]>}
+ */
 export function parsed(text) {
   const parts = text.split(/^## /m).slice(1)
   return Object.fromEntries(parts.map((part) => part.split('\n').slice(0, -1)).map(([name, ...lines]) => [name, lines]))

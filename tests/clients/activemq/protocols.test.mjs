@@ -168,7 +168,10 @@ const CHECK = {
   },
 }
 
-/** Sends each kind that a protocol can send. @param {import('node:test').TestContext} t */
+/**
+ * Sends each kind that a protocol can send.
+ * @param {import('node:test').TestContext} t
+ */
 function pass(t, parties, from, to) {
   return t.test(`from ${from} to ${to}`, async () => {
     const name = `${from}-${to}`

@@ -2,7 +2,10 @@
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { open } from '../../support/node.mjs'
 
-/** The fields that `startActiveMq` gives, and more. @param {import('node:test').TestContext} t */
+/**
+ * The fields that `startActiveMq` gives, and more.
+ * @param {import('node:test').TestContext} t
+ */
 export async function startTabmq(t, morePorts = {}) {
   const cluster = await open(t)
   const listening = await cluster.listen({

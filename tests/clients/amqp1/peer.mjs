@@ -17,11 +17,14 @@ export const ending = (frame) =>
       : frame.kind
 
 export class Peer {
-  /** Those that were not taken. A protocol header and the socket's end count as frames. */ frames = []
+  /** Those that were not taken. A protocol header and the socket's end count as frames. */
+  frames = []
   emptyFrames = 0
   largestFrame = 0
-  /** @type {Session[]} */ sessions = []
-  /** @type {Buffer} */ #rest = Buffer.alloc(0)
+  /** @type {Session[]} */
+  sessions = []
+  /** @type {Buffer} */
+  #rest = Buffer.alloc(0)
 
   /** @param {string} url */
   constructor(url) {
@@ -31,7 +34,10 @@ export class Peer {
     this.socket.on('data', (chunk) => this.#read(Buffer.concat([this.#rest, chunk])))
   }
 
-  /** Resolves with the SASL outcome. @param {string} [login] `name:password`; without it, ANONYMOUS */
+  /**
+   * Resolves with the SASL outcome.
+   * @param {string} [login] `name:password`; without it, ANONYMOUS
+   */
   async logIn(login, mechanism = login ? 'PLAIN' : 'ANONYMOUS') {
     this.socket.write(SASL_HEADER)
     await this.next('protocol')
@@ -116,7 +122,10 @@ export class Peer {
     this.#rest = bytes
   }
 
-  /** @param {number} channel @param {Buffer} body */
+  /**
+   * @param {number} channel
+   * @param {Buffer} body
+   */
   #take(channel, body) {
     const reader = new types.Reader(body)
     const frame = fieldsOf(reader.read())
@@ -130,11 +139,16 @@ export class Peer {
 }
 
 class Session {
-  /** @type {Link[]} */ links = []
-  /** @type {number | undefined} */ theirChannel
-  /** @type {number | undefined} */ nextIn
-  /** @type {Record<string, any>} */ begun
-  /** The broker's outcomes, by delivery id. */ outcomes = new Map()
+  /** @type {Link[]} */
+  links = []
+  /** @type {number | undefined} */
+  theirChannel
+  /** @type {number | undefined} */
+  nextIn
+  /** @type {Record<string, any>} */
+  begun
+  /** The broker's outcomes, by delivery id. */
+  outcomes = new Map()
   hasEnded = false
   transfers = 0
 
@@ -197,12 +211,23 @@ class Session {
 }
 
 class Link {
-  /** Those that were not taken. */ deliveries = []
-  /** @type {number | undefined} */ theirHandle
-  /** @type {string | undefined} */ refusal
-  /** @type {Record<string, any>} */ terminus
-  /** @type {Record<string, any>} */ reply
-  /** The delivery count up to which the broker lets this link send. @type {number | undefined} */ limit
+  /** Those that were not taken. */
+  deliveries = []
+  /** @type {number | undefined} */
+  theirHandle
+  /** @type {string | undefined} */
+  refusal
+  /** @type {Record<string, any>} */
+  terminus
+  /** @type {Record<string, any>} */
+  reply
+
+  /**
+   * The delivery count up to which the broker lets this link send.
+   * @type {number | undefined}
+   */
+  limit
+
   #parts = []
   #isDetached = false
 
@@ -242,7 +267,10 @@ class Link {
     return ending(await this.next('detach'))
   }
 
-  /** Waits for a condition. If the link ends first, resolves with how. @returns {Promise<string | undefined>} */
+  /**
+   * Waits for a condition. If the link ends first, resolves with how.
+   * @returns {Promise<string | undefined>}
+   */
   async #wait(what, holds) {
     const hasEnded = (frame) => this.#ends(frame) || frame.kind === 'close' || frame.kind === 'disconnected'
     await until(what, () => holds() || this.session.peer.frames.some(hasEnded))

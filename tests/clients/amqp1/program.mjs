@@ -1,7 +1,7 @@
 // Runs cases over AMQP 1.0, and compares their lines with a real broker's.
 //
-// In the lines, "x" is a string, :x a symbol and b"x" binary. An error's description is in «», and is not compared, because it is
-// often a term of the broker's own language.
+// In the lines, "x" is a string, :x a symbol and b"x" binary. An error's description is in «», and is not compared,
+// because it is often a term of the broker's own language.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { Stomp } from '../../support/stomp.mjs'
@@ -9,7 +9,10 @@ import { format, parsed } from '../activemq/program.mjs'
 import { Peer } from './peer.mjs'
 import { sectionsOf, showMessage } from './values.mjs'
 
-/** On one line, and without generated names and the present time. @param {string} line */
+/**
+ * On one line, and without generated names and the present time.
+ * @param {string} line
+ */
 const normalized = (line) =>
   line
     .replace(/timestamp\((1[7-9]|[2-9]\d)\d{11}\)/g, 'timestamp(now)')
@@ -23,7 +26,10 @@ const normalized = (line) =>
 export const bodyOf = ({ bytes }) =>
   String(sectionsOf(bytes).find(({ name }) => name === 'data' || name === 'value')?.typed.value)
 
-/** Hides how a request is refused, where the real broker just crashes its session. @param {string} answer */
+/**
+ * Hides how a request is refused, where the real broker just crashes its session.
+ * @param {string} answer
+ */
 export const anyRefusal = (answer) =>
   /error|rejected|^4\d\d/.test(answer) ? `refused «${answer.replace(/[«»]/g, '"')}»` : answer
 
@@ -79,12 +85,24 @@ const compared = (lines) => lines.map((line) => line.replace(/ ?«[^»]*»/g, ''
 
 /**
  * `differences` says where tabmq answers otherwise, and why: in that case's lines, `real` becomes `tabmq`.
- * @typedef {{ name: string, reason: string, real: RegExp, tabmq: string }} Difference
- * @typedef {{ names: string[], run: (broker: any, name: string) => Promise<string[]>, recording: URL,
- *   differences: Difference[] }} Program
+ * @typedef {object} Difference
+ * @property {string} name
+ * @property {string} reason
+ * @property {RegExp} real
+ * @property {string} tabmq
+ *
+ * @typedef {object} Program
+ * @property {string[]} names
+ * @property {(broker: any, name: string) => Promise<string[]>} run
+ * @property {URL} recording
+ * @property {Difference[]} differences
  */
 
-/** Checks tabmq against the recording. @param {import('node:test').TestContext} t @param {Program} program */
+/**
+ * Checks tabmq against the recording.
+ * @param {import('node:test').TestContext} t
+ * @param {Program} program
+ */
 export async function replay(t, { names, run, recording, differences }, tabmq) {
   const answers = parsed(await readFile(recording, 'utf8'))
   assert.deepEqual(Object.keys(answers), names, 'record the answers with UPDATE=1 make compare')
@@ -99,9 +117,13 @@ export async function replay(t, { names, run, recording, differences }, tabmq) {
     })
 }
 
-/** Checks the recording against the real broker. With UPDATE=1, writes it first. @param {Program} program */
+/**
+ * Checks the recording against the real broker. With UPDATE=1, writes it first.
+ * @param {Program} program
+ */
 export async function record({ names, run, recording }, real) {
-  /** @type {Record<string, string[]>} */ const answers = {}
+  /** @type {Record<string, string[]>} */
+  const answers = {}
   for (const name of names) answers[name] = await run(real, name)
   assert.doesNotMatch(format(answers), /the case has failed/)
   if (process.env.UPDATE) await writeFile(recording, format(answers))

@@ -1,7 +1,10 @@
 // AMQP 1.0's composite types on top of rhea's codec, and a notation that shows each value's type.
 import rhea from 'rhea'
 
-/** rhea's declarations lack the reader and the writer. @type {Record<string, any>} */
+/**
+ * rhea's declarations lack the reader and the writer.
+ * @type {Record<string, any>}
+ */
 export const types = rhea.types
 
 /** The descriptor and the fields of each. A field is `name`, `name:type` or `name:type=default`. */
@@ -63,7 +66,10 @@ export function make(name, values = {}) {
   return described(code, list)
 }
 
-/** A composite's fields as plain values, with its `kind`, and its `typed` fields. @returns {Record<string, any>} */
+/**
+ * A composite's fields as plain values, with its `kind`, and its `typed` fields.
+ * @returns {Record<string, any>}
+ */
 export function fieldsOf(composite) {
   const { name, fields } = layoutOf(composite)
   const typed = Object.fromEntries(fields.map(([field], at) => [field, composite.value[at] ?? types.Null()]))
@@ -95,7 +101,10 @@ export function encodeMessage(message) {
   )
 }
 
-/** @param {Buffer} bytes @returns {{ name: string, typed: any, bytes: Buffer }[]} */
+/**
+ * @param {Buffer} bytes
+ * @returns {{ name: string, typed: any, bytes: Buffer }[]}
+ */
 export function sectionsOf(bytes) {
   const [reader, sections] = [new types.Reader(bytes), []]
   while (reader.remaining()) {
@@ -143,7 +152,10 @@ export function show(typed) {
   return layout ? shownComposite(layout, typed.value) : `@${showPlain(typed.descriptor)}(${showPlain(typed)})`
 }
 
-/** Shows the sections with these names, or all. One that says nothing is left out. @param {Buffer} bytes */
+/**
+ * Shows the sections with these names, or all. One that says nothing is left out.
+ * @param {Buffer} bytes
+ */
 export function showMessage(bytes, names = SECTIONS) {
   return sectionsOf(bytes)
     .filter(({ name }) => names.includes(name))

@@ -1,4 +1,5 @@
-// `make compare`: checks the expected results of the readers' tests with Docker Compose, which needs no engine for it, and bash.
+// `make compare`: checks the expected results of the readers' tests with Docker Compose, which needs no engine for it,
+// and bash.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { chmodSync, existsSync, readFileSync } from 'node:fs'

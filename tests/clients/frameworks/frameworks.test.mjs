@@ -20,12 +20,19 @@ const ORDERS_PER_ROUND = 2
 
 const KEEPING_RESET = '/reset?keepDefinitions=true'
 const PLAIN_RESET = '/reset'
-/** The reset before each round. The list repeats, and has each reset after the other one and after a round without one. */
+/**
+ * The reset before each round. The list repeats, and has each reset after the other one and after a round without one.
+ */
 const RESETS = [null, null, KEEPING_RESET, PLAIN_RESET, null, null, PLAIN_RESET, KEEPING_RESET]
 
 /** @typedef {import('./setups.mjs').Setup} Setup */
 /** @typedef {import('../../../dist/sdk/node.js').BlindSpot} BlindSpot */
-/** @typedef {{ strict?: boolean, trust?: object[], timeout?: number }} WaitOptions */
+/**
+ * @typedef {object} WaitOptions
+ * @property {boolean} [strict]
+ * @property {object[]} [trust]
+ * @property {number} [timeout]
+ */
 
 /**
  * @typedef {object} Trial
@@ -98,8 +105,8 @@ async function playRounds(trial, options) {
       else if (reset === PLAIN_RESET) await waitForApp(trial, options)
       await sleep(random(setup.maxPauseMs ?? 0))
 
-      // Every third wait names its group or queue, and so insists on a commit. With its defaults, librdkafka's `assign()`
-      // makes none after a plain reset, until it has passed its old offset.
+      // Every third wait names its group or queue, and so insists on a commit. With its defaults, librdkafka's
+      // `assign()` makes none after a plain reset, until it has passed its old offset.
       const target = rounds.length % 3 === 2 && !setup.warning ? setup.target : {}
       rounds.push(await playRound(trial, { ...options, ...target }))
     } catch (error) {

@@ -6,7 +6,10 @@ import { expected } from './differences.mjs'
 import { CASES, recorded, run } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
 
-/** @param {import('node:test').TestContext} t @param {string[]} names of cases */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} names of cases
+ */
 async function compare(t, names) {
   const [broker, answers] = [await startTabmq(t), await recorded()]
   for (const name of names)

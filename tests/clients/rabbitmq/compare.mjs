@@ -1,5 +1,6 @@
-// `make compare`: runs one program with RabbitMQ and with tabmq. With UPDATE=1 it records RabbitMQ's answers anew.
-// No registry has the plugin for `x-delayed-message`. Without DELAYED_PLUGIN (see scripts/unix/rabbitmq.sh), its recorded answers count.
+// `make compare`: runs one program with RabbitMQ and with tabmq. With UPDATE=1 it records RabbitMQ's answers anew. No
+// registry has the plugin for `x-delayed-message`. Without DELAYED_PLUGIN (see scripts/unix/rabbitmq.sh), its recorded
+// answers count.
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -14,7 +15,8 @@ test('tabmq answers as RabbitMQ does, or differences.mjs says why not', async (t
   const [rabbitmq, tabmq] = [await startRabbitMq(), await startTabmq(t)]
   defer(t, rabbitmq.close)
   const recording = await recorded()
-  /** @type {Record<string, string[]>} */ const answers = {}
+  /** @type {Record<string, string[]>} */
+  const answers = {}
   for (const name of Object.keys(CASES))
     await t.test(name, async (t) => {
       const lacksPlugin = name in delayed && !process.env.DELAYED_PLUGIN

@@ -1,4 +1,5 @@
-// Where tabmq answers the program otherwise than RabbitMQ 4.2.5, and why. In the case's answers, `rabbitmq` becomes `tabmq`.
+// Where tabmq answers the program otherwise than RabbitMQ 4.2.5, and why. In the case's answers, `rabbitmq` becomes
+// `tabmq`.
 
 const refusedTune = (what, limit) =>
   `ConnectionClose replyCode=530 replyText=NOT_ALLOWED - negotiated ${what} allowed value (${limit}) classId=10 methodId=30`
@@ -99,7 +100,11 @@ const DIFFERENCES = [
   },
 ]
 
-/** What tabmq must answer. @param {string} name of a case @param {string[]} lines RabbitMQ's answers */
+/**
+ * What tabmq must answer.
+ * @param {string} name of a case
+ * @param {string[]} lines RabbitMQ's answers
+ */
 export function expected(name, lines) {
   let text = lines.join('\n')
   for (const { rabbitmq, tabmq, reason } of DIFFERENCES.filter((difference) => difference.name === name)) {

@@ -1,5 +1,5 @@
-// A client that sends any frame, and writes down what a broker answers. After a broker has closed its channel or its connection, it
-// opens another, so that a case can list refusals one after the other. amqplib encodes the methods.
+// A client that sends any frame, and writes down what a broker answers. After a broker has closed its channel or its
+// connection, it opens another, so that a case can list refusals one after the other. amqplib encodes the methods.
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { connect } from 'node:net'
@@ -266,7 +266,10 @@ class Channel {
     for (const text of texts) this.publish('', queue, text, properties)
   }
 
-  /** Writes down the next deliveries, returns and cancels. Those of different consumers have no order, so they may be `sorted`. */
+  /**
+   * Writes down the next deliveries, returns and cancels. Those of different consumers have no order, so they may be
+   * `sorted`.
+   */
   async expect(count, { sorted = false } = {}) {
     const all = []
     while (all.length < count) all.push(await this.#next(({ name }) => /^Basic(Deliver|Return|Cancel)$/.test(name)))

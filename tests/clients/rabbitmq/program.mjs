@@ -1,4 +1,5 @@
-// One program for RabbitMQ and for tabmq: runs each case in a virtual host of its own, and returns what the broker has answered.
+// One program for RabbitMQ and for tabmq: runs each case in a virtual host of its own, and returns what the broker has
+// answered.
 import { readFile } from 'node:fs/promises'
 import connection from './cases/connection.mjs'
 import deadLetters from './cases/dead-letters.mjs'
@@ -29,12 +30,14 @@ export const CASES = {
 }
 
 /**
- * @param {{ amqpUrl: string, managementUrl: string, crash: () => Promise<void>, alarm: () => Promise<() => Promise<void>> }} broker
+ * @param {{ amqpUrl: string, managementUrl: string, crash: () => Promise<void>, alarm: () => Promise<() =>
+ *   Promise<void>> }} broker
  * @param {string} name
  */
 export async function run({ amqpUrl, managementUrl, crash, alarm }, name) {
   const vhost = `v${Object.keys(CASES).indexOf(name)}`
-  /** @type {string[]} */ const lines = []
+  /** @type {string[]} */
+  const lines = []
   const log = (line) =>
     lines.push(
       line

@@ -3,7 +3,10 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { open, until } from '../../support/node.mjs'
 import { Connection } from './probe.mjs'
 
-/** The same fields as `startRabbitMq` gives. @param {import('node:test').TestContext} t */
+/**
+ * The same fields as `startRabbitMq` gives.
+ * @param {import('node:test').TestContext} t
+ */
 export async function startTabmq(t) {
   const cluster = await open(t)
   const listening = await cluster.listen({ amqpPort: 0, managementPort: 0 })

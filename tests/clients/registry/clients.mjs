@@ -13,7 +13,11 @@ import { COMMAND, fromRoot, kafkajs } from '../../support/node.mjs'
 const HERE = fromRoot('tests/clients/registry')
 const OUT = fromRoot('target/registry-clients')
 
-/** @param {string} command @param {string[]} words @param {string} [input] */
+/**
+ * @param {string} command
+ * @param {string[]} words
+ * @param {string} [input]
+ */
 async function run(command, words, input) {
   const running = promisify(execFile)(command, words, {
     timeout: 600_000,
@@ -23,7 +27,11 @@ async function run(command, words, input) {
   return (await running).stdout
 }
 
-/** @param {string} name of the folder @param {string[]} packages @param {(folder: string) => Promise<unknown>} install */
+/**
+ * @param {string} name of the folder
+ * @param {string[]} packages
+ * @param {(folder: string) => Promise<unknown>} install
+ */
 async function installOnce(name, packages, install) {
   const folder = join(OUT, name)
   const ready = join(folder, encodeURIComponent(packages.join()))
@@ -35,7 +43,11 @@ async function installOnce(name, packages, install) {
   return folder
 }
 
-/** Returns a `require` for the packages. @param {string} name of their folder @param {string[]} packages */
+/**
+ * Returns a `require` for the packages.
+ * @param {string} name of their folder
+ * @param {string[]} packages
+ */
 async function fromNpm(name, ...packages) {
   const words = ['install', '--no-audit', '--ignore-scripts', '--prefer-offline', ...packages]
   return createRequire(`${await installOnce(name, packages, (folder) => run('npm', [...words, '--prefix', folder]))}/`)
@@ -43,23 +55,35 @@ async function fromNpm(name, ...packages) {
 
 export const confluentPackages = () => fromNpm('confluent', '@confluentinc/schemaregistry@1.10.1', 'expect@29.7.0')
 
-/** @param {(plan: Plan) => Promise<unknown>} step @returns {Client['read']} */
+/**
+ * @param {(plan: Plan) => Promise<unknown>} step
+ * @returns {Client['read']}
+ */
 const inTurn = (step) => async (plans) => {
   const results = []
   for (const plan of plans) results.push(await step(plan))
   return results
 }
 
-/** @param {Server} server @param {string} command @param {string[]} words @returns {Client} */
+/**
+ * @param {Server} server
+ * @param {string} command
+ * @param {string[]} words
+ * @returns {Client}
+ */
 function program({ broker, url }, command, ...words) {
-  /** @param {string} step @returns {Client['read']} */
+  /**
+   * @param {string} step
+   * @returns {Client['read']}
+   */
   const doing = (step) => async (plans) =>
     JSON.parse(await run(command, [...words, broker, url, step, JSON.stringify(plans)]))
   return { write: doing('write'), read: doing('read') }
 }
 
 /**
- * @param {(subject: string, schema: { schemaType: string, schema: string, references?: object[] }) => Promise<number>} register
+ * @param {(subject: string, schema: { schemaType: string, schema: string, references?: object[] }) => Promise<number>}
+ *   register
  * @param {(plan: Plan, id: number, value: object) => Promise<unknown>} send
  */
 const writer = (register, send) =>
@@ -72,14 +96,22 @@ const writer = (register, send) =>
     return evolve(plan.refused).catch((error) => error.status ?? error)
   })
 
-/** @param {string} broker @param {string} topic @param {Buffer} value */
+/**
+ * @param {string} broker
+ * @param {string} topic
+ * @param {Buffer} value
+ */
 async function send(broker, topic, value) {
   const producer = kafkajs([broker]).producer()
   await producer.connect()
   await producer.send({ topic, messages: [{ value }] }).finally(() => producer.disconnect())
 }
 
-/** For a library that only decodes. @param {string} broker @param {(plan: Plan, value: Buffer) => Promise<object>} decode */
+/**
+ * For a library that only decodes.
+ * @param {string} broker
+ * @param {(plan: Plan, value: Buffer) => Promise<object>} decode
+ */
 const reader = (broker, decode) =>
   inTurn(async (plan) => {
     const kafka = await connectKafka({ brokers: [broker] })
@@ -94,7 +126,10 @@ const reader = (broker, decode) =>
     return JSON.parse(JSON.stringify(values, (key, value) => (key === '$typeName' ? undefined : value)))
   })
 
-/** The libraries get a new instance for each record, so that they ask the registry. @type {Record<string, (server: Server) => Promise<Client>>} */
+/**
+ * The libraries get a new instance for each record, so that they ask the registry.
+ * @type {Record<string, (server: Server) => Promise<Client>>}
+ */
 export const CLIENTS = {
   // First, so that the others read Protobuf schemas that arrived as descriptors.
   async python(server) {
@@ -116,10 +151,18 @@ export const CLIENTS = {
     const [library, protobuf] = ['@confluentinc/schemaregistry', '@bufbuild/protobuf'].map((name) => require(name))
     const client = () => new library.SchemaRegistryClient({ baseURLs: [url], createAxiosDefaults: { proxy: false } })
     const prefixes = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'Json' }
-    /** @param {Plan} plan @param {string} role @param {object} config */
+    /**
+     * @param {Plan} plan
+     * @param {string} role
+     * @param {object} config
+     */
     const serde = ({ type }, role, config) =>
       new library[prefixes[type] + role](client(), library.SerdeType.VALUE, config)
-    /** @param {Plan} plan @param {number} id @param {object} value */
+    /**
+     * @param {Plan} plan
+     * @param {number} id
+     * @param {object} value
+     */
     async function encode(plan, id, value) {
       if (plan.type !== 'PROTOBUF')
         return serde(plan, 'Serializer', { useSchemaId: id, validate: true }).serialize(plan.topic, value)
@@ -155,7 +198,10 @@ export const CLIENTS = {
 
   async tabmq({ broker, url }) {
     const flags = ['--bootstrap-server', broker, '--property', `schema.registry.url=${url}`]
-    /** @param {string[]} words @param {string} [input] */
+    /**
+     * @param {string[]} words
+     * @param {string} [input]
+     */
     const command = (words, input) => run(process.execPath, [COMMAND, ...words, ...flags], input)
     const headers = { 'content-type': 'application/json' }
     return {

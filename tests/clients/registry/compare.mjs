@@ -20,7 +20,8 @@ test('each client reads what each client wrote, in each format', async (t) => {
       written.push(...plansOf(name))
     })
   for (const [name, client] of clients) {
-    // kafkajs's client omits the message indexes of Protobuf's wire format, so the other libraries can't read those records.
+    // kafkajs's client omits the message indexes of Protobuf's wire format, so the other libraries can't read those
+    // records.
     const readable = written.filter(({ topic }) => ['kafkajs', 'tabmq'].includes(name) || topic !== 'kafkajs-PROTOBUF')
     await t.test(`${name} reads`, LIMIT, () => assertReads(client, readable))
   }
@@ -34,7 +35,10 @@ test('each client reads what each client wrote, in each format', async (t) => {
   })
 })
 
-/** Tests of Confluent's suite that fail, with the reason. @type {Record<string, string>} */
+/**
+ * Tests of Confluent's suite that fail, with the reason.
+ * @type {Record<string, string>}
+ */
 const FAILING = {
   'Should register, retrieve, and delete a schema':
     'It expects its metadata back, and no id or GUID beside the schema.',

@@ -1,6 +1,7 @@
 // Loads the tests for a server that @confluentinc/schemaregistry ships in dist/e2e.
 // They expect Jest, fixed ports and a Kafka client that must be compiled, so those three imports are replaced.
-// 16 of the 23 register schemas with `metadata`, which tabmq refuses as part of data contracts. It is left out of their requests.
+// 16 of the 23 register schemas with `metadata`, which tabmq refuses as part of data contracts. It is left out of their
+// requests.
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { compileFunction } from 'node:vm'
@@ -10,7 +11,8 @@ import { confluentPackages } from './clients.mjs'
 
 /**
  * kafkajs, in the place of Confluent's Kafka client.
- * @param {import('node:test').TestContext} t @param {string} broker
+ * @param {import('node:test').TestContext} t
+ * @param {string} broker
  * @param {Error[]} errors receives the failed assertions of consumers' handlers, which kafkajs would only retry
  */
 function kafkaModule(t, broker, errors) {
@@ -31,13 +33,19 @@ function kafkaModule(t, broker, errors) {
   return { KafkaJS: { ...library, Kafka } }
 }
 
-/** @param {import('node:test').TestContext} t @param {import('./plans.mjs').Server} server */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {import('./plans.mjs').Server} server
+ */
 export async function confluentSuite(t, { broker, url }) {
   const installed = await confluentPackages()
   /** @type {{ name: string, run: () => Promise<void> }[]} */
   const tests = []
   const errors = []
-  /** Of the `describe` that is being read. @type {{ before?: () => unknown, after?: () => unknown }} */
+  /**
+   * Of the `describe` that is being read.
+   * @type {{ before?: () => unknown, after?: () => unknown }}
+   */
   let hooks
   const jest = {
     expect: installed('expect').expect,

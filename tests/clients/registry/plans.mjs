@@ -5,7 +5,9 @@ import { open } from '../../support/node.mjs'
 /**
  * @typedef {'AVRO' | 'PROTOBUF' | 'JSON'} Type
  * @typedef {ReturnType<typeof plansOf>[number]} Plan
- * @typedef {{ broker: string, url: string }} Server
+ * @typedef {object} Server
+ * @property {string} broker
+ * @property {string} url
  *
  * @typedef {object} Client
  * @property {(plans: Plan[]) => Promise<unknown[]>} write registers each version and sends its value. The result of a
@@ -13,14 +15,20 @@ import { open } from '../../support/node.mjs'
  * @property {(plans: Plan[]) => Promise<unknown[]>} read the result of a plan is the values of its topic
  */
 
-/** @param {string} name @param {object[]} fields */
+/**
+ * @param {string} name
+ * @param {object[]} fields
+ */
 const avro = (name, ...fields) => JSON.stringify({ type: 'record', namespace: 'shop', name, fields })
 /** @param {object[]} fields */
 const avroOrder = (...fields) => avro('Order', { name: 'customer', type: 'shop.Customer' }, ...fields)
 const PROTO = 'syntax = "proto3"; package shop;'
 /** @param {string} fields */
 const protoOrder = (fields) => `${PROTO} import "customer.proto"; message Order { Customer customer = 1; ${fields} }`
-/** @param {object} properties @param {object} more */
+/**
+ * @param {object} properties
+ * @param {object} more
+ */
 const json = (properties, more) => JSON.stringify({ ...more, type: 'object', properties, additionalProperties: false })
 /** @param {object} properties */
 const jsonOrder = (properties) => json({ customer: { $ref: 'customer.json' }, ...properties }, { title: 'Order' })
@@ -65,19 +73,29 @@ export const plansOf = (writer) =>
     ],
   }))
 
-/** @param {import('node:test').TestContext} t @param {Plan[]} plans whose topics to create @returns {Promise<Server>} */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {Plan[]} plans whose topics to create
+ * @returns {Promise<Server>}
+ */
 export async function startServer(t, plans) {
   const cluster = await open(t, { brokers: 1, config: {}, topics: plans.map(({ topic }) => `${topic}:1`) })
   const addresses = await cluster.listen({ registryPort: 0 })
   return { broker: addresses[0], url: addresses.registryUrl }
 }
 
-/** @param {Client} client @param {Plan[]} plans */
+/**
+ * @param {Client} client
+ * @param {Plan[]} plans
+ */
 export async function assertWrites(client, plans) {
   assert.deepEqual(await client.write(plans), Array(plans.length).fill(409))
 }
 
-/** @param {Client} client @param {Plan[]} plans */
+/**
+ * @param {Client} client
+ * @param {Plan[]} plans
+ */
 export async function assertReads(client, plans) {
   const results = await client.read(plans)
   for (const [at, { topic, values }] of plans.entries())

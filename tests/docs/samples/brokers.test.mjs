@@ -19,17 +19,23 @@ const SETTINGS = 'docs/reference/settings.md'
 const ONE_BROKER = { brokers: 1, config: {} }
 const LIMIT = { timeout: 120_000 }
 
-/** The first sample of a page that contains the text. @param {string} page @param {string} text */
+/**
+ * The first sample of a page that contains the text.
+ * @param {string} page
+ * @param {string} text
+ */
 const sampleWith = (page, text) =>
   samplesOf(page).find((code) => code.includes(text)) ?? assert.fail(`${page} has no sample with ${text}`)
 
 /**
  * Runs a sample in this process. Returns the lines that it prints, also later.
- * @param {import('node:test').TestContext} t @param {string} code
+ * @param {import('node:test').TestContext} t
+ * @param {string} code
  * @param {Record<string, unknown>} [variables] what the sample uses without declaring it
  */
 async function run(t, code, variables = {}) {
-  /** @type {string[]} */ const printed = []
+  /** @type {string[]} */
+  const printed = []
   async function createCluster(options) {
     const cluster = await tabmq.createCluster(options)
     t.after(() => cluster.close())
@@ -42,7 +48,10 @@ async function run(t, code, variables = {}) {
   return printed
 }
 
-/** @param {import('../../../dist/sdk/node.js').Kafka} kafka @param {string} topic */
+/**
+ * @param {import('../../../dist/sdk/node.js').Kafka} kafka
+ * @param {string} topic
+ */
 async function firstValueOf(kafka, topic) {
   await until(`${topic} exists`, async () => (await kafka.admin().listTopics()).includes(topic))
   for await (const { message } of kafka.consumer({ topic, from: 'earliest' })) return message.value.text()

@@ -18,7 +18,10 @@ const QUICK_START = 'docs/browser/quick-start.md'
 /** @param {string} page */
 const htmlOf = (page) => /^```html\n(.*?)^```/ms.exec(read(page))[1]
 
-/** @param {TestContext} t @param {Record<string, string>} files */
+/**
+ * @param {TestContext} t
+ * @param {Record<string, string>} files
+ */
 async function folderWith(t, files) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-samples-'))
   defer(t, () => rm(folder, { recursive: true }), { last: true })
@@ -26,7 +29,11 @@ async function folderWith(t, files) {
   return folder
 }
 
-/** Opens an app that has the quick start's index.html. @param {TestContext} t @param {Record<string, string>} files */
+/**
+ * Opens an app that has the quick start's index.html.
+ * @param {TestContext} t
+ * @param {Record<string, string>} files
+ */
 async function openApp(t, files) {
   const folder = await folderWith(t, { 'index.html': htmlOf(QUICK_START), ...files })
   const site = await serve({
@@ -41,7 +48,10 @@ async function openApp(t, files) {
   return { browser, page: await browser.open(site.url), printed }
 }
 
-/** @param {string[]} printed @param {string} line */
+/**
+ * @param {string[]} printed
+ * @param {string} line
+ */
 const prints = (printed, line) =>
   until(
     () => `"${line}" is among ${JSON.stringify(printed)}`,

@@ -8,7 +8,11 @@ import { publish } from '../../../benches/harness/publish.mjs'
 import { defer, kafkajs, tabmq, until } from '../../support/node.mjs'
 import { read } from '../pages.mjs'
 
-/** Runs a page's first command, and connects to it. @param {import('node:test').TestContext} t @param {string} page */
+/**
+ * Runs a page's first command, and connects to it.
+ * @param {import('node:test').TestContext} t
+ * @param {string} page
+ */
 async function adminOfSample(t, page) {
   const { printed } = tabmq(t, .../^npx tabmq (.+)$/m.exec(read(page))[1].split(' '))
   await until('the command is ready', () => /^ready$/m.test(printed.out))

@@ -16,7 +16,10 @@ const urlOf = (/** @type {string} */ path) => pathToFileURL(fromRoot(path)).href
 const GUIDE = read('docs/dev/lessons.md')
 const [LESSON, KAFKA_SCRIPT, JMS_SCRIPT] = [...GUIDE.matchAll(/^```json\n(.*?)^```/gms)].map(([, json]) => json)
 
-/** Plays a script for 5 s, and returns a function that reads its figures. @param {string} script */
+/**
+ * Plays a script for 5 s, and returns a function that reads its figures.
+ * @param {string} script
+ */
 function play(script) {
   const run = new lab.LabRun(script)
   run.call(JSON.stringify({ seek: { to: 5000 } }))

@@ -3,7 +3,8 @@ import { openChromium, until } from '../../support/browser.mjs'
 
 /**
  * Runs code as a module of a page at the root of the site. Returns what it prints.
- * @param {import('node:test').TestContext} t @param {string} code
+ * @param {import('node:test').TestContext} t
+ * @param {string} code
  * @param {(browser: Awaited<ReturnType<typeof openChromium>>) => Promise<void>} [prepare]
  */
 export async function runInPage(t, code, prepare) {

@@ -1,4 +1,5 @@
-// The samples of docs/node/, docs/start/tutorial.md and docs/brokers/external.md run as they are written, but on free ports.
+// The samples of docs/node/, docs/start/tutorial.md and docs/brokers/external.md run as they are written, but on free
+// ports.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
@@ -18,14 +19,21 @@ const ACCESS = 'docs/node/access.md'
 const EXTERNAL = 'docs/brokers/external.md'
 const TUTORIAL = 'docs/start/tutorial.md'
 
-/** The first block of code that contains `text`. @param {string} page @param {string} text */
+/**
+ * The first block of code that contains `text`.
+ * @param {string} page
+ * @param {string} text
+ */
 function sample(page, text) {
   const found = [...read(page).matchAll(/^```\w+\n(.*?)^```/gms)].find(([, code]) => code.includes(text))
   assert.ok(found, `${page} has no sample with ${text}`)
   return found[1]
 }
 
-/** For a sample that expects a cluster. @param {string} code */
+/**
+ * For a sample that expects a cluster.
+ * @param {string} code
+ */
 const withCluster = (code) => `
   import { createCluster } from 'tabmq'
   const cluster = await createCluster({ brokers: 1 })
@@ -33,7 +41,10 @@ const withCluster = (code) => `
   ${code}
   await cluster.close()`
 
-/** A folder with tabmq and kafkajs. `node` and `sh` run code there, and return what it prints. @param {TestContext} t */
+/**
+ * A folder with tabmq and kafkajs. `node` and `sh` run code there, and return what it prints.
+ * @param {TestContext} t
+ */
 async function project(t) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-sample-'))
   defer(t, () => rm(folder, { recursive: true }))
@@ -42,7 +53,10 @@ async function project(t) {
   await symlink(fromRoot('node_modules/kafkajs'), join(folder, 'node_modules/kafkajs'))
   // With NODE_TEST_CONTEXT, a sample's tests would report to this file's runner.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, FORCE_COLOR: '0', no_proxy: '127.0.0.1' }
-  /** @param {string} program @param {string[]} args */
+  /**
+   * @param {string} program
+   * @param {string[]} args
+   */
   const run = async (program, ...args) =>
     (await promisify(execFile)(program, args, { cwd: folder, env, timeout: 120_000 })).stdout
   return {
@@ -57,7 +71,9 @@ async function project(t) {
 
 /**
  * Starts the command in a transcript's first line, and compares its output with the other lines.
- * @param {TestContext} t @param {string} transcript @param {(flags: string[]) => string[]} [adapt]
+ * @param {TestContext} t
+ * @param {string} transcript
+ * @param {(flags: string[]) => string[]} [adapt]
  */
 async function replay(t, transcript, adapt = (flags) => flags) {
   const [command, ...lines] = transcript.split('\n')

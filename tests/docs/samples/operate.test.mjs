@@ -1,4 +1,5 @@
-// Runs the samples of docs/operate/ and docs/dev/formats.md. Only their addresses are replaced, with those of local servers.
+// Runs the samples of docs/operate/ and docs/dev/formats.md. Only their addresses are replaced, with those of local
+// servers.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -27,7 +28,9 @@ const commandsOf = (page) => [...read(page).matchAll(/^```sh\n(.*?)\n```/gms)].m
 
 /**
  * Runs samples in a folder. As in a terminal, an `export` also applies to the later samples.
- * @param {TestContext} t @param {string} cwd @param {Record<string, string | number>} addresses what replaces each of a page's
+ * @param {TestContext} t
+ * @param {string} cwd
+ * @param {Record<string, string | number>} addresses what replaces each of a page's
  */
 function terminal(t, cwd, addresses, env = {}) {
   const prelude = [NPX]
@@ -72,7 +75,10 @@ function terminal(t, cwd, addresses, env = {}) {
 /** @param {{ printed: string }} command */
 const amqpUrlOf = ({ printed }) => /amqp:\S+/.exec(printed)[0]
 
-/** @param {TestContext} t @param {{ printed: string }} command */
+/**
+ * @param {TestContext} t
+ * @param {{ printed: string }} command
+ */
 async function kafkaOf(t, { printed }) {
   const kafka = await connectKafka({ brokers: [/broker 1 is at (\S+)/.exec(printed)[1]] })
   defer(t, () => kafka.close())
@@ -92,7 +98,10 @@ async function assertOrders(kafka) {
   assert.deepEqual([high, partitions[0].offset], ['2', '1'])
 }
 
-/** @param {TestContext} t @param {string} url */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ */
 async function addEmail(t, url) {
   const { channel, connection } = await client(t, url)
   await channel.assertQueue('emails', { durable: true })

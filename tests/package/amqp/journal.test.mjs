@@ -10,14 +10,21 @@ import { contentsOf, scratch } from '../node/folders/folder-tools.mjs'
 
 const SLOWLY = { timeoutMs: 120_000 }
 
-/** @param {import('node:test').TestContext} t @param {string} url */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string} url
+ */
 async function channelTo(t, url) {
   const connection = (await amqplib.connect(url)).on('error', () => {})
   defer(t, () => void connection.close().catch(() => {}))
   return connection.createConfirmChannel()
 }
 
-/** @param {import('amqplib').ConfirmChannel} channel @param {string} queue @param {number} count */
+/**
+ * @param {import('amqplib').ConfirmChannel} channel
+ * @param {string} queue
+ * @param {number} count
+ */
 async function publish(channel, queue, count) {
   await channel.assertQueue(queue)
   for (let n = 0; n < count; n++)

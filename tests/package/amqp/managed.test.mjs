@@ -12,7 +12,8 @@ const STREAM = { durable: true, arguments: { 'x-queue-type': 'stream' } }
 
 /**
  * A broker that refuses the configs in `refused`, because its proxy misspells them.
- * @param {import('node:test').TestContext} t @param {string[]} refused
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} refused
  */
 async function managed(t, refused = []) {
   const cluster = await open(t, ONE_BROKER)
@@ -36,9 +37,15 @@ async function managed(t, refused = []) {
     /** @param {RegExp} pattern */
     warned: (pattern) =>
       until(`a warning matches ${pattern}`, () => warn.mock.calls.some((call) => pattern.test(call.arguments[0]))),
-    /** @param {string} api @param {string} topic */
+    /**
+     * @param {string} api
+     * @param {string} topic
+     */
     deny: (api, topic) => cluster.injectFault({ api, topic, error: 'TOPIC_AUTHORIZATION_FAILED', count: 'always' }),
-    /** @param {string} name @param {string[]} configNames */
+    /**
+     * @param {string} name
+     * @param {string[]} configNames
+     */
     async configs(name, ...configNames) {
       const { resources } = await admin.describeConfigs({ resources: [{ type: 2, name, configNames }] })
       return configNames.map((one) => resources[0].configEntries.find((it) => it.configName === one)?.configValue)

@@ -9,7 +9,12 @@ import { defer, fromRoot, openChromium, startSite, temporaryProfile } from '../.
 
 const CODE_VIEW = '/vendor/amqp-clients.js'
 
-/** @param {import('node:test').TestContext} t @param {string} name @param {string} clients @param {Record<string, string>} [mounts] */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string} name
+ * @param {string} clients
+ * @param {Record<string, string>} [mounts]
+ */
 async function run(t, name, clients, mounts) {
   const site = await startSite(t, mounts)
   const page = await (await openChromium(t)).open(new URL('/pages/blank.html', site.url).href)

@@ -252,7 +252,10 @@ test('a program ends by itself while its queue server is idle, also with require
   assert.equal(stdout, '200\n')
 })
 
-/** A copy of queues_bg.wasm whose memory can't grow beyond so many bytes. @param {number} bytes */
+/**
+ * A copy of queues_bg.wasm whose memory can't grow beyond so many bytes.
+ * @param {number} bytes
+ */
 async function wasmWithMemory(t, bytes) {
   const MEMORY_SECTION = 5
   const wasm = await readFile(fromRoot('dist/sdk/queues_bg.wasm'))

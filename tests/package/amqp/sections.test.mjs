@@ -1,4 +1,5 @@
-// The bare message of AMQP 1.0 stays whole in the queue server, and other protocols can neither see nor forge what keeps it.
+// The bare message of AMQP 1.0 stays whole in the queue server, and other protocols can neither see nor forge what
+// keeps it.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
@@ -44,7 +45,11 @@ async function start(t) {
     stompUrl = '',
     activemqAmqpUrl = '',
   } = await cluster.listen({ ...ports, stompDialect: 'rabbitmq' })
-  /** @param {string} method @param {string} path @param {object} [body] */
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {object} [body]
+   */
   async function api(method, path, body = undefined) {
     const response = await queues.api(method, `/api/${path}`, body)
     assert.ok(response.status < 300, `${path}: ${JSON.stringify(response.body)}`)

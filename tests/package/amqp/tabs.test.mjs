@@ -7,7 +7,11 @@ import { openTab, startShopSite } from './tools.mjs'
 
 const LIMIT = { timeout: 180_000 }
 
-/** Tabs with the cluster. The first is its owner. @param {import('node:test').TestContext} t @param {number} count */
+/**
+ * Tabs with the cluster. The first is its owner.
+ * @param {import('node:test').TestContext} t
+ * @param {number} count
+ */
 async function openTabs(t, count) {
   const [site, browser] = [await startShopSite(t), await openWholeChromium(t)]
   const tabs = []

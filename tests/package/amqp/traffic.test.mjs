@@ -9,12 +9,18 @@ import { ONE_BROKER } from './tools.mjs'
 
 /** @typedef {import('../../../www/js/queues/traffic-types.js').Recorded} Recorded */
 
-/** @param {import('node:test').TestContext} t @param {object} [options] of the cluster */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {object} [options] of the cluster
+ */
 async function start(t, options = ONE_BROKER) {
   const cluster = await open(t, options)
   const { amqpUrl, stompUrl } = await cluster.listen({ amqpPort: 0, stompPort: 0 })
   const queues = await openQueues(cluster)
-  /** @param {string} path after `/api/tabmq/` @param {object} [body] */
+  /**
+   * @param {string} path after `/api/tabmq/`
+   * @param {object} [body]
+   */
   async function api(path, body, method = body ? 'POST' : 'GET') {
     const response = await queues.api(method, `/api/tabmq/${path}`, body)
     if (response.status >= 300) throw new Error(`${response.status} ${response.body.reason}`)
@@ -42,7 +48,10 @@ async function start(t, options = ONE_BROKER) {
 /** @param {{ payload: string } | null} content */
 const textOf = (content) => Buffer.from(content?.payload ?? '', 'base64').toString()
 
-/** A message and its history in one line. @param {Recorded} message */
+/**
+ * A message and its history in one line.
+ * @param {Recorded} message
+ */
 function told({ content, origin, steps }) {
   const from = origin ? `${origin.sender?.name ?? 'server'} > [${origin.queues}]` : 'earlier'
   const said = steps.map((step) => {
@@ -53,7 +62,10 @@ function told({ content, origin, steps }) {
   return [`${textOf(content)}: ${from}`, ...said].join(', ')
 }
 
-/** @param {import('amqplib').Channel} channel @param {string} queue */
+/**
+ * @param {import('amqplib').Channel} channel
+ * @param {string} queue
+ */
 const get = async (channel, queue) => /** @type {import('amqplib').GetMessage} */ (await channel.get(queue))
 
 test('nothing is recorded until cluster.ui() is called, and then each message has its history', async (t) => {
@@ -178,7 +190,8 @@ test('single messages are read exactly, sent again, moved and deleted', async (t
   ]
   const properties = { delivery_mode: 2, timestamp: '18446744073709551615', type: 'order' }
   const sent = { queue: 'work', exchange: 'gone', routing_key: 'key', properties, headers, payload: btoa('cake') }
-  /** @type {number[]} */ const ids = []
+  /** @type {number[]} */
+  const ids = []
   for (let n = 0; n < 3; n++) ids.push((await api('publish/%2F', sent)).id)
   shop.nack(await get(shop, 'work'))
   await shop.checkQueue('work')

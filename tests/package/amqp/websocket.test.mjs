@@ -8,7 +8,10 @@ import { untilWith } from '../../support/pages/until.js'
 const MIB = 1 << 20
 const until = untilWith({ timeoutMs: 10_000, pauseMs: 1 })
 
-/** An open socket, and what its server has got. @param {import('node:test').TestContext} t */
+/**
+ * An open socket, and what its server has got.
+ * @param {import('node:test').TestContext} t
+ */
 async function opened(t) {
   const { port1, port2: port } = new MessageChannel()
   const got = { bytes: Buffer.alloc(0), messages: 0, read: 0, isClosed: false }

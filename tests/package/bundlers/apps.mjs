@@ -49,7 +49,10 @@ const next = {
     "'use client'\nimport { useEffect } from 'react'\nexport default function Page() { useEffect(() => { import('../app.js') }, []); return <p>app</p> }",
 }
 
-/** Builds, whose output is in `dist`. @type {Record<string, App>} */
+/**
+ * Builds, whose output is in `dist`.
+ * @type {Record<string, App>}
+ */
 export const BUILDS = {
   'Vite 7': { command: ['vite/bin/vite.js', 'build'], headers: STRICT_POLICY },
   'Vite 7, with the URLs given': { command: ['vite/bin/vite.js', 'build'], files: urls, headers: STRICT_POLICY },
@@ -102,7 +105,10 @@ export const BUILDS = {
   },
 }
 
-/** Development servers. @type {Record<string, App>} */
+/**
+ * Development servers.
+ * @type {Record<string, App>}
+ */
 export const SERVERS = {
   'Vite 7': { command: ['vite/bin/vite.js', '--host=127.0.0.1'] },
   'Vite 7, with kafkajs and amqplib': { command: ['vite/bin/vite.js', '--host=127.0.0.1'], files: nodeClients },

@@ -1,5 +1,5 @@
-// Uses the package, packed as for npm, in an app of each bundler. The app is built or served by the bundler's own command, with
-// no more settings than docs/browser/frameworks.md has, and opened in two tabs of Chromium.
+// Uses the package, packed as for npm, in an app of each bundler. The app is built or served by the bundler's own
+// command, with no more settings than docs/browser/frameworks.md has, and opened in two tabs of Chromium.
 import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,7 +9,11 @@ import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
 import { BUILDS, SERVERS } from './apps.mjs'
 import { bundlers, makeApp, run, startServer } from './tools.mjs'
 
-/** The results of app.js in two tabs. @param {import('node:test').TestContext} t @param {string} url */
+/**
+ * The results of app.js in two tabs.
+ * @param {import('node:test').TestContext} t
+ * @param {string} url
+ */
 async function openTwice(t, url) {
   const { context } = await openChromium(t)
   const found = []

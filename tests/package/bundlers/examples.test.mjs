@@ -1,5 +1,5 @@
-// examples/frameworks, as its readers run it: installed from the tarball, built for production, and edited while the dev
-// server runs.
+// examples/frameworks, as its readers run it: installed from the tarball, built for production, and edited while the
+// dev server runs.
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -49,7 +49,11 @@ const EXAMPLES = {
 const listOf = (page) => () =>
   page.$$eval('li label', (all) => all.map((one) => `${one.textContent.trim()} ${one.querySelector('input').checked}`))
 
-/** Waits until the Kafka group and both queues have this many consumers. @param {Page} page @param {number} count */
+/**
+ * Waits until the Kafka group and both queues have this many consumers.
+ * @param {Page} page
+ * @param {number} count
+ */
 function hasConsumers(page, count) {
   const counts = async () => {
     const admin = (await globalThis.shopCluster).kafka().admin()
@@ -63,7 +67,9 @@ function hasConsumers(page, count) {
 
 /**
  * Adds an item in the first page, and waits until each protocol has delivered it to one of the pages.
- * @param {Page[]} pages @param {string} item @param {string} [mark] what the handler appends
+ * @param {Page[]} pages
+ * @param {string} item
+ * @param {string} [mark] what the handler appends
  */
 async function add(pages, item, mark = '') {
   const input = pages[0].getByLabel('Item')
@@ -81,7 +87,10 @@ async function add(pages, item, mark = '') {
   )
 }
 
-/** @param {Browser} browser @param {string} url */
+/**
+ * @param {Browser} browser
+ * @param {string} url
+ */
 async function checkTabs(browser, url) {
   const first = await browser.open(url)
   await add([first], 'apples')
@@ -100,7 +109,10 @@ async function checkTabs(browser, url) {
 
 /**
  * Changes a file until the end of the test.
- * @param {TestContext} t @param {string} path @param {string} text @param {string} replacement
+ * @param {TestContext} t
+ * @param {string} path
+ * @param {string} text
+ * @param {string} replacement
  */
 async function edit(t, path, text, replacement) {
   const source = await readFile(path, 'utf8')
@@ -111,7 +123,10 @@ async function edit(t, path, text, replacement) {
 
 /**
  * Edits the component, and then the module that opens the cluster.
- * @param {TestContext} t @param {Page} page @param {string} root @param {Example} example
+ * @param {TestContext} t
+ * @param {Page} page
+ * @param {string} root
+ * @param {Example} example
  */
 async function checkEdits(t, page, root, { component, reloadsPage = false }) {
   await add([page], 'apples')
@@ -133,7 +148,10 @@ async function checkEdits(t, page, root, { component, reloadsPage = false }) {
   await page.close()
 }
 
-/** @param {string} cwd @param {string[]} args */
+/**
+ * @param {string} cwd
+ * @param {string[]} args
+ */
 async function npm(cwd, ...args) {
   const { code, output } = await run('npm', args, { cwd })
   assert.equal(code, 0, output)
@@ -158,7 +176,11 @@ async function installExample() {
   return root
 }
 
-/** Runs the guide's component in StrictMode, with the example's cluster.js. @param {TestContext} t @param {string} root */
+/**
+ * Runs the guide's component in StrictMode, with the example's cluster.js.
+ * @param {TestContext} t
+ * @param {string} root
+ */
 async function checkGuide(t, root) {
   const [, component] = /^```jsx\n(.*?)^```/ms.exec(await readFile(fromRoot('docs/browser/frameworks.md'), 'utf8'))
   const contents = `${component}

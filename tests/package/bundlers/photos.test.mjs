@@ -13,7 +13,10 @@ import { bundlers, makeApp, run, startServer } from './tools.mjs'
 
 const VITE = 'vite8/bin/vite.js'
 
-/** Runs in the page. The amount of red identifies the picture. @param {number} number */
+/**
+ * Runs in the page. The amount of red identifies the picture.
+ * @param {number} number
+ */
 function draw(number) {
   const canvas = Object.assign(document.createElement('canvas'), { width: 1280, height: 960 })
   const pen = canvas.getContext('2d')
@@ -23,7 +26,10 @@ function draw(number) {
   return canvas.toDataURL().split(',')[1]
 }
 
-/** Runs in the page. It reads the last pixel, which a truncated or damaged JPEG gets wrong. @param {string} url */
+/**
+ * Runs in the page. It reads the last pixel, which a truncated or damaged JPEG gets wrong.
+ * @param {string} url
+ */
 async function identify(url) {
   const picture = await createImageBitmap(await (await fetch(url)).blob())
   const pen = new OffscreenCanvas(1, 1).getContext('2d')
@@ -32,14 +38,21 @@ async function identify(url) {
   return [Math.round(red / 25), Math.round(green / 10) * 10, picture.width, picture.height]
 }
 
-/** Waits until the files are stored. @param {Page} page @param {Buffer[]} files */
+/**
+ * Waits until the files are stored.
+ * @param {Page} page
+ * @param {Buffer[]} files
+ */
 async function choose(page, files) {
   const input = page.locator('#pictures:enabled')
   await input.setInputFiles(files.map((buffer, at) => ({ name: `${at}.png`, mimeType: 'image/png', buffer })))
   await input.waitFor()
 }
 
-/** @param {Page} page the only open one @param {boolean} isOffline */
+/**
+ * @param {Page} page the only open one
+ * @param {boolean} isOffline
+ */
 async function setOffline(page, isOffline) {
   await page.context().setOffline(isOffline)
   await page.evaluate(
@@ -48,15 +61,25 @@ async function setOffline(page, isOffline) {
   )
 }
 
-/** @param {Page} page @param {string} name @param {number} failed */
+/**
+ * @param {Page} page
+ * @param {string} name
+ * @param {number} failed
+ */
 const isIdle = (page, name, failed) =>
   becomes(() => page.textContent(`#${name} output`), `0 waiting, 0 running, ${failed} failed`)
 
-/** @param {Page} page @param {number[]} numbers */
+/**
+ * @param {Page} page
+ * @param {number[]} numbers
+ */
 const picturesOf = (page, numbers) =>
   Promise.all(numbers.map(async (number) => Buffer.from(await page.evaluate(draw, number), 'base64')))
 
-/** Builds the app, and starts its server. @param {import('node:test').TestContext} t */
+/**
+ * Builds the app, and starts its server.
+ * @param {import('node:test').TestContext} t
+ */
 async function startApp(t) {
   const cwd = await makeApp(t, folder)
   await cp(fromRoot('examples/photos'), cwd, { recursive: true, filter: (path) => basename(path) !== 'node_modules' })

@@ -48,14 +48,20 @@ function recordTexts() {
   observer.observe(document, { subtree: true, childList: true, characterData: true })
 }
 
-/** @param {Page} page @param {string[]} names */
+/**
+ * @param {Page} page
+ * @param {string[]} names
+ */
 const choose = (page, ...names) =>
   page.setInputFiles(
     'input',
     names.map((name) => ({ name, mimeType: 'image/jpeg', buffer: Buffer.from(name) })),
   )
 
-/** @param {Page} page @param {string} text */
+/**
+ * @param {Page} page
+ * @param {string} text
+ */
 const shows = (page, text) => becomes(() => page.textContent('main'), text)
 
 test('the recipe compiles in strict TypeScript', OPTIONS, async (t) => {

@@ -22,7 +22,9 @@ export const STRICT_POLICY = { 'content-security-policy': "default-src 'self'; s
 
 /**
  * Runs a program to its end.
- * @param {string} program @param {string[]} args @param {{ cwd: string, env?: Record<string, string> }} options
+ * @param {string} program
+ * @param {string[]} args
+ * @param {{ cwd: string, env?: Record<string, string> }} options
  * @returns {Promise<{ code: number, output: string }>}
  */
 export function run(program, args, { cwd, env = {} }) {
@@ -36,7 +38,10 @@ export function run(program, args, { cwd, env = {} }) {
   })
 }
 
-/** The folder of the bundlers, or the reason why they can't be installed. @returns {Promise<{ folder?: string, missing?: string }>} */
+/**
+ * The folder of the bundlers, or the reason why they can't be installed.
+ * @returns {Promise<{ folder?: string, missing?: string }>}
+ */
 export async function bundlers() {
   const wanted = await readFile(fromRoot('tests/package/bundlers/package.json'), 'utf8')
   const folder = join(CACHE, `bundlers-${createHash('sha256').update(wanted).digest('hex').slice(0, 12)}`)
@@ -61,7 +66,8 @@ export async function bundlers() {
 
 /**
  * Creates an app with the package installed. The bundlers are in the parent folder, as in a workspace.
- * @param {TestContext} t @param {string} folder of the bundlers
+ * @param {TestContext} t
+ * @param {string} folder of the bundlers
  * @param {Record<string, string>} [files] over those of app/
  */
 export async function makeApp(t, folder, files = {}) {
@@ -83,7 +89,8 @@ export async function makeApp(t, folder, files = {}) {
 
 /**
  * Starts a bundler's server, which is stopped at the end of the test. Resolves with its URL.
- * @param {TestContext} t @param {string[]} command a script in node_modules, and its arguments
+ * @param {TestContext} t
+ * @param {string[]} command a script in node_modules, and its arguments
  * @param {{ cwd: string, folder?: string }} options folder: where the bundler is installed
  */
 export async function startServer(t, [script, ...flags], { cwd, folder = cwd }) {

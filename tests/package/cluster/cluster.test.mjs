@@ -8,7 +8,10 @@ import { defer, kafkajs, open, until } from '../../support/node.mjs'
 
 const PACKAGE = JSON.stringify(new URL('../../../dist/sdk/node.js', import.meta.url).href)
 
-/** Runs a program that imports the package. Rejects if the program does not end. @param {string} body */
+/**
+ * Runs a program that imports the package. Rejects if the program does not end.
+ * @param {string} body
+ */
 async function run(body) {
   const program = `import { createCluster } from ${PACKAGE}\n${body}`
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], { timeout: 20_000 })
@@ -24,7 +27,8 @@ test('a producer and a group of two go on when the leader is killed, and no ackn
   const kafka = cluster.kafka()
   const admin = kafka.admin()
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] })
-  /** @type {Set<string>} */ const seen = new Set()
+  /** @type {Set<string>} */
+  const seen = new Set()
   for (let member = 0; member < 2; member++) {
     const consumer = kafka.consumer({ groupId: 'billing' })
     await consumer.subscribe({ topics: ['orders'], fromBeginning: true })

@@ -41,7 +41,11 @@ async function start(t) {
   return page
 }
 
-/** The databases of a filled cluster, the catalog's first. @param {import('playwright-core').Page} page @param {number} brokers */
+/**
+ * The databases of a filled cluster, the catalog's first.
+ * @param {import('playwright-core').Page} page
+ * @param {number} brokers
+ */
 const filled = (page, brokers) =>
   page
     .evaluate(async (options) => {
@@ -57,7 +61,10 @@ const filled = (page, brokers) =>
     }, optionsOf(brokers))
     .then(JSON.parse)
 
-/** @param {import('playwright-core').Page} page @param {object[]} databases */
+/**
+ * @param {import('playwright-core').Page} page
+ * @param {object[]} databases
+ */
 const reopened = (page, databases) =>
   page.evaluate(async (databases) => {
     const [{ tabmq, load, served, dump }, warnings] = [globalThis.tools, []]

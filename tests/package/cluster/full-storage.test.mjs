@@ -9,7 +9,8 @@ import { startGenerator } from '../../page/services.mjs'
 const QUOTA = 120_000_000
 
 /**
- * Leaves a profile whose quota is nearly used up: its cluster has a topic `old` of some records, an empty one `new`, and the reserve.
+ * Leaves a profile whose quota is nearly used up: its cluster has a topic `old` of some records, an empty one `new`,
+ * and the reserve.
  * @param {import('node:test').TestContext} t
  */
 async function firstVisit(t) {
@@ -32,9 +33,11 @@ async function firstVisit(t) {
 }
 
 /**
- * Opens a copy of the first visit's profile. Chromium counts files that were made within the last 30 s only after a restart; and it
- * asks for the quota again only when what it last heard is used up, so the quota is set before anything is opened.
- * @param {import('node:test').TestContext} t @param {Awaited<ReturnType<typeof firstVisit>>} visit
+ * Opens a copy of the first visit's profile. Chromium counts files that were made within the last 30 s only after a
+ * restart; and it asks for the quota again only when what it last heard is used up, so the quota is set before anything
+ * is opened.
+ * @param {import('node:test').TestContext} t
+ * @param {Awaited<ReturnType<typeof firstVisit>>} visit
  */
 async function secondVisit(t, { site, stored }) {
   const profile = await temporaryProfile(t)

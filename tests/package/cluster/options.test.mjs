@@ -4,7 +4,11 @@ import { test } from 'node:test'
 import { inspect } from 'node:util'
 import { offsetOf, partitionOf, timeOf, wholeOf } from '../../../www/sdk/base/options.js'
 
-/** @param {(value: any) => unknown} gate @param {any[]} values @param {string} option */
+/**
+ * @param {(value: any) => unknown} gate
+ * @param {any[]} values
+ * @param {string} option
+ */
 function refused(gate, values, option) {
   for (const value of values)
     assert.throws(

@@ -49,7 +49,9 @@ async function producing(t, producer) {
   })
 }
 
-/** Waits until the group has read on from its saved offset. Before its consumer has joined again, it may repeat orders. */
+/**
+ * Waits until the group has read on from its saved offset. Before its consumer has joined again, it may repeat orders.
+ */
 async function hasRead(admin, groupId, seen) {
   const offset = async () => (await admin.fetchOffsets({ groupId, topics: ['orders'] }))[0].partitions[0].offset
   await until(`${groupId} has committed`, async () => Number(await offset()) >= SEEDED.length)

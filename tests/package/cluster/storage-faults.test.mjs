@@ -8,21 +8,33 @@ import { openPage, says } from '../../support/page.mjs'
 
 const LONG = { timeout: 240_000 }
 
-/** A tab with storage-faults.js as `tools`. @param {Awaited<ReturnType<typeof openChromium>>} browser @param {{ url: string }} site */
+/**
+ * A tab with storage-faults.js as `tools`.
+ * @param {Awaited<ReturnType<typeof openChromium>>} browser
+ * @param {{ url: string }} site
+ */
 async function tab(browser, site) {
   const page = await browser.open(`${site.url}/pages/blank.html`)
   await page.evaluate(async (url) => void (globalThis.tools = await import(url)), '/pages/cluster/storage-faults.js')
   return page
 }
 
-/** The files in which Chromium keeps the large value with this name. @param {string} profile @param {string} name */
+/**
+ * The files in which Chromium keeps the large value with this name.
+ * @param {string} profile
+ * @param {string} name
+ */
 function filesOf(profile, name) {
   const entries = fs.readdirSync(join(profile, 'Default/IndexedDB'), { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name))
   return files.filter((file) => file.includes('.blob') && fs.readFileSync(file).includes(`<${name}>`))
 }
 
-/** Returns a function that puts the file back. @param {string} file @param {(file: string) => void} damage */
+/**
+ * Returns a function that puts the file back.
+ * @param {string} file
+ * @param {(file: string) => void} damage
+ */
 function damaged(file, damage) {
   const [bytes, { atimeMs, mtimeMs }] = [fs.readFileSync(file), fs.statSync(file)]
   damage(file)
@@ -32,7 +44,11 @@ function damaged(file, damage) {
   }
 }
 
-/** A closed cluster with 12 large records and 3 large jobs. @param {import('node:test').TestContext} t @param {number} brokers */
+/**
+ * A closed cluster with 12 large records and 3 large jobs.
+ * @param {import('node:test').TestContext} t
+ * @param {number} brokers
+ */
 async function stored(t, brokers) {
   const [site, profile] = [await startSite(t), await temporaryProfile(t)]
   let browser

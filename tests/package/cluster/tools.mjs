@@ -2,7 +2,8 @@ import { openChromium, startSite } from '../../support/browser.mjs'
 
 /**
  * Starts a site and Chromium, and opens an empty page of the site.
- * @param {import('node:test').TestContext} t @param {Parameters<typeof openChromium>[1]} [settings]
+ * @param {import('node:test').TestContext} t
+ * @param {Parameters<typeof openChromium>[1]} [settings]
  */
 export async function openBlank(t, settings = {}, open = openChromium) {
   const site = await startSite(t)

@@ -55,7 +55,10 @@ function Shown({ cluster }: { cluster: import('tabmq').Cluster }) {
 // @ts-expect-error A lesson is a name.
 void (<tabmq-lab lesson={1} />)`
 
-/** @param {TestContext} t @param {string} url */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ */
 async function use(t, url) {
   const page = await (await openChromium(t)).open(url)
   await page.frameLocator('tabmq-cluster iframe').getByRole('link', { name: 'invoices' }).first().waitFor()
@@ -73,27 +76,44 @@ async function use(t, url) {
   await panel.locator('[data-do=add-queue]').waitFor()
 }
 
-/** @param {TestContext} t @param {string} folder @param {Record<string, string>} [headers] */
+/**
+ * @param {TestContext} t
+ * @param {string} folder
+ * @param {Record<string, string>} [headers]
+ */
 async function useBuild(t, folder, headers = {}) {
   const site = await serve({ mounts: { '/': folder }, headers: () => headers })
   defer(t, () => site.close(), { last: true })
   await use(t, site.url)
 }
 
-/** @param {string} cwd @param {string} program @param {string[]} args */
+/**
+ * @param {string} cwd
+ * @param {string} program
+ * @param {string[]} args
+ */
 async function succeed(cwd, program, ...args) {
   const { code, output } = await run(program, args, { cwd })
   assert.equal(code, 0, output)
 }
 
-/** @param {TestContext} t @param {import('../bundlers/apps.mjs').App} app @param {string} script */
+/**
+ * @param {TestContext} t
+ * @param {import('../bundlers/apps.mjs').App} app
+ * @param {string} script
+ */
 async function installApp(t, { files }, script) {
   const { folder, missing } = await bundlers()
   assert.ok(folder, missing)
   return { folder, cwd: await makeApp(t, folder, { ...files, 'app.js': script }) }
 }
 
-/** Resolves with the folder of the build. @param {TestContext} t @param {string} name @param {string} script */
+/**
+ * Resolves with the folder of the build.
+ * @param {TestContext} t
+ * @param {string} name
+ * @param {string} script
+ */
 async function build(t, name, script) {
   const { folder, cwd } = await installApp(t, BUILDS[name], script)
   const [bin, ...args] = BUILDS[name].command
@@ -103,7 +123,9 @@ async function build(t, name, script) {
 
 /**
  * Copies a project of examples/frameworks, and installs it.
- * @param {TestContext} t @param {string} name @param {Record<string, string | null>} files null removes one
+ * @param {TestContext} t
+ * @param {string} name
+ * @param {Record<string, string | null>} files null removes one
  * @param {string[]} packages to add
  */
 async function installExample(t, name, files, packages = []) {

@@ -8,7 +8,10 @@ import { defer, fromRoot } from '../../support/browser.mjs'
 import { becomes, says } from '../../support/page.mjs'
 import { CSP, openApp, openSite } from './tools.mjs'
 
-/** @param {import('playwright-core').Page} page @param {string} html */
+/**
+ * @param {import('playwright-core').Page} page
+ * @param {string} html
+ */
 const show = (page, html) =>
   page.evaluate(async (html) => {
     await import('/sdk/elements.js')

@@ -22,7 +22,8 @@ export async function openSite(t, csp = `${CSP}; worker-src 'self' blob:`) {
 
 /**
  * Opens a cluster with a record in the topic `invoices`.
- * @param {import('playwright-core').Page} page @param {'memory' | 'indexeddb'} [storage]
+ * @param {import('playwright-core').Page} page
+ * @param {'memory' | 'indexeddb'} [storage]
  */
 export const openApp = (page, storage = 'memory') =>
   page.evaluateHandle(async (storage) => {

@@ -13,7 +13,10 @@ import { defer, open, sendTo, until } from '../../support/node.mjs'
 const FIRST = '00000000000000000000'
 const LOG = 'a1* b1* plain a2* ABORT b2* COMMIT a3* COMMIT open*'
 
-/** Each record in order; `*` if it is in a transaction. @param {Record<string, Uint8Array>} files */
+/**
+ * Each record in order; `*` if it is in a transaction.
+ * @param {Record<string, Uint8Array>} files
+ */
 const inShort = (files) =>
   Object.keys(files)
     .filter((path) => path.endsWith('.log'))
@@ -23,7 +26,11 @@ const inShort = (files) =>
     )
     .join(' ')
 
-/** Writes `LOG` to the topic `orders`. @param {Kafka} kafka @param {{ name: string, value: string }[]} configEntries */
+/**
+ * Writes `LOG` to the topic `orders`.
+ * @param {Kafka} kafka
+ * @param {{ name: string, value: string }[]} configEntries
+ */
 async function fill(kafka, configEntries = []) {
   const admin = kafka.admin()
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1, configEntries }] })
@@ -50,7 +57,11 @@ async function fill(kafka, configEntries = []) {
   await sendTo(await producers[1].transaction(), 'orders', 'open')
 }
 
-/** What a consumer with `read_committed` gets. @param {Kafka} kafka @param {string} topic */
+/**
+ * What a consumer with `read_committed` gets.
+ * @param {Kafka} kafka
+ * @param {string} topic
+ */
 async function committed(kafka, topic) {
   await sendTo(kafka.producer(), topic, 'end')
   const seen = []

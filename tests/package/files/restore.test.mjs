@@ -17,7 +17,10 @@ const entriesOf = (configs) => Object.entries(configs).map(([name, value]) => ({
 const times = (count, make) => Array.from({ length: count }, (_, n) => make(n))
 const without = (files, pattern) => Object.fromEntries(Object.entries(files).filter(([path]) => !pattern.test(path)))
 
-/** @param {Cluster} cluster @param {string} topic */
+/**
+ * @param {Cluster} cluster
+ * @param {string} topic
+ */
 const create = (cluster, topic, configs = {}, numPartitions = 1) =>
   cluster
     .kafka()
@@ -26,14 +29,21 @@ const create = (cluster, topic, configs = {}, numPartitions = 1) =>
       topics: [{ topic, numPartitions, configEntries: entriesOf({ 'retention.ms': '-1', ...configs }) }],
     })
 
-/** @param {Cluster} cluster @param {number} type @param {string} name */
+/**
+ * @param {Cluster} cluster
+ * @param {number} type
+ * @param {string} name
+ */
 const configure = (cluster, type, name, configs) =>
   cluster
     .kafka()
     .admin()
     .alterConfigs({ resources: [{ type, name, configEntries: entriesOf(configs) }] })
 
-/** Two partitions of three segments with a record each, and two groups. @param {Cluster} cluster */
+/**
+ * Two partitions of three segments with a record each, and two groups.
+ * @param {Cluster} cluster
+ */
 async function fill(cluster) {
   await create(cluster, 't', { 'segment.bytes': '1024' }, 2)
   const producer = cluster.kafka().producer()
@@ -47,7 +57,10 @@ async function fill(cluster) {
       .setOffsets({ groupId, topic: 't', partitions: [{ partition: 0, offset: '1' }] })
 }
 
-/** A cluster that is empty again, what it had, and its snapshot. @param {import('node:test').TestContext} t */
+/**
+ * A cluster that is empty again, what it had, and its snapshot.
+ * @param {import('node:test').TestContext} t
+ */
 async function saved(t) {
   const cluster = await open(t, ALONE)
   await fill(cluster)

@@ -29,7 +29,10 @@ function folderWith(t, files) {
 
 const shops = new Map()
 
-/** The files and a snapshot of a cluster with topics, transactions, groups and queues. Each batch of a topic has one record. */
+/**
+ * The files and a snapshot of a cluster with topics, transactions, groups and queues. Each batch of a topic has one
+ * record.
+ */
 async function shop(t, brokers) {
   if (shops.has(brokers)) return shops.get(brokers)
   const dataDir = scratch(t)

@@ -6,9 +6,15 @@ import { defer, open, until } from '../../support/node.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster */
 
-/** Reads all records of a topic, at least `count`, with a group. @param {Cluster} cluster @param {string} topic @param {number} count */
+/**
+ * Reads all records of a topic, at least `count`, with a group.
+ * @param {Cluster} cluster
+ * @param {string} topic
+ * @param {number} count
+ */
 async function read(cluster, topic, count, groupId = 'billing') {
-  /** @type {string[]} */ const values = []
+  /** @type {string[]} */
+  const values = []
   const consumer = cluster.kafka().consumer({ groupId })
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void values.push(message.value.text()) })
@@ -17,9 +23,14 @@ async function read(cluster, topic, count, groupId = 'billing') {
   return values
 }
 
-/** Reads `count` records with a share group. @param {Cluster} cluster @param {number} count */
+/**
+ * Reads `count` records with a share group.
+ * @param {Cluster} cluster
+ * @param {number} count
+ */
 async function share(cluster, count) {
-  /** @type {string[]} */ const values = []
+  /** @type {string[]} */
+  const values = []
   const consumer = cluster.kafka().shareConsumer({ groupId: 'workers' })
   await consumer.subscribe({ topics: ['tasks'] })
   await consumer.run({ eachMessage: async ({ message }) => void values.push(message.value.text()) })
@@ -67,13 +78,15 @@ async function fill(cluster) {
 }
 
 test('a restored cluster has the records and configs, and groups go on where they were', async (t) => {
-  /** @type {Error[]} */ const warnings = []
+  /** @type {Error[]} */
+  const warnings = []
   const warned = (/** @type {Error} */ warning) => warnings.push(warning)
   process.on('warning', warned)
   defer(t, () => process.off('warning', warned))
   const from = await open(t, { name: 'from' })
   await fill(from)
-  /** @type {string[]} */ const phases = []
+  /** @type {string[]} */
+  const phases = []
   const file = await from.snapshot({ onProgress: ({ phase, topic }) => phases.push(`${phase} ${topic}`) })
   assert.deepEqual(phases, ['exporting orders', 'exporting payments', 'exporting tasks'])
   await from.close()

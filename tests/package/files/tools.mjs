@@ -2,7 +2,10 @@
 import { unzipSync } from 'fflate'
 import { decodeBatches } from '../../../dist/sdk/node.js'
 
-/** The records in the topics of a snapshot. @param {Uint8Array} file */
+/**
+ * The records in the topics of a snapshot.
+ * @param {Uint8Array} file
+ */
 export function recordsIn(file) {
   return Object.entries(unzipSync(file)).flatMap(([path, bytes]) => {
     const [, topic, partition] = /([^/]+)-(\d+)\/\d+\.log$/.exec(path) ?? []

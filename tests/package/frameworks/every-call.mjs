@@ -27,7 +27,8 @@ function declaredCalls() {
 
 /**
  * Returns its cluster and calls, the classes whose instances `state` wraps, and the declared calls that the tour lacks.
- * @param {import('node:test').TestContext} t @param {<T>(value: T) => T} state puts a value into reactive state
+ * @param {import('node:test').TestContext} t
+ * @param {<T>(value: T) => T} state puts a value into reactive state
  */
 export async function callEverything(t, state) {
   const [called, seen, wrapped] = [new Set(), new Set(), new Set()]

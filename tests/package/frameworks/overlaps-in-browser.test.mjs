@@ -1,4 +1,5 @@
-// Calls that open and end a stored cluster overlap, as under StrictMode and hot reload. TABMQ_SEEDS sets the number of orders.
+// Calls that open and end a stored cluster overlap, as under StrictMode and hot reload. TABMQ_SEEDS sets the number of
+// orders.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'

@@ -72,7 +72,10 @@ async function moveFailed() {
   return (await isWhole(files[0])) && isWhole((await jobs.list())[0].data)
 }
 
-/** @param {(run: Function) => Promise<any>} inPage @param {() => Promise<unknown>} reload */
+/**
+ * @param {(run: Function) => Promise<any>} inPage
+ * @param {() => Promise<unknown>} reload
+ */
 async function checkFiles(inPage, reload) {
   await inPage(openInPage)
   await inPage(addAll)

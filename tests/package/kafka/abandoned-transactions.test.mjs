@@ -1,4 +1,5 @@
-// The transaction of a producer that has ended is aborted at once, and no other. Their timeouts are longer than these tests.
+// The transaction of a producer that has ended is aborted at once, and no other. Their timeouts are longer than these
+// tests.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { clientOf } from '../../../dist/sdk/node.js'

@@ -70,7 +70,8 @@ test('a topic is read without a group from any place', async (t) => {
   assert.equal(await read('2', 2), '45')
   assert.equal(await read([{ partition: 0, offset: 1 }], 5), '12345')
   const latest = kafka.consumer({ topic: 'orders', from: 'latest' })
-  /** @type {(string | undefined)[]} */ const seen = []
+  /** @type {(string | undefined)[]} */
+  const seen = []
   await latest.run({ eachMessage: async ({ message }) => void seen.push(message.value?.text()) })
   await kafka.producer().send({ topic: 'orders', messages: [{ value: '6' }] })
   await until('the new record is read', () => seen.length > 0)
@@ -94,7 +95,8 @@ test('a consumer without a group continues after a crash where it was', async (t
   const consumer = kafka.consumer({ topic: 'orders', from: 'earliest', retry })
   let crashes = 0
   consumer.on(consumer.events.CRASH, () => crashes++)
-  /** @type {(string | undefined)[]} */ const seen = []
+  /** @type {(string | undefined)[]} */
+  const seen = []
   await consumer.run({
     eachMessage: async ({ message }) => {
       if (seen.length === 2 && crashes === 0) throw new Error('not now')
@@ -159,7 +161,8 @@ test('a signal ends loops, runs, calls and the opening of a cluster, with its re
 
 test('a producer that waits for a partition without a leader says so in the log', async (t) => {
   const cluster = await open(t, { brokers: 2, profile: 'lab', config: { 'default.replication.factor': 1 } })
-  /** @type {any[]} */ const said = []
+  /** @type {any[]} */
+  const said = []
   const kafka = cluster.kafka({ logCreator: () => (entry) => said.push(entry) })
   const producer = kafka.producer()
   const messages = [{ value: 'two apples' }]

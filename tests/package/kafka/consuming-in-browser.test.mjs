@@ -1,4 +1,5 @@
-// A consumer in Chromium: with a backlog, beside a second tab, over a reload, frozen, and with more records than it may hold.
+// A consumer in Chromium: with a backlog, beside a second tab, over a reload, frozen, and with more records than it may
+// hold.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
@@ -71,7 +72,8 @@ test('a frozen tab gives its partitions to the others, and takes its share again
   for (const shop of [owner, other]) await shop('consume', { sessionTimeout: 600_000 })
   await has(owner, 1)
 
-  // Playwright keeps its pages visible, so Chromium won't freeze them. The debugger stops this one after the same event.
+  // Playwright keeps its pages visible, so Chromium won't freeze them. The debugger stops this one after the same
+  // event.
   const devtools = await other.page.context().newCDPSession(other.page)
   await devtools.send('Debugger.enable')
   const freeze = "document.dispatchEvent(new Event('freeze')); debugger; document.dispatchEvent(new Event('resume'))"

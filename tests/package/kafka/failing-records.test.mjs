@@ -11,17 +11,23 @@ const GOOD = ['a', null, 'slow', 'b']
 /** The offsets of the others, and how often the handler had them. */
 const GIVEN_UP = { 1: 1, 2: 3, 5: 1, 6: 1, 7: 1, 9: 3 }
 
-/** @param {import('node:test').TestContext} t @param {any} [options] of the consumer */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {any} [options] of the consumer
+ */
 async function start(t, options) {
   const cluster = await open(t, { brokers: 1, config: {} })
-  /** @type {string[]} */ const logged = []
+  /** @type {string[]} */
+  const logged = []
   const kafka = cluster.kafka({ logCreator: () => (entry) => logged.push(entry.log.message) })
   await kafka.producer().send({ topic: 'orders', messages: VALUES.map((value) => ({ key: 'ann', value })) })
   const consumer = kafka.consumer({ groupId: 'billing', decode: 'json', retry: QUICK, maxWaitTimeInMs: 10, ...options })
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-  /** @type {any[]} */ const failed = []
+  /** @type {any[]} */
+  const failed = []
   consumer.on(consumer.events.RECORD_FAILED, ({ payload }) => failed.push(payload))
-  /** @type {any[]} */ const done = []
+  /** @type {any[]} */
+  const done = []
   let slow = 0
   return {
     kafka,
@@ -30,7 +36,10 @@ async function start(t, options) {
     failed,
     /** The values that a handler has finished, in order. */
     done,
-    /** What the program does with a value. @param {any} value */
+    /**
+     * What the program does with a value.
+     * @param {any} value
+     */
     work(value) {
       if (value === 'refused') throw new RejectError('the shop is closed')
       // As `fetch` without a network.
@@ -44,7 +53,10 @@ async function start(t, options) {
   }
 }
 
-/** The offsets that were given up, with their tries. @param {any[]} failed */
+/**
+ * The offsets that were given up, with their tries.
+ * @param {any[]} failed
+ */
 const triesOf = (failed) => Object.fromEntries(failed.map(({ offset, tries }) => [offset, tries]))
 
 test('records that fail for good become dead letters that say why, and the others are processed in order', async (t) => {
@@ -82,7 +94,8 @@ test('records that fail for good become dead letters that say why, and the other
 
 test('after a batch has failed, only the records that fail by themselves are skipped', async (t) => {
   const { consumer, failed, done, work, committed } = await start(t, { onFailure: 'skip' })
-  /** @type {any[][]} */ const batches = []
+  /** @type {any[][]} */
+  const batches = []
   await consumer.run({
     eachBatch: async ({ batch }) => {
       const values = batch.messages.map(({ value }) => value)

@@ -11,7 +11,8 @@ const [BATCHES, RECORD_BYTES] = [24, 3 << 20]
 const RECORDS = 2 * BATCHES
 const TOPICS = { one: 1, many: BATCHES }
 
-/** @type {import('../../../dist/sdk/node.js').Cluster} */ let cluster
+/** @type {import('../../../dist/sdk/node.js').Cluster} */
+let cluster
 
 before(async () => {
   setFlagsFromString(`--wasm-max-mem-pages=${CAP_BYTES / PAGE_BYTES}`)
@@ -29,7 +30,10 @@ before(async () => {
 })
 after(() => cluster.close())
 
-/** @param {number} partitions @returns {string[]} partition and offset of all records, sorted */
+/**
+ * @param {number} partitions
+ * @returns {string[]} partition and offset of all records, sorted
+ */
 const all = (partitions) =>
   Array.from({ length: RECORDS }, (_, at) => `${at % partitions} ${Math.floor(at / partitions)}`).sort()
 
@@ -41,7 +45,8 @@ for (const [topic, partitions] of Object.entries(TOPICS)) {
   for (const [kind, make] of Object.entries(consumers))
     test(`a ${kind} gets each record of ${partitions} partitions once, within the cap`, async () => {
       const consumer = make()
-      /** @type {string[]} */ const seen = []
+      /** @type {string[]} */
+      const seen = []
       await consumer.subscribe({ topics: [topic], fromBeginning: true })
       await consumer.run({
         async eachMessage({ partition, message }) {
@@ -57,7 +62,8 @@ for (const [topic, partitions] of Object.entries(TOPICS)) {
 test('a share consumer that stops releases the records that it has not decoded', async () => {
   const worker = cluster.kafka().shareConsumer({ groupId: 'leaving', maxRecords: 500 })
   await worker.subscribe({ topic: 'one', fromBeginning: true })
-  /** @type {number[]} */ const counts = []
+  /** @type {number[]} */
+  const counts = []
   for (const last of [1, RECORDS])
     for await (const { message, deliveryCount } of worker) {
       await worker.acknowledge(message, 'accept')

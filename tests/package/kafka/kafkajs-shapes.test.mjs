@@ -1,5 +1,5 @@
-// Results, events and errors have the fields that kafkajs's have. The same program runs with kafkajs and with the package's own
-// clients; docs/brokers/kafka.md has the reasons for the differences that are left.
+// Results, events and errors have the fields that kafkajs's have. The same program runs with kafkajs and with the
+// package's own clients; docs/brokers/kafka.md has the reasons for the differences that are left.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import original from 'kafkajs'

@@ -1,4 +1,5 @@
-// Static members (KIP-345) and cooperative rebalances (KIP-429). tests/package/tabs/leaving.test.mjs reloads a static member.
+// Static members (KIP-345) and cooperative rebalances (KIP-429). tests/package/tabs/leaving.test.mjs reloads a static
+// member.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PartitionAssigners, clientOf } from '../../../dist/sdk/node.js'
@@ -12,7 +13,10 @@ async function start(t) {
   const kafka = cluster.kafka({ logLevel: 0 })
   const admin = kafka.admin()
   await admin.createTopics({ topics: [{ topic: 'orders' }, { topic: 'bills' }] })
-  /** @param {import('../../../dist/sdk/node.js').ConsumerOptions} options @param {Pick<typeof kafka, 'consumer'>} client */
+  /**
+   * @param {import('../../../dist/sdk/node.js').ConsumerOptions} options
+   * @param {Pick<typeof kafka, 'consumer'>} client
+   */
   const join = async (options, client = kafka, topics = ['orders']) => {
     const consumer = client.consumer({ groupId, sessionTimeout: 600_000, ...options })
     const member = {

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Pace } from '../../../www/sdk/kafka/share/fetch-size.js'
 
-/** What each fetch reserves from an endless backlog. @param {number[]} times of a record in each round, in ms */
+/**
+ * What each fetch reserves from an endless backlog.
+ * @param {number[]} times of a record in each round, in ms
+ */
 function reserved(times, concurrency = 1, pace = new Pace()) {
   return times.map((ms) => {
     const records = Math.max(concurrency, pace.records(concurrency))

@@ -1,4 +1,5 @@
-// What a program sees when brokers refuse a request for good. tests/native/client/refusals.rs has every request of every client.
+// What a program sees when brokers refuse a request for good. tests/native/client/refusals.rs has every request of
+// every client.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RejectError } from '../../../dist/sdk/node.js'
@@ -13,7 +14,10 @@ async function readAll(consumer) {
   for await (const _ of consumer);
 }
 
-/** @param {{ subscribe: Function } & AsyncIterable<unknown>} consumer @param {string | RegExp} [topic] */
+/**
+ * @param {{ subscribe: Function } & AsyncIterable<unknown>} consumer
+ * @param {string | RegExp} [topic]
+ */
 async function subscribed(consumer, topic = 'orders') {
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
   await readAll(consumer)

@@ -62,7 +62,8 @@ test('the members of a share group divide the records of one partition, until ea
 test('a share consumer that disconnects finishes the record in its handler and leaves the others to the next member', async (t) => {
   const { kafka, produce } = await prepare(t)
   const [first, second, lost] = [[], [], []]
-  /** @type {(value?: unknown) => void} */ let finish = () => {}
+  /** @type {(value?: unknown) => void} */
+  let finish = () => {}
   const worker = await start(
     kafka,
     async ({ message }) => {

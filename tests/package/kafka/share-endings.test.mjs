@@ -5,7 +5,11 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { RejectError, clientOf, logLevel } from '../../../dist/sdk/node.js'
 import { open, sendTo, until } from '../../support/node.mjs'
 
-/** @param {import('node:test').TestContext} t @param {string[]} tasks @param {Record<string, string>} [configs] */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} tasks
+ * @param {Record<string, string>} [configs]
+ */
 async function start(t, tasks, configs = {}) {
   const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 1 } })
   const kafka = cluster.kafka({ logLevel: logLevel.NOTHING })
@@ -14,9 +18,11 @@ async function start(t, tasks, configs = {}) {
   await kafka.admin().alterConfigs({ resources: [{ type: 32, name: 'workers', configEntries }] })
   const worker = kafka.shareConsumer({ groupId: 'workers' })
   await worker.subscribe({ topic: 'tasks', fromBeginning: true })
-  /** @type {string[]} */ const steps = []
+  /** @type {string[]} */
+  const steps = []
   worker.on(worker.events.STOP, () => void steps.push('STOP'))
-  /** @type {string[]} */ const givenUp = []
+  /** @type {string[]} */
+  const givenUp = []
   worker.on(worker.events.RECORD_FAILED, ({ payload }) => {
     const { groupId, topic, partition, offset, tries, reason, error, deadLetterTopic } = payload
     assert.deepEqual([groupId, topic, partition], ['workers', 'tasks', 0])
@@ -125,7 +131,8 @@ test('a loop hears of them too, with the topic of their dead letters', async (t)
 
 test('a record whose deliveries were used up by workers that ended is reported before its last one', async (t) => {
   const { cluster, offset } = await start(t, ['long'], { 'share.delivery.count.limit': '3' })
-  /** @type {string[]} */ const steps = []
+  /** @type {string[]} */
+  const steps = []
   t.mock.method(console, 'warn', (/** @type {string} */ text) => /delivery limit/.test(text) && steps.push('warning'))
   for (const visit of [1, 2, 3]) {
     const { port, end } = cluster.lend()

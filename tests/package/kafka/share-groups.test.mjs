@@ -4,9 +4,13 @@ import { test } from 'node:test'
 import { logLevel } from '../../../dist/sdk/node.js'
 import { defer, open, until } from '../../support/node.mjs'
 
-/** @param {import('node:test').TestContext} t @param {object} [options] */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {object} [options]
+ */
 async function start(t, options = {}) {
-  /** @type {string[]} */ const logged = []
+  /** @type {string[]} */
+  const logged = []
   const logCreator = () => (/** @type {any} */ entry) => void logged.push(entry.log.message)
   const cluster = await open(t, { brokers: 1, config: {}, ...options })
   const kafka = cluster.kafka({ logCreator })
@@ -19,7 +23,11 @@ async function start(t, options = {}) {
   return { cluster, kafka, worker, send, logged }
 }
 
-/** Tasks wait for a new group. @param {import('node:test').TestContext} t @param {number} tasks */
+/**
+ * Tasks wait for a new group.
+ * @param {import('node:test').TestContext} t
+ * @param {number} tasks
+ */
 async function withTasks(t, tasks) {
   const parts = await start(t)
   await parts.send(tasks)
@@ -49,7 +57,8 @@ test('a consumer that stops after each task does not use up the deliveries of th
 
 /**
  * A member that has reserved all ten tasks of a partition, and works on the first.
- * @param {import('node:test').TestContext} t @param {Record<string, number>} [config]
+ * @param {import('node:test').TestContext} t
+ * @param {Record<string, number>} [config]
  */
 async function stalled(t, config = {}) {
   const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 1, ...config } })
@@ -58,7 +67,8 @@ async function stalled(t, config = {}) {
   await kafka.producer().send({ topic: 'tasks', messages })
   const worker = kafka.shareConsumer({ groupId: 'workers', maxRecords: 10 })
   await worker.subscribe({ topic: 'tasks', fromBeginning: true })
-  /** @type {[number, number][]} Offset and delivery count. */ const handled = []
+  /** @type {[number, number][]} Offset and delivery count. */
+  const handled = []
   let goOn = () => {}
   const stall = new Promise((resolve) => (goOn = () => resolve(undefined)))
   defer(t, goOn)
@@ -77,7 +87,8 @@ test('a member that stops leaves its reserved tasks to others, also while its ha
   const stopped = worker.stop()
   const other = kafka.shareConsumer({ groupId: 'workers' })
   await other.subscribe({ topic: 'tasks' })
-  /** @type {string[]} */ const offsets = []
+  /** @type {string[]} */
+  const offsets = []
   await other.run({ eachMessage: async ({ message }) => void offsets.push(message.offset) })
   await until('the other member has nine tasks', () => offsets.length === 9)
   goOn()
@@ -91,7 +102,8 @@ test('a reserved task whose lock is lost is not begun, and only the begun one is
     'group.share.min.record.lock.duration.ms': 1000,
     'group.share.record.lock.duration.ms': 4000,
   })
-  /** @type {string[]} */ const reported = []
+  /** @type {string[]} */
+  const reported = []
   worker.on(worker.events.NOT_ACKNOWLEDGED, ({ payload }) => void reported.push(...payload.offsets))
   // A renewal finds the session gone.
   await cluster.kill(1)
@@ -142,7 +154,8 @@ test('the log says that dead letters are lost if their topic is missing', async 
 test('a group reads a partition that was added from its beginning, unless the group is newer', async (t) => {
   const { cluster, kafka, worker } = await start(t, { brokers: 3 })
   const admin = kafka.admin()
-  /** @type {string[]} */ const seen = []
+  /** @type {string[]} */
+  const seen = []
   const run = () => worker.run({ eachMessage: async ({ message }) => void seen.push(message.value.text()) })
   const send = (/** @type {string} */ value) =>
     kafka.producer().send({ topic: 'tasks', messages: [{ partition: 3, value }] })
@@ -196,7 +209,11 @@ test('a handler that throws a value without a text gets its task again', async (
   await until('the second delivery', () => deliveries === 2)
 })
 
-/** One partition with many tasks. @param {import('node:test').TestContext} t @param {number} length */
+/**
+ * One partition with many tasks.
+ * @param {import('node:test').TestContext} t
+ * @param {number} length
+ */
 async function backlog(t, length) {
   const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 1 } })
   const kafka = cluster.kafka()
@@ -230,7 +247,8 @@ test('a fast handler works off a backlog in few fetches, however long each takes
 test('a handler that becomes slow leaves the tasks that were reserved for it to others', async (t) => {
   const { member } = await backlog(t, 1000)
   const [slow, other] = [await member(), await member()]
-  /** @type {string[]} */ const begun = []
+  /** @type {string[]} */
+  const begun = []
   let goOn = () => {}
   const stall = new Promise((resolve) => (goOn = () => resolve(undefined)))
   defer(t, goOn)

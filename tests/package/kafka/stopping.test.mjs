@@ -19,7 +19,8 @@ const IN_TIME = { timeout: 60_000 }
 /** Longer than a call waits for a handler that may be its caller, in ms. */
 const SLOW_MS = 1000
 
-/** @type {sdk.Cluster} */ let cluster
+/** @type {sdk.Cluster} */
+let cluster
 before(async () => (cluster = await withOrders(sdk)))
 after(() => cluster.close())
 

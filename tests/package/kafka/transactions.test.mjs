@@ -97,8 +97,12 @@ for (const groupProtocol of /** @type {const} */ (['classic', 'consumer']))
   test(`a member that has lost its partition commits no second result: ${groupProtocol}`, async (t) => {
     const { kafka, results } = await start(t)
     await kafka.producer().send(record('task', 'in'))
-    /** @type {string[]} */ const story = []
-    /** @param {string} name @param {() => Promise<unknown>} work */
+    /** @type {string[]} */
+    const story = []
+    /**
+     * @param {string} name
+     * @param {() => Promise<unknown>} work
+     */
     async function member(name, work, options = {}) {
       const consumer = kafka.consumer({ groupId: 'g', groupProtocol, ...options })
       const producer = kafka.producer({ transactionalId: name })
@@ -163,7 +167,10 @@ test('a commit that has timed out takes no more records, and an abort says if it
   assert.deepEqual(await results(), error ? ['first'] : [])
 })
 
-/** The values of `out` that a new group reads, up to 'last'. @param {boolean} readUncommitted */
+/**
+ * The values of `out` that a new group reads, up to 'last'.
+ * @param {boolean} readUncommitted
+ */
 async function readToLast(kafka, readUncommitted) {
   const consumer = kafka.consumer({ groupId: crypto.randomUUID(), readUncommitted, maxWaitTimeInMs: 100 })
   const seen = []

@@ -1,4 +1,5 @@
-// While nothing fails, the clients wait for events. Their thread's timers stand still here, so a wait for one never ends.
+// While nothing fails, the clients wait for events. Their thread's timers stand still here, so a wait for one never
+// ends.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open } from '../../support/node.mjs'

@@ -11,7 +11,11 @@ export const EAGER_COMPACTION = {
   'min.cleanable.dirty.ratio': 0,
 }
 
-/** A cluster, and short ways to use it. @param {import('node:test').TestContext} t @param {object} [options] */
+/**
+ * A cluster, and short ways to use it.
+ * @param {import('node:test').TestContext} t
+ * @param {object} [options]
+ */
 export async function side(t, options = {}) {
   const cluster = await open(t, { brokers: 1, config: {}, ...options })
   const kafka = cluster.kafka()
@@ -60,7 +64,8 @@ export const valuesOf = (messages) => messages.map(({ value }) => String(value))
 
 /**
  * tabmq has no topic policies, so this stands in for one: `judge` returns the reason to refuse a new topic.
- * @param {import('node:test').TestContext} t @param {import('../../../dist/sdk/node.js').Admin} admin
+ * @param {import('node:test').TestContext} t
+ * @param {import('../../../dist/sdk/node.js').Admin} admin
  * @param {(spec: { topic: string, replicationFactor: number, configs: Record<string, string> }) => unknown} judge
  */
 export function withPolicy(t, admin, judge, type = 'POLICY_VIOLATION') {
@@ -69,7 +74,8 @@ export function withPolicy(t, admin, judge, type = 'POLICY_VIOLATION') {
   t.mock.method(
     admins,
     'createTopics',
-    /** @this {object} */ async function (given) {
+    /** @this {object} */
+    async function (given) {
       for (const { configEntries = [], ...spec } of given.topics) {
         const reason = judge({
           ...spec,

@@ -10,7 +10,11 @@ import { COMMAND, defer, until } from '../../support/node.mjs'
 import { channelOf, publish } from '../amqp/tools.mjs'
 import { side } from './clusters.mjs'
 
-/** @param {import('node:test').TestContext} t @param {string[]} args @param {Record<string, string>} [env] */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} args
+ * @param {Record<string, string>} [env]
+ */
 function start(t, args, env = {}) {
   const child = spawn(process.execPath, [COMMAND, 'migrate', ...args], { env: { ...process.env, ...env } })
   defer(t, () => child.kill('SIGKILL'))

@@ -16,7 +16,9 @@ import { TMPDIR, inProcess, openOne, stateOf, temporaryFolders, valuesIn } from 
 
 /**
  * A closed folder with the topic `orders`.
- * @param {TestContext} t @param {string[]} values one batch each @param {{ dataDir?: string, clusterId?: string }} [options]
+ * @param {TestContext} t
+ * @param {string[]} values one batch each
+ * @param {{ dataDir?: string, clusterId?: string }} [options]
  */
 async function folderWith(t, values, { dataDir = scratch(t), ...options } = {}) {
   const cluster = await openOne(t, { dataDir, topics: ['orders:1'], ...options })
@@ -26,7 +28,10 @@ async function folderWith(t, values, { dataDir = scratch(t), ...options } = {}) 
   return dataDir
 }
 
-/** @param {TestContext} t @param {string} folder */
+/**
+ * @param {TestContext} t
+ * @param {string} folder
+ */
 function copyOf(t, folder) {
   const copy = scratch(t)
   fs.cpSync(folder, copy, { recursive: true })
@@ -169,7 +174,11 @@ test("damage points to salvage even if the copy ends before the broker's report 
     if (name.endsWith('.log') && bytes.includes('<lost>'))
       fs.writeFileSync(join(from, name), flipped(bytes, bytes.indexOf('<lost>')))
   const { emit } = Worker.prototype
-  /** @this {Worker} @param {string} name @param {{ type?: string }} [message] */
+  /**
+   * @this {Worker}
+   * @param {string} name
+   * @param {{ type?: string }} [message]
+   */
   function emitLate(name, message) {
     if (message?.type !== 'events') return emit.call(this, name, message)
     return Boolean(setTimeout(() => emit.call(this, name, message), 500))
@@ -191,7 +200,11 @@ test('damage stops the migration and points to salvage, unless another replica i
     await cluster.close()
     return dataDir
   }
-  /** Changes the files with a text. @param {string} text @param {(bytes: Buffer) => Buffer} [change] */
+  /**
+   * Changes the files with a text.
+   * @param {string} text
+   * @param {(bytes: Buffer) => Buffer} [change]
+   */
   const damage =
     (text, change = (bytes) => flipped(bytes, bytes.indexOf(text))) =>
     (/** @type {string} */ folder) => {

@@ -10,7 +10,10 @@ const GROUP = 32
 
 test('groups', async (t) => {
   const [source, target] = await Promise.all([side(t), side(t)])
-  /** @param {string} topic @param {Partial<import('../../../dist/sdk/node.js').MigrateOptions>} [options] */
+  /**
+   * @param {string} topic
+   * @param {Partial<import('../../../dist/sdk/node.js').MigrateOptions>} [options]
+   */
   const move = (topic, options) => migrate({ from: source.cluster, to: target.cluster, topics: [topic], ...options })
   /** The record at which a group goes on in the target. */
   const nextOf = async (group, topic) =>
@@ -133,7 +136,8 @@ test('groups', async (t) => {
       const failing = t.mock.method(
         admins,
         'setOffsets',
-        /** @this {object} */ function (given) {
+        /** @this {object} */
+        function (given) {
           return given.groupId === 'resumed' ? Promise.reject(new Error('cut off')) : setOffsets.call(this, given)
         },
       )

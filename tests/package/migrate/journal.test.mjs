@@ -14,7 +14,10 @@ import { side, withPolicy } from './clusters.mjs'
 
 const HALF_MOVED = /only a part of the queues, because a migration is still running or was interrupted/
 
-/** A source whose server has the queue `orders`, and a target. @param {TestContext} t */
+/**
+ * A source whose server has the queue `orders`, and a target.
+ * @param {TestContext} t
+ */
 async function sides(t) {
   const [source, target] = await Promise.all([side(t), side(t)])
   const [queues, [journal]] = await Promise.all([openQueues(source.cluster), target.cluster.listen({ port: 0 })])
@@ -33,7 +36,11 @@ async function sides(t) {
       defer(t, () => server.close())
       return server
     },
-    /** Acks the next messages, and waits until the journal has that. @param {string} queue @param {number} count */
+    /**
+     * Acks the next messages, and waits until the journal has that.
+     * @param {string} queue
+     * @param {number} count
+     */
     async ack(queue, count, on = channel) {
       for (let done = 0; done < count; done++) on.ack(await until('a message is ready', () => on.get(queue)))
       await on.assertQueue('barrier')
@@ -48,7 +55,11 @@ const journalOf = ({ items }) => items.find(({ kind }) => kind === 'journal')
 const textsOf = (findings) =>
   findings.flatMap(({ kind, name, text }) => (kind === 'security' ? [] : `${kind} ${name}: ${text}`)).join('\n')
 
-/** Options that end a migration when it first reports this. @param {string} step @param {string} phase */
+/**
+ * Options that end a migration when it first reports this.
+ * @param {string} step
+ * @param {string} phase
+ */
 function interruptedAt(step, phase) {
   const ending = new AbortController()
   const onProgress = (progress) =>

@@ -13,12 +13,15 @@ import { sendTo, until } from '../../support/node.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster */
 
-/** @type {Promise<Cluster[]> | undefined} */ let clusters
+/** @type {Promise<Cluster[]> | undefined} */
+let clusters
 after(async () => Promise.all(((await clusters) ?? []).map((cluster) => cluster.close())))
 
 /**
  * Creates a topic in the source. All tests share both clusters.
- * @param {string} topic @param {Record<string, string>} [configs] @param {number} [numPartitions]
+ * @param {string} topic
+ * @param {Record<string, string>} [configs]
+ * @param {number} [numPartitions]
  */
 async function setUp(topic, configs = {}, numPartitions = 1) {
   const config = { 'log.cleaner.backoff.ms': 20, 'log.retention.check.interval.ms': 100 }
@@ -32,7 +35,8 @@ async function setUp(topic, configs = {}, numPartitions = 1) {
 
 /**
  * A partition's records as `read_uncommitted` shows them.
- * @param {Cluster} cluster @param {string} topic
+ * @param {Cluster} cluster
+ * @param {string} topic
  */
 async function recordsOf(cluster, topic, partition = 0) {
   const records = []
@@ -49,10 +53,17 @@ async function recordsOf(cluster, topic, partition = 0) {
   }))
 }
 
-/** @param {Cluster} cluster @param {string} topic */
+/**
+ * @param {Cluster} cluster
+ * @param {string} topic
+ */
 const valuesOf = async (cluster, topic) => (await recordsOf(cluster, topic)).map(({ value }) => value)
 
-/** @param {Cluster} cluster @param {string} groupId @param {string} topic */
+/**
+ * @param {Cluster} cluster
+ * @param {string} groupId
+ * @param {string} topic
+ */
 async function offsetsOf(cluster, groupId, topic) {
   const [{ partitions }] = await cluster
     .kafka()
@@ -61,10 +72,16 @@ async function offsetsOf(cluster, groupId, topic) {
   return partitions
 }
 
-/** The group with the checkpoints. @param {Cluster} from */
+/**
+ * The group with the checkpoints.
+ * @param {Cluster} from
+ */
 const progressGroup = async (from) => `tabmq-migrate.${(await from.kafka().admin().describeCluster()).clusterId}`
 
-/** Migrates until a request has been carried out whose response never comes. @param {Parameters<typeof migrate>[0] & { to: Cluster }} options */
+/**
+ * Migrates until a request has been carried out whose response never comes.
+ * @param {Parameters<typeof migrate>[0] & { to: Cluster }} options
+ */
 async function interrupt(options, api = 'Produce', afterRequests = 0) {
   const [{ to }, ending] = [options, new AbortController()]
   const topic = options.topics[0]
@@ -86,7 +103,10 @@ async function interrupt(options, api = 'Produce', afterRequests = 0) {
   }
 }
 
-/** @param {number} seed @returns {(bound: number) => number} */
+/**
+ * @param {number} seed
+ * @returns {(bound: number) => number}
+ */
 const randomFrom = (seed) => (bound) => (seed = (seed * 48271) % 2147483647) % bound
 
 test('a random log that is interrupted again and again has each committed record once, and groups go on at the same record', async () => {
@@ -242,12 +262,18 @@ test('a topic that both clusters compact between two runs is caught up, verified
   const { from, to, source, options } = await setUp(topic, configs)
   const producer = source.producer()
   let count = 0
-  /** Each batch begins a segment. @param {string} keys */
+  /**
+   * Each batch begins a segment.
+   * @param {string} keys
+   */
   const send = (keys) => {
     const messages = [...keys].map((key) => ({ key, value: `${count++}`, timestamp: 1_600_000_000_000 + 10 * count }))
     return producer.send({ topic, messages })
   }
-  /** @param {Cluster} cluster @param {number} records */
+  /**
+   * @param {Cluster} cluster
+   * @param {number} records
+   */
   const compacted = (cluster, records) =>
     until('the topic is compacted', async () => (await recordsOf(cluster, topic)).length === records)
   for (const keys of ['abcab', 'deda', 'f']) await send(keys)
@@ -287,7 +313,8 @@ test('an open transaction is waited for with a warning, and a large record is co
   const value = 'x'.repeat(3_000_000)
   const transaction = await source.producer({ transactionalId: 'slow' }).transaction()
   await transaction.send({ topic, messages: [{ value }] })
-  /** @type {Promise<void> | undefined} */ let committing
+  /** @type {Promise<void> | undefined} */
+  let committing
   await migrate({
     ...options,
     onWarning(text) {

@@ -1,4 +1,5 @@
-// A later run of `migrate` repairs or names what has changed on either side. tests/clients/migrate/kafka/ has random changes.
+// A later run of `migrate` repairs or names what has changed on either side. tests/clients/migrate/kafka/ has random
+// changes.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { migrate } from '../../../dist/sdk/node.js'

@@ -14,14 +14,21 @@ import { TMPDIR, inProcess, openOne, temporaryFolders, valuesIn } from './source
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** @param {TestContext} t @param {Uint8Array} bytes */
+/**
+ * @param {TestContext} t
+ * @param {Uint8Array} bytes
+ */
 function saved(t, bytes) {
   const path = join(scratch(t), 'snapshot.zip')
   fs.writeFileSync(path, bytes)
   return path
 }
 
-/** A cluster with two records in `orders`. @param {TestContext} t @param {Parameters<typeof openOne>[1]} [options] */
+/**
+ * A cluster with two records in `orders`.
+ * @param {TestContext} t
+ * @param {Parameters<typeof openOne>[1]} [options]
+ */
 async function shop(t, options) {
   const cluster = await openOne(t, { topics: ['orders:1'], ...options })
   await sendTo(cluster.kafka().producer(), 'orders', 'first', 'second')

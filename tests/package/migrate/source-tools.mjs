@@ -17,14 +17,25 @@ process.on('exit', () => fs.rmSync(TMPDIR, { recursive: true, force: true }))
 
 export const temporaryFolders = () => fs.readdirSync(TMPDIR).filter((name) => name.startsWith('tabmq-migrate-'))
 
-/** One broker with Kafka's defaults. @param {TestContext} t @param {Parameters<typeof open>[1]} [options] */
+/**
+ * One broker with Kafka's defaults.
+ * @param {TestContext} t
+ * @param {Parameters<typeof open>[1]} [options]
+ */
 export const openOne = (t, options) => open(t, { brokers: 1, profile: 'kafka', config: {}, ...options })
 
-/** Of all partitions, without the padding. @param {Cluster} cluster @param {string} topic */
+/**
+ * Of all partitions, without the padding.
+ * @param {Cluster} cluster
+ * @param {string} topic
+ */
 export const valuesIn = async (cluster, topic) =>
   (await recordsOf(cluster, topic)).flat().map(({ value }) => value?.trimEnd())
 
-/** The names, times of change and bytes of all that a folder has. @param {string} folder */
+/**
+ * The names, times of change and bytes of all that a folder has.
+ * @param {string} folder
+ */
 export const stateOf = (folder) =>
   ['', ...fs.readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()].map((name) => {
     const stat = fs.lstatSync(join(folder, name), { bigint: true })
@@ -38,9 +49,11 @@ export const stateOf = (folder) =>
 
 /**
  * Runs a function in a process of its own.
- * @template {unknown[]} Args @param {TestContext} t
+ * @template {unknown[]} Args
+ * @param {TestContext} t
  * @param {(tabmq: typeof import('../../../dist/sdk/node.js'), ...args: Args) => unknown} work sees only globals
- * @param {Args} args @param {Record<string, string>} [env]
+ * @param {Args} args
+ * @param {Record<string, string>} [env]
  */
 export function inProcess(t, work, args, env) {
   const tabmq = `await import(${JSON.stringify(pathToFileURL(fromRoot('dist/sdk/node.js')))})`

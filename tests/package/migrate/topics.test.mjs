@@ -25,7 +25,10 @@ const FITTING = {
 
 test('topics', async (t) => {
   const [source, target] = await Promise.all([side(t), side(t, { config: UNUSUAL })])
-  /** @param {string} topic @param {Partial<import('../../../dist/sdk/node.js').MigrateOptions>} [options] */
+  /**
+   * @param {string} topic
+   * @param {Partial<import('../../../dist/sdk/node.js').MigrateOptions>} [options]
+   */
   const move = (topic, options) => migrate({ from: source.cluster, to: target.cluster, topics: [topic], ...options })
   const textsOf = (findings) => findings.map(({ text }) => text).join('\n')
   const haveSameConfigs = async (topic) =>
@@ -162,7 +165,8 @@ test('topics', async (t) => {
     const slow = t.mock.method(
       Object.getPrototypeOf(target.admin),
       'setOffsets',
-      /** @this {object} */ async function (given) {
+      /** @this {object} */
+      async function (given) {
         if (given.groupId === 'slow') await source.send('growing', 'b')
         return setOffsets.call(this, given)
       },

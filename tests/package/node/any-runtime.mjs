@@ -11,7 +11,10 @@ setTimeout(() => assert.fail('the process has not ended after a minute'), 60_000
 
 const topic = 'orders'
 const cluster = await createCluster({ brokers: 3, profile: 'lab', config: { 'default.replication.factor': 3 } })
-/** @param {string} key @param {{ producer: () => any }} kafka */
+/**
+ * @param {string} key
+ * @param {{ producer: () => any }} kafka
+ */
 async function send(key, kafka) {
   const producer = kafka.producer()
   await producer.connect()

@@ -10,7 +10,11 @@ const CONNECT = 'CONNECT\naccept-version:1.2\nhost:/\n\n\0'
 /** OpenWire's first frame: its size, its type, the magic, version 12, and no options. */
 const WIRE_FORMAT_INFO = '\0\0\0\x0e\x01ActiveMQ\0\0\0\x0c\0'
 
-/** The first bytes that a port sends. @param {string} url @param {string} request */
+/**
+ * The first bytes that a port sends.
+ * @param {string} url
+ * @param {string} request
+ */
 async function firstBytes(url, request) {
   const { hostname, port } = new URL(url)
   const socket = connect(Number(port), hostname)
@@ -19,7 +23,8 @@ async function firstBytes(url, request) {
   return String(bytes)
 }
 
-/** @type {Record<string, unknown>} */ const got = {}
+/** @type {Record<string, unknown>} */
+const got = {}
 if (brokers) {
   const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
   const producer = new Kafka({ brokers, retry, connectionTimeout: 30_000, logLevel: logLevel.NOTHING }).producer()

@@ -8,7 +8,10 @@ import { fromRoot, open, sendTo, until } from '../../support/node.mjs'
 /** @param {string[]} options of Node */
 const node = (...options) => execFileSync(process.execPath, options, { timeout: 40_000, encoding: 'utf8' })
 
-/** Blocks this thread while clients in another process use the addresses. @param {object} addresses */
+/**
+ * Blocks this thread while clients in another process use the addresses.
+ * @param {object} addresses
+ */
 const blockedFor = (addresses) =>
   JSON.parse(node(fromRoot('tests/package/node/blocked-clients.mjs'), JSON.stringify(addresses)))
 

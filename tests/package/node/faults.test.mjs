@@ -9,7 +9,10 @@ import { defer, fromRoot, kafkajs, open, sendTo, until } from '../../support/nod
 const NO_RETRY = { retry: { retries: 0 } }
 const ends = async (cluster, topic) => (await cluster.kafka().admin().fetchTopicOffsets(topic)).map(({ high }) => +high)
 
-/** Runs a module in a process of its own, and returns what it has printed. @param {string} code */
+/**
+ * Runs a module in a process of its own, and returns what it has printed.
+ * @param {string} code
+ */
 async function runProgram(code) {
   const program = code.replace("'tabmq'", `'${pathToFileURL(fromRoot('dist/sdk/node.js'))}'`)
   return (await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])).stdout

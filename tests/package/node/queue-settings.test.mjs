@@ -14,10 +14,17 @@ const TEAM = {
   permissions: [{ user: 'team', vhost: 'team', configure: '.*', write: '.*', read: '.*' }],
 }
 
-/** An OpenWire string, in hex. @param {string} text */
+/**
+ * An OpenWire string, in hex.
+ * @param {string} text
+ */
 const string = (text) => `01${text.length.toString(16).padStart(4, '0')}${Buffer.from(text).toString('hex')}`
 
-/** Logs in as `team`, sends these commands and ShutdownInfo, and returns the answers. @param {string} url @param {string[]} commands */
+/**
+ * Logs in as `team`, sends these commands and ShutdownInfo, and returns the answers.
+ * @param {string} url
+ * @param {string[]} commands
+ */
 async function openWire(url, ...commands) {
   const format = `01${Buffer.from('ActiveMQ').toString('hex')}0000000c010000000400000000`
   const login = `0300000001010178${['id', 'client', 'one', 'team'].map(string).join('')}${'00'.repeat(7)}`

@@ -1,4 +1,5 @@
-// The profile `test`, with unmodified kafkajs. Each wait that the profile must spare the client is much longer than the test.
+// The profile `test`, with unmodified kafkajs. Each wait that the profile must spare the client is much longer than the
+// test.
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,8 +11,8 @@ import { defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.m
 const LIMIT = { timeout: 120_000 }
 const LONG_MS = 600_000
 /**
- * A client that waits for its fetch or its next heartbeat fails the test. It may back off, because on a busy machine the
- * broker's waits can run out. The Rust tests check those waits in virtual time.
+ * A client that waits for its fetch or its next heartbeat fails the test. It may back off, because on a busy machine
+ * the broker's waits can run out. The Rust tests check those waits in virtual time.
  */
 const RETRY = { retries: 20 }
 const SLOW_CLIENT = { retry: RETRY, requestTimeout: 2 * LONG_MS }

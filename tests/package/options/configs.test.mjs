@@ -1,4 +1,5 @@
-// The effects of broker and group configs. Those that need a virtual clock are in tests/native/broker/config_effects.rs.
+// The effects of broker and group configs. Those that need a virtual clock are in
+// tests/native/broker/config_effects.rs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../support/node.mjs'

@@ -11,7 +11,10 @@ const [topic, groupId] = ['orders', 'billing']
 const NETWORK = { maxInFlightRequests: 1, metadataMaxAge: 1 }
 const CLASSIC = { partitionAssigners: ['range'], sessionTimeout: 9000, heartbeatInterval: 1 }
 
-/** What takes the options, those that have an effect, and those that have none beside them. @type {[string, object, object][]} */
+/**
+ * What takes the options, those that have an effect, and those that have none beside them.
+ * @type {[string, object, object][]}
+ */
 const IGNORED = [
   ['kafka', {}, { brokers: ['localhost:1'] }],
   ['producer', {}, { ...NETWORK, retry: {}, transactionTimeout: 1 }],

@@ -1,4 +1,5 @@
-// Options that decide what waits for what. Each test waits for something that would not happen in time without its option.
+// Options that decide what waits for what. Each test waits for something that would not happen in time without its
+// option.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defer, open, sendTo, until } from '../../support/node.mjs'

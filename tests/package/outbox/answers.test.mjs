@@ -1,4 +1,5 @@
-// What the outbox makes of the answers of a real server. tests/package/outbox/parts.test.mjs has all statuses, and other libraries.
+// What the outbox makes of the answers of a real server. tests/package/outbox/parts.test.mjs has all statuses, and
+// other libraries.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -70,7 +71,8 @@ test('a body that never ends does not keep its connection', async (t) => {
 })
 
 test('Retry-After holds back all keys, also in another tab and after a reload, until tryNow in any tab', async (t) => {
-  /** @type {string[]} */ const posted = []
+  /** @type {string[]} */
+  const posted = []
   const post = await serve(t, ([{ value }], response) => {
     // A server whose clock is years behind.
     const headers = { date: 'Sun, 06 Nov 1994 08:00:00 GMT', 'retry-after': 'Sun, 06 Nov 1994 09:00:00 GMT' }
@@ -108,7 +110,8 @@ test('Retry-After holds back all keys, also in another tab and after a reload, u
 })
 
 test('the outbox goes on by itself when the time of Retry-After is over, and not before', async (t) => {
-  /** @type {number[]} */ const times = []
+  /** @type {number[]} */
+  const times = []
   const post = await serve(t, (_, response) => {
     response.writeHead(times.push(performance.now()) === 1 ? 503 : 200, { 'retry-after': '1' }).end()
   })
@@ -121,7 +124,8 @@ test('the outbox goes on by itself when the time of Retry-After is over, and not
 
 test('tryNow ends a pause, also that of a request which began before the login', async (t) => {
   const cluster = await quietCluster(t)
-  /** @type {((status: number) => void)[]} */ const calls = []
+  /** @type {((status: number) => void)[]} */
+  const calls = []
   const send = () => new Promise((resolve) => calls.push((status) => resolve(new Response(null, { status }))))
   const outbox = await cluster.upstream({ topic: 'orders', send, retry: NEVER })
   await sendTo(cluster.kafka().producer(), 'orders', 'x')

@@ -4,7 +4,13 @@ import { createServer } from 'node:http'
 import { test } from 'node:test'
 import { defer, openChromium, startSite, until } from '../../support/browser.mjs'
 
-/** @typedef {{ id: string, key: string | null, value: string, tries: number }} Order */
+/**
+ * @typedef {object} Order
+ * @property {string} id
+ * @property {string | null} key
+ * @property {string} value
+ * @property {number} tries
+ */
 
 /**
  * The site, with a server for the orders at /ingest.
@@ -14,9 +20,15 @@ async function startShop(t) {
   const site = await startSite(t)
   const shop = {
     url: '',
-    /** What was posted. @type {{ tab: string | null, orders: Order[] }[]} */
+    /**
+     * What was posted.
+     * @type {{ tab: string | null, orders: Order[] }[]}
+     */
     posts: [],
-    /** The orders that the server has stored, each once. @type {Map<string, Order>} */
+    /**
+     * The orders that the server has stored, each once.
+     * @type {Map<string, Order>}
+     */
     stored: new Map(),
     /** The most posts of different tabs at the same time. */
     tabsAtOnce: 0,
@@ -28,7 +40,10 @@ async function startShop(t) {
     answer: () => 200,
     /** Of each answer. */
     headers: {},
-    /** The values of a key that were stored, in this order. @param {string | null} key */
+    /**
+     * The values of a key that were stored, in this order.
+     * @param {string | null} key
+     */
     of: (key) => [...shop.stored.values()].filter((order) => order.key === key).map(({ value }) => value),
   }
   /** @type {Map<object, string | null>} */
@@ -64,14 +79,22 @@ async function startShop(t) {
   return shop
 }
 
-/** @param {import('../../support/browser.mjs').Page} page @param {string} name of a function of pages/kafka/outbox.js @param {...any} args */
+/**
+ * @param {import('../../support/browser.mjs').Page} page
+ * @param {string} name of a function of pages/kafka/outbox.js
+ * @param {...any} args
+ */
 const call = (page, name, ...args) =>
   page.evaluate(
     async ([name, args]) => (await import('/pages/kafka/outbox.js'))[name](...args),
     /** @type {const} */ ([name, args]),
   )
 
-/** @param {number} count @param {(n: number) => string | null} keyOf @returns {[string | null, string][]} */
+/**
+ * @param {number} count
+ * @param {(n: number) => string | null} keyOf
+ * @returns {[string | null, string][]}
+ */
 const orders = (count, keyOf) => Array.from({ length: count }, (_, n) => [keyOf(n), String(n)])
 
 test(

@@ -1,4 +1,5 @@
-// `cluster.upstream` when its topic or its function misbehaves, and its count. tests/package/outbox/outbox-in-browser.test.mjs has real tabs.
+// `cluster.upstream` when its topic or its function misbehaves, and its count.
+// tests/package/outbox/outbox-in-browser.test.mjs has real tabs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, sendTo, until } from '../../support/node.mjs'
@@ -137,7 +138,11 @@ test('bytes arrive unchanged or become a dead letter', async (t) => {
   await until('all are done', () => outbox.getSnapshot().deadLetters === 3 && sent.length === 1)
   assert.equal(sent[0].value, '\ufeff\ufffd')
 
-  /** @this {Record<string, unknown>} @param {string} name @param {unknown} value */
+  /**
+   * @this {Record<string, unknown>}
+   * @param {string} name
+   * @param {unknown} value
+   */
   function replacer(name, value) {
     const original = this[name]
     return original instanceof Uint8Array ? Buffer.from(original).toString('hex') : value

@@ -177,8 +177,13 @@ test('the backlog counts what a consumer will get, in logs with transactions and
   for (let seed = 1; seed <= 200; seed++) {
     const random = seeded(seed)
     const backlog = new Backlog()
-    /** @type {number[]} */ const committed = []
-    /** By producer; producer 0 has no transactions. @type {number[][]} */ const open = [committed, [], []]
+    /** @type {number[]} */
+    const committed = []
+    /**
+     * By producer; producer 0 has no transactions.
+     * @type {number[][]}
+     */
+    const open = [committed, [], []]
     for (let next = 0; next < 150;) {
       const producerId = random(3)
       const batch = { producerId, transactional: producerId > 0, control: producerId > 0 && random(3) === 0 }

@@ -9,7 +9,10 @@ import { PAGE, quietCluster, serve } from './tools.mjs'
 
 const [ROUNDS, RECORDS] = [5, 12]
 
-/** What the server does with a post. @type {Record<string, (response: import('node:http').ServerResponse, store: () => void) => unknown>} */
+/**
+ * What the server does with a post.
+ * @type {Record<string, (response: import('node:http').ServerResponse, store: () => void) => unknown>}
+ */
 const ANSWERS = {
   accepts: (response, store) => (store(), response.end()),
   redirects: (response) => response.writeHead(302, { location: '/login' }).end(),
@@ -37,7 +40,10 @@ for (let seed = 1; seed <= Number(process.env.OUTBOX_SEEDS ?? 3); seed++)
       isBad: random(12) === 0,
       answers: Array.from({ length: random(3) }, () => kinds[random(kinds.length)]),
     }))
-    /** The id of each value, in the order in which the server has stored them. @type {Map<string, string>} */
+    /**
+     * The id of each value, in the order in which the server has stored them.
+     * @type {Map<string, string>}
+     */
     const stored = new Map()
     let posts = 0
     const post = await serve(t, (orders, response) => {

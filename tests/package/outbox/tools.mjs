@@ -7,14 +7,21 @@ import { defer, open } from '../../support/node.mjs'
 /**
  * @typedef {import('node:test').TestContext} TestContext
  * @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster
- * @typedef {{ id: string, key: string, value: string, tries: number }} Order
+ * @typedef {object} Order
+ * @property {string} id
+ * @property {string} key
+ * @property {string} value
+ * @property {number} tries
  */
 
 /** Pauses that no test outlasts. */
 export const NEVER = { initialRetryTime: 3_600_000, maxRetryTime: 3_600_000 }
 export const PAGE = '<!doctype html><title>Log in</title>'
 
-/** A cluster of one broker, without the outbox's warnings. @param {TestContext} t */
+/**
+ * A cluster of one broker, without the outbox's warnings.
+ * @param {TestContext} t
+ */
 export function quietCluster(t, config = {}) {
   t.mock.method(console, 'warn', () => {})
   return open(t, { brokers: 1, config })
@@ -34,13 +41,21 @@ export async function serve(t, answer) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   defer(t, () => server.close().closeAllConnections())
   const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
-  /** The `send` of docs/browser/outbox.md. @param {string} path @param {RequestInit} [init] */
+  /**
+   * The `send` of docs/browser/outbox.md.
+   * @param {string} path
+   * @param {RequestInit} [init]
+   */
   return (path, init) =>
     (/** @type {unknown} */ records, /** @type {{ signal: AbortSignal }} */ { signal }) =>
       fetch(`http://127.0.0.1:${port}${path}`, { method: 'POST', body: JSON.stringify(records), signal, ...init })
 }
 
-/** The number of offsets that a topic still has. @param {Cluster} cluster @param {string} topic */
+/**
+ * The number of offsets that a topic still has.
+ * @param {Cluster} cluster
+ * @param {string} topic
+ */
 export async function leftIn(cluster, topic) {
   const admin = cluster.kafka().admin()
   const partitions = await admin.fetchTopicOffsets(topic).finally(() => admin.disconnect())

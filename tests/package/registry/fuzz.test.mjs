@@ -1,5 +1,5 @@
-// Mutated and excessive schemas, records and JSON never trap the registry's wasm or exhaust its memory, and what it accepts
-// survives a round trip. A long run takes the first and last seed, and adds the slow bombs:
+// Mutated and excessive schemas, records and JSON never trap the registry's wasm or exhaust its memory, and what it
+// accepts survives a round trip. A long run takes the first and last seed, and adds the slow bombs:
 //
 //     TABMQ_SCHEMA_SEEDS=1,5000 node --test tests/package/registry/fuzz.test.mjs
 import assert from 'node:assert/strict'

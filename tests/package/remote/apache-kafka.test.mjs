@@ -23,7 +23,8 @@ test(
     for (const groupProtocol of /** @type {const} */ (['classic', 'consumer'])) {
       const consumer = kafka.consumer({ groupId: groupProtocol, groupProtocol })
       await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
-      /** @type {string[]} */ const seen = []
+      /** @type {string[]} */
+      const seen = []
       for await (const { message } of consumer) if (seen.push(message.value.text()) === 2) break
       assert.deepEqual(seen, ['first', 'commit'])
     }
@@ -59,7 +60,8 @@ test(
     }
     const again = await connectKafka({ brokers: [address] })
     defer(t, () => again.close())
-    /** @type {number[]} */ const copied = []
+    /** @type {number[]} */
+    const copied = []
     for await (const { message } of again.consumer({ topic: 'large', from: 'earliest' }))
       if (copied.push(Number(message.value.text())) === 1000) break
     assert.deepEqual(

@@ -10,14 +10,21 @@ import { PATIENT, freePorts, gateway, kafkajs } from '../../support/node.mjs'
 import { defer, fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
 import { goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 
-/** Opens the page, and the cluster's menu. @type {typeof openPage} */
+/**
+ * Opens the page, and the cluster's menu.
+ * @type {typeof openPage}
+ */
 async function openMenu(browser, site, options) {
   const page = await openPage(browser, site, options)
   await goTo(page, 'cluster')
   return page
 }
 
-/** Enters the address as a person would. Resolves with the addresses that the page shows. @param {import('playwright-core').Page} page @param {string} url */
+/**
+ * Enters the address as a person would. Resolves with the addresses that the page shows.
+ * @param {import('playwright-core').Page} page
+ * @param {string} url
+ */
 async function attach(page, url) {
   await page.fill('[data-form="attach"] input[name="url"]', url)
   await page.click('[data-form="attach"] > button')
@@ -47,7 +54,8 @@ test('kafkajs and kafka-python use the cluster in a tab; a reload disconnects th
   await Promise.all([producer.connect(), consumer.connect()])
   await producer.send({ topic: 'greetings', messages: [{ key: 'ann', value: 'from outside' }] })
   await consumer.subscribe({ topics: ['greetings'], fromBeginning: true })
-  /** @type {string[]} */ const seen = []
+  /** @type {string[]} */
+  const seen = []
   await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value.toString()) })
   // The page's own client writes into the same topic.
   await page.evaluate(async () => {
@@ -102,7 +110,11 @@ test('a tab that has joined can attach the cluster, all tabs show it, and a refu
   await joined.waitForSelector('[data-form="attach"]')
 })
 
-/** The errors of `attach` in a page. @param {import('node:test').TestContext} t @param {string[]} urls */
+/**
+ * The errors of `attach` in a page.
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} urls
+ */
 async function refusals(t, urls) {
   const site = await startSite(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
@@ -130,7 +142,8 @@ test("a page learns that a broker's port is in use, and the command prints a new
 test('a page closes its WebSocket as a browser allows it, whatever the reason is', async (t) => {
   /** @type {Record<string, string>} */
   const hellos = { newer: '{"version":2}', garbage: 'null', long: '{"host":"127.0.0.1","port":1}' }
-  /** @type {Promise<[number, Buffer]>[]} */ const closes = []
+  /** @type {Promise<[number, Buffer]>[]} */
+  const closes = []
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket, { url }) => {
     closes.push(/** @type {Promise<[number, Buffer]>} */ (once(socket, 'close')))
     socket.on('message', (text) => {

@@ -1,4 +1,5 @@
-// `npx tabmq attach`, with a cluster in Node as the page. tests/package/remote/attach-in-browser.test.mjs has real pages.
+// `npx tabmq attach`, with a cluster in Node as the page. tests/package/remote/attach-in-browser.test.mjs has real
+// pages.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,13 +9,20 @@ import WebSocket from 'ws'
 import { createCluster } from '../../../dist/sdk/node.js'
 import { defer, fetchRequest, freePorts, gateway, kafkajs, open, socketTo, tabmq, until } from '../../support/node.mjs'
 
-/** The code and the reason with which the command closes a page's WebSocket. @param {string} url @param {string} [origin] */
+/**
+ * The code and the reason with which the command closes a page's WebSocket.
+ * @param {string} url
+ * @param {string} [origin]
+ */
 async function refusal(url, origin) {
   const [code, reason] = await once(new WebSocket(url, { origin }), 'close')
   return `${code} ${reason}`
 }
 
-/** Listens on a free port, with another free port before it. @param {import('node:test').TestContext} t */
+/**
+ * Listens on a free port, with another free port before it.
+ * @param {import('node:test').TestContext} t
+ */
 async function takenPort(t) {
   const taken = createServer().listen((await freePorts(2)) + 1, '127.0.0.1')
   defer(t, () => taken.close())

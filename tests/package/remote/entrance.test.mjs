@@ -13,7 +13,10 @@ import { defer, gateway, open, socketTo, until } from '../../support/node.mjs'
 const oneBroker = (/** @type {TestContext} */ t) => open(t, { brokers: 1, config: {} })
 const socketUrl = (/** @type {string} */ page) => page.replace('http', 'ws').replace('?join=', 'ui/')
 
-/** Each resolves with a function that gives its address. @type {Record<string, (t: TestContext) => Promise<() => string>>} */
+/**
+ * Each resolves with a function that gives its address.
+ * @type {Record<string, (t: TestContext) => Promise<() => string>>}
+ */
 const COMMANDS = {
   attach: async (t) => (await gateway(t, 'attach', '--port', '0')).url,
   pipe: async (t) => (await gateway(t, 'pipe', '--to', (await (await oneBroker(t)).listen())[0])).url,
@@ -25,7 +28,9 @@ const COMMANDS = {
 
 /**
  * Connects as a page. `hello` or `refusal` is what the command does first.
- * @param {TestContext} t @param {string} url @param {{ host?: string, protocols?: string[] }} [as]
+ * @param {TestContext} t
+ * @param {string} url
+ * @param {{ host?: string, protocols?: string[] }} [as]
  */
 async function page(t, url, { host, protocols = [] } = {}) {
   const socket = new WebSocket(url, protocols, host ? { headers: { host }, origin: `http://${host}` } : {})
@@ -35,7 +40,10 @@ async function page(t, url, { host, protocols = [] } = {}) {
   return { socket, closed, hello: first.version ? first : null, refusal: first.version ? '' : first }
 }
 
-/** @param {string} url @param {string} host */
+/**
+ * @param {string} url
+ * @param {string} host
+ */
 async function statusOf(url, host) {
   const [response] = await once(get(`http://${new URL(url).host}/`, { headers: { host } }), 'response')
   return response.resume().statusCode
@@ -76,7 +84,8 @@ test('with --host 0.0.0.0, IP addresses and the hosts of --origin are admitted, 
 
 test('a page works with a command that names no version, and says what to do about a newer one', async (t) => {
   const real = await COMMANDS.pipe(t)
-  /** @type {number | undefined} */ let version
+  /** @type {number | undefined} */
+  let version
   // Passes everything on, and changes the hello.
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => {
     const command = new WebSocket(real()).on('error', () => {})

@@ -35,13 +35,15 @@ test('the clients log in to Apache Kafka', { timeout: 240_000 }, async (t) => {
         await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 1 }] })
         // Without idempotence, a request that is sent twice would show.
         const producer = kafka.producer({ idempotent: false })
-        /** @type {string[]} */ const sent = []
+        /** @type {string[]} */
+        const sent = []
         const send = () => {
           const value = `${sent.length}`.padEnd(2000)
           sent.push(value)
           return sendTo(producer, topic, value)
         }
-        /** @type {string[]} */ const read = []
+        /** @type {string[]} */
+        const read = []
         const consumer = kafka.consumer({ topic, from: 'earliest' })
         await consumer.run({ eachMessage: async ({ message }) => void read.push(message.value.text()) })
         await send()

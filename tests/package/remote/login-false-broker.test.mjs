@@ -11,14 +11,21 @@ const [SASL_HANDSHAKE, SASL_AUTHENTICATE] = [17, 36]
 const SALT = Buffer.from('pepper')
 const sasl = /** @type {const} */ ({ mechanism: 'scram-sha-256', ...ALICE })
 
-/** @param {number} width in bytes @param {number} number */
+/**
+ * @param {number} width in bytes
+ * @param {number} number
+ */
 function int(width, number) {
   const bytes = Buffer.alloc(width)
   bytes.writeIntBE(number, 0, width)
   return bytes
 }
 
-/** The body of a SaslAuthenticate response. @param {string} token @param {number} sessionMs */
+/**
+ * The body of a SaslAuthenticate response.
+ * @param {string} token
+ * @param {number} sessionMs
+ */
 const accepted = (token, sessionMs) => [
   int(2, 0),
   int(2, -1),
@@ -30,7 +37,8 @@ const accepted = (token, sessionMs) => [
 
 /**
  * Serves SCRAM-SHA-256 for ALICE, and writes each response byte by byte.
- * @param {import('node:test').TestContext} t @param {string} broker
+ * @param {import('node:test').TestContext} t
+ * @param {string} broker
  * @param {{ handshake?: Buffer[], first?: (right: string) => string, final?: (right: string) => string,
  *   sessionMs?: number }} [lies]
  */
@@ -39,7 +47,8 @@ async function falseBroker(
   broker,
   { handshake = [int(2, 0), int(4, 0)], first = String, final = String, sessionMs = 0 } = {},
 ) {
-  /** @type {string[]} */ const tokens = []
+  /** @type {string[]} */
+  const tokens = []
   let [passed, connections] = [0, 0]
   const address = await serving(t, (socket) => {
     connections++

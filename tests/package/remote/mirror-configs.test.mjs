@@ -74,7 +74,8 @@ test('the configs of a copy', async (t) => {
     t.mock.method(
       admins,
       'createTopics',
-      /** @this {object} */ function ({ topics: [spec], ...rest }) {
+      /** @this {object} */
+      function ({ topics: [spec], ...rest }) {
         const configEntries = spec.configEntries.map((one) => (one.name === refused ? { ...one, value: '?' } : one))
         return createTopics.call(this, { ...rest, topics: [{ ...spec, configEntries }] })
       },

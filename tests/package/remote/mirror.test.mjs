@@ -6,7 +6,10 @@ import { defer, open, sendTo, until } from '../../support/node.mjs'
 
 /** @typedef {{ kafka(): import('../../../dist/sdk/node.js').Kafka }} Cluster */
 
-/** Two clusters; the target has three brokers. @param {import('node:test').TestContext} t */
+/**
+ * Two clusters; the target has three brokers.
+ * @param {import('node:test').TestContext} t
+ */
 async function both(t) {
   const from = await createCluster()
   defer(t, () => from.close())
@@ -15,14 +18,16 @@ async function both(t) {
 
 /**
  * The committed records of each partition as texts, without their offsets. Writes one more into each, to know the end.
- * @param {Cluster} cluster @param {string} topic
+ * @param {Cluster} cluster
+ * @param {string} topic
  */
 async function recordsOf(cluster, topic) {
   const kafka = cluster.kafka()
   const { topics } = await kafka.admin().fetchTopicMetadata({ topics: [topic] })
   const partitions = topics[0].partitions.map(({ partitionId }) => partitionId)
   await kafka.producer().send({ topic, messages: partitions.map((partition) => ({ partition, value: 'end' })) })
-  /** @type {string[][]} */ const found = partitions.map(() => [])
+  /** @type {string[][]} */
+  const found = partitions.map(() => [])
   let open = partitions.length
   const whole = { maxBytes: 1 << 26, maxBytesPerPartition: 1 << 24 }
   for await (const { partition, message } of kafka.consumer({ topic, from: 'earliest', ...whole })) {
@@ -117,7 +122,11 @@ test('with follow, new records arrive while a leader of the target crashes, unti
   const { from, to } = await both(t)
   const [shop, producer, ending] = [from.kafka().admin(), from.kafka().producer(), new AbortController()]
   await shop.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }, { topic: 'payments' }] })
-  /** By topic. @type {any} */ const progress = {}
+  /**
+   * By topic.
+   * @type {any}
+   */
+  const progress = {}
   const copy = mirror({
     from,
     to,

@@ -5,7 +5,10 @@ import { ALICE, MECHANISMS, USERS } from '../../support/logins.mjs'
 import { gateway, kafkajs, open, tabmq } from '../../support/node.mjs'
 import { defer, openChromium, startSite, until } from '../../support/browser.mjs'
 
-/** Starts a cluster outside the browser, and a pipe to it. @param {import('node:test').TestContext} t */
+/**
+ * Starts a cluster outside the browser, and a pipe to it.
+ * @param {import('node:test').TestContext} t
+ */
 async function outside(t) {
   const { printed } = tabmq(t, '--brokers', '3', '--port', '0')
   await until('the cluster is ready', () => /^ready$/m.test(printed.out))
@@ -21,7 +24,10 @@ test('a page writes and reads in a group, and when it is reloaded, the next memb
   const site = await startSite(t)
   const { url, admin } = await outside(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
-  /** Reads the first record that is new to the group, after writing it. @param {string} value */
+  /**
+   * Reads the first record that is new to the group, after writing it.
+   * @param {string} value
+   */
   const exchange = (value) =>
     page.evaluate(
       async ({ url, value }) => {

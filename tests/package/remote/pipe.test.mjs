@@ -14,14 +14,21 @@ const [BYTES, REPORT, END] = [0, 1, 2]
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** @param {TestContext} t @param {import('../../../dist/sdk/node.js').ConnectOptions} options */
+/**
+ * @param {TestContext} t
+ * @param {import('../../../dist/sdk/node.js').ConnectOptions} options
+ */
 async function reach(t, options) {
   const kafka = await connectKafka({ logLevel: logLevel.ERROR, ...options })
   defer(t, () => kafka.close())
   return kafka
 }
 
-/** Listens on a free port. @param {TestContext} t @param {import('node:net').Server} server */
+/**
+ * Listens on a free port.
+ * @param {TestContext} t
+ * @param {import('node:net').Server} server
+ */
 async function listening(t, server) {
   server.listen(0, '127.0.0.1')
   defer(t, () => server.close())
@@ -30,12 +37,18 @@ async function listening(t, server) {
   return { server, port, address: `127.0.0.1:${port}` }
 }
 
-/** A page that speaks the protocol of tunnel.js by hand. @param {TestContext} t @param {string} url */
+/**
+ * A page that speaks the protocol of tunnel.js by hand.
+ * @param {TestContext} t
+ * @param {string} url
+ */
 async function handmade(t, url) {
   const socket = new WebSocket(url)
   defer(t, () => socket.terminate())
-  /** @type {any[]} */ const texts = []
-  /** @type {Buffer[]} */ const frames = []
+  /** @type {any[]} */
+  const texts = []
+  /** @type {Buffer[]} */
+  const frames = []
   socket.on('message', (data, isBinary) => {
     if (isBinary) frames.push(/** @type {Buffer} */ (data))
     else texts.push(JSON.parse(String(data)))
@@ -47,12 +60,19 @@ async function handmade(t, url) {
     texts,
     frames,
     say,
-    /** @param {number} id @param {string} address */
+    /**
+     * @param {number} id
+     * @param {string} address
+     */
     connect(id, address) {
       const [host, port] = address.split(':')
       say({ type: 'connect', id, host, port: Number(port) })
     },
-    /** @param {number} id @param {number} kind @param {Buffer} body */
+    /**
+     * @param {number} id
+     * @param {number} kind
+     * @param {Buffer} body
+     */
     send(id, kind, body) {
       const head = Buffer.alloc(5)
       head.writeUInt32BE(id)
@@ -75,7 +95,8 @@ for (const [way, options] of /** @type {const} */ ([
     const producer = kafka.producer({ transactionalId: 'shop' })
     const consumer = kafka.consumer({ groupId: 'billing' })
     await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
-    /** @type {string[]} */ const seen = []
+    /** @type {string[]} */
+    const seen = []
     await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value.text()) })
     const sent = Array.from({ length: 60 }, (_, n) => `order ${n}`)
     for (const [at, value] of sent.entries()) {
@@ -200,7 +221,8 @@ test('when the command ends, the log says so, and a call fails at its deadline',
   const cluster = await open(t, { brokers: 1, config: {} })
   const [address] = await cluster.listen()
   const { url, child } = await gateway(t, 'pipe', '--to', address)
-  /** @type {string[]} */ const logged = []
+  /** @type {string[]} */
+  const logged = []
   const kafka = await reach(t, {
     url: url(),
     logLevel: logLevel.WARN,

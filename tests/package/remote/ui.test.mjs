@@ -1,4 +1,5 @@
-// `cluster.ui()` and `joinCluster`: two programs, or a program and a page, use one cluster. tests/page/ui.test.mjs opens the page.
+// `cluster.ui()` and `joinCluster`: two programs, or a program and a page, use one cluster. tests/page/ui.test.mjs
+// opens the page.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,7 +21,8 @@ test('a program that has joined a cluster produces, consumes, kills brokers, and
     .kafka()
     .producer()
     .send({ topic: 'orders', messages: [{ value: 'x'.repeat(900_000) }, { value: 'two apples' }] })
-  /** @type {number[]} */ const seen = []
+  /** @type {number[]} */
+  const seen = []
   const consumer = joined.kafka().consumer({ groupId: 'billing' })
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value?.length ?? 0) })

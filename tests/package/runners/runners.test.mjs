@@ -1,4 +1,5 @@
-// The packed package in test runners, without settings: with an emulated DOM, and with fake timers from before or after its import.
+// The packed package in test runners, without settings: with an emulated DOM, and with fake timers from before or after
+// its import.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'

@@ -1,4 +1,5 @@
-// What a test does with tabmq, for each runner. `fakeTimers` turns the runner's fake timers on, and `setDate` sets their date.
+// What a test does with tabmq, for each runner. `fakeTimers` turns the runner's fake timers on, and `setDate` sets
+// their date.
 const assert = require('node:assert/strict')
 
 const DAY = 86_400_000

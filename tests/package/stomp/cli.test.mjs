@@ -16,7 +16,10 @@ const FLAGS = ['--stomp-port', '--stomp-ws-port', '--openwire-port', '--activemq
 const ALL = [...FLAGS.flatMap((flag) => [flag, '0']), '--origin', 'https://shop.example']
 const ORDER = { destination: '/queue/orders', persistent: true }
 
-/** The URLs that a command has printed, once it is ready. @param {ReturnType<typeof tabmq>} command */
+/**
+ * The URLs that a command has printed, once it is ready.
+ * @param {ReturnType<typeof tabmq>} command
+ */
 async function urlsOf({ printed }) {
   await until(
     () => `the command is ready: ${printed.err}`,
@@ -29,14 +32,20 @@ async function urlsOf({ printed }) {
   return { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl }
 }
 
-/** @param {TestContext} t @param {string} url */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ */
 async function connected(t, url) {
   const client = await Stomp.open(url)
   defer(t, () => client.socket.destroy())
   return client
 }
 
-/** Each port speaks its protocol, and they lead to the same queues. @param {TestContext} t */
+/**
+ * Each port speaks its protocol, and they lead to the same queues.
+ * @param {TestContext} t
+ */
 async function checkPorts(t, { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl }) {
   const [tcp, ws] = [await connected(t, stompUrl), await stompjs(t, over(stompWsUrl))]
   await tcp.call('SEND', { destination: '/queue/both' }, 'over TCP')

@@ -12,7 +12,11 @@ import { ONE_BROKER, stompjs } from './tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** The server's name and the heartbeats of CONNECTED. @param {TestContext} t @param {ReturnType<typeof webSocketFactory>} factory */
+/**
+ * The server's name and the heartbeats of CONNECTED.
+ * @param {TestContext} t
+ * @param {ReturnType<typeof webSocketFactory>} factory
+ */
 async function greeting(t, factory) {
   let headers
   const client = new Client({ webSocketFactory: factory, onConnect: (frame) => (headers = frame.headers) })
@@ -22,7 +26,11 @@ async function greeting(t, factory) {
   return `${headers.server.split('/')[0]} ${headers['heart-beat']}`
 }
 
-/** @param {TestContext} t @param {string} url @param {Record<string, unknown>} [headers] */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ * @param {Record<string, unknown>} [headers]
+ */
 async function connected(t, url, headers) {
   const client = await Stomp.open(url, headers)
   defer(t, () => client.socket.destroy())
@@ -67,7 +75,11 @@ test("ActiveMQ's dialect applies destination options, and warns once of each Rab
   const warn = t.mock.method(console, 'warn', () => {})
   const cluster = await open(t, ONE_BROKER)
   const client = await connected(t, (await cluster.listen({ stompPort: 0 })).stompUrl)
-  /** The subscriptions that get a message each. @param {string} name @param {string[]} options those of each subscription */
+  /**
+   * The subscriptions that get a message each.
+   * @param {string} name
+   * @param {string[]} options those of each subscription
+   */
   async function receivers(name, options, numbers) {
     for (const [id, option] of options.entries())
       await client.call('SUBSCRIBE', { id: `${name}${id}`, destination: `${name}?${option}`, ack: 'client' })

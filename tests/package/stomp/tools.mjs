@@ -9,20 +9,35 @@ import { connect } from '../../support/pages/queues/stompjs.js'
 
 export const ONE_BROKER = { brokers: 1, config: {} }
 
-/** The test site, with @stomp/stompjs. @param {TestContext} t */
+/**
+ * The test site, with @stomp/stompjs.
+ * @param {TestContext} t
+ */
 export const startStompSite = (t) => startSite(t, { '/stompjs/': fromRoot('node_modules/@stomp/stompjs/esm6') })
 
-/** stompjs until the end of the test. @param {TestContext} t @param {import('@stomp/stompjs').StompConfig} config */
+/**
+ * stompjs until the end of the test.
+ * @param {TestContext} t
+ * @param {import('@stomp/stompjs').StompConfig} config
+ */
 export async function stompjs(t, config) {
   const stomp = await connect(Client, config)
   defer(t, () => stomp.client.deactivate({ force: true }))
   return stomp
 }
 
-/** stompjs's option for a real WebSocket, which Node 20 lacks. @param {string} url */
+/**
+ * stompjs's option for a real WebSocket, which Node 20 lacks.
+ * @param {string} url
+ */
 export const over = (url) => ({ webSocketFactory: () => new WebSocket(url, ['v10.stomp', 'v11.stomp', 'v12.stomp']) })
 
-/** The HTTP status with which a WebSocket is answered. @param {string} url @param {object} [headers] @returns {Promise<number>} */
+/**
+ * The HTTP status with which a WebSocket is answered.
+ * @param {string} url
+ * @param {object} [headers]
+ * @returns {Promise<number>}
+ */
 export const statusOf = (url, headers = {}) =>
   new Promise((resolve, reject) => {
     const socket = new WebSocket(url, { headers: { ...headers } }).on('error', reject)

@@ -14,22 +14,31 @@ import { ONE_BROKER, over, statusOf, stompjs } from './tools.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** @param {TestContext} t @param {object} [options] of `listen` */
+/**
+ * @param {TestContext} t
+ * @param {object} [options] of `listen`
+ */
 async function listening(t, options) {
   const cluster = await open(t, ONE_BROKER)
   const { stompWsUrl: url } = await cluster.listen({ stompWsPort: 0, ...options })
   return { cluster, url, queues: await openQueues(cluster) }
 }
 
-/** A connected socket that keeps each message as it has come. @param {TestContext} t @param {string} url */
+/**
+ * A connected socket that keeps each message as it has come.
+ * @param {TestContext} t
+ * @param {string} url
+ */
 async function bare(t, url, headers = {}) {
   const socket = new WebSocket(url)
   defer(t, () => socket.terminate())
-  /** @type {{ text: string, isBinary: boolean }[]} */ const messages = []
+  /** @type {{ text: string, isBinary: boolean }[]} */
+  const messages = []
   socket.on('message', (/** @type {Buffer} */ data, isBinary) =>
     messages.push({ text: data.toString('latin1'), isBinary }),
   )
-  /** @type {Promise<number>} */ const closed = new Promise((resolve) => socket.on('close', resolve))
+  /** @type {Promise<number>} */
+  const closed = new Promise((resolve) => socket.on('close', resolve))
   await once(socket, 'open')
   async function take(count) {
     await until(`${count} messages`, () => messages.length >= count)

@@ -6,7 +6,8 @@ import { openWholeChromium, startSite, until } from '../../support/browser.mjs'
 
 /**
  * Opens several tabs with the cluster, one after the other. The first one is the owner.
- * @param {import('node:test').TestContext} t @param {number} count
+ * @param {import('node:test').TestContext} t
+ * @param {number} count
  */
 export async function openTabs(t, count) {
   const site = await startSite(t)
@@ -21,7 +22,10 @@ export async function openTabs(t, count) {
   return { site, browser, tabs }
 }
 
-/** @param {Page} page @param {object} [options] */
+/**
+ * @param {Page} page
+ * @param {object} [options]
+ */
 export const openIn = (page, options = {}) =>
   page.evaluate(async (options) => {
     const { open } = await import('/pages/tabs/tabs.js')
@@ -31,7 +35,10 @@ export const openIn = (page, options = {}) =>
 /** @param {Page} page */
 export const createOrders = (page) => page.evaluate(async () => (await import('/pages/tabs/tabs.js')).createOrders())
 
-/** @param {Page} page @param {string} tab */
+/**
+ * @param {Page} page
+ * @param {string} tab
+ */
 export const startLoad = (page, tab) =>
   page.evaluate(async (tab) => (await import('/pages/tabs/tabs.js')).startLoad(tab), tab)
 /** @param {Page} page */
@@ -46,7 +53,11 @@ export const ownersSeen = (page) =>
 /** @param {Page} page */
 export const readAll = (page) => page.evaluate(async () => (await import('/pages/tabs/tabs.js')).readAll())
 
-/** Waits until `more` more records are acked in a tab. @param {Page} page @param {number} more */
+/**
+ * Waits until `more` more records are acked in a tab.
+ * @param {Page} page
+ * @param {number} more
+ */
 export async function moreAcked(page, more) {
   const before = await acked(page)
   await until(`${more} more records are acked`, async () => (await acked(page)) >= before + more, { timeoutMs: 60_000 })
@@ -54,7 +65,8 @@ export async function moreAcked(page, more) {
 
 /**
  * Checks that every acked record is there once, and that the records of each key are in the order of their sends.
- * @param {{ key: string, value: string, partition: number, offset: number }[]} records @param {string[]} acked
+ * @param {{ key: string, value: string, partition: number, offset: number }[]} records
+ * @param {string[]} acked
  */
 export function checkRecords(records, acked) {
   const values = records.map(({ value }) => value)

@@ -1,5 +1,5 @@
-// A real client of each protocol of the queue server, behind the same calls. `refused` and `rejected` are how it reports
-// a refused connection and a refused message.
+// A real client of each protocol of the queue server, behind the same calls. `refused` and `rejected` are how it
+// reports a refused connection and a refused message.
 import { createInterface } from 'node:readline'
 import { Client } from '@stomp/stompjs'
 import amqplib from 'amqplib'

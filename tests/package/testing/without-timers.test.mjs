@@ -1,4 +1,5 @@
-// While nothing fails, `reset` and `advanceTime` wait for events. This thread's timers never fire here, so a wait for one never ends.
+// While nothing fails, `reset` and `advanceTime` wait for events. This thread's timers never fire here, so a wait for
+// one never ends.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import amqplib from 'amqplib'

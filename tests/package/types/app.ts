@@ -1,5 +1,5 @@
-// Code of an app in strict TypeScript. tests/docs/samples/site.test.mjs runs it, without the lines under @ts-expect-error,
-// which the compiler must refuse.
+// Code of an app in strict TypeScript. tests/docs/samples/site.test.mjs runs it, without the lines
+// under @ts-expect-error, which the compiler must refuse.
 import { CompressionTypes, createCluster, logLevel, Partitioners, RejectError, Value } from 'tabmq'
 import type { Cluster, ClusterEvent, EachMessagePayload, KafkaMessage, ShareRecord } from 'tabmq'
 import { createCluster as inline } from 'tabmq/inline'

@@ -5,7 +5,10 @@ import { test } from 'node:test'
 import { SOURCE, generate } from '../../../scripts/event-types.mjs'
 
 const source = await readFile(SOURCE, 'utf8')
-/** All that is generated if the enum has one more variant. @param {...string} lines */
+/**
+ * All that is generated if the enum has one more variant.
+ * @param {...string} lines
+ */
 const withVariant = async (...lines) => {
   const head = 'pub enum ClusterEvent {\n'
   return Object.values(await generate(source.replace(head, `${head}    ${lines.join('\n    ')}\n`))).join('')

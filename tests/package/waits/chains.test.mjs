@@ -1,5 +1,6 @@
-// Random chains of kafkajs and amqplib services, with failing handlers and a broker's crash. The services count their own work,
-// and nothing may be unfinished when `drained` resolves. `TABMQ_CHAIN_SEEDS=FIRST,COUNT` runs other seeds and more of them.
+// Random chains of kafkajs and amqplib services, with failing handlers and a broker's crash. The services count their
+// own work, and nothing may be unfinished when `drained` resolves. `TABMQ_CHAIN_SEEDS=FIRST,COUNT` runs other seeds and
+// more of them.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -12,9 +13,20 @@ const [FIRST, COUNT] = (process.env.TABMQ_CHAIN_SEEDS ?? '1,2').split(',').map(N
 const ROUNDS = 6
 const timeout = 90_000
 
-/** @typedef {{ name: string, send: (id: string) => Promise<unknown>, serve: (work: (id: string) => Promise<void>) => Promise<unknown> }} Stage */
+/**
+ * @typedef {object} Stage
+ * @property {string} name
+ * @property {(id: string) => Promise<unknown>} send
+ * @property {(work: (id: string) => Promise<void>) => Promise<unknown>} serve
+ */
 
-/** @param {import('node:test').TestContext} t @param {string[]} brokers @param {string} name @param {string} clientId @returns {Promise<Stage>} */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} brokers
+ * @param {string} name
+ * @param {string} clientId
+ * @returns {Promise<Stage>}
+ */
 async function topicStage(t, brokers, name, clientId) {
   const kafka = kafkajs(brokers, { clientId })
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
@@ -32,7 +44,13 @@ async function topicStage(t, brokers, name, clientId) {
   return { name, serve, send: (id) => producer.send({ topic: name, messages: [{ key: id, value: id }] }) }
 }
 
-/** @param {import('node:test').TestContext} t @param {string} url @param {string} name @param {string} type @returns {Promise<Stage>} */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string} url
+ * @param {string} name
+ * @param {string} type
+ * @returns {Promise<Stage>}
+ */
 async function queueStage(t, url, name, type) {
   const connection = await amqplib.connect(url, { noDelay: true })
   defer(t, () => connection.close())
@@ -93,7 +111,8 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
     await Promise.all(starts)
 
     const [crashRound, victim] = [random(ROUNDS), 1 + random(3)]
-    /** @type {string[]} */ const sent = []
+    /** @type {string[]} */
+    const sent = []
     for (let round = 0; round < ROUNDS; round++) {
       const crash = round === crashRound && crashFor(cluster, victim, random(60), random(2500))
       // A single message is the easiest to miss.

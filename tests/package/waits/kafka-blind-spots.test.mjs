@@ -1,4 +1,5 @@
-// A wait for Kafka's consumers is right, or it says what it could not see. tests/clients/frameworks has the real libraries.
+// A wait for Kafka's consumers is right, or it says what it could not see. tests/clients/frameworks has the real
+// libraries.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defer, kafkajs, open, sendTo, until } from '../../support/node.mjs'

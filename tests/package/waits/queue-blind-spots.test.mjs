@@ -18,7 +18,10 @@ async function withMail(t) {
   return { cluster, connect, sender, stompUrl, warnings: warningsOf(t) }
 }
 
-/** Takes the next message of `mail` with a consumer of its own, as Spring's JMS listener does under a transaction manager. */
+/**
+ * Takes the next message of `mail` with a consumer of its own, as Spring's JMS listener does under a transaction
+ * manager.
+ */
 async function receive(channel) {
   await channel.prefetch(1)
   const held = []

@@ -25,7 +25,8 @@ export function outlasts(
 
 /** A handler that notes its values, and does not return between `close` and `open`. */
 export function gated() {
-  /** @type {string[]} */ const got = []
+  /** @type {string[]} */
+  const got = []
   let gate
   let open = () => {}
   async function eachMessage({ message }) {
@@ -35,7 +36,12 @@ export function gated() {
   return { got, eachMessage, open: () => open(), close: () => (gate = new Promise((end) => (open = () => end(0)))) }
 }
 
-/** A kafkajs consumer of `orders`. @param {TestContext} t @param {string[]} brokers @param {string} groupId */
+/**
+ * A kafkajs consumer of `orders`.
+ * @param {TestContext} t
+ * @param {string[]} brokers
+ * @param {string} groupId
+ */
 export async function join(
   t,
   brokers,
@@ -50,7 +56,10 @@ export async function join(
   return Object.assign(handler, { consumer })
 }
 
-/** @param {TestContext} t @param {string} url */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ */
 export async function channelTo(t, url, clientProperties = {}) {
   const connection = await amqplib.connect(url, { noDelay: true, clientProperties })
   connection.on('error', () => {})

@@ -8,7 +8,11 @@ import { openChromium, openWholeChromium, startSite, temporaryProfile, until } f
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** @param {Page} page @param {string} name @param {string | Buffer} content */
+/**
+ * @param {Page} page
+ * @param {string} name
+ * @param {string | Buffer} content
+ */
 const give = (page, name, content) =>
   page.setInputFiles('tabmq-from-file input[type=file]', {
     name,
@@ -16,7 +20,12 @@ const give = (page, name, content) =>
     buffer: Buffer.from(/** @type {any} */ (content)),
   })
 
-/** Imports the file that was checked. Returns the keys and values in its topic. @param {Page} page @param {string} topic @param {string} key */
+/**
+ * Imports the file that was checked. Returns the keys and values in its topic.
+ * @param {Page} page
+ * @param {string} topic
+ * @param {string} key
+ */
 async function produced(page, topic, key) {
   await page.fill('[data-form=file] [name=topic]', topic)
   await page.selectOption('[data-form=file] [name=key]', key)

@@ -6,7 +6,11 @@ import { read, refusal } from './files.mjs'
 const CSV = 'id,name\r\n1,Zoë\r\n2,Łukasz\r\n'
 const VALUES = ['{"id":"1","name":"Zoë"}', '{"id":"2","name":"Łukasz"}']
 
-/** @param {string} text @param {boolean} bigEnd @param {boolean} mark */
+/**
+ * @param {string} text
+ * @param {boolean} bigEnd
+ * @param {boolean} mark
+ */
 function utf16(text, bigEnd, mark) {
   const bytes = Buffer.from((mark ? '\ufeff' : '') + text, 'utf16le')
   return new Uint8Array(bigEnd ? bytes.swap16() : bytes)

@@ -3,7 +3,9 @@ import { Reading } from '../../../www/js/formats/rows.js'
 
 /**
  * All rows of a file, and what else the reading found. skipped: the named lines of each cause.
- * @param {string} name @param {string | Uint8Array} content @param {import('../../../www/js/formats/rows.js').Options} [options]
+ * @param {string} name
+ * @param {string | Uint8Array} content
+ * @param {import('../../../www/js/formats/rows.js').Options} [options]
  */
 export async function read(name, content, options) {
   const reading = new Reading(new File([/** @type {BlobPart} */ (content)], name), options)
@@ -15,7 +17,10 @@ export async function read(name, content, options) {
   return { values: rows.map((row) => row.value), rows, renamed: reading.renamed, skipped, reading }
 }
 
-/** Why a file is refused: the key of the message, and the line. @type {(...given: Parameters<typeof read>) => Promise<unknown>} */
+/**
+ * Why a file is refused: the key of the message, and the line.
+ * @type {(...given: Parameters<typeof read>) => Promise<unknown>}
+ */
 export async function refusal(name, content, options) {
   try {
     const { values } = await read(name, content, options)

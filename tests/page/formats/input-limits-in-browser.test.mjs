@@ -1,4 +1,5 @@
-// The page names the limit that a file or a link is over, and goes on. input-limits.test.mjs has each limit to the byte.
+// The page names the limit that a file or a link is over, and goes on. input-limits.test.mjs has each limit to the
+// byte.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'

@@ -1,4 +1,5 @@
-// What the page reads as a file, a link or a typed text: each limit just below and just above, and inputs that invite slow code.
+// What the page reads as a file, a link or a typed text: each limit just below and just above, and inputs that invite
+// slow code.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { capped } from '../../support/capped.mjs'

@@ -9,7 +9,10 @@ const PEOPLE = ['{"id":"1","name":"a"}', '{"id":"2","name":"b"}']
 const numbered = (...rows) =>
   rows.map((row) => JSON.stringify(Object.fromEntries(row.split('|').map((cell, at) => [`column${at + 1}`, cell]))))
 
-/** A name, the text, its records, and the skipped lines. @type {[string, string, string[], object?][]} */
+/**
+ * A name, the text, its records, and the skipped lines.
+ * @type {[string, string, string[], object?][]}
+ */
 const KINDS = [
   ['iris.csv', '5.0,3.1,setosa\n4.8,3.3,setosa\n', numbered('5.0|3.1|setosa', '4.8|3.3|setosa')],
   ['one row.csv', '1,a', numbered('1|a')],

@@ -6,7 +6,10 @@ import { forms, shown } from '../../../www/js/views/messages/bytes.js'
 import { compile } from '../../../www/js/views/messages/filter.js'
 
 const utf8 = new TextEncoder()
-/** @param {string} value @param {any} [more] */
+/**
+ * @param {string} value
+ * @param {any} [more]
+ */
 const row = (value, more) => ({
   partition: 0,
   offset: 0,

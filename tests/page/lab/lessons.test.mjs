@@ -215,7 +215,8 @@ test('a blog post shows a lesson and a cluster from another site, without storag
   })
   const wasms = []
   context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm\b|\blab\.js/) ?? [])))
-  /** @type {() => void} */ let letLoad
+  /** @type {() => void} */
+  let letLoad
   const mayLoad = new Promise((resolve) => (letLoad = () => resolve(null)))
   await context.route('**/lessons.js', (route) => mayLoad.then(() => route.continue()))
   const page = await context.newPage()

@@ -7,7 +7,10 @@ import { test } from 'node:test'
 import { defer, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { wording } from './tools.mjs'
 
-/** The site as `scripts/build.mjs quick dist page` leaves it. @param {import('node:test').TestContext} t */
+/**
+ * The site as `scripts/build.mjs quick dist page` leaves it.
+ * @param {import('node:test').TestContext} t
+ */
 async function withoutLab(t, locale = 'en') {
   const lab = await mkdtemp(join(tmpdir(), 'tabmq-lab-'))
   defer(t, () => rm(lab, { recursive: true }))

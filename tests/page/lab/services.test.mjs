@@ -130,7 +130,8 @@ const many = (count, make) => Array.from({ length: count }, (_, at) => make(at +
 const longest = (length, end) => 'x'.repeat(length - 1) + end
 
 /**
- * Setups at the page's limits. In each, a source's message must still get to a reader, and `note` says what has changed.
+ * Setups at the page's limits. In each, a source's message must still get to a reader, and `note` says what has
+ * changed.
  * @param {'kafka' | 'rabbitmq' | 'activemq'} broker
  */
 function atLimits(broker) {

@@ -1,4 +1,5 @@
-// The comparison of the three brokers is fair: the settings that it names cause its results. It runs the Lab's wasm in Node.
+// The comparison of the three brokers is fair: the settings that it names cause its results. It runs the Lab's wasm in
+// Node.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'

@@ -8,7 +8,11 @@ import { add } from './queues/queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** Creates a topic with two partitions and records. @param {Page} page @param {number} records */
+/**
+ * Creates a topic with two partitions and records.
+ * @param {Page} page
+ * @param {number} records
+ */
 const fill = (page, records) =>
   page.evaluate(async (records) => {
     const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
@@ -17,7 +21,12 @@ const fill = (page, records) =>
     if (records) await kafka.producer().send({ topic: 'orders', messages })
   }, records)
 
-/** @param {Page} page @param {'classic' | 'consumer' | 'share'} kind @param {number} members @param {string} [workMs] */
+/**
+ * @param {Page} page
+ * @param {'classic' | 'consumer' | 'share'} kind
+ * @param {number} members
+ * @param {string} [workMs]
+ */
 async function startMembers(page, kind, members, workMs = '0') {
   await goTo(page, 'groups')
   const values = { name: `${kind}s-1`, input: 'orders', instances: String(members), workMs, group: `${kind}s`, kind }

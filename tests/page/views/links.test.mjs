@@ -35,7 +35,11 @@ const clustersOf = (page) =>
     (await indexedDB.databases()).flatMap(({ name }) => /^tabmq\/([^/]+)$/.exec(name)?.[1] ?? []).sort(),
   )
 
-/** @param {Page} page @param {string} id @param {string} [answer] to the question about what is there */
+/**
+ * @param {Page} page
+ * @param {string} id
+ * @param {string} [answer] to the question about what is there
+ */
 async function choosePreset(page, id, answer) {
   await page.click('[data-do=presets]')
   const broker = await page.getAttribute('.broker-switch [aria-current]', 'data-switch')
@@ -111,7 +115,11 @@ const SCENARIO = {
   shown: 'orders',
 }
 
-/** Returns the name of the link's cluster. @param {Page} page @param {string} link */
+/**
+ * Returns the name of the link's cluster.
+ * @param {Page} page
+ * @param {string} link
+ */
 async function follow(page, link) {
   const before = clusterOf(page)
   await page.evaluate((link) => void (location.hash = new URL(link).hash), link)
@@ -120,7 +128,11 @@ async function follow(page, link) {
   return clusterOf(page)
 }
 
-/** As `follow`, and checks what the link has set up. @param {Page} page @param {string} release */
+/**
+ * As `follow`, and checks what the link has set up.
+ * @param {Page} page
+ * @param {string} release
+ */
 async function followReleased(page, release) {
   const hash = await readFile(fromRoot(`tests/releases/${release}/files/scenario.link`), 'utf8')
   const cluster = await follow(page, new URL(hash, page.url()).href)
@@ -284,7 +296,10 @@ test('each preset loads, and none deletes anything without asking', { timeout: 2
     await page.fill('.play-form [name=message]', text)
     await page.keyboard.press('Enter')
   }
-  /** @param {string} consumer @param {string} text */
+  /**
+   * @param {string} consumer
+   * @param {string} text
+   */
   const receives = (consumer, text) =>
     page.locator(`.pic-client:has([data-menu$="${consumer}"])`, { hasText: text }).waitFor()
 

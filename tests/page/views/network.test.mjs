@@ -9,19 +9,30 @@ shareRenderer('kafka')
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** The controller, and the two other brokers. @param {Page} page @returns {Promise<number[]>} */
+/**
+ * The controller, and the two other brokers.
+ * @param {Page} page
+ * @returns {Promise<number[]>}
+ */
 async function byRole(page) {
   const controller = await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.model.controller)
   return [controller, ...[1, 2, 3].filter((id) => id !== controller)]
 }
 
-/** @param {Page} page @param {number} a @param {number} b */
+/**
+ * @param {Page} page
+ * @param {number} a
+ * @param {number} b
+ */
 async function openLink(page, a, b) {
   await page.click(`[data-link="${[a, b].sort().join('-')}"]`)
   await page.waitForSelector(`.link-panel [data-direction="${a}>${b}"]`)
 }
 
-/** Whether a broker reports itself as the active controller. The page's count of links has no part in it. @param {Page} page */
+/**
+ * Whether a broker reports itself as the active controller. The page's count of links has no part in it.
+ * @param {Page} page
+ */
 const hasController = (page) =>
   page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.model.controller !== null)
 

@@ -6,13 +6,20 @@ import { becomes, goTo, openPage, picture, says, violations } from '../../suppor
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** @param {Page} page @param {string} hash */
+/**
+ * @param {Page} page
+ * @param {string} hash
+ */
 const go = (page, hash) =>
   page.evaluate((hash) => {
     location.hash = hash
   }, hash)
 
-/** Creates a topic of one partition with records. @param {Page} page @param {number} records */
+/**
+ * Creates a topic of one partition with records.
+ * @param {Page} page
+ * @param {number} records
+ */
 const fill = (page, records) =>
   page.evaluate(async (records) => {
     const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
@@ -21,7 +28,10 @@ const fill = (page, records) =>
     await kafka.producer().send({ topic: 'orders', messages })
   }, records)
 
-/** Opens a transaction of another program, which writes two records and then nothing. @param {Page} page */
+/**
+ * Opens a transaction of another program, which writes two records and then nothing.
+ * @param {Page} page
+ */
 const leaveOpen = (page) =>
   page.evaluate(async () => {
     const tab = /** @type {any} */ (globalThis)
@@ -30,7 +40,10 @@ const leaveOpen = (page) =>
     await tab.transaction.send({ topic: 'orders', messages: [{ value: 'a' }, { value: 'b' }] })
   })
 
-/** The values that a consumer gets up to now, by isolation level. @param {Page} page */
+/**
+ * The values that a consumer gets up to now, by isolation level.
+ * @param {Page} page
+ */
 const follow = (page) =>
   page.evaluate(async () => {
     const tab = /** @type {any} */ (globalThis)

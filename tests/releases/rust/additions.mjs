@@ -1,5 +1,5 @@
-// Finds internals that `tabmq::` reaches although no release has them. rustdoc would take minutes, so this reads the lines
-// that rustfmt has laid out, and misses names that macros compose.
+// Finds internals that `tabmq::` reaches although no release has them. rustdoc would take minutes, so this reads the
+// lines that rustfmt has laid out, and misses names that macros compose.
 import { readFileSync, readdirSync } from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { readChecks } from './api-file.mjs'
@@ -11,7 +11,10 @@ const BLOCK = /^( *)(impl(?:<.*?>)?|pub struct|pub trait) (?!.* for )(?:\w+::)*(
 const MEMBER = /^ +pub (?:const |async |fn )*(\w+)[(<:]/gm
 const TRAIT_MEMBER = /^ {4}(?:const |async |fn )+(\w+)[(<:]/gm
 
-/** What src/internals.rs exports. @param {string} text */
+/**
+ * What src/internals.rs exports.
+ * @param {string} text
+ */
 function exportsOf(text) {
   const modules = []
   return [...text.replace(/\/\/.*/g, '').matchAll(EXPORT)].flatMap(
@@ -29,7 +32,10 @@ function exportsOf(text) {
   )
 }
 
-/** @param {string} source the folder src/ @returns {string[]} */
+/**
+ * @param {string} source the folder src/
+ * @returns {string[]}
+ */
 export function additions(source) {
   const checks = readChecks()
   /** @param {string} path */

@@ -15,7 +15,12 @@ export function readChecks() {
   return checks
 }
 
-/** Returns the checks that were new. @param {string} commit @param {Checks} native @param {Checks} wasm */
+/**
+ * Returns the checks that were new.
+ * @param {string} commit
+ * @param {Checks} native
+ * @param {Checks} wasm
+ */
 export function appendChecks(commit, native, wasm) {
   const known = readChecks()
   const added = []

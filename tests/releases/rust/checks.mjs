@@ -9,18 +9,30 @@ const AUTO = ['RefUnwindSafe', 'Send', 'Sync', 'Unpin', 'UnwindSafe']
 
 /** @param {string} code */
 const isNamed = (code) => !code.includes('_/*')
-/** Rust infers no type in an item's signature. @param {string} item */
+/**
+ * Rust infers no type in an item's signature.
+ * @param {string} item
+ */
 const nested = (item) => (isNamed(item) ? `{ ${item} }` : `// unchecked: ${item}`)
-/** Lifetimes come first. @param {string[]} params */
+/**
+ * Lifetimes come first.
+ * @param {string[]} params
+ */
 const declare = (params) => angled([...params].sort((a, b) => Number(b[0] === "'") - Number(a[0] === "'")))
 const isOpen = (item) => item.attrs.includes('non_exhaustive')
 /** @param {string} name */
 const raw = (name) => name.replace(/^(type|match)$/, 'r#$1')
 
-/** @param {ReturnType<typeof import('./rustdoc.mjs').readApi>} api @returns {import('./api-file.mjs').Checks} */
+/**
+ * @param {ReturnType<typeof import('./rustdoc.mjs').readApi>} api
+ * @returns {import('./api-file.mjs').Checks}
+ */
 export function checksOf(api) {
   const checks = new Map()
-  /** @param {string} block @param {string[]} lines */
+  /**
+   * @param {string} block
+   * @param {string[]} lines
+   */
   const add = (block, lines) => {
     const notes = [...lines.join().matchAll(/_\/\*(\w+)/g)].map(([, name]) => `// unchecked: ${name} has no path`)
     checks.set(block, new Set([...(checks.get(block) ?? []), ...lines, ...notes]))
@@ -194,7 +206,10 @@ function implChecks(api, block, impls) {
   return traits.length ? [...lines, `is!(${traits.sort().join(' + ')});`] : lines
 }
 
-/** Each of Kafka's messages has a setter for each field, so one line can check both. @param {Set<string>} lines */
+/**
+ * Each of Kafka's messages has a setter for each field, so one line can check both.
+ * @param {Set<string>} lines
+ */
 function foldSetters(lines) {
   const line = [...lines].find((one) => /^fields!\(It \{.+\}\);$/.test(one))
   const fields = [...(line ?? '').matchAll(/(\w+): (.+?)(?=, [\w#]+: |\})/g)]

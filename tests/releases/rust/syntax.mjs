@@ -1,10 +1,14 @@
-// Prints the types, bounds and generics of rustdoc's JSON as Rust. An item that `tabmq` does not export becomes `_/*Name*/`.
+// Prints the types, bounds and generics of rustdoc's JSON as Rust. An item that `tabmq` does not export becomes
+// `_/*Name*/`.
 
 /** The names that the prelude or lib.rs imports. */
 const IMPORTED =
   /^(Option|Vec|String|Box|Clone|Copy|Default|(Partial)?(Eq|Ord)|From|Into|(Into)?Iterator|Fn(Mut|Once)?|Send|Sync|Sized|Unpin|(Ref)?UnwindSafe|Debug|Display|Hash|Duration|Bytes|JsValue)$/
 
-/** The public path of another project's item, from the path of its definition. @param {string[]} path */
+/**
+ * The public path of another project's item, from the path of its definition.
+ * @param {string[]} path
+ */
 function foreign(path) {
   const [crate, module, name] = [path[0], path[1], path.at(-1)]
   if (IMPORTED.test(name) || module === 'result') return name

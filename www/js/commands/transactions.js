@@ -2,11 +2,17 @@
 import { BOOTSTRAP, option } from './quoting.js'
 
 /** @typedef {import('../../sdk/index.js').Admin} Admin */
-/** @template {any[]} Given @typedef {import('./index.js').Words<Given>} Words */
+/**
+ * @template {any[]} Given
+ * @typedef {import('./index.js').Words<Given>} Words
+ */
 
 const transactions = `kafka-transactions.sh ${BOOTSTRAP}`
 
-/** kafkajs and kcat have no such calls. @type {Record<string, import('./index.js').Words>} */
+/**
+ * kafkajs and kcat have no such calls.
+ * @type {Record<string, import('./index.js').Words>}
+ */
 export default {
   listTransactions: { scripts: () => [`${transactions} list`], kafkajs: null },
   abortTransaction: /** @type {Words<Parameters<Admin['abortTransaction']>>} */ ({

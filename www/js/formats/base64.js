@@ -11,7 +11,10 @@ export function toBase64(bytes) {
   return text
 }
 
-/** Throws if the text is not base64. @param {string} text */
+/**
+ * Throws if the text is not base64.
+ * @param {string} text
+ */
 export function fromBase64(text) {
   const binary = atob(text)
   const bytes = new Uint8Array(binary.length)
@@ -24,7 +27,10 @@ export function fromBase64(text) {
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const encoder = new TextEncoder()
 
-/** @param {Uint8Array} bytes @returns {Exact} */
+/**
+ * @param {Uint8Array} bytes
+ * @returns {Exact}
+ */
 export function toExact(bytes) {
   try {
     return utf8.decode(bytes)

@@ -17,7 +17,11 @@ const DELIMITERS = ['\t', ';', ',', '|']
  * @property {boolean} isRegular nearly all rows have as many cells, and more than one
  */
 
-/** @param {string} sample @param {boolean} isCut the file is longer @returns {Layout} */
+/**
+ * @param {string} sample
+ * @param {boolean} isCut the file is longer
+ * @returns {Layout}
+ */
 export function layoutOf(sample, isCut) {
   // Excel's first line `sep=;`.
   const hint = /^sep=(.)[\r\n]/i.exec(sample)?.[1]
@@ -74,7 +78,12 @@ export function layoutOf(sample, isCut) {
   }
 }
 
-/** The first rows that are not blank. @param {string} sample @param {boolean} isCut @param {string} delimiter */
+/**
+ * The first rows that are not blank.
+ * @param {string} sample
+ * @param {boolean} isCut
+ * @param {string} delimiter
+ */
 function rowsOf(sample, isCut, delimiter) {
   const rows = []
   try {
@@ -91,7 +100,10 @@ function rowsOf(sample, isCut, delimiter) {
   return rows
 }
 
-/** True unless the first row looks like the rows below it. @param {{ cells: string[] }[]} rows */
+/**
+ * True unless the first row looks like the rows below it.
+ * @param {{ cells: string[] }[]} rows
+ */
 function isHeader(rows) {
   const [first = [], ...below] = rows.map(({ cells }) => cells.map((cell) => cell.trim()))
   const isYear = (/** @type {string} */ cell) => /^(19|20)\d\d$/.test(cell)
@@ -109,7 +121,10 @@ function isHeader(rows) {
   return first.length > 0 && !isData
 }
 
-/** What a cell looks like; '' if it has no value. Dates and times count as numbers. @param {string} cell */
+/**
+ * What a cell looks like; '' if it has no value. Dates and times count as numbers.
+ * @param {string} cell
+ */
 function kindOf(cell) {
   if (/^(n\/?a|nan|null|none|[-?])?$/i.test(cell)) return ''
   if (/^[-−+(\p{Sc}.\s]{0,4}\d[-\d\s.,'’:/+eETZ%)\p{Sc}]*$/u.test(cell)) return 'number'
@@ -118,7 +133,12 @@ function kindOf(cell) {
   return /\d/.test(cell) ? cell.replace(/\d+/g, '0') : 'text'
 }
 
-/** The most frequent value, and how often it occurs. @template T @param {T[]} values @returns {[T | undefined, number]} */
+/**
+ * The most frequent value, and how often it occurs.
+ * @template T
+ * @param {T[]} values
+ * @returns {[T | undefined, number]}
+ */
 function commonest(values) {
   /** @type {Map<T, number>} */
   const counts = new Map()

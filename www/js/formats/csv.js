@@ -12,12 +12,18 @@ const FOOTER = /^(\(\d+ rows?\)|```)$/
 /** @param {string | undefined} character */
 const endsLine = (character) => character === '\n' || character === '\r'
 
-/** The number of cells up to the last one with text. Spreadsheets make every row as wide as the widest. @param {string[]} cells */
+/**
+ * The number of cells up to the last one with text. Spreadsheets make every row as wide as the widest.
+ * @param {string[]} cells
+ */
 export const usedOf = (cells) => cells.findLastIndex((cell) => cell.trim() !== '') + 1
 
 /**
  * The cells of the row at `from`; null if the row needs more text.
- * @param {string} text @param {number} from @param {number} line @param {boolean} last
+ * @param {string} text
+ * @param {number} from
+ * @param {number} line
+ * @param {boolean} last
  * @param {{ delimiter: string, width?: number, isPadded?: boolean }} layout
  * @returns {{ cells: string[], bare: number[], end: number } | null} bare: the empty cells without quotes
  */
@@ -58,7 +64,9 @@ export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) 
 
 /**
  * True if two quotes of a TSV file are text in different rows: the tabs between them complete each row.
- * @param {string} quoted @param {number} column of the first quote @param {number} [width]
+ * @param {string} quoted
+ * @param {number} column of the first quote
+ * @param {number} [width]
  */
 function spansRows(quoted, column, width) {
   const widths = quoted.split(/[\r\n]+/).map((part, at) => part.split('\t').length + (at === 0 ? column : 0))
@@ -66,19 +74,32 @@ function spansRows(quoted, column, width) {
 }
 
 /** @typedef {import('./rows.js').Parser} Parser */
-/** Makes a JSON object of each row. @implements {Parser} */
+/**
+ * Makes a JSON object of each row.
+ * @implements {Parser}
+ */
 export class Table {
   #layout
   #reading
-  /** @type {string[]} */ #names = []
-  /** The text that begins each member of a JSON object. @type {string[]} */ #keys = []
+  /** @type {string[]} */
+  #names = []
+
+  /**
+   * The text that begins each member of a JSON object.
+   * @type {string[]}
+   */
+  #keys = []
+
   /**
    * The rows since a blank line, while all have text only in their first cell. They are a footer if the file ends.
    * @type {{ cells: string[], line: number }[] | null}
    */
   #notes = null
 
-  /** @param {import('./csv-layout.js').Layout} layout @param {import('./rows.js').Reading} reading */
+  /**
+   * @param {import('./csv-layout.js').Layout} layout
+   * @param {import('./rows.js').Reading} reading
+   */
   constructor(layout, reading) {
     this.#layout = layout
     this.#reading = reading
@@ -109,7 +130,11 @@ export class Table {
     for (const { cells, line } of this.#notes ?? []) this.#reading.skip('below', line, cells[0])
   }
 
-  /** @param {string[]} cells @param {number} line @param {number[]} [nulls] */
+  /**
+   * @param {string[]} cells
+   * @param {number} line
+   * @param {number[]} [nulls]
+   */
   #add(cells, line, nulls = []) {
     const [columns, keys] = [this.#names, this.#keys]
     if (usedOf(cells) > columns.length) return this.#reading.skip('cells', line, cells.join(this.#layout.delimiter))
@@ -117,13 +142,20 @@ export class Table {
     this.#reading.rows.push(new TableRow(columns, keys, values, line))
   }
 
-  /** Names the columns. @param {string[]} cells of the first row @param {number} line */
+  /**
+   * Names the columns.
+   * @param {string[]} cells of the first row
+   * @param {number} line
+   */
   #begin(cells, line) {
     const { hasHeader, width } = this.#layout
     const length = Math.max(width, usedOf(cells))
     const given = Array.from({ length }, (_, at) => (hasHeader && cells[at]?.trim()) || `column${at + 1}`)
     const taken = new Set(given)
-    /** The last number that each name has got. @type {Map<string, number>} */
+    /**
+     * The last number that each name has got.
+     * @type {Map<string, number>}
+     */
     const numbers = new Map()
     this.#names = given.map((name) => {
       let number = numbers.get(name)
@@ -143,7 +175,12 @@ class TableRow {
   #keys
   #cells
 
-  /** @param {string[]} columns @param {string[]} keys @param {(string | null)[]} cells @param {number} line */
+  /**
+   * @param {string[]} columns
+   * @param {string[]} keys
+   * @param {(string | null)[]} cells
+   * @param {number} line
+   */
   constructor(columns, keys, cells, line) {
     this.line = line
     this.columns = columns
@@ -156,7 +193,10 @@ class TableRow {
     return `{${this.#keys.map((key, at) => key + JSON.stringify(this.#cells[at] ?? null)).join(',')}}`
   }
 
-  /** @param {string} column @returns {string | null} */
+  /**
+   * @param {string} column
+   * @returns {string | null}
+   */
   textOf(column) {
     return this.#cells[this.columns.indexOf(column)] ?? null
   }

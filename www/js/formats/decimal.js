@@ -16,7 +16,8 @@ export class Decimal {
 
 /**
  * Converts a text to a number: a double if that is exact, else a Decimal. Null if the text is not a number.
- * @param {string} text @returns {number | Decimal | null}
+ * @param {string} text
+ * @returns {number | Decimal | null}
  */
 export function numberOf(text) {
   if (!NUMBER.test(text)) return null
@@ -26,13 +27,17 @@ export function numberOf(text) {
 
 /**
  * Returns a number below 0, 0 or above 0, like the function for `sort`.
- * @param {number | Decimal} a @param {number | Decimal} b
+ * @param {number | Decimal} a
+ * @param {number | Decimal} b
  */
 export function compareNumbers(a, b) {
   return typeof a === 'number' && typeof b === 'number' ? a - b : compareTexts(String(a), String(b))
 }
 
-/** @param {string} a @param {string} b */
+/**
+ * @param {string} a
+ * @param {string} b
+ */
 function compareTexts(a, b) {
   const [one, other] = [takenApart(a), takenApart(b)]
   if (one.sign !== other.sign) return one.sign - other.sign
@@ -40,7 +45,10 @@ function compareTexts(a, b) {
   return one.digits === other.digits ? 0 : one.digits < other.digits ? -one.sign : one.sign
 }
 
-/** 0.digits x 10^point, where the first and the last digit are not 0. @param {string} text */
+/**
+ * 0.digits x 10^point, where the first and the last digit are not 0.
+ * @param {string} text
+ */
 function takenApart(text) {
   const [, minus, mantissa, exponent = '0'] = /** @type {RegExpExecArray} */ (NUMBER.exec(text))
   const [whole, part = ''] = mantissa.split('.')

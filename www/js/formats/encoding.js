@@ -27,7 +27,11 @@ const ENCODINGS = [
 
 /** The file has bytes that are invalid in its encoding. */
 export class EncodingError extends ParseError {
-  /** @param {number} line @param {string} encoding @param {Uint8Array} bytes of that line, or of its beginning */
+  /**
+   * @param {number} line
+   * @param {string} encoding
+   * @param {Uint8Array} bytes of that line, or of its beginning
+   */
   constructor(line, encoding, bytes) {
     super('encoding', line, { encoding: encoding.toUpperCase() })
     this.bytes = bytes
@@ -48,7 +52,10 @@ export class EncodingError extends ParseError {
   }
 }
 
-/** The first bytes of files that are not text. @type {[string, number[]][]} */
+/**
+ * The first bytes of files that are not text.
+ * @type {[string, number[]][]}
+ */
 const NO_TEXT = [
   ['utf32', [0xff, 0xfe, 0, 0]],
   ['workbook', [0x50, 0x4b, 3, 4]],
@@ -59,7 +66,10 @@ const NO_TEXT = [
   ['compressed', [0x1f, 0x8b]],
 ]
 
-/** @param {Uint8Array} head a file's first bytes @returns {string} the encoding's name for TextDecoder */
+/**
+ * @param {Uint8Array} head a file's first bytes
+ * @returns {string} the encoding's name for TextDecoder
+ */
 function encodingOf(head) {
   const begins = (/** @type {number[]} */ bytes) => bytes.every((byte, at) => head[at] === byte)
   const other = NO_TEXT.find(([, bytes]) => begins(bytes))
@@ -103,7 +113,10 @@ export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES
 /**
  * Finds the first invalid byte, which the decoder does not report. Decodes the text before the slice again, and then
  * the slice byte by byte.
- * @param {Blob} file @param {string} encoding @param {number} wrong where the slice begins @param {number} sliceBytes
+ * @param {Blob} file
+ * @param {string} encoding
+ * @param {number} wrong where the slice begins
+ * @param {number} sliceBytes
  */
 async function wrongPlace(file, encoding, wrong, sliceBytes) {
   const decoder = new TextDecoder(encoding, { fatal: true })
@@ -128,7 +141,8 @@ async function wrongPlace(file, encoding, wrong, sliceBytes) {
 
 /**
  * The bytes around a position, from the beginning of its line if that is near.
- * @param {Blob} file @param {number} at
+ * @param {Blob} file
+ * @param {number} at
  */
 async function lineAround(file, at) {
   const from = Math.max(0, at - EXCERPT_BYTES / 2)
@@ -136,5 +150,9 @@ async function lineAround(file, at) {
   return bytes.subarray(bytes.subarray(0, at - from).findLastIndex((byte) => byte === 10 || byte === 13) + 1)
 }
 
-/** @param {Blob} file @param {number} from @param {number} to */
+/**
+ * @param {Blob} file
+ * @param {number} from
+ * @param {number} to
+ */
 const bytesOf = async (file, from, to) => new Uint8Array(await file.slice(from, to).arrayBuffer())

@@ -6,10 +6,17 @@ import { partsOf, withoutEscapes } from './json-text.js'
 /** A value up to this long is read at a glance. */
 export const SHORT_CHARS = 9
 const PARSED_MAX = 1000
-/** Views ask for the same texts in each frame. @type {Map<string, Fields>} */
+/**
+ * Views ask for the same texts in each frame.
+ * @type {Map<string, Fields>}
+ */
 const parsed = new Map()
 
-/** Empty unless the text begins as an object does. @param {string} text may be cut anywhere @returns {Fields} */
+/**
+ * Empty unless the text begins as an object does.
+ * @param {string} text may be cut anywhere
+ * @returns {Fields}
+ */
 export function jsonFields(text) {
   if (!/^\s*\{\s*"/.test(text)) return new Map()
   if (parsed.size > PARSED_MAX) parsed.clear()
@@ -20,8 +27,10 @@ export function jsonFields(text) {
 
 /** @param {string[]} parts */
 function parse(parts) {
-  /** @type {Fields} */ const fields = new Map()
-  /** @type {(string | number)[]} */ const path = []
+  /** @type {Fields} */
+  const fields = new Map()
+  /** @type {(string | number)[]} */
+  const path = []
   parts.forEach((part, at) => {
     const [last, step] = [path.length - 1, path.at(-1)]
     if (part === '{' || part === '[') path.push(part === '[' ? 0 : '')
@@ -41,7 +50,8 @@ function parse(parts) {
  * @param {Iterable<string>} texts
  */
 export function rankedFields(texts) {
-  /** @type {Map<string, Set<string>>} */ const all = new Map()
+  /** @type {Map<string, Set<string>>} */
+  const all = new Map()
   for (const text of texts)
     for (const [name, value] of jsonFields(text)) all.set(name, (all.get(name) ?? new Set()).add(value))
   const scored = [...all].map(([name, [...values]]) => {

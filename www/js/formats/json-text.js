@@ -2,7 +2,11 @@
 // first. The functions here keep every digit of what is stored, shown and compared. Their texts must be valid for
 // `JSON.parse`.
 
-/** @param {string} text @param {number} at of the opening quote @returns {number} after the closing one */
+/**
+ * @param {string} text
+ * @param {number} at of the opening quote
+ * @returns {number} after the closing one
+ */
 export function stringEnd(text, at) {
   for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
     let escapes = 0
@@ -12,7 +16,10 @@ export function stringEnd(text, at) {
   return text.length
 }
 
-/** The tokens of a text in order: brackets, commas, colons, strings, numbers and words. @param {string} text */
+/**
+ * The tokens of a text in order: brackets, commas, colons, strings, numbers and words.
+ * @param {string} text
+ */
 export function* partsOf(text) {
   const other = /[^ \n\r\t,:{}[\]"]+/y
   for (let at = 0; at < text.length;) {
@@ -33,7 +40,11 @@ export function* partsOf(text) {
   }
 }
 
-/** True if objects and lists are nested more than `max` deep. @param {number} max @param {string} text need not be valid */
+/**
+ * True if objects and lists are nested more than `max` deep.
+ * @param {number} max
+ * @param {string} text need not be valid
+ */
 export function isDeeperThan(max, text) {
   if (text.length <= max) return false
   for (let at = 0, depth = 0; at < text.length; at++) {
@@ -45,7 +56,10 @@ export function isDeeperThan(max, text) {
   return false
 }
 
-/** Puts a text on one line. A text that already is on one line is not changed. @param {string} text */
+/**
+ * Puts a text on one line. A text that already is on one line is not changed.
+ * @param {string} text
+ */
 export function oneLine(text) {
   return /[\r\n]/.test(text) ? [...partsOf(text)].join('') : text
 }
@@ -90,7 +104,9 @@ function unescaped(part) {
 /**
  * The text of the value at a path; null if there is none. If a key occurs twice, the last one counts, as for
  * `JSON.parse`.
- * @param {string} text @param {string[]} path names, and places in lists @returns {string | null}
+ * @param {string} text
+ * @param {string[]} path names, and places in lists
+ * @returns {string | null}
  */
 export function textAt(text, path) {
   for (const step of path) {
@@ -101,15 +117,23 @@ export function textAt(text, path) {
   return text
 }
 
-/** @param {string} text @param {string} name */
+/**
+ * @param {string} text
+ * @param {string} name
+ */
 function memberText(text, name) {
   let depth = 0
   let isList = false
   let place = 0
-  /** The current key at depth 1, after its colon. @type {string | null} */ let key = null
+  /**
+   * The current key at depth 1, after its colon.
+   * @type {string | null}
+   */
+  let key = null
   let before = ''
   let value = ''
-  /** @type {string | null} */ let found = null
+  /** @type {string | null} */
+  let found = null
   const end = () => {
     if (value !== '' && (isList ? String(place) : key) === name) found = value
     value = ''
@@ -144,7 +168,10 @@ function memberText(text, name) {
 /** @type {Record<string, string>} */
 const ESCAPED = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' }
 
-/** Replaces each escape with the character that it stands for. @param {string} text need not be valid */
+/**
+ * Replaces each escape with the character that it stands for.
+ * @param {string} text need not be valid
+ */
 export const withoutEscapes = (text) =>
   text.replace(/\\(?:u([\da-fA-F]{4})|(.))/g, (_, code, character) =>
     code ? String.fromCharCode(parseInt(code, 16)) : (ESCAPED[character] ?? character),

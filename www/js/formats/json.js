@@ -12,7 +12,11 @@ const WORD = /[^\s,:{}[\]"]*/y
 /** @typedef {import('./rows.js').Parser} Parser */
 /** @typedef {{ path: string, count: number, hasObjects: boolean }} List path: as jq writes it, `.data.items` */
 
-/** @param {string} text @param {number} line where it begins @returns {import('./rows.js').Row} */
+/**
+ * @param {string} text
+ * @param {number} line where it begins
+ * @returns {import('./rows.js').Row}
+ */
 export function jsonRow(text, line) {
   if (text.length > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
   if (isDeeperThan(DEPTH_MAX, text)) throw new ParseError('tooDeep', line, { max: DEPTH_MAX })
@@ -30,7 +34,10 @@ export function jsonRow(text, line) {
   }
 }
 
-/** @param {string} text @param {number} line where it begins */
+/**
+ * @param {string} text
+ * @param {number} line where it begins
+ */
 function parse(text, line) {
   try {
     return JSON.parse(text)
@@ -42,7 +49,11 @@ function parse(text, line) {
   }
 }
 
-/** The end of the value at `at`, found by its brackets. At most the text's length. @param {string} text @param {number} at */
+/**
+ * The end of the value at `at`, found by its brackets. At most the text's length.
+ * @param {string} text
+ * @param {number} at
+ */
 function valueEnd(text, at) {
   if (!'{["'.includes(text[at])) {
     WORD.lastIndex = at + 1
@@ -59,16 +70,36 @@ function valueEnd(text, at) {
   return at
 }
 
-/** Walks through the objects around lists token by token, and takes each entry of a list whole. @implements {Parser} */
+/**
+ * Walks through the objects around lists token by token, and takes each entry of a list whole.
+ * @implements {Parser}
+ */
 export class JsonValues {
   #target
   #reading
-  /** The objects and the list that are open. @type {(List & { close: string, name: string })[]} */ #open = []
-  /** @type {'value' | 'name' | ':' | ','} */ #expected = 'value'
-  /** The lines on which the first value of the file begins and ends. */ #first = { from: 0, to: 0 }
-  /** The lists that are not inside a list, and not empty. @type {List[]} */ lists = []
-  /** Where the file's second value begins; `nextLine` as in JSON Lines. @type {'' | 'nextLine' | 'elsewhere'} */ second =
-    ''
+
+  /**
+   * The objects and the list that are open.
+   * @type {(List & { close: string, name: string })[]}
+   */
+  #open = []
+
+  /** @type {'value' | 'name' | ':' | ','} */
+  #expected = 'value'
+  /** The lines on which the first value of the file begins and ends. */
+  #first = { from: 0, to: 0 }
+
+  /**
+   * The lists that are not inside a list, and not empty.
+   * @type {List[]}
+   */
+  lists = []
+
+  /**
+   * Where the file's second value begins; `nextLine` as in JSON Lines.
+   * @type {'' | 'nextLine' | 'elsewhere'}
+   */
+  second = ''
 
   /**
    * @param {string | null} target the path of the list whose entries are the rows. '': the file's values are the rows.
@@ -136,12 +167,21 @@ export class JsonValues {
     if (this.#open.length > 0) throw new ParseError('openList', line)
   }
 
-  /** Reports a member of an object around the chosen list. @param {List | undefined} parent @param {string} path @param {number} line */
+  /**
+   * Reports a member of an object around the chosen list.
+   * @param {List | undefined} parent
+   * @param {string} path
+   * @param {number} line
+   */
   #outside(parent, path, line) {
     if (parent && this.#target?.startsWith(`${parent.path}.`)) this.#reading.skip('outside', line, path)
   }
 
-  /** After a value. @param {number} end @param {number} line */
+  /**
+   * After a value.
+   * @param {number} end
+   * @param {number} line
+   */
   #ended(end, line) {
     this.#expected = this.#open.length > 0 ? ',' : 'value'
     if (this.#open.length === 0) this.#first.to ||= line

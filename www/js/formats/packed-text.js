@@ -10,7 +10,8 @@ export function pack(text) {
 }
 
 /**
- * @param {string} packed @param {number} bytesMax of the text, so that a short link can't fill the memory
+ * @param {string} packed
+ * @param {number} bytesMax of the text, so that a short link can't fill the memory
  * @returns {{ text: string, fault?: 'damaged' | 'large' }}
  */
 export function unpack(packed, bytesMax) {

@@ -1,7 +1,8 @@
 /** The reason why a file can't be read, and the line. `produce.unread.<code>` is its text in the catalogue. */
 export class ParseError extends Error {
   /**
-   * @param {string} code @param {number} line from 1; 0 for the file as a whole
+   * @param {string} code
+   * @param {number} line from 1; 0 for the file as a whole
    * @param {Record<string, string | number>} [params] of the sentence
    */
   constructor(code, line, params = {}) {
@@ -19,7 +20,12 @@ export class ParseError extends Error {
  */
 export const ROW_CHARS_MAX = 16 << 20
 
-/** Counts line ends: LF, CR LF and CR. @param {string} text @param {number} from @param {number} to */
+/**
+ * Counts line ends: LF, CR LF and CR.
+ * @param {string} text
+ * @param {number} from
+ * @param {number} to
+ */
 export function lineEnds(text, from = 0, to = text.length) {
   let count = 0
   for (let at = from; at < to; at++) if (text[at] === '\n' || (text[at] === '\r' && text[at + 1] !== '\n')) count++

@@ -1,5 +1,6 @@
-// Reads a file as records: a table (CSV, TSV), JSON, lines of text, or what the message list has saved. Each line is a record, the header, or is reported
-// as skipped; an error names its line. Files may have any length, because only the current row is kept.
+// Reads a file as records: a table (CSV, TSV), JSON, lines of text, or what the message list has saved. Each line is a
+// record, the header, or is reported as skipped; an error names its line. Files may have any length, because only the
+// current row is kept.
 import { Table } from './csv.js'
 import { layoutOf } from './csv-layout.js'
 import { textOf } from './encoding.js'
@@ -45,16 +46,45 @@ const HELD_BYTES = 96 << 20
 export class Reading {
   #file
   #options
-  /** How the rows of a saved file are written. @type {Format | undefined} */ #syntax
-  /** @type {Format | undefined} */ format
-  /** @type {boolean | undefined} */ hasHeader
-  /** @type {string | undefined} */ list
-  /** The lists in a file that is one JSON object. @type {import('./json.js').List[]} */ lists = []
-  /** The new names of columns whose name was taken. @type {string[]} */ renamed = []
-  /** @type {Map<Cause, { count: number, first: { line: number, text: string }[] }>} */ skipped = new Map()
-  /** The rows that `parts` has not yielded yet. @type {Row[]} */ rows = []
 
-  /** @param {File} file @param {Options} [options] */
+  /**
+   * How the rows of a saved file are written.
+   * @type {Format | undefined}
+   */
+  #syntax
+
+  /** @type {Format | undefined} */
+  format
+  /** @type {boolean | undefined} */
+  hasHeader
+  /** @type {string | undefined} */
+  list
+
+  /**
+   * The lists in a file that is one JSON object.
+   * @type {import('./json.js').List[]}
+   */
+  lists = []
+
+  /**
+   * The new names of columns whose name was taken.
+   * @type {string[]}
+   */
+  renamed = []
+
+  /** @type {Map<Cause, { count: number, first: { line: number, text: string }[] }>} */
+  skipped = new Map()
+
+  /**
+   * The rows that `parts` has not yielded yet.
+   * @type {Row[]}
+   */
+  rows = []
+
+  /**
+   * @param {File} file
+   * @param {Options} [options]
+   */
   constructor(file, options = {}) {
     this.#file = file
     this.#options = options
@@ -96,7 +126,10 @@ export class Reading {
     return Boolean(this.#syntax)
   }
 
-  /** The rows of a saved file in the file's order, each with its place. @param {Reading} reading notes what is skipped */
+  /**
+   * The rows of a saved file in the file's order, each with its place.
+   * @param {Reading} reading notes what is skipped
+   */
   async *#savedRows(reading) {
     reading.#syntax = this.#syntax
     let at = 0
@@ -107,8 +140,13 @@ export class Reading {
   /** The rows of a saved file in their original order, which is known only at the file's end. */
   async *#savedParts() {
     const { heldBytes = HELD_BYTES } = this.#options
-    /** @type {import('./saved.js').Entry[]} */ const entries = []
-    /** By their places in the file. @type {Map<number, Row>} */ let held = new Map()
+    /** @type {import('./saved.js').Entry[]} */
+    const entries = []
+    /**
+     * By their places in the file.
+     * @type {Map<number, Row>}
+     */
+    let held = new Map()
     let size = 0
     for await (const { rows, bytes } of this.#savedRows(this)) {
       for (const { at, row, entry } of rows) {
@@ -136,7 +174,11 @@ export class Reading {
     }
   }
 
-  /** @param {Cause} cause @param {number} line @param {string} text */
+  /**
+   * @param {Cause} cause
+   * @param {number} line
+   * @param {string} text
+   */
   skip(cause, line, text) {
     const rows = this.skipped.get(cause) ?? { count: 0, first: [] }
     this.skipped.set(cause, rows)
@@ -180,7 +222,10 @@ export class Reading {
     return new JsonValues(this.list, this)
   }
 
-  /** @param {(text: string, line: number) => Row} rowOf @returns {Parser} */
+  /**
+   * @param {(text: string, line: number) => Row} rowOf
+   * @returns {Parser}
+   */
   #lines(rowOf) {
     const LINE = /([^\r\n]*)(\r\n?|\n)?/y
     return {
@@ -196,7 +241,10 @@ export class Reading {
     }
   }
 
-  /** Gives the whole file to a parser, and yields the number of bytes after each slice. @param {Parser} parser */
+  /**
+   * Gives the whole file to a parser, and yields the number of bytes after each slice.
+   * @param {Parser} parser
+   */
   async *#feed(parser) {
     let [rest, line, wanted] = ['', 1, 0]
     for await (const { text, bytes, last } of textOf(this.#file, this.#options)) {
@@ -217,7 +265,12 @@ export class Reading {
   }
 }
 
-/** @param {string} ending of the file's name @param {string} sample @param {boolean} isCut @returns {Format} */
+/**
+ * @param {string} ending of the file's name
+ * @param {string} sample
+ * @param {boolean} isCut
+ * @returns {Format}
+ */
 function formatOf(ending, sample, isCut) {
   if (/^(.*json|jsonl)$/.test(ending) || /^\s*(\[\s*)?\{\s*["}]/.test(sample)) return 'json'
   if (/^[ct]sv$/.test(ending)) return 'table'

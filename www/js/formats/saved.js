@@ -1,10 +1,10 @@
 // The files that the message list saves, in JSON Lines or CSV, and how they are read again.
 //
-// A Kafka record has `partition`, `offset`, `timestamp`, `key`, `value` and `headers`. A message of a queue has `position`,
-// `exchange`, `key`, `value`, `headers` with types (null without a table), and `properties`; `size` is there if its body
-// was cut.
-// In JSON Lines, bytes are null, a string with their UTF-8 text, or `{ "base64": … }`. JSON in a value stays a string, so
-// that no reader rounds its numbers. In CSV, null is a cell without quotes or text, bytes that are not text are
+// A Kafka record has `partition`, `offset`, `timestamp`, `key`, `value` and `headers`. A message of a queue has
+// `position`, `exchange`, `key`, `value`, `headers` with types (null without a table), and `properties`; `size` is
+// there if its body was cut.
+// In JSON Lines, bytes are null, a string with their UTF-8 text, or `{ "base64": … }`. JSON in a value stays a string,
+// so that no reader rounds its numbers. In CSV, null is a cell without quotes or text, bytes that are not text are
 // `base64:…`, and headers and properties are JSON.
 import { fromBase64, fromExact, toBase64, toExact } from './base64.js'
 import { ParseError } from './parse-error.js'
@@ -17,7 +17,8 @@ import { ParseError } from './parse-error.js'
  * @property {[string, Uint8Array | null][]} headers
  * @property {number | null} partition null for a message of a queue
  * @property {number | null} timestamp
- * @property {{ exchange: Exact, properties: Record<string, Exact | number>, headers: [Exact, string, unknown][] | null }} [queued]
+ * @property {{ exchange: Exact, properties: Record<string, Exact | number>, headers: [Exact, string, unknown][] | null
+ *   }} [queued]
  *
  * @typedef {object} Entry what the order of a file's records depends on
  * @property {string} log its topic and partition
@@ -35,13 +36,19 @@ export const COLUMNS = {
   record: ['partition', 'offset', 'timestamp', 'key', 'value', 'headers', 'marker'],
   queued: ['position', 'exchange', 'key', 'value', 'headers', 'properties', 'size'],
 }
-/** Without the byte order mark, Excel does not read UTF-8. @param {string[]} columns */
+/**
+ * Without the byte order mark, Excel does not read UTF-8.
+ * @param {string[]} columns
+ */
 export const csvHead = (columns) => `\ufeff${columns.join(',')}\r\n`
 
 /** A spreadsheet runs a cell that begins like this as a formula (CWE-1236), unless it gets an apostrophe. */
 const FORMULA = /^'*(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/
 
-/** The bytes of a cell `base64:…`. Text is never saved so, which tells most texts with this beginning apart. @param {string} text */
+/**
+ * The bytes of a cell `base64:…`. Text is never saved so, which tells most texts with this beginning apart.
+ * @param {string} text
+ */
 function binaryIn(text) {
   const base64 = /^base64:([\w+/]+=*)$/.exec(text)?.[1]
   try {
@@ -62,13 +69,20 @@ export function csvCell(data) {
   return `"${needsApostrophe(data) ? "'" : ''}${data.replaceAll('"', '""')}"`
 }
 
-/** The reverse of `csvCell`, without its quotes. @param {string | null} text @returns {Exact | null} */
+/**
+ * The reverse of `csvCell`, without its quotes.
+ * @param {string | null} text
+ * @returns {Exact | null}
+ */
 function dataIn(text) {
   if (text === null) return null
   return text[0] === "'" && needsApostrophe(text) ? text.slice(1) : (binaryIn(text) ?? text)
 }
 
-/** The layout of a saved table, also after a spreadsheet has saved it again; null for another file. @param {string} sample */
+/**
+ * The layout of a saved table, also after a spreadsheet has saved it again; null for another file.
+ * @param {string} sample
+ */
 export function savedLayout(sample) {
   const heads = [COLUMNS.record, ['topic', ...COLUMNS.record], COLUMNS.queued].map((names) => String(names.toSorted()))
   for (const [at, text] of sample.split(/\r\n?|\n/, 5).entries())
@@ -92,7 +106,10 @@ export function savedLayout(sample) {
   return null
 }
 
-/** @param {import('./rows.js').Row} row of a table @returns {Record<string, unknown>} as JSON Lines has it */
+/**
+ * @param {import('./rows.js').Row} row of a table
+ * @returns {Record<string, unknown>} as JSON Lines has it
+ */
 function fieldsOfCells(row) {
   const cell = (/** @type {string} */ name) => row.textOf(row.columns.find((one) => one.toLowerCase() === name) ?? name)
   const text = (/** @type {string} */ name) => cell(name)?.trim() || undefined
@@ -121,14 +138,21 @@ function fieldsOfCells(row) {
 const KNOWN = new Set([...COLUMNS.record, ...COLUMNS.queued, 'topic', 'producerId'])
 const isIndex = (/** @type {unknown} */ value) => Number.isSafeInteger(value) && Number(value) >= 0
 
-/** Throws unless it is null or `Exact`. @param {unknown} data */
+/**
+ * Throws unless it is null or `Exact`.
+ * @param {unknown} data
+ */
 function bytesIn(data) {
   if (data === null) return null
   if (typeof data === 'string' || typeof Object(data).base64 === 'string') return fromExact(/** @type {Exact} */ (data))
   throw new TypeError('no bytes')
 }
 
-/** A typed header for Kafka, which has only bytes. @param {string} type @param {unknown} value */
+/**
+ * A typed header for Kafka, which has only bytes.
+ * @param {string} type
+ * @param {unknown} value
+ */
 const untyped = (type, value) =>
   type === 'binary'
     ? fromBase64(String(value))
@@ -136,7 +160,9 @@ const untyped = (type, value) =>
 
 /**
  * A row of a saved file as the message that it was. Throws ParseError if it is none.
- * @param {import('./rows.js').Row} row @param {boolean} isTable @returns {{ row: import('./rows.js').Row, entry: Entry }}
+ * @param {import('./rows.js').Row} row
+ * @param {boolean} isTable
+ * @returns {{ row: import('./rows.js').Row, entry: Entry }}
  */
 export function savedRow(row, isTable) {
   try {
@@ -189,12 +215,15 @@ export function savedRow(row, isTable) {
 /**
  * The records to send, oldest first, as their places in the file. A partition is in the order of its offsets, and
  * partitions are merged by timestamp, as in the list.
- * @param {Entry[]} entries @param {(cause: 'marker' | 'aborted' | 'cut', line: number) => void} skip
+ * @param {Entry[]} entries
+ * @param {(cause: 'marker' | 'aborted' | 'cut', line: number) => void} skip
  */
 export function originalOrder(entries, skip) {
   const order = [...entries.keys()].sort((a, b) => entries[a].offset - entries[b].offset || a - b)
-  /** @type {Map<string, unknown>} */ const nextMarkers = new Map()
-  /** @type {Map<number, 'marker' | 'aborted' | 'cut'>} */ const skipped = new Map()
+  /** @type {Map<string, unknown>} */
+  const nextMarkers = new Map()
+  /** @type {Map<number, 'marker' | 'aborted' | 'cut'>} */
+  const skipped = new Map()
   for (const at of order.toReversed()) {
     const { log, producerId, marker, isCut } = entries[at]
     if (marker) nextMarkers.set(`${log} ${producerId}`, marker)
@@ -203,7 +232,8 @@ export function originalOrder(entries, skip) {
   }
   for (const [at, cause] of [...skipped].sort(([a], [b]) => a - b)) skip(cause, entries[at].line)
   // Timestamps may fall within a partition, so each record counts with the latest one so far.
-  /** @type {Map<string, number>} */ const latest = new Map()
+  /** @type {Map<string, number>} */
+  const latest = new Map()
   const times = new Float64Array(entries.length)
   for (const at of order) {
     const { log, timestamp } = entries[at]

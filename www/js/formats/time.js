@@ -14,7 +14,9 @@ const SINCE_1970 = [
 
 /**
  * Converts a date, a number since 1970 or a time ago like `-5m` to ms since the epoch. Null if the text is not a time.
- * @param {string} text @param {number} now @returns {number | null}
+ * @param {string} text
+ * @param {number} now
+ * @returns {number | null}
  */
 export function readTime(text, now) {
   const at = Math.floor(momentOf(text.trim(), now))
@@ -22,7 +24,10 @@ export function readTime(text, now) {
   return Number.isNaN(new Date(at).getTime()) ? null : Math.max(0, at)
 }
 
-/** @param {string} text @param {number} now */
+/**
+ * @param {string} text
+ * @param {number} now
+ */
 function momentOf(text, now) {
   const ago = /^-(\d+(?:\.\d+)?)\s*([smhd])$/.exec(text)
   if (ago) return now - Number(ago[1]) * UNITS_MS[ago[2]]

@@ -4,14 +4,21 @@
 /** The number of ㄹ among the 27 final consonants of a Hangul syllable. */
 const RIEUL = 8
 
-/** @param {string} before the text so far @param {string} forms such as `을/를` */
+/**
+ * @param {string} before the text so far
+ * @param {string} forms such as `을/를`
+ */
 export function particle(before, forms) {
   const [afterConsonant, afterVowel] = forms.split('/')
   const sound = lastSound(before)
   return sound === 'vowel' || (sound === 'l' && afterConsonant.startsWith('으')) ? afterVowel : afterConsonant
 }
 
-/** Quotes and brackets are not spoken. @param {string} text @returns {'vowel' | 'l' | 'consonant'} */
+/**
+ * Quotes and brackets are not spoken.
+ * @param {string} text
+ * @returns {'vowel' | 'l' | 'consonant'}
+ */
 function lastSound(text) {
   const spoken = text.slice(-80).normalize()
   const word = /([A-Za-z]+|[\p{L}\d%])[^\p{L}\d%]*$/u.exec(spoken)?.[1] ?? ''
@@ -29,7 +36,8 @@ function lastSound(text) {
 
 /**
  * The text of a parameter, which may be a template of lit, a list, or an element.
- * @param {unknown} value @returns {string}
+ * @param {unknown} value
+ * @returns {string}
  */
 export function textOf(value) {
   if (Array.isArray(value)) return value.map(textOf).join('')

@@ -12,8 +12,13 @@ useStyles('./lists.css', import.meta.url)
 const SELECT_MAX = 50
 
 /**
- * @typedef {{ name: string, label: string, options: string[], value: string, choose: (value: string) => void,
- *   textOf?: (value: string) => string }} Choice
+ * @typedef {object} Choice
+ * @property {string} name
+ * @property {string} label
+ * @property {string[]} options
+ * @property {string} value
+ * @property {(value: string) => void} choose
+ * @property {(value: string) => string} [textOf]
  */
 
 /** @param {Choice} choice */

@@ -1,7 +1,10 @@
-// A button may turn into its opposite under the pointer, as Start turns into Kill. The second click of a double click was
-// meant for the button that was there first, so it is dropped if it hits another.
+// A button may turn into its opposite under the pointer, as Start turns into Kill. The second click of a double click
+// was meant for the button that was there first, so it is dropped if it hits another.
 
-/** What the button of the first click did; undefined if that was not on a button. @type {string | undefined} */
+/**
+ * What the button of the first click did; undefined if that was not on a button.
+ * @type {string | undefined}
+ */
 let meant
 
 addEventListener(

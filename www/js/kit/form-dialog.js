@@ -8,15 +8,18 @@ import { copyAs } from './parts.js'
 /**
  * The dialog closes when `work` has succeeded. `closed` resolves with its result.
  * @template T
- * @param {{ title: () => string, action: () => string, values: Record<string, string>,
- *   rules?: Record<string, import('./field.js').Rule>, fields: (form: Form) => unknown,
- *   work: (values: Record<string, string>, signal: AbortSignal) => Promise<T>, errorsAt?: string,
- *   commands?: (values: Record<string, string>) => Parameters<typeof copyAs>[0], before?: () => void }} options errorsAt: the field beside which
- *   errors of `work` stand; before: is called before the fields are checked
+ * @param {{ title: () => string, action: () => string, values: Record<string, string>, rules?: Record<string,
+ *   import('./field.js').Rule>, fields: (form: Form) => unknown, work: (values: Record<string, string>, signal:
+ *   AbortSignal) => Promise<T>, errorsAt?: string, commands?: (values: Record<string, string>) => Parameters<typeof
+ *   copyAs>[0], before?: () => void }} options errorsAt: the field beside which errors of `work` stand; before: is
+ *   called before the fields are checked
  */
 export function openForm({ title, action, values, rules, fields, work, errorsAt, commands, before }) {
   const form = new Form({ requestUpdate: () => dialog.update() }, values, rules)
-  /** @param {Event} event @param {typeof work} [task] for another button */
+  /**
+   * @param {Event} event
+   * @param {typeof work} [task] for another button
+   */
   function submit(event, task = work) {
     before?.()
     return form.submit(event, async (values, signal) => {

@@ -5,12 +5,16 @@
 // The shell waits for `stylesReady()` before it shows a view, so that nothing is drawn without its styles.
 import { host } from '../host.js'
 
-/** A promise for each linked sheet, by URL. @type {Map<string, Promise<void>>} */
+/**
+ * A promise for each linked sheet, by URL.
+ * @type {Map<string, Promise<void>>}
+ */
 const sheets = new Map()
 
 /**
  * Links a style sheet, once.
- * @param {string} name relative to the module @param {string} module its `import.meta.url`
+ * @param {string} name relative to the module
+ * @param {string} module its `import.meta.url`
  */
 export function useStyles(name, module) {
   const { href, pathname } = new URL(name, module)

@@ -21,11 +21,17 @@ export function lessonOf(id) {
   return lesson && `#/lessons/${lesson}`
 }
 
-/** @param {string} id @param {string} words */
+/**
+ * @param {string} id
+ * @param {string} words
+ */
 export const term = (id, words) =>
   Object.hasOwn(glossary(), id) ? html`<tabmq-term .term=${id} .words=${words}></tabmq-term>` : words
 
-/** A line with the terms of a form or a table, whose labels and sorting buttons can't hold a button. @param {string[]} ids */
+/**
+ * A line with the terms of a form or a table, whose labels and sorting buttons can't hold a button.
+ * @param {string[]} ids
+ */
 export const termLine = (...ids) =>
   html`<p class="hint term-line">${t('terms.here')} ${ids.map((id) => term(id, glossary()[id].name))}</p>`
 

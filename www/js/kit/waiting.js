@@ -16,7 +16,10 @@ const PATIENCE_MS = 1000
 /** The user pressed Cancel. */
 export class GivenUp extends Error {}
 
-/** Describes what may delay any request to the cluster; '' if nothing is known. @type {() => string} */
+/**
+ * Describes what may delay any request to the cluster; '' if nothing is known.
+ * @type {() => string}
+ */
 let hindrance = () => ''
 
 /** @param {() => string} tell */
@@ -26,7 +29,8 @@ export function explainWaits(tell) {
 
 export class Waiting {
   #host
-  /** @type {{ since: number, why: () => string, abort: AbortController } | null} */ #now = null
+  /** @type {{ since: number, why: () => string, abort: AbortController } | null} */
+  #now = null
 
   /** @param {{ requestUpdate: () => void }} host */
   constructor(host) {
@@ -34,8 +38,10 @@ export class Waiting {
   }
 
   /**
-   * @template T @param {(signal: AbortSignal) => Promise<T> | T} work
-   * @param {{ why?: () => string }} [options] why: describes what delays this work @returns {Promise<T>}
+   * @template T
+   * @param {(signal: AbortSignal) => Promise<T> | T} work
+   * @param {{ why?: () => string }} [options] why: describes what delays this work
+   * @returns {Promise<T>}
    */
   async run(work, { why = hindrance } = {}) {
     const abort = new AbortController()

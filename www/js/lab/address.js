@@ -14,26 +14,39 @@ const TIME_MAX = 300_000
 /** @param {unknown} json */
 export const packed = (json) => pack(JSON.stringify(json))
 
-/** The JSON text in a link. @param {string} link */
+/**
+ * The JSON text in a link.
+ * @param {string} link
+ */
 export function unpacked(link) {
   const { text, fault } = link ? unpack(link, JSON_MAX) : { text: '', fault: 'damaged' }
   if (fault) throw new Mistake({ place: '', what: t(`lab.link.${fault}`, { size: { bytes: JSON_MAX } }) })
   return withinLimits(text)
 }
 
-/** The JSON text in a file. @param {File} file */
+/**
+ * The JSON text in a file.
+ * @param {File} file
+ */
 export async function textOf(file) {
   if (file.size > JSON_MAX)
     throw new Mistake({ place: file.name, what: t('lab.file.large', { size: { bytes: JSON_MAX } }) })
   return withinLimits(await file.text())
 }
 
-/** @param {string} name @param {unknown} json */
+/**
+ * @param {string} name
+ * @param {unknown} json
+ */
 export function save(name, json) {
   download(name, new TextEncoder().encode(`${JSON.stringify(json, null, 2)}\n`), 'application/json')
 }
 
-/** A whole number in the address; undefined if it is absent. @param {URLSearchParams} query @param {string} name */
+/**
+ * A whole number in the address; undefined if it is absent.
+ * @param {URLSearchParams} query
+ * @param {string} name
+ */
 export function numberIn(query, name, max = TIME_MAX) {
   const text = query.get(name)
   if (text === null) return undefined
@@ -41,11 +54,19 @@ export function numberIn(query, name, max = TIME_MAX) {
   return Number(text)
 }
 
-/** The address of a run at a time. @param {import('./types.js').Script} script @param {number} time */
+/**
+ * The address of a run at a time.
+ * @param {import('./types.js').Script} script
+ * @param {number} time
+ */
 export const labAddress = (script, time, isMap = false) =>
   `#/lab?${isMap ? 'map=1&' : ''}t=${time}&script=${packed(script)}`
 
-/** The page's address with a source; null for the live cluster. @param {'lab' | null} source @param {string} hash */
+/**
+ * The page's address with a source; null for the live cluster.
+ * @param {'lab' | null} source
+ * @param {string} hash
+ */
 export function sourceAddress(source, hash) {
   const address = new URL(hash, location.href)
   if (source) address.searchParams.set('source', source)
@@ -55,7 +76,9 @@ export function sourceAddress(source, hash) {
 
 /**
  * Changes the address, but not the view.
- * @param {string} hash @param {boolean} isJump true if Back is to undo it @param {object | null} [state] of the entry
+ * @param {string} hash
+ * @param {boolean} isJump true if Back is to undo it
+ * @param {object | null} [state] of the entry
  */
 export function writeAddress(hash, isJump, state = null) {
   if (hash === location.hash && !state) return

@@ -6,10 +6,16 @@ export const SCRIPT_VERSION = 5
 /** What the engine takes. It is empty until `Engine.loadRules` has filled it, which opening a run or a lesson does. */
 export const RULES = /** @type {import('./types.js').Rules} */ ({ commands: {} })
 
-/** A command's fields; none for an unknown command. @param {string} kind its name */
+/**
+ * A command's fields; none for an unknown command.
+ * @param {string} kind its name
+ */
 export const fieldsOf = (kind) => (Object.hasOwn(RULES.commands, kind) ? RULES.commands[kind] : [])
 
-/** @param {string} kind a command's name @param {string} name */
+/**
+ * @param {string} kind a command's name
+ * @param {string} name
+ */
 export const fieldOf = (kind, name) =>
   /** @type {import('./types.js').Field} */ (fieldsOf(kind).find((field) => field.name === name))
 
@@ -31,18 +37,31 @@ export const FIGURES =
 export const isService = (command) =>
   fieldsOf(command.do).some(({ name, isOfService }) => isOfService && command[name] !== undefined)
 
-/** The clients that a command starts. @param {Partial<import('./types.js').Command>} command @returns {string[]} */
+/**
+ * The clients that a command starts.
+ * @param {Partial<import('./types.js').Command>} command
+ * @returns {string[]}
+ */
 export const instancesOf = ({ client, instances = 1 }) =>
   Array.from({ length: instances }, (_, at) => (at ? `${client}-${at + 1}` : client))
 
-/** The command with the settings of a client's service at a time. @param {import('./types.js').Script} script @param {string} name @param {number} time */
+/**
+ * The command with the settings of a client's service at a time.
+ * @param {import('./types.js').Script} script
+ * @param {string} name
+ * @param {number} time
+ */
 export function commandOf({ commands }, name, time) {
   const starts = commands.filter((one) => (one.at ?? 0) <= time && fieldOf(one.do, 'instances'))
   const first = starts.find((one) => instancesOf(one).includes(name))
   return starts.findLast((one) => one.replaces && one.client === first?.client) ?? first
 }
 
-/** A value as people type it. The values of a lesson's runs are separated by `|`. @param {any} value @returns {string} */
+/**
+ * A value as people type it. The values of a lesson's runs are separated by `|`.
+ * @param {any} value
+ * @returns {string}
+ */
 export function typed(value) {
   if (Array.isArray(value?.byRun)) return value.byRun.map(typed).join(' | ')
   if (Array.isArray(value)) return value.join(', ')
@@ -55,7 +74,9 @@ export function typed(value) {
 
 /**
  * The reverse of `typed`. What is not of its kind stays a text, and the engine says what is wrong with it.
- * @param {string | unknown[]} kind @param {string} text @returns {any}
+ * @param {string | unknown[]} kind
+ * @param {string} text
+ * @returns {any}
  */
 export function valueOf(kind, text) {
   const split = (/** @type {string} */ sign) => text.split(sign).map((part) => part.trim())

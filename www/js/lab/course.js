@@ -57,12 +57,19 @@ export const SHORT_PATH = [
   'which-one',
 ]
 
-/** The address of a lesson's beginning. @param {string} id @param {boolean} [isShort] true on the short path */
+/**
+ * The address of a lesson's beginning.
+ * @param {string} id
+ * @param {boolean} [isShort] true on the short path
+ */
 export const lessonAddress = (id, isShort) => `#/lessons/${id}${isShort ? '?path=short' : ''}`
 
 const FETCH_WAIT_MS = 30000
 
-/** The JSON text of a lesson of the course. @param {string} id */
+/**
+ * The JSON text of a lesson of the course.
+ * @param {string} id
+ */
 export async function fetchLesson(id) {
   if (!LESSONS.includes(id)) throw new Mistake({ place: '', what: t('lessons.unknown', { id }) })
   if (host) return host.loadLesson(id)
@@ -83,7 +90,10 @@ export async function fetchLesson(id) {
 /** @returns {Progress} */
 export const noProgress = () => ({ predictions: [], goals: [], verdicts: [] })
 
-/** @param {string} id @returns {Progress} */
+/**
+ * @param {string} id
+ * @returns {Progress}
+ */
 export function progressOf(id) {
   try {
     const { predictions, goals, verdicts } = JSON.parse(stored(`lesson.${id}`) ?? '')
@@ -96,7 +106,10 @@ export function progressOf(id) {
 /** @param {string} id */
 export const isDone = (id) => progressOf(id).verdicts.length > 0
 
-/** @param {string} id @param {Progress} progress */
+/**
+ * @param {string} id
+ * @param {Progress} progress
+ */
 export function keepProgress(id, progress) {
   if (LESSONS.includes(id)) store(`lesson.${id}`, JSON.stringify({ version: VERSIONS.lesson, ...progress }))
 }

@@ -19,13 +19,22 @@ export class Mistake extends Error {
 export class NotBuilt extends Error {}
 
 export class Engine {
-  /** @type {import('../../sdk/embed/types.js').PageWorker | null} */ #worker = null
-  /** @type {Map<number, (answer: any) => void>} */ #waiting = new Map()
+  /** @type {import('../../sdk/embed/types.js').PageWorker | null} */
+  #worker = null
+  /** @type {Map<number, (answer: any) => void>} */
+  #waiting = new Map()
   #asked = 0
-  /** @type {Promise<unknown> | undefined} */ #rules
-  /** Set when the worker has ended, with all its runs. @type {Error | null} */
+  /** @type {Promise<unknown> | undefined} */
+  #rules
+
+  /**
+   * Set when the worker has ended, with all its runs.
+   * @type {Error | null}
+   */
   failure = null
-  /** True while the worker waits for the Lab's wasm to be built. */ isBuilding = false
+
+  /** True while the worker waits for the Lab's wasm to be built. */
+  isBuilding = false
   #onBuilding
 
   /** @param {() => void} onBuilding called when `isBuilding` becomes true */
@@ -38,13 +47,19 @@ export class Engine {
     return (this.#rules ??= this.#ask('rules').then((json) => Object.assign(RULES, JSON.parse(json))))
   }
 
-  /** @param {string} script its JSON @returns {Promise<number>} the new run */
+  /**
+   * @param {string} script its JSON
+   * @returns {Promise<number>} the new run
+   */
   async open(script) {
     await this.loadRules()
     return this.#ask('open', script)
   }
 
-  /** @param {number} run @returns {Promise<number>} */
+  /**
+   * @param {number} run
+   * @returns {Promise<number>}
+   */
   fork(run) {
     return this.#ask('fork', run)
   }
@@ -56,20 +71,29 @@ export class Engine {
 
   /**
    * Makes calls of lab/src/calls.rs, in order. Each answer has the name of its call.
-   * @param {number} run @param {Record<string, object>} calls @returns {Promise<Record<string, any>>}
+   * @param {number} run
+   * @param {Record<string, object>} calls
+   * @returns {Promise<Record<string, any>>}
    */
   async call(run, calls) {
     const answers = await this.#ask('call', run, Object.values(calls))
     return Object.fromEntries(Object.keys(calls).map((name, index) => [name, JSON.parse(answers[index])]))
   }
 
-  /** @param {string} lesson its JSON @returns {Promise<import('./types.js').Outcome[]>} */
+  /**
+   * @param {string} lesson its JSON
+   * @returns {Promise<import('./types.js').Outcome[]>}
+   */
   async playLesson(lesson) {
     await this.loadRules()
     return JSON.parse(await this.#ask('playLesson', lesson))
   }
 
-  /** @param {string} name @param {unknown[]} args @returns {Promise<any>} */
+  /**
+   * @param {string} name
+   * @param {unknown[]} args
+   * @returns {Promise<any>}
+   */
   async #ask(name, ...args) {
     if (this.failure) throw this.failure
     const id = ++this.#asked

@@ -18,7 +18,11 @@ const STILL_MS = 4000
 
 export const session = new Session()
 
-/** Shows what the address says. @param {URLSearchParams} query @param {() => boolean} isShown */
+/**
+ * Shows what the address says.
+ * @param {URLSearchParams} query
+ * @param {() => boolean} isShown
+ */
 export async function follow(query, isShown) {
   const [time, link] = [numberIn(query, 't'), query.get('script')]
   const script = link === null ? null : unpacked(link)

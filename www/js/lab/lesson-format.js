@@ -20,16 +20,27 @@ export const LAYERS = ['offsets', 'keys', 'copies', 'replicas', 'watermark', 'co
 /** The engine sends one range more if there are further ones (lab/src/figures.rs). */
 const RANGES_MAX = 8
 
-/** A lesson's text in the reader's language, or in the one that it has. @param {import('./lesson-types.js').Text} text */
+/**
+ * A lesson's text in the reader's language, or in the one that it has.
+ * @param {import('./lesson-types.js').Text} text
+ */
 export const said = (text) => text[lang()] || text.en || Object.values(text).find(Boolean) || ''
 
-/** The lesson in the newest version. Version 1 has no layers, and shows everything. @param {Lesson} lesson @returns {Lesson} */
+/**
+ * The lesson in the newest version. Version 1 has no layers, and shows everything.
+ * @param {Lesson} lesson
+ * @returns {Lesson}
+ */
 export const upgraded = (lesson) =>
   lesson.version === 1
     ? { ...lesson, version: LESSON_VERSION, layers: LAYERS.filter((layer) => layer !== 'copies') }
     : lesson
 
-/** @param {Lesson} lesson @param {number} step behind the last one for the verdict @returns {Layer[]} */
+/**
+ * @param {Lesson} lesson
+ * @param {number} step behind the last one for the verdict
+ * @returns {Layer[]}
+ */
 export const layersAt = (lesson, step) => [
   ...new Set([upgraded(lesson), ...lesson.steps.slice(0, step + 1)].flatMap(({ layers }) => layers ?? [])),
 ]
@@ -37,20 +48,33 @@ export const layersAt = (lesson, step) => [
 /** The commands that only one of the brokers has. */
 const COMMANDS_OF = { Kafka: ['topic'], RabbitMQ: ['exchange', 'queue'], ActiveMQ: ['sender', 'receiver'] }
 
-/** The names of the brokers that lessons use. @param {Pick<Lesson, 'steps'>[]} lessons */
+/**
+ * The names of the brokers that lessons use.
+ * @param {Pick<Lesson, 'steps'>[]} lessons
+ */
 export function brokersOf(...lessons) {
   const used = lessons.flatMap(({ steps }) => steps.flatMap(({ commands = [] }) => commands.map((one) => one.do)))
   return Object.entries(COMMANDS_OF).flatMap(([name, own]) => (own.some((one) => used.includes(one)) ? name : []))
 }
 
-/** @param {Lesson} lesson @param {number} run */
+/**
+ * @param {Lesson} lesson
+ * @param {number} run
+ */
 export const questionOf = (lesson, run) =>
   said(lesson.question).replaceAll('{setting}', () => said(lesson.runs[run].label))
 
-/** @param {Lesson} lesson @param {import('./lesson-types.js').Outcome} outcome of that run @param {number} run */
+/**
+ * @param {Lesson} lesson
+ * @param {import('./lesson-types.js').Outcome} outcome of that run
+ * @param {number} run
+ */
 export const verdictOf = (lesson, outcome, run) => withFigures(lesson.runs[run].verdict, outcome)
 
-/** @param {import('./lesson-types.js').Text} text @param {import('./lesson-types.js').Outcome} outcome */
+/**
+ * @param {import('./lesson-types.js').Text} text
+ * @param {import('./lesson-types.js').Outcome} outcome
+ */
 export const withFigures = (text, { figures }) =>
   said(text).replace(/\{([@#]*)([^{}]*)\}/g, (blank, sign, name) => {
     if (!Object.hasOwn(figures, name)) return blank
@@ -58,7 +82,10 @@ export const withFigures = (text, { figures }) =>
     return sign ? figures[name].offsets || '–' : number(figures[name].value)
   })
 
-/** The counted messages as the picture names them: "#5 to #7, #9". @param {import('./types.js').Count} count */
+/**
+ * The counted messages as the picture names them: "#5 to #7, #9".
+ * @param {import('./types.js').Count} count
+ */
 export function messageNames({ numbers = [] }) {
   const names = numbers.map(([first, last], index) => {
     if (index === RANGES_MAX) return '…'

@@ -1,4 +1,5 @@
-// The sizes that a script or a lesson may have. The engine checks their meaning, but the page draws and stores some before that.
+// The sizes that a script or a lesson may have. The engine checks their meaning, but the page draws and stores some
+// before that.
 import { t } from '../i18n/index.js'
 import { SCRIPT_VERSION } from './commands.js'
 import { Mistake } from './engine.js'
@@ -17,7 +18,10 @@ const ENTRIES_MAX_OF = new Map([
 /** Of each text but the `frame` of a request. */
 const CHARS_MAX = 20_000
 
-/** Returns the JSON text, or throws the place that is too large. @param {string} text */
+/**
+ * Returns the JSON text, or throws the place that is too large.
+ * @param {string} text
+ */
 export function withinLimits(text) {
   let json
   try {

@@ -5,12 +5,18 @@ import { NEWEST_VERSION, QUEUES_VERSION } from './lesson-format.js'
 
 const OF_QUEUES = /^(exchange|queue|(un)?bind|publisher|worker|sender|receiver|\w+QueueServer)$/
 
-/** Null until it is loaded. @type {QueuePart | null} */
+/**
+ * Null until it is loaded.
+ * @type {QueuePart | null}
+ */
 export let queuePart = null
 /** @type {(() => Promise<QueuePart>) | null} */
 let load = null
 
-/** The part is made of views, so the views say how to load it. @param {() => Promise<QueuePart>} loader */
+/**
+ * The part is made of views, so the views say how to load it.
+ * @param {() => Promise<QueuePart>} loader
+ */
 export function provideQueuePart(loader) {
   load = loader
 }
@@ -23,7 +29,10 @@ export async function loadQueuePart() {
 /** @param {import('./types.js').Script} script */
 export const hasQueues = ({ commands }) => commands.some((command) => OF_QUEUES.test(command.do))
 
-/** Loads the part if a lesson needs it. @param {string} lesson its JSON, which may be wrong */
+/**
+ * Loads the part if a lesson needs it.
+ * @param {string} lesson its JSON, which may be wrong
+ */
 export async function loadQueuePartFor(lesson) {
   let version
   try {

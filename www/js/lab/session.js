@@ -6,11 +6,16 @@ import { hasQueues, loadQueuePart } from './queue-part.js'
 /**
  * @typedef {import('./types.js').Sight} Sight
  * @typedef {import('./types.js').Selection} Selection
- * @typedef {{ id: number, name: string, sight: Sight }} Run
+ * @typedef {object} Run
+ * @property {number} id
+ * @property {string} name
+ * @property {Sight} sight
  */
 
 const RUN_NAMES = ['A', 'B', 'C']
-/** Lists and tables are fetched at most this often while the clock runs, in ms. The picture is fetched for each frame. */
+/**
+ * Lists and tables are fetched at most this often while the clock runs, in ms. The picture is fetched for each frame.
+ */
 const LISTS_EVERY_MS = 200
 /** The most real time that one frame makes up for, in ms: a hidden tab gets no frames. */
 const FRAME_MAX_MS = 250
@@ -19,27 +24,67 @@ const FULL_SPEED_MS = 2000
 
 export class Session {
   engine = this.#newEngine()
-  /** @type {Run[]} */ runs = []
-  /** The run that is shown and changed; null until one is open. @type {Run | null} */ run = null
-  /** The run with which it is compared. @type {Run | null} */ other = null
+  /** @type {Run[]} */
+  runs = []
+
+  /**
+   * The run that is shown and changed; null until one is open.
+   * @type {Run | null}
+   */
+  run = null
+
+  /**
+   * The run with which it is compared.
+   * @type {Run | null}
+   */
+  other = null
+
   isPlaying = false
-  /** The run's ms in one real ms; Infinity for as fast as it goes. */ speed = 1
-  /** Where Replay begins. */ begin = 0
-  /** The clock stops here: a lesson shows no more than its step. */ end = Infinity
-  /** Why the last action failed. @type {Error | null} */ error = null
-  /** Why nothing moves: a `step`, `until` or `settle` found nothing, or a `command` waits for the clock. */ notice = ''
-  /** The fact at which a step has stopped. @type {import('./types.js').Fact | null} */ found = null
+  /** The run's ms in one real ms; Infinity for as fast as it goes. */
+  speed = 1
+  /** Where Replay begins. */
+  begin = 0
+  /** The clock stops here: a lesson shows no more than its step. */
+  end = Infinity
+
+  /**
+   * Why the last action failed.
+   * @type {Error | null}
+   */
+  error = null
+
+  /** Why nothing moves: a `step`, `until` or `settle` found nothing, or a `command` waits for the clock. */
+  notice = ''
+
+  /**
+   * The fact at which a step has stopped.
+   * @type {import('./types.js').Fact | null}
+   */
+  found = null
+
   /** What the reader looks at. `cells`: how many records fit into a lane; `back`: how many newer ones it hides. */
   focus = { panel: 'story', about: ['records'], cells: 16, back: 0, selection: /** @type {Selection | null} */ (null) }
-  /** True if the reader has chosen the map of the services instead of the picture of the brokers. */ isMap = false
-  /** Writes the address: a new entry of the history after a jump. @type {(isJump: boolean) => void} */
+  /** True if the reader has chosen the map of the services instead of the picture of the brokers. */
+  isMap = false
+
+  /**
+   * Writes the address: a new entry of the history after a jump.
+   * @type {(isJump: boolean) => void}
+   */
   remember = () => {}
-  /** Awaited after each look at the run, before the next action. @type {(run: Run) => Promise<void>} */
+
+  /**
+   * Awaited after each look at the run, before the next action.
+   * @type {(run: Run) => Promise<void>}
+   */
   follow = async () => {}
 
-  /** @type {Set<() => void>} */ #watchers = new Set()
-  /** @type {Promise<unknown>} */ #last = Promise.resolve()
-  /** @type {number | null} */ #scrubbedTo = null
+  /** @type {Set<() => void>} */
+  #watchers = new Set()
+  /** @type {Promise<unknown>} */
+  #last = Promise.resolve()
+  /** @type {number | null} */
+  #scrubbedTo = null
   #listedAt = 0
   #plays = 0
 
@@ -51,13 +96,20 @@ export class Session {
     return this.runs.length < RUN_NAMES.length
   }
 
-  /** Returns a function that removes the watcher. @param {() => void} draw */
+  /**
+   * Returns a function that removes the watcher.
+   * @param {() => void} draw
+   */
   watch(draw) {
     this.#watchers.add(draw)
     return () => void this.#watchers.delete(draw)
   }
 
-  /** Replaces the run that is shown. @param {string} script its JSON @param {number} [time] */
+  /**
+   * Replaces the run that is shown.
+   * @param {string} script its JSON
+   * @param {number} [time]
+   */
   open(script, time) {
     this.isPlaying = false
     return this.#act(async () => {
@@ -73,12 +125,18 @@ export class Session {
     return this.engine
   }
 
-  /** Shows why something was not done. @param {Error} error */
+  /**
+   * Shows why something was not done.
+   * @param {Error} error
+   */
   fail(error) {
     return this.#inTurn(() => Promise.reject(error))
   }
 
-  /** Makes one call on the run that is shown. @param {object} call */
+  /**
+   * Makes one call on the run that is shown.
+   * @param {object} call
+   */
   async ask(call) {
     return (await this.engine.call(/** @type {Run} */ (this.run).id, { answer: call })).answer
   }
@@ -108,7 +166,10 @@ export class Session {
     this.remember(false)
   }
 
-  /** Stops the clock at a time, without a new address. Of many calls in a row only the last counts. @param {number} to */
+  /**
+   * Stops the clock at a time, without a new address. Of many calls in a row only the last counts.
+   * @param {number} to
+   */
   scrub(to) {
     if (this.isPlaying) this.remember(false)
     this.isPlaying = false
@@ -128,7 +189,11 @@ export class Session {
     this.remember(true)
   }
 
-  /** Runs the clock to something: `step`, `until` or `settle`. @param {string} name @param {object} what */
+  /**
+   * Runs the clock to something: `step`, `until` or `settle`.
+   * @param {string} name
+   * @param {object} what
+   */
   async search(name, what) {
     await this.pause()
     return this.#change(async () => {
@@ -140,7 +205,10 @@ export class Session {
     })
   }
 
-  /** Gives commands now, one in each ms. If one is refused, none stays. @param {import('./types.js').Command[]} commands */
+  /**
+   * Gives commands now, one in each ms. If one is refused, none stays.
+   * @param {import('./types.js').Command[]} commands
+   */
   command(...commands) {
     return this.#change(async () => {
       const [begin, before] = [this.now, this.run?.sight.script.commands ?? []]
@@ -157,12 +225,18 @@ export class Session {
     })
   }
 
-  /** Takes a command out of the run that is shown. @param {number} index */
+  /**
+   * Takes a command out of the run that is shown.
+   * @param {number} index
+   */
   remove(index) {
     return this.#change(() => this.ask({ remove: { index } }))
   }
 
-  /** Goes on in a copy of the run, and keeps the original. @param {number} [without] a command to leave out */
+  /**
+   * Goes on in a copy of the run, and keeps the original.
+   * @param {number} [without] a command to leave out
+   */
   fork(without) {
     return this.#change(async () => {
       const original = this.run
@@ -175,7 +249,10 @@ export class Session {
     })
   }
 
-  /** Shows another run, at the same time. @param {Run} run */
+  /**
+   * Shows another run, at the same time.
+   * @param {Run} run
+   */
   choose(run) {
     return this.#act(async () => {
       if (run === this.run || !this.runs.includes(run)) return
@@ -219,7 +296,10 @@ export class Session {
     return this.lookAt({ selection })
   }
 
-  /** An action of a client, not of the reader: it leaves the address and the notes. @param {() => Promise<unknown>} action */
+  /**
+   * An action of a client, not of the reader: it leaves the address and the notes.
+   * @param {() => Promise<unknown>} action
+   */
   quietly(action) {
     return this.#inTurn(async () => {
       await action()
@@ -231,7 +311,10 @@ export class Session {
     return new Engine(() => this.#watchers.forEach((draw) => draw()))
   }
 
-  /** An action that Back undoes. @param {() => Promise<unknown>} action */
+  /**
+   * An action that Back undoes.
+   * @param {() => Promise<unknown>} action
+   */
   async #change(action) {
     this.remember(false)
     const isDone = await this.#act(action)
@@ -249,7 +332,10 @@ export class Session {
     })
   }
 
-  /** Resolves with false if the work has failed; `error` says why. @param {() => Promise<unknown>} work */
+  /**
+   * Resolves with false if the work has failed; `error` says why.
+   * @param {() => Promise<unknown>} work
+   */
   #inTurn(work) {
     const failed = (/** @type {Error} */ error) => {
       this.error = error
@@ -260,7 +346,10 @@ export class Session {
     return done
   }
 
-  /** Fetches what is shown. @param {number} [to] a time to go to first */
+  /**
+   * Fetches what is shown.
+   * @param {number} [to] a time to go to first
+   */
   async #look(to, withLists = true) {
     const { run, other } = this
     if (!run) return
@@ -273,7 +362,11 @@ export class Session {
     if (withLists) this.#listedAt = performance.now()
   }
 
-  /** The call for each part of a `Sight`. @param {boolean} withLists @returns {Record<string, object>} */
+  /**
+   * The call for each part of a `Sight`.
+   * @param {boolean} withLists
+   * @returns {Record<string, object>}
+   */
   #calls(withLists) {
     const { panel, about, cells, back, selection } = this.focus
     const picture = {
@@ -294,7 +387,11 @@ export class Session {
     }
   }
 
-  /** @param {number} id @param {number} [to] @returns {Promise<Run>} */
+  /**
+   * @param {number} id
+   * @param {number} [to]
+   * @returns {Promise<Run>}
+   */
   async #runOf(id, to, name = RUN_NAMES.find((free) => this.runs.every((run) => run.name !== free)) ?? '') {
     const sight = await this.engine.call(id, { ...(to !== undefined && { _: { seek: { to } } }), ...this.#calls(true) })
     if (hasQueues(sight.script)) await loadQueuePart()

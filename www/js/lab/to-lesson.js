@@ -7,7 +7,11 @@ await addTexts('lab-setup')
 /** The engine's limits of a step and of a lesson (lab/src/lesson.rs), and the shortest draft, in ms. */
 const [STEP_MAX_MS, LESSON_MAX_MS, LESSON_MIN_MS] = [60_000, 299_000, 6000]
 
-/** The lesson ends at the time on the clock. @param {import('./session.js').Session} session @param {import('./types.js').Sight} sight */
+/**
+ * The lesson ends at the time on the clock.
+ * @param {import('./session.js').Session} session
+ * @param {import('./types.js').Sight} sight
+ */
 export async function lessonOf(session, { script, clock }) {
   const { version, seed, cluster, commands } = script
   const end = Math.min(Math.max(clock.now + (clock.limit ? -10 : 1), LESSON_MIN_MS), LESSON_MAX_MS)

@@ -126,8 +126,8 @@ export interface Cell {
   /** The reader has sent it. */
   isOwn?: boolean
   /**
-   * The groups that have not read it, or, unless they are this tab's own, not committed it. Missing if no group's position
-   * is known.
+   * The groups that have not read it, or, unless they are this tab's own, not committed it. Missing if no group's
+   * position is known.
    */
   awaitedBy?: { group: string; isOwn: boolean }[]
   mark?: Mark

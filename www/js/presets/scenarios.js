@@ -3,12 +3,21 @@ import { CONFIG, SERVICES, TOPIC } from '../demo.js'
 import { CAFE } from '../queues/cafe.js'
 import { read } from '../setups/scenario.js'
 
-/** @param {string} vhost @param {object} setup @param {object[]} samples the form begins with the first */
+/**
+ * @param {string} vhost
+ * @param {object} setup
+ * @param {object[]} samples the form begins with the first
+ */
 const rabbitmq = (vhost, setup, ...samples) => ({
   rabbitmq: [{ vhost, ...setup, composer: samples[0], samples: samples.length > 1 ? samples : [] }],
 })
 
-/** A consumer with a temporary queue. @param {string} name @param {string} exchange @param {string[]} keys */
+/**
+ * A consumer with a temporary queue.
+ * @param {string} name
+ * @param {string} exchange
+ * @param {string[]} keys
+ */
 const subscriber = (name, exchange, ...keys) => ({
   name,
   queue: null,
@@ -18,10 +27,16 @@ const subscriber = (name, exchange, ...keys) => ({
   workMs: 500,
 })
 
-/** @param {string} key @param {string} text */
+/**
+ * @param {string} key
+ * @param {string} text
+ */
 const forecast = (key, text) => ({ exchange: 'weather', key, text })
 
-/** By broker and id, in the order of the menu. @type {Record<'kafka' | 'rabbitmq' | 'activemq', Record<string, object>>} */
+/**
+ * By broker and id, in the order of the menu.
+ * @type {Record<'kafka' | 'rabbitmq' | 'activemq', Record<string, object>>}
+ */
 const PRESETS = {
   kafka: {
     cafe: {

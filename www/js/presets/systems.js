@@ -6,7 +6,10 @@ import { read } from '../setups/scenario.js'
 
 /** @param {string} name */
 const topic = (name) => [{ name }]
-/** Handlers that never throw need no places for retries and dead letters. @param {string[]} lines */
+/**
+ * Handlers that never throw need no places for retries and dead letters.
+ * @param {string[]} lines
+ */
 const handling = (...lines) => ({ handler: lines.join('\n'), retry: { retries: 0, deadLetters: false } })
 const ORDER = { key: '{n}', text: '{"order":{n},"item":"{book|lamp|piano}"}', outputs: topic('orders') }
 

@@ -1,4 +1,5 @@
-// A producer or consumer of Play, in any protocol. It has a connection of its own, and continues while another view is shown.
+// A producer or consumer of Play, in any protocol. It has a connection of its own, and continues while another view is
+// shown.
 import { addTexts } from '../i18n/index.js'
 import { Notifier } from '../notifier.js'
 import { TAB, server } from './server.js'
@@ -21,14 +22,20 @@ export const changes = new Notifier()
 
 let serials = 0
 
-/** The beginning of a body. @param {Uint8Array | null} body */
+/**
+ * The beginning of a body.
+ * @param {Uint8Array | null} body
+ */
 export const textOf = (body, max = TEXT_MAX) =>
   new TextDecoder()
     .decode(body?.subarray(0, max * 4))
     .slice(0, max)
     .replace(/[\uD800-\uDBFF]$/, '')
 
-/** @param {import('./types.js').Received} received @returns {import('../views/picture/queues/types.js').Delivery} */
+/**
+ * @param {import('./types.js').Received} received
+ * @returns {import('../views/picture/queues/types.js').Delivery}
+ */
 export const deliveryOf = ({ id, body, routingKey, redelivered, group }) => ({
   id,
   text: textOf(body),
@@ -38,22 +45,35 @@ export const deliveryOf = ({ id, body, routingKey, redelivered, group }) => ({
   outcome: null,
 })
 
-/** Whose a consumer tag is; null if it is not of a tab of this page. @param {string} tag */
+/**
+ * Whose a consumer tag is; null if it is not of a tab of this page.
+ * @param {string} tag
+ */
 export function ownerOf(tag) {
   const [, name, tab] = TAG.exec(tag) ?? []
   return tab ? { name, isOfThisTab: tab === TAB } : null
 }
 
 export class Client {
-  /** Counts the starts and ends, so that nothing of an earlier connection has an effect. */ #run = 0
-  /** Stands for its id in the picture while the server has none. */ serial = ++serials
-  /** @type {State} */ state = 'crashed'
-  /** @type {Connection | null} */ connection = null
-  /** The tag with which it consumes replies on this connection. */ tag = ''
-  /** Is called when the server has closed its connection or cancelled it. */ onLost = () => {}
+  /** Counts the starts and ends, so that nothing of an earlier connection has an effect. */
+  #run = 0
+  /** Stands for its id in the picture while the server has none. */
+  serial = ++serials
+  /** @type {State} */
+  state = 'crashed'
+  /** @type {Connection | null} */
+  connection = null
+  /** The tag with which it consumes replies on this connection. */
+  tag = ''
+  /** Is called when the server has closed its connection or cancelled it. */
+  onLost = () => {}
   onState = () => changes.changed()
 
-  /** @param {Broker} broker @param {string} vhost @param {string} name */
+  /**
+   * @param {Broker} broker
+   * @param {string} vhost
+   * @param {string} name
+   */
   constructor(broker, vhost, name) {
     this.broker = broker
     this.vhost = vhost
@@ -65,7 +85,11 @@ export class Client {
     return {}
   }
 
-  /** What it does on a new connection. @param {Connection} _connection @param {() => boolean} _isCurrent */
+  /**
+   * What it does on a new connection.
+   * @param {Connection} _connection
+   * @param {() => boolean} _isCurrent
+   */
   async opened(_connection, _isCurrent) {}
 
   /** Forgets what belongs to the connection that has ended. */
@@ -109,7 +133,10 @@ export class Client {
     this.onLost()
   }
 
-  /** Cuts its connection. @param {State} state */
+  /**
+   * Cuts its connection.
+   * @param {State} state
+   */
   end(state) {
     this.#run++
     const { connection } = this

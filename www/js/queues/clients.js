@@ -27,7 +27,8 @@ const RETRY_MS = 400
 
 /**
  * The queues and exchanges of a scene, which are none if its virtual host does not exist.
- * @param {string} address @returns {Promise<Pick<import('../views/picture/queues/types.js').Scene, 'queues' | 'exchanges'>>}
+ * @param {string} address
+ * @returns {Promise<Pick<import('../views/picture/queues/types.js').Scene, 'queues' | 'exchanges'>>}
  */
 export async function listsOf(address) {
   try {
@@ -40,14 +41,26 @@ export async function listsOf(address) {
 
 /** @extends {Registry<QueueInstance>} */
 export class Clients extends Registry {
-  /** By virtual host. @type {Map<string, Sender>} */ #senders = new Map()
-  /** ActiveMQ: the destinations that were made in its Play. The server forgets a topic without subscriptions. @type {Destination[]} */
+  /**
+   * By virtual host.
+   * @type {Map<string, Sender>}
+   */
+  #senders = new Map()
+
+  /**
+   * ActiveMQ: the destinations that were made in its Play. The server forgets a topic without subscriptions.
+   * @type {Destination[]}
+   */
   destinations = []
 
-  /** Reads what is saved, and starts nothing. @param {Broker} broker */
+  /**
+   * Reads what is saved, and starts nothing.
+   * @param {Broker} broker
+   */
   constructor(broker) {
     super(broker, (name, service, owner) => this.#watch(new QueueInstance(broker, name, service, owner)))
-    /** @type {Broker} */ this.broker = broker
+    /** @type {Broker} */
+    this.broker = broker
     this.read()
     this.onChange(() => changes.changed())
     // As a real worker does, an instance connects again when the server is back.
@@ -59,29 +72,45 @@ export class Clients extends Registry {
     host?.signal.addEventListener('abort', () => this.#senders.forEach((one) => one.end('crashed')))
   }
 
-  /** The instances that have inputs. @param {string} vhost */
+  /**
+   * The instances that have inputs.
+   * @param {string} vhost
+   */
   consumers(vhost) {
     return this.system(vhost).instances.filter(({ service }) => !isSource(service))
   }
 
-  /** The instances of sources. @param {string} vhost */
+  /**
+   * The instances of sources.
+   * @param {string} vhost
+   */
   producers(vhost) {
     return this.system(vhost).instances.filter(({ service }) => isSource(service))
   }
 
-  /** @param {string} vhost @param {string} name of an instance */
+  /**
+   * @param {string} vhost
+   * @param {string} name of an instance
+   */
   find(vhost, name) {
     return this.system(vhost).instances.find((one) => one.name === name)
   }
 
-  /** The producer behind Play's form, which each tab has. @param {string} vhost */
+  /**
+   * The producer behind Play's form, which each tab has.
+   * @param {string} vhost
+   */
   sender(vhost) {
     const sender = this.#senders.get(vhost) ?? new Sender(this.broker, vhost, '')
     this.#senders.set(vhost, sender)
     return sender
   }
 
-  /** Notes that ActiveMQ's Play has made or deleted destinations. @param {Destination[]} changed @param {boolean} exist */
+  /**
+   * Notes that ActiveMQ's Play has made or deleted destinations.
+   * @param {Destination[]} changed
+   * @param {boolean} exist
+   */
   async setDestinations(changed, exist) {
     await this.runHere()
     const keys = new Set(changed.map(({ kind, name }) => `${kind}/${name}`))
@@ -90,7 +119,10 @@ export class Clients extends Registry {
     this.save()
   }
 
-  /** @param {string} vhost @returns {Promise<(Place & { type?: string })[]>} */
+  /**
+   * @param {string} vhost
+   * @returns {Promise<(Place & { type?: string })[]>}
+   */
   async places(vhost) {
     const isJms = this.broker === 'activemq'
     const { queues, exchanges } = await listsOf(isJms ? 'tabmq/jms/scene' : path`tabmq/scene/${vhost}`)
@@ -100,7 +132,11 @@ export class Clients extends Registry {
     ]
   }
 
-  /** @param {string} vhost @param {Service} service @returns {Promise<void>} */
+  /**
+   * @param {string} vhost
+   * @param {Service} service
+   * @returns {Promise<void>}
+   */
   async prepare(vhost, service) {
     let known = await this.places(vhost)
     const isMissing = (/** @type {Place} */ place) => !known.some((one) => isSamePlace(one, place))
@@ -136,7 +172,10 @@ export class Clients extends Registry {
     return taken.flatMap((one) => (one ? { name: one.name, mayBeInUse: true } : []))
   }
 
-  /** RabbitMQ: takes the queues and exchanges that are gone out of the services. @param {string} vhost */
+  /**
+   * RabbitMQ: takes the queues and exchanges that are gone out of the services.
+   * @param {string} vhost
+   */
   async prune(vhost) {
     if (this.broker !== 'rabbitmq') return
     const system = this.system(vhost)
@@ -208,7 +247,10 @@ const byBroker = {}
 /** @param {Broker} broker */
 export const clientsOf = (broker) => (byBroker[broker] ??= new Clients(broker))
 
-/** @param {Broker} broker @param {string} [vhost] RabbitMQ's; by default the one that its Play shows */
+/**
+ * @param {Broker} broker
+ * @param {string} [vhost] RabbitMQ's; by default the one that its Play shows
+ */
 export const queueServices = (broker, vhost) =>
   clientsOf(broker).system(broker === 'activemq' ? VHOST : vhost || formsOf(broker).vhost || DEFAULT_VHOST)
 

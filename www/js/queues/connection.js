@@ -5,7 +5,8 @@ import { t } from '../i18n/index.js'
 import { path, server } from './server.js'
 
 /**
- * @typedef {import('./types.js').Connection<import('./types.js').AmqpSubscription, import('./types.js').AmqpMessage>} Connection
+ * @typedef {import('./types.js').Connection<import('./types.js').AmqpSubscription, import('./types.js').AmqpMessage>}
+ *   Connection
  * @typedef {import('./types.js').ConnectOptions} ConnectOptions
  * @typedef {import('@cloudamqp/amqp-client').AMQPChannel} Channel
  * @typedef {import('@cloudamqp/amqp-client').AMQPMessage} Message
@@ -19,7 +20,10 @@ const [TRANSIENT, PERSISTENT] = [1, 2]
 /** These headers belong to one delivery, or would route a copy to further queues. */
 const NOT_COPIED = ['x-tabmq-id', 'tabmq_attempt', 'CC']
 
-/** The permissions that are being granted, by virtual host. @type {Map<string, Promise<unknown>>} */
+/**
+ * The permissions that are being granted, by virtual host.
+ * @type {Map<string, Promise<unknown>>}
+ */
 const granting = new Map()
 
 /** @param {string} vhost */
@@ -33,7 +37,10 @@ function grant(vhost) {
   return granted
 }
 
-/** @param {ConnectOptions} options @returns {Promise<Connection>} */
+/**
+ * @param {ConnectOptions} options
+ * @returns {Promise<Connection>}
+ */
 export async function connect(options) {
   for (let logins = 1; ; logins++) {
     try {
@@ -46,7 +53,10 @@ export async function connect(options) {
   }
 }
 
-/** @param {ConnectOptions} options @returns {Promise<Connection>} */
+/**
+ * @param {ConnectOptions} options
+ * @returns {Promise<Connection>}
+ */
 async function logIn({ vhost, name, confirms, closed }) {
   const queues = await server.open()
   if (!server.isUp) throw new Error(t('queues.isDown'))
@@ -91,11 +101,22 @@ AMQPView.prototype.setField = function (at, field, littleEndian) {
   return 1 + Float64Array.BYTES_PER_ELEMENT
 }
 
-/** Publishes to a queue. The broker confirms a message for a missing one too, but returns it first. @param {Channel} channel */
+/**
+ * Publishes to a queue. The broker confirms a message for a missing one too, but returns it first.
+ * @param {Channel} channel
+ */
 function storerOf(channel) {
-  /** The latest return for each queue. @type {Map<string, unknown>} */ const returned = new Map()
+  /**
+   * The latest return for each queue.
+   * @type {Map<string, unknown>}
+   */
+  const returned = new Map()
   channel.onReturn = (message) => void returned.set(message.exchange || message.routingKey, message)
-  /** @param {string} key @param {string | Uint8Array | null} body @param {import('@cloudamqp/amqp-client').AMQPProperties} properties */
+  /**
+   * @param {string} key
+   * @param {string | Uint8Array | null} body
+   * @param {import('@cloudamqp/amqp-client').AMQPProperties} properties
+   */
   return async (key, body, properties, exchange = '') => {
     // A waiting queue has the name of its exchange.
     const name = exchange || key
@@ -106,15 +127,23 @@ function storerOf(channel) {
 }
 
 /**
- * The `x-death` of a message that a service gives up. It names the service's input, to which a retry returns the message.
- * @param {Message} message @param {string} queue
+ * The `x-death` of a message that a service gives up. It names the service's input, to which a retry returns the
+ * message.
+ * @param {Message} message
+ * @param {string} queue
  */
 function deathsIn({ exchange, routingKey, properties }, queue) {
   const earlier = [properties.headers?.['x-death'] ?? []].flat().filter((one) => Object(one).queue !== queue)
   return [{ count: 1, reason: 'rejected', queue, time: new Date(), exchange, 'routing-keys': [routingKey] }, ...earlier]
 }
 
-/** @param {Channel} channel @param {ReturnType<typeof storerOf>} store @param {string} source its queue @param {Message} message @returns {import('./types.js').Received} */
+/**
+ * @param {Channel} channel
+ * @param {ReturnType<typeof storerOf>} store
+ * @param {string} source its queue
+ * @param {Message} message
+ * @returns {import('./types.js').Received}
+ */
 function receivedOf(channel, store, source, message) {
   const { headers, replyTo, correlationId, timestamp, messageId = '' } = message.properties
   const reply = (/** @type {string} */ text) =>
@@ -148,7 +177,10 @@ function receivedOf(channel, store, source, message) {
   }
 }
 
-/** @param {Channel} channel @returns {Omit<Connection, 'label' | 'cut'>} */
+/**
+ * @param {Channel} channel
+ * @returns {Omit<Connection, 'label' | 'cut'>}
+ */
 function callsOf(channel) {
   const store = storerOf(channel)
   const declareTemporary = async () => (await channel.queueDeclare('', { exclusive: true })).name

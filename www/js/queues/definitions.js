@@ -13,7 +13,8 @@ await addTexts('queues-views')
 
 /**
  * @typedef {Record<string, Record<string, unknown>[]>} Definitions
- * @typedef {{ name: string, definitions: Definitions, vhost: string }} DefinitionsFile vhost: the one with the most queues
+ * @typedef {{ name: string, definitions: Definitions, vhost: string }} DefinitionsFile vhost: the one with the most
+ *   queues
  */
 
 const BYTES_MAX = 10_000_000
@@ -24,10 +25,16 @@ const KEPT_USERS = ['guest', 'tabmq-page']
 /** The file that Play has not imported yet. */
 export const dropped = Object.assign(new Notifier(), { file: /** @type {DefinitionsFile | null} */ (null) })
 
-/** As `openJson`, and shows what is wrong. @param {File} file */
+/**
+ * As `openJson`, and shows what is wrong.
+ * @param {File} file
+ */
 export const openDefinitions = (file) => openJson(file).catch((error) => toast(error.message, 'bad'))
 
-/** Hands a definitions.json to Play, or opens a setup that Share has saved. @param {File} file */
+/**
+ * Hands a definitions.json to Play, or opens a setup that Share has saved.
+ * @param {File} file
+ */
 export async function openJson(file) {
   const name = clipped(file.name, 60)
   try {
@@ -43,7 +50,10 @@ export async function openJson(file) {
   dropped.changed()
 }
 
-/** It is opened as a link is, which also checks it. @param {object} setup */
+/**
+ * It is opened as a link is, which also checks it.
+ * @param {object} setup
+ */
 async function openSetupFile(setup) {
   const text = JSON.stringify(setup)
   // The browser would refuse a much larger one with an error of its own.
@@ -53,7 +63,10 @@ async function openSetupFile(setup) {
   navigate(`#/play?scenario=${SETUP_FILE.text}`)
 }
 
-/** The text of a definitions.json, without users and permissions. @param {import('./types.js').RabbitSetup[]} setups */
+/**
+ * The text of a definitions.json, without users and permissions.
+ * @param {import('./types.js').RabbitSetup[]} setups
+ */
 export function definitionsFile(setups) {
   const listOf = (/** @type {(typeof OF_VHOSTS)[number]} */ list) =>
     setups.flatMap(({ vhost, definitions }) => definitions[list].map((entry) => ({ vhost, ...entry })))
@@ -61,7 +74,10 @@ export function definitionsFile(setups) {
   return `${JSON.stringify({ vhosts: setups.map(({ vhost }) => ({ name: vhost })), ...lists }, null, 2)}\n`
 }
 
-/** PowerShell redirects the output of `rabbitmqctl` into UTF-16. @param {Blob} file */
+/**
+ * PowerShell redirects the output of `rabbitmqctl` into UTF-16.
+ * @param {Blob} file
+ */
 export async function jsonOf(file) {
   let text = ''
   try {
@@ -76,7 +92,10 @@ export async function jsonOf(file) {
   }
 }
 
-/** The queue server checks each entry. @param {Definitions} given */
+/**
+ * The queue server checks each entry.
+ * @param {Definitions} given
+ */
 export function parseDefinitions(given) {
   if (![...OF_VHOSTS, 'vhosts'].some((list) => given?.[list])) throw new Error(t('queues.file.other'))
   const listOf = (/** @type {string} */ list) => {

@@ -14,7 +14,11 @@ import { subscriptionsOf } from './subscriptions.js'
 /** RabbitMQ's has a virtual host of its own, so that `/` stays empty for the user's programs. */
 const FIRST = { services: [{ name: 'worker-1', workMs: 2000, inputs: [{ kind: 'queue', name: 'hello' }] }] }
 
-/** Starts the saved clients, or builds the first setup. @param {Broker} broker @param {boolean} mayBuild */
+/**
+ * Starts the saved clients, or builds the first setup.
+ * @param {Broker} broker
+ * @param {boolean} mayBuild
+ */
 export async function begin(broker, mayBuild) {
   const clients = clientsOf(broker)
   await clients.open()
@@ -36,7 +40,10 @@ export async function isOnlyFirstSetup() {
   return queues.every((one) => one.type === 'stream' || (!one.messages && !one.messages_delayed && one.consumers <= 1))
 }
 
-/** Those releases saved no clients, but started the café's at each visit. False without a café. @param {Broker} broker */
+/**
+ * Those releases saved no clients, but started the café's at each visit. False without a café.
+ * @param {Broker} broker
+ */
 async function adoptCafe(broker) {
   const vhost = broker === 'rabbitmq' ? CAFE.rabbitmq.vhost : VHOST
   const address = broker === 'rabbitmq' ? path`tabmq/scene/${vhost}` : 'tabmq/jms/scene'

@@ -6,7 +6,9 @@ import { LIMITS, PARTS } from './setup-check.js'
 /**
  * @typedef {import('./types.js').Broker} Broker
  * @typedef {import('./types.js').Message} Message
- * @typedef {{ composer: Message | null, samples: Message[] }} Form
+ * @typedef {object} Form
+ * @property {Message | null} composer
+ * @property {Message[]} samples
  */
 
 /** @type {Form} */
@@ -18,10 +20,21 @@ const FORMS_MAX = 50
 class Forms extends Notifier {
   #broker
   #saved
-  /** The one that was changed last is at the end. @type {Map<string, Form>} */ #forms = new Map()
-  /** What the form has shown last, which includes Play's own choices. @type {Map<string, Message | null>} */ current =
-    new Map()
-  /** '' until one was chosen. */ vhost = ''
+
+  /**
+   * The one that was changed last is at the end.
+   * @type {Map<string, Form>}
+   */
+  #forms = new Map()
+
+  /**
+   * What the form has shown last, which includes Play's own choices.
+   * @type {Map<string, Message | null>}
+   */
+  current = new Map()
+
+  /** '' until one was chosen. */
+  vhost = ''
 
   /** @param {Broker} broker */
   constructor(broker) {
@@ -42,7 +55,10 @@ class Forms extends Notifier {
     return this.#forms.get(vhost) ?? UNCHANGED
   }
 
-  /** @param {string} vhost @param {Partial<Form>} changed */
+  /**
+   * @param {string} vhost
+   * @param {Partial<Form>} changed
+   */
   set(vhost, changed) {
     const form = { ...this.of(vhost), ...changed }
     this.#forms.delete(vhost)

@@ -12,7 +12,10 @@ const PAIR = /\s*("(?:[^"\\]|\\.)*"|[^=,"][^=,]*)\s*=\s*("(?:[^"\\]|\\.)*"|(?:[^
 const SHOWN_MAX = 40
 const TEXT_MAX = 10_000
 
-/** Only a number that keeps its spelling counts, so `007` and `1.50` stay texts. @param {string} word */
+/**
+ * Only a number that keeps its spelling counts, so `007` and `1.50` stay texts.
+ * @param {string} word
+ */
 function typedValue(word) {
   if (word === 'true' || word === 'false') return word === 'true'
   return longOf(word) ?? (String(Number(word)) === word && Number.isFinite(Number(word)) ? Number(word) : word)
@@ -20,7 +23,9 @@ function typedValue(word) {
 
 /**
  * A bare value that reads as a number, `true` or `false` has that type.
- * @param {string} text @returns {Headers} @throws with a sentence for the user
+ * @param {string} text
+ * @returns {Headers}
+ * @throws with a sentence for the user
  */
 export function parseHeaders(text) {
   if (text.length > TEXT_MAX) throw new Error(t('queues.long', { max: TEXT_MAX }))
@@ -37,7 +42,10 @@ export function parseHeaders(text) {
             .trim(),
         }),
       )
-    /** @param {string} word @returns {string} */
+    /**
+     * @param {string} word
+     * @returns {string}
+     */
     const unquoted = (word) => {
       try {
         return JSON.parse(word)
@@ -58,11 +66,17 @@ export function parseHeaders(text) {
   return Object.fromEntries(pairs)
 }
 
-/** STOMP has only texts. @param {string} text */
+/**
+ * STOMP has only texts.
+ * @param {string} text
+ */
 export const parseProperties = (text) =>
   Object.fromEntries(Object.entries(parseHeaders(text)).map(([name, value]) => [name, spelled(value)]))
 
-/** The reverse of `parseHeaders`, or with `isTyped: false` of `parseProperties`. @param {Headers} headers */
+/**
+ * The reverse of `parseHeaders`, or with `isTyped: false` of `parseProperties`.
+ * @param {Headers} headers
+ */
 export function formatHeaders(headers, { isTyped = true } = {}) {
   const isBare = (/** @type {string} */ text) => text === text.trim() && !/^"|[,\n\r]/.test(text)
   const nameOf = (/** @type {string} */ name) => (isBare(name) && !name.includes('=') ? name : JSON.stringify(name))
@@ -75,7 +89,10 @@ export function formatHeaders(headers, { isTyped = true } = {}) {
     .join(', ')
 }
 
-/** @param {string} text @returns {string} why it can't be read; '' if it can */
+/**
+ * @param {string} text
+ * @returns {string} why it can't be read; '' if it can
+ */
 export function headersFault(text) {
   try {
     parseHeaders(text)

@@ -1,5 +1,5 @@
-// An instance of a service on RabbitMQ or ActiveMQ: the runner on a real connection. What it holds and has done is what that
-// connection really received.
+// An instance of a service on RabbitMQ or ActiveMQ: the runner on a real connection. What it holds and has done is what
+// that connection really received.
 import { explain, t } from '../i18n/index.js'
 import { toast } from '../kit/toasts.js'
 import { LIMITS } from '../services/checks.js'
@@ -26,7 +26,10 @@ const LOG_MAX = 50
 const GROUPS_MAX = 20
 /** Without a prefetch, a slow consumer would fill the tab's memory. It is killed beyond so many messages. */
 const HELD_MAX = 200_000
-/** Dead-letter exchanges can form a cycle that multiplies messages. An instance rejects at most so many dead letters in this time. */
+/**
+ * Dead-letter exchanges can form a cycle that multiplies messages. An instance rejects at most so many dead letters in
+ * this time.
+ */
 const REJECTS = { max: 100, ms: 10_000 }
 const REPLY_CHARS_MAX = 100_000
 /** How long a stop waits for confirms, in ms. */
@@ -36,32 +39,78 @@ const STOP_WAIT_MS = 3000
 const bindingsOf = (all) =>
   new Map(all.flatMap((one) => ('bindings' in one ? one.bindings : [])).map((one) => [JSON.stringify(one), one]))
 
-/** A delay and a retry also leave an x-death, but only a rejection closes a cycle. @param {Received['headers']} headers */
+/**
+ * A delay and a retry also leave an x-death, but only a rejection closes a cycle.
+ * @param {Received['headers']} headers
+ */
 const wasRejected = ({ 'x-death': deaths }) => Array.isArray(deaths) && deaths.some((one) => one?.reason === 'rejected')
 
 export class QueueInstance extends Sender {
   #owner
-  /** @type {Runner | null} */ #runner = null
-  /** @type {Promise<unknown> | null} */ #stopping = null
+  /** @type {Runner | null} */
+  #runner = null
+  /** @type {Promise<unknown> | null} */
+  #stopping = null
   #isBusy = false
-  /** When it has lately rejected dead letters. @type {number[]} */ #rejects = []
+
+  /**
+   * When it has lately rejected dead letters.
+   * @type {number[]}
+   */
+  #rejects = []
+
   #series = newSeries()
-  /** @type {WeakMap<Delivery, Received>} */ #received = new WeakMap()
+  /** @type {WeakMap<Delivery, Received>} */
+  #received = new WeakMap()
   isWanted = false
   isFinished = false
   lastNumber = 0
   failure = ''
-  /** What it has not finished, the oldest first. @type {Delivery[]} */ held = []
-  /** Its last deliveries, also of earlier connections, the oldest first. @type {Delivery[]} */ deliveries = []
-  /** The deliveries that it has finished last, the newest first. @type {Delivery[]} */ done = []
-  /** Its work on the oldest held message. @type {{ startedAt: number, ms: number } | undefined} */ work
-  /** The message groups that it has got on this connection. @type {Set<string>} */ groups = new Set()
-  /** AMQP: the name of its last temporary queue. */ temporaryQueue = ''
-  /** The consumer tag of each subscription. @type {string[]} */ tags = []
 
   /**
-   * @param {import('./types.js').Broker} broker @param {string} name
-   * @param {import('../services/types.js').Service} service @param {import('../services/types.js').Owner} owner
+   * What it has not finished, the oldest first.
+   * @type {Delivery[]}
+   */
+  held = []
+
+  /**
+   * Its last deliveries, also of earlier connections, the oldest first.
+   * @type {Delivery[]}
+   */
+  deliveries = []
+
+  /**
+   * The deliveries that it has finished last, the newest first.
+   * @type {Delivery[]}
+   */
+  done = []
+
+  /**
+   * Its work on the oldest held message.
+   * @type {{ startedAt: number, ms: number } | undefined}
+   */
+  work
+
+  /**
+   * The message groups that it has got on this connection.
+   * @type {Set<string>}
+   */
+  groups = new Set()
+
+  /** AMQP: the name of its last temporary queue. */
+  temporaryQueue = ''
+
+  /**
+   * The consumer tag of each subscription.
+   * @type {string[]}
+   */
+  tags = []
+
+  /**
+   * @param {import('./types.js').Broker} broker
+   * @param {string} name
+   * @param {import('../services/types.js').Service} service
+   * @param {import('../services/types.js').Owner} owner
    */
   constructor(broker, name, service, owner) {
     super(broker, owner.vhost, name)
@@ -104,7 +153,10 @@ export class QueueInstance extends Sender {
     }))
   }
 
-  /** Ends it for good, and tells the user why. @param {string} reason */
+  /**
+   * Ends it for good, and tells the user why.
+   * @param {string} reason
+   */
   fail(reason) {
     this.isWanted = false
     this.end('crashed')
@@ -112,7 +164,10 @@ export class QueueInstance extends Sender {
     this.#owner.changed()
   }
 
-  /** @param {import('./types.js').Connection} connection @param {() => boolean} isCurrent */
+  /**
+   * @param {import('./types.js').Connection} connection
+   * @param {() => boolean} isCurrent
+   */
   async opened(connection, isCurrent) {
     const { broker, name } = this
     this.isFinished = false
@@ -178,7 +233,10 @@ export class QueueInstance extends Sender {
     return true
   }
 
-  /** Settles its oldest message for the user. @param {Outcome} outcome */
+  /**
+   * Settles its oldest message for the user.
+   * @param {Outcome} outcome
+   */
   settle(outcome) {
     const [delivery] = this.held
     if (!delivery || this.#isBusy) return
@@ -189,7 +247,10 @@ export class QueueInstance extends Sender {
     this.#finish(delivery, outcome)
   }
 
-  /** @param {Received} message @param {number} subscription */
+  /**
+   * @param {Received} message
+   * @param {number} subscription
+   */
   #take(message, subscription) {
     if (this.held.length === HELD_MAX) return this.fail(t('build.holdsTooMany', { name: this.name, max: HELD_MAX }))
     const delivery = { ...deliveryOf(message), subscription }
@@ -224,7 +285,10 @@ export class QueueInstance extends Sender {
     this.#continue()
   }
 
-  /** @param {Delivery} delivery @returns {import('../services/types.js').Incoming} */
+  /**
+   * @param {Delivery} delivery
+   * @returns {import('../services/types.js').Incoming}
+   */
   #incoming(delivery) {
     const { broker, service } = this
     const message = /** @type {Received} */ (this.#received.get(delivery))
@@ -238,7 +302,10 @@ export class QueueInstance extends Sender {
     }
     // The way back from a retry queue replaces it.
     const routingKey = broker === 'rabbitmq' ? String(headers.tabmq_routing_key ?? message.routingKey) : ''
-    /** @param {string} queue @param {number} attempt */
+    /**
+     * @param {string} queue
+     * @param {number} attempt
+     */
     const retry = (queue, attempt) => {
       const kept = {
         tabmq_routing_key: routingKey,
@@ -278,7 +345,11 @@ export class QueueInstance extends Sender {
     return incoming
   }
 
-  /** True if ActiveMQ makes a dead letter of it. It discards any other rejected message. @param {Delivery} delivery @param {number} input */
+  /**
+   * True if ActiveMQ makes a dead letter of it. It discards any other rejected message.
+   * @param {Delivery} delivery
+   * @param {number} input
+   */
   #keepsRejected(delivery, input) {
     const { inputs, options } = this.service
     const isPersistent = this.broker === 'activemq' && this.#received.get(delivery)?.headers.persistent === 'true'
@@ -290,7 +361,10 @@ export class QueueInstance extends Sender {
     if (this.#rejects.length > REJECTS.max) this.fail(t('service.rejectsAgain', { name: this.name }))
   }
 
-  /** @param {Delivery} delivery @param {Received} message */
+  /**
+   * @param {Delivery} delivery
+   * @param {Received} message
+   */
   #succeed(delivery, message) {
     if (delivery.outcome) return
     const { reply } = this.service.options
@@ -302,7 +376,10 @@ export class QueueInstance extends Sender {
     this.#finish(delivery, 'ack')
   }
 
-  /** @param {Delivery} delivery its oldest, unless that was lost with the connection @param {Outcome} outcome */
+  /**
+   * @param {Delivery} delivery its oldest, unless that was lost with the connection
+   * @param {Outcome} outcome
+   */
   #finish(delivery, outcome) {
     if (delivery.outcome) return
     const isAuto = this.service.options.ack === 'auto'

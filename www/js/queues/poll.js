@@ -4,7 +4,10 @@ import { resumePlay } from './resume.js'
 import { server } from './server.js'
 
 const EVERY_MS = 1000
-/** The shortest rest between two requests, in ms. After a slow answer, the rest is several times as long as the answer took. */
+/**
+ * The shortest rest between two requests, in ms. After a slow answer, the rest is several times as long as the answer
+ * took.
+ */
 const REST_MS = 100
 const REST_FACTOR = 4
 /** A value whose successor takes longer than this, in ms, is only the last known. */
@@ -15,15 +18,23 @@ export class Poll {
   #host
   #load
   #beforeResume
-  /** When the request under way began; 0 without one. */ #askedAt = 0
+  /** When the request under way began; 0 without one. */
+  #askedAt = 0
   #restsUntil = 0
   #timer = 0
   #isWanted = false
-  /** Counts the calls of `restart`, so that an answer about the earlier subject is dropped. */ #subject = 0
+  /** Counts the calls of `restart`, so that an answer about the earlier subject is dropped. */
+  #subject = 0
   #json = ''
   #loadedAt = 0
-  /** @type {Value | null} */ value = null
-  /** Of the last request. @type {(Error & { status?: number }) | null} */ error = null
+  /** @type {Value | null} */
+  value = null
+
+  /**
+   * Of the last request.
+   * @type {(Error & { status?: number }) | null}
+   */
+  error = null
 
   /**
    * @param {import('../kit/view.js').View} host
@@ -56,7 +67,10 @@ export class Poll {
     open()
   }
 
-  /** For `lastKnown`; null while the value is current. @returns {import('../state/sources.js').Silence | null} */
+  /**
+   * For `lastKnown`; null while the value is current.
+   * @returns {import('../state/sources.js').Silence | null}
+   */
   get silence() {
     const isLate = this.#askedAt && performance.now() - this.#askedAt > PATIENCE_MS
     const isSilent = this.value && (!server.isUp || this.error || isLate)

@@ -1,4 +1,5 @@
-// A client that sends messages and matches their replies: the one behind Play's form, and the base of a service's instance.
+// A client that sends messages and matches their replies: the one behind Play's form, and the base of a service's
+// instance.
 import { t } from '../i18n/index.js'
 import { Client, changes, deliveryOf } from './client.js'
 import { TAB } from './server.js'
@@ -8,7 +9,8 @@ import { TAB } from './server.js'
  * @typedef {import('./types.js').Connection} Connection
  * @typedef {import('../views/picture/queues/types.js').Delivery} Delivery
  * @typedef {import('../views/picture/queues/types.js').Sent} Sent
- * @typedef {{ sent: Sent, correlationId: string, isGivenUp: boolean }} Call a request. isGivenUp: no reply can come any more
+ * @typedef {{ sent: Sent, correlationId: string, isGivenUp: boolean }} Call a request. isGivenUp: no reply can come any
+ *   more
  */
 
 /** The most requests whose replies are still matched. */
@@ -16,12 +18,32 @@ const CALLS_MAX = 1000
 const LOG_MAX = 50
 
 export class Sender extends Client {
-  /** The value for `reply_to`, once it consumes replies on this connection. @type {Promise<string> | null} */ #replyTo =
-    null
-  /** Keeps the order of messages that wait for the connection. @type {Promise<unknown>} */ #turn = Promise.resolve()
+  /**
+   * The value for `reply_to`, once it consumes replies on this connection.
+   * @type {Promise<string> | null}
+   */
+  #replyTo = null
+
+  /**
+   * Keeps the order of messages that wait for the connection.
+   * @type {Promise<unknown>}
+   */
+  #turn = Promise.resolve()
+
   #requests = 0
-  /** The oldest first. @type {Call[]} */ calls = []
-  /** What came to its reply queue, the oldest first. @type {Delivery[]} */ log = []
+
+  /**
+   * The oldest first.
+   * @type {Call[]}
+   */
+  calls = []
+
+  /**
+   * What came to its reply queue, the oldest first.
+   * @type {Delivery[]}
+   */
+  log = []
+
   sent = 0
   unconfirmed = 0
 
@@ -41,7 +63,8 @@ export class Sender extends Client {
 
   /**
    * Connects if it must, and resolves with the confirm.
-   * @param {Message} message @param {{ connected?: () => unknown, sending?: (sent: Sent) => void }} [hooks] `connected`
+   * @param {Message} message
+   * @param {{ connected?: () => unknown, sending?: (sent: Sent) => void }} [hooks] `connected`
    *   is awaited when the connection is open, and `sending` is called right before the message is written
    */
   async send(message, { connected, sending } = {}) {
@@ -62,7 +85,12 @@ export class Sender extends Client {
     ).confirm
   }
 
-  /** @param {Connection} connection @param {Message} message @param {string | undefined} replyTo @param {(sent: Sent) => void} [sending] */
+  /**
+   * @param {Connection} connection
+   * @param {Message} message
+   * @param {string | undefined} replyTo
+   * @param {(sent: Sent) => void} [sending]
+   */
   async #write(connection, message, replyTo, sending) {
     const { text, awaitsReply } = message
     const [key, headers] = 'to' in message ? [message.to.name, message.properties] : [message.key, message.headers]
@@ -88,7 +116,10 @@ export class Sender extends Client {
     }
   }
 
-  /** @param {Connection} connection @param {import('./types.js').Received} message */
+  /**
+   * @param {Connection} connection
+   * @param {import('./types.js').Received} message
+   */
   #answered(connection, message) {
     if (connection !== this.connection) return
     /** @type {Delivery} */

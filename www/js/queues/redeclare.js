@@ -6,7 +6,12 @@ import { clientsOf } from './clients.js'
 import { getExact } from './exact-api.js'
 import { path, server } from './server.js'
 
-/** Refuses a queue that has messages, or consumers of a program. @param {string} vhost @param {string} name @param {object} given its new arguments */
+/**
+ * Refuses a queue that has messages, or consumers of a program.
+ * @param {string} vhost
+ * @param {string} name
+ * @param {object} given its new arguments
+ */
 export async function redeclare(vhost, name, given) {
   const [system, address] = [clientsOf('rabbitmq').system(vhost), path`queues/${vhost}/${name}`]
   async function checkIdle() {

@@ -1,6 +1,11 @@
 // Which bindings take a routing key. It needs no browser.
 
-/** True if a binding's key takes a routing key. Headers are not looked at. @param {string} type of the exchange @param {string} pattern @param {string} key */
+/**
+ * True if a binding's key takes a routing key. Headers are not looked at.
+ * @param {string} type of the exchange
+ * @param {string} pattern
+ * @param {string} key
+ */
 export function takes(type, pattern, key) {
   if (type !== 'topic') return type !== 'direct' || pattern === key
   const words = key ? key.split('.') : []

@@ -1,4 +1,5 @@
-// The virtual host `/` also has Kafka's topics and ActiveMQ's destinations. RabbitMQ's Play shows them only if it uses them.
+// The virtual host `/` also has Kafka's topics and ActiveMQ's destinations. RabbitMQ's Play shows them only if it uses
+// them.
 import { clientsOf } from './clients.js'
 import { VHOST } from './jms/destination.js'
 
@@ -7,7 +8,11 @@ import { VHOST } from './jms/destination.js'
 /** Queues that only a client of JMS makes. An earlier release made `cafe.orders` without noting it. */
 const OF_JMS = /^(subscription:\/\/|temp-(queue|topic):\/\/|ActiveMQ\.|cafe\.orders$)/
 
-/** @param {Scene} scene of a virtual host @param {string} vhost @returns {Scene} */
+/**
+ * @param {Scene} scene of a virtual host
+ * @param {string} vhost
+ * @returns {Scene}
+ */
 export function withoutOtherBrokers(scene, vhost) {
   if (vhost !== VHOST) return scene
   const ofPlay = new Set(clientsOf('activemq').destinations.flatMap(({ kind, name }) => (kind === 'queue' ? name : [])))

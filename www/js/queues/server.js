@@ -1,5 +1,5 @@
-// The queue server of the open cluster, for all views of queues. It starts with the first of them, but in a cluster of an
-// app or a test that has no queues only when the user asks.
+// The queue server of the open cluster, for all views of queues. It starts with the first of them, but in a cluster of
+// an app or a test that has no queues only when the user asks.
 import { openQueues } from '../../sdk/amqp.js'
 import { app } from '../app.js'
 import { host } from '../host.js'
@@ -16,13 +16,20 @@ export const JOURNAL = '__queues'
 /** Tells this tab's connections and consumers from those of other tabs. */
 export const TAB = Math.random().toString(36).slice(2, 6)
 
-/** The path of the management API with these names: path`queues/${vhost}/${name}`. @param {TemplateStringsArray} parts @param {string[]} names */
+/**
+ * The path of the management API with these names: path`queues/${vhost}/${name}`.
+ * @param {TemplateStringsArray} parts
+ * @param {string[]} names
+ */
 export const path = (parts, ...names) => String.raw(parts, ...names.map(encodeURIComponent))
 
 class Server extends Notifier {
-  /** @type {Promise<Queues> | null} */ #opening = null
-  /** @type {Queues | null} */ queues = null
-  /** Why it could not be opened. */ #failure = ''
+  /** @type {Promise<Queues> | null} */
+  #opening = null
+  /** @type {Queues | null} */
+  queues = null
+  /** Why it could not be opened. */
+  #failure = ''
 
   get reason() {
     return this.queues?.reason ?? this.#failure
@@ -85,8 +92,11 @@ class Server extends Notifier {
 
   /**
    * Calls the management API, and resolves with the answer's body. A refusal is an error with the answer's `status`.
-   * @template [Body=unknown] @param {'GET' | 'PUT' | 'POST' | 'DELETE'} method @param {string} path after `/api/`
-   * @param {object} [given] @returns {Promise<Body>}
+   * @template [Body=unknown]
+   * @param {'GET' | 'PUT' | 'POST' | 'DELETE'} method
+   * @param {string} path after `/api/`
+   * @param {object} [given]
+   * @returns {Promise<Body>}
    */
   async api(method, path, given) {
     const queues = await this.open()

@@ -1,4 +1,5 @@
-// Checks a setup (types.d.ts) that comes from a link, a preset or localStorage, and fills in its defaults. It needs no cluster.
+// Checks a setup (types.d.ts) that comes from a link, a preset or localStorage, and fills in its defaults. It needs no
+// cluster.
 import { t } from '../i18n/index.js'
 import { checkServices } from '../services/check.js'
 import {
@@ -30,13 +31,19 @@ export { ARRAY_HEADERS, LIMITS, RESERVED_PROPERTIES, SetupError, byteLength, isP
  * @typedef {import('./types.js').Broker} Broker
  * @typedef {import('./types.js').Setups} Setups
  */
-/** @template Value @typedef {import('../services/checks.js').Check<Value>} Check */
+/**
+ * @template Value
+ * @typedef {import('../services/checks.js').Check<Value>} Check
+ */
 
 export const DEFAULT_VHOST = 'play'
 
 const message = { text: or(text(LIMITS.textBytes), ''), ...SENDING }
 
-/** @template Message @param {Check<Message>} message */
+/**
+ * @template Message
+ * @param {Check<Message>} message
+ */
 const partsOf = (message) => ({
   message,
   form: { composer: optional(message), samples: list(message, LIMITS.samples) },
@@ -107,8 +114,12 @@ const SETUPS = {
 
 /**
  * Returns a copy with all defaults. The queue server checks the meaning of arguments and selectors later.
- * @template {Broker} Name @param {Name} broker @param {unknown} given @param {string} [place] its name in errors
- * @returns {Setups[Name]} @throws {SetupError}
+ * @template {Broker} Name
+ * @param {Name} broker
+ * @param {unknown} given
+ * @param {string} [place] its name in errors
+ * @returns {Setups[Name]}
+ * @throws {SetupError}
  */
 export function checkSetup(broker, given, place = broker) {
   const { services, consumers, producers, ...rest } = object(given, place)

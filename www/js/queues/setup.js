@@ -29,12 +29,18 @@ const NOT_TEXT = 'Not UTF-8, base64 is: '
 const BROKERS_OWN = { queue: /^(ActiveMQ\.DLQ$|amq\.gen-)/, topic: /^ActiveMQ\.Advisory\./ }
 const NAMES_CHARS = 300
 
-/** @param {string} vhost @returns {Promise<Scene>} */
+/**
+ * @param {string} vhost
+ * @returns {Promise<Scene>}
+ */
 const rabbitScene = async (vhost) => withoutOtherBrokers(await getExact(path`tabmq/scene/${vhost}?messages=0`), vhost)
 /** @returns {Promise<Scene>} */
 const jmsScene = () => server.api('GET', 'tabmq/jms/scene?messages=0')
 
-/** @param {Broker} broker @param {string} vhost */
+/**
+ * @param {Broker} broker
+ * @param {string} vhost
+ */
 function clientsIn(broker, vhost) {
   const [clients, forms] = [clientsOf(broker), formsOf(broker)]
   const { composer, samples } = forms.of(vhost)
@@ -48,9 +54,12 @@ function clientsIn(broker, vhost) {
 /**
  * The setups that have anything in them: for RabbitMQ one for each virtual host, the shown one first.
  * It starts no queue server in a cluster without queues.
- * @template {Broker} Name @param {Name} broker @param {Warn} [warn] is told what the setups lack or have changed
+ * @template {Broker} Name
+ * @param {Name} broker
+ * @param {Warn} [warn] is told what the setups lack or have changed
  * @param {string} [only] the one virtual host to describe
- * @returns {Promise<Setups[Name][]>} @throws {SetupError} beyond a limit
+ * @returns {Promise<Setups[Name][]>}
+ * @throws {SetupError} beyond a limit
  */
 export async function describe(broker, warn = () => {}, only = '') {
   if (server.absence || server.waitsForUser || !(server.queues || app.store.model.topics.has(JOURNAL))) return []
@@ -58,7 +67,10 @@ export async function describe(broker, warn = () => {}, only = '') {
   return described.map((setup) => checkSetup(broker, setup))
 }
 
-/** @param {Warn} warn @param {string} only */
+/**
+ * @param {Warn} warn
+ * @param {string} only
+ */
 async function describeVhosts(warn, only) {
   /** @type {{ name: string }[]} */
   const vhosts = await server.api('GET', 'vhosts')
@@ -74,20 +86,30 @@ async function describeVhosts(warn, only) {
   )
 }
 
-/** True if the management API, or a browser without exact JSON, has changed this value. @param {unknown} value @returns {boolean} */
+/**
+ * True if the management API, or a browser without exact JSON, has changed this value.
+ * @param {unknown} value
+ * @returns {boolean}
+ */
 function isInexact(value) {
   if (typeof value === 'string') return value.startsWith(NOT_TEXT)
   if (typeof value === 'number') return !Number.isSafeInteger(value) && fitsLong(String(value))
   return typeof value === 'object' && !isLong(value) && Object.values(value ?? {}).some(isInexact)
 }
 
-/** Such as `id (events → audit)`. @param {{ name?: string, source?: string, destination?: string, arguments: object }} entry */
+/**
+ * Such as `id (events → audit)`.
+ * @param {{ name?: string, source?: string, destination?: string, arguments: object }} entry
+ */
 const inexactArguments = ({ name, source, destination, arguments: given }) =>
   Object.entries(given ?? {}).flatMap(([key, value]) =>
     isInexact(value) ? `${key} (${name ?? `${source} → ${destination}`})` : [],
   )
 
-/** @param {string} vhost @param {Warn} warn */
+/**
+ * @param {string} vhost
+ * @param {Warn} warn
+ */
 async function describeVhost(vhost, warn) {
   /** @type {import('./types.js').Definitions} */
   const all = await getExact(path`definitions/${vhost}`)
@@ -126,7 +148,9 @@ async function describeVhost(vhost, warn) {
 /**
  * The service that would continue a durable subscription as it is; null if STOMP can't ask for that, since any other
  * request would empty it. It acks by hand, because the messages may be those of somebody's program.
- * @param {Scene['queues'][number]} queue @param {string} name @returns {import('../services/types.js').Draft & { name: string } | null}
+ * @param {Scene['queues'][number]} queue
+ * @param {string} name
+ * @returns {import('../services/types.js').Draft & { name: string } | null}
  */
 export function subscriberOf({ subscription, arguments: given }, name) {
   const isSame = !('x-jms-no-local' in given) && String(given['x-jms-selector'] ?? CONVERTING).startsWith(CONVERTING)
@@ -137,7 +161,11 @@ export function subscriberOf({ subscription, arguments: given }, name) {
   return { name, inputs: [{ kind: 'topic', name: subscription.topics[0] }], options }
 }
 
-/** True if this consumer reads that queue or durable subscription. @param {import('./types.js').Subscription} setup @param {Scene['queues'][number]} queue */
+/**
+ * True if this consumer reads that queue or durable subscription.
+ * @param {import('./types.js').Subscription} setup
+ * @param {Scene['queues'][number]} queue
+ */
 export const readsDestination = (setup, { name, subscription }) =>
   'from' in setup &&
   (subscription
@@ -169,7 +197,8 @@ async function describeDestinations() {
 
 /**
  * Adds a setup to what is there, and starts its clients. Each replaces the client of the same name.
- * @param {Broker} broker @param {unknown} given
+ * @param {Broker} broker
+ * @param {unknown} given
  * @param {{ replace?: boolean }} [options] replace: first deletes the page's clients and all that Play shows of the
  *   virtual host, or of ActiveMQ. Streams stay, since they are Kafka's topics.
  * @throws {SetupError} before anything is changed
@@ -197,7 +226,10 @@ export async function apply(broker, given, { replace = false } = {}) {
   clients.save()
 }
 
-/** @param {Setups['rabbitmq']} setup @param {boolean} replace */
+/**
+ * @param {Setups['rabbitmq']} setup
+ * @param {boolean} replace
+ */
 async function declareVhost({ vhost, definitions }, replace) {
   /** @type {{ name: string }[]} */
   const vhosts = await server.api('GET', 'vhosts')
@@ -211,7 +243,10 @@ async function declareVhost({ vhost, definitions }, replace) {
   await server.api('POST', path`definitions/${vhost}`, definitions)
 }
 
-/** @param {Setups['activemq']} setup @param {boolean} replace */
+/**
+ * @param {Setups['activemq']} setup
+ * @param {boolean} replace
+ */
 async function declareDestinations({ queues, topics, services }, replace) {
   const clients = clientsOf('activemq')
   if (replace) {
@@ -233,7 +268,10 @@ async function declareDestinations({ queues, topics, services }, replace) {
   await Promise.all(destinations.map(({ kind, name }) => server.api('PUT', path`tabmq/jms/${kind}s/${name}`)))
 }
 
-/** @param {string} vhost @param {Scene['queues']} queues */
+/**
+ * @param {string} vhost
+ * @param {Scene['queues']} queues
+ */
 async function deleteQueues(vhost, queues) {
   // An exclusive queue goes with its connection.
   const lasting = queues.filter(({ type, exclusive }) => type !== 'stream' && !exclusive)

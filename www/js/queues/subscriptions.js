@@ -9,7 +9,12 @@ import { asText } from '../services/messages.js'
  * @typedef {import('./types.js').Destination} Destination
  */
 
-/** One for each input, except that all exchanges share a temporary queue. @param {Broker} broker @param {Service} service @returns {Subscription[]} */
+/**
+ * One for each input, except that all exchanges share a temporary queue.
+ * @param {Broker} broker
+ * @param {Service} service
+ * @returns {Subscription[]}
+ */
 export function subscriptionsOf(broker, { inputs, options: { prefetch, ack, selector = '', durable = null } }) {
   if (broker === 'activemq')
     return /** @type {Destination[]} */ (inputs).map((from) => ({
@@ -28,7 +33,12 @@ export function subscriptionsOf(broker, { inputs, options: { prefetch, ack, sele
   return queues.length === inputs.length ? queues : [...queues, { prefetch, ack, queue: null, bindings }]
 }
 
-/** The index of the input by which a message has come. @param {Service} service @param {Subscription} subscription @param {import('./types.js').Received} message */
+/**
+ * The index of the input by which a message has come.
+ * @param {Service} service
+ * @param {Subscription} subscription
+ * @param {import('./types.js').Received} message
+ */
 export function inputOf({ inputs }, subscription, { exchange }) {
   if ('from' in subscription) return inputs.indexOf(subscription.from)
   const [kind, name] = subscription.queue === null ? ['exchange', exchange] : ['queue', subscription.queue]
@@ -38,8 +48,11 @@ export function inputOf({ inputs }, subscription, { exchange }) {
 }
 
 /**
- * @param {Broker} broker @param {Service} service @param {import('../services/types.js').Place} output
- * @param {import('../services/types.js').Outgoing} message @returns {import('./types.js').Message}
+ * @param {Broker} broker
+ * @param {Service} service
+ * @param {import('../services/types.js').Place} output
+ * @param {import('../services/types.js').Outgoing} message
+ * @returns {import('./types.js').Message}
  */
 export function messageTo(broker, { inputs, options }, { kind, name, routingKey = '' }, message) {
   const { persistent, awaitsReply, replyTo } = options

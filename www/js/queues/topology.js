@@ -21,7 +21,10 @@ function heldBy({ jms }, subscription) {
   return { output: { kind, name }, waitsIn: delayPlaceOf(jms ? 'activemq' : 'rabbitmq', { kind, name }, ms) }
 }
 
-/** What each input of an instance reads. A temporary subscription ends with its connection. @param {Instance} instance */
+/**
+ * What each input of an instance reads. A temporary subscription ends with its connection.
+ * @param {Instance} instance
+ */
 export const readsOf = ({ service, temporaryQueue, tag }) =>
   service.inputs.map(({ kind, name }) => {
     if (kind !== 'topic') return `queue:${kind === 'queue' ? name : temporaryQueue}:`
@@ -35,7 +38,8 @@ export const readsOf = ({ service, temporaryQueue, tag }) =>
  * @param {string | undefined} key undefined if it is not known
  */
 function routed({ exchanges, bindings }, first, key) {
-  /** @type {Set<string>} */ const queues = new Set()
+  /** @type {Set<string>} */
+  const queues = new Set()
   const reached = new Set([first])
   for (const name of reached) {
     const { type = '', alternate_exchange: alternate } = exchanges.find((one) => one.name === name) ?? {}

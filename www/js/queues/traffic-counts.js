@@ -19,29 +19,45 @@ const [BUSY_RATE, BUSY_EVERY_MS] = [1000, 2000]
 /** Each point of the chart has two values for each of these. */
 const FAMILIES = /** @type {const} */ (['amqp', 'jms', 'all'])
 
-/** The name of a flow's count in `rates`. @param {CountedClient} client @param {Flow} flow */
+/**
+ * The name of a flow's count in `rates`.
+ * @param {CountedClient} client
+ * @param {Flow} flow
+ */
 export const keyOf = (client, { exchange, name }) => JSON.stringify([client.id, exchange, name])
 
 /** @param {Flow} flow */
 export const totalOf = ({ exchange, counts }) => (exchange === null ? counts.delivered : counts.published)
 
-/** True for one of ActiveMQ's clients. @param {{ jms: boolean }} client */
+/**
+ * True for one of ActiveMQ's clients.
+ * @param {{ jms: boolean }} client
+ */
 export const isJms = ({ jms }) => jms
 
 /** @returns {Promise<AllCounts>} */
 export const askCounts = () => server.api('GET', 'tabmq/traffic/counts')
 
 class Counts extends Watched {
-  /** @type {AllCounts | null} */ value = null
+  /** @type {AllCounts | null} */
+  value = null
   rates = new Rates({ startsAtZero: true })
-  /** On the page's clock. */ #loadedAt = 0
+  /** On the page's clock. */
+  #loadedAt = 0
 
-  /** For `lastKnown`; null while the value is current. @returns {import('../state/sources.js').Silence | null} */
+  /**
+   * For `lastKnown`; null while the value is current.
+   * @returns {import('../state/sources.js').Silence | null}
+   */
   get silence() {
     return this.value && (!server.isUp || this.error) ? { since: this.#loadedAt, why: 'queues', params: {} } : null
   }
 
-  /** The rates of publishes and of deliveries. @param {(typeof FAMILIES)[number]} family @param {number} seconds */
+  /**
+   * The rates of publishes and of deliveries.
+   * @param {(typeof FAMILIES)[number]} family
+   * @param {number} seconds
+   */
   chart(family, seconds) {
     const first = FAMILIES.indexOf(family) * 2
     return this.rates.chart(seconds, [first, first + 1])
@@ -50,7 +66,8 @@ class Counts extends Watched {
   async ask() {
     const value = await askCounts()
     if (value.began_at !== this.value?.began_at) this.rates.restart()
-    /** @type {Map<string, number>} */ const counts = new Map()
+    /** @type {Map<string, number>} */
+    const counts = new Map()
     for (const family of /** @type {const} */ (['amqp', 'jms']))
       counts.set(`${family} published`, value[family].published).set(`${family} delivered`, value[family].delivered)
     for (const client of value.clients) {

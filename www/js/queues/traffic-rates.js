@@ -7,18 +7,30 @@ const POINTS_MAX = 600
 const AXIS_MIN_MS = 10_000
 
 export class Rates {
-  /** Oldest first. @type {{ at: number, counts: Map<string, number> }[]} */ #samples = []
-  /** @type {{ at: number, values: (number | null)[] }[]} */ #points = []
+  /**
+   * Oldest first.
+   * @type {{ at: number, counts: Map<string, number> }[]}
+   */
+  #samples = []
+
+  /** @type {{ at: number, values: (number | null)[] }[]} */
+  #points = []
   #startsAtZero
   #spanMinMs
 
-  /** @param {{ startsAtZero: boolean, spanMinMs?: number }} options startsAtZero: a new count was 0 before, and not merely unknown */
+  /**
+   * @param {{ startsAtZero: boolean, spanMinMs?: number }} options startsAtZero: a new count was 0 before, and not
+   *   merely unknown
+   */
   constructor({ startsAtZero, spanMinMs = 0 }) {
     this.#spanMinMs = spanMinMs
     this.#startsAtZero = startsAtZero
   }
 
-  /** @param {number} at ms @param {Map<string, number>} counts */
+  /**
+   * @param {number} at ms
+   * @param {Map<string, number>} counts
+   */
   take(at, counts) {
     const last = this.#samples.at(-1)?.at ?? -Infinity
     // Nobody has watched in between, or the clock was set back.
@@ -35,7 +47,10 @@ export class Rates {
     this.#samples = []
   }
 
-  /** Per second, of these counts together. Null until the samples span more than `spanMinMs`. @param {string[]} keys */
+  /**
+   * Per second, of these counts together. Null until the samples span more than `spanMinMs`.
+   * @param {string[]} keys
+   */
   of(keys) {
     const last = this.#samples.at(-1)
     if (!last || last.at - this.#samples[0].at <= this.#spanMinMs) return null
@@ -48,7 +63,10 @@ export class Rates {
     return sum
   }
 
-  /** Adds a point to the chart, at the time of the last sample. Null leaves a gap. @param {(number | null)[]} values */
+  /**
+   * Adds a point to the chart, at the time of the last sample. Null leaves a gap.
+   * @param {(number | null)[]} values
+   */
   plot(values) {
     const at = this.#samples.at(-1)?.at
     if (at === undefined || at === this.#points.at(-1)?.at) return
@@ -57,7 +75,8 @@ export class Rates {
 
   /**
    * The last seconds as `<tabmq-chart>` takes them. The time axis grows to that length.
-   * @param {number} seconds @param {number[]} series which of each point's values
+   * @param {number} seconds
+   * @param {number[]} series which of each point's values
    */
   chart(seconds, series) {
     const to = this.#points.at(-1)?.at ?? Date.now()

@@ -1,4 +1,5 @@
-// The answers of `GET /api/tabmq/traffic/…` (src/queues/management/page/traffic.rs). Times are in ms since the Unix epoch.
+// The answers of `GET /api/tabmq/traffic/…` (src/queues/management/page/traffic.rs). Times are in ms since the Unix
+// epoch.
 import type { DeathReason, TraceEvent } from '../../sdk/amqp.js'
 
 /** A string, or the bytes of one that is not UTF-8. */

@@ -11,15 +11,24 @@ export class Watched extends Notifier {
   #watchers = 0
   #timer = 0
   #isAsking = false
-  /** True once the server has answered. */ isLoaded = false
-  /** Of the last request. @type {Error | null} */ error = null
+  /** True once the server has answered. */
+  isLoaded = false
+
+  /**
+   * Of the last request.
+   * @type {Error | null}
+   */
+  error = null
 
   /** @abstract Asks once, and resolves with the time until the next request, in ms. */
   async ask() {
     return REST_MAX_MS
   }
 
-  /** @param {() => void} listener @returns {() => void} ends the watch */
+  /**
+   * @param {() => void} listener
+   * @returns {() => void} ends the watch
+   */
   watch(listener) {
     const ends = [this.onChange(listener), server.onChange(listener)]
     if (++this.#watchers === 1 && !this.#isAsking) this.#after(0)
@@ -57,7 +66,8 @@ export class Watched extends Notifier {
 const OWN_SUFFIX = new RegExp(`-${TAB}(\\.\\d+)?$`)
 
 /**
- * Shortens a client's name: an address to the client's end, and a name of this tab's clients to what the user has typed.
+ * Shortens a client's name: an address to the client's end, and a name of this tab's clients to what the user has
+ * typed.
  * @param {import('./traffic-types.js').Client | null | undefined} client
  */
 export function shortenName(client) {

@@ -20,9 +20,20 @@ const EVERY_MS = 400
 const BUSY_EVERY_MS = 1500
 
 class Traffic extends Watched {
-  /** Of the running server. @type {Map<number, Recorded>} */ #current = new Map()
-  /** Of servers that have ended, oldest first. @type {Map<number, Recorded>} */ #earlier = new Map()
-  /** @type {Recorded[]} */ #recent = []
+  /**
+   * Of the running server.
+   * @type {Map<number, Recorded>}
+   */
+  #current = new Map()
+
+  /**
+   * Of servers that have ended, oldest first.
+   * @type {Map<number, Recorded>}
+   */
+  #earlier = new Map()
+
+  /** @type {Recorded[]} */
+  #recent = []
   #beganAt = 0
   #version = 0
   #needsRefill = false
@@ -43,7 +54,9 @@ class Traffic extends Watched {
 
   /**
    * One message, with as much of its body as is recorded. Null if nothing is known of it.
-   * @param {string} vhost @param {number} id @returns {Promise<Recorded | null>}
+   * @param {string} vhost
+   * @param {number} id
+   * @returns {Promise<Recorded | null>}
    */
   async find(vhost, id) {
     let found
@@ -91,7 +104,11 @@ class Traffic extends Watched {
     return this.#isCut ? BUSY_EVERY_MS : EVERY_MS
   }
 
-  /** A stored message keeps its id through a restart, so its history goes on. @param {Recorded} message @returns {Recorded} */
+  /**
+   * A stored message keeps its id through a restart, so its history goes on.
+   * @param {Recorded} message
+   * @returns {Recorded}
+   */
   #joined(message) {
     shortenName(message.origin?.sender)
     for (const step of message.steps) if ('client' in step) shortenName(step.client)
@@ -111,7 +128,8 @@ class Traffic extends Watched {
   #end() {
     ;[this.#version, this.#beganAt, this.#needsRefill, this.isPartial] = [0, 0, false, false]
     if (!this.#current.size) return
-    /** @type {Step} */ const restarted = { type: 'restarted', at: Date.now() }
+    /** @type {Step} */
+    const restarted = { type: 'restarted', at: Date.now() }
     /** @type {(message: Recorded) => [number, Recorded]} */
     const ended = (message) => [
       message.id,
@@ -135,13 +153,15 @@ class Traffic extends Watched {
 export const traffic = new Traffic()
 
 /**
- * The steps of a message after its routing, and what is missing: its `beginning`, some `steps` in the middle, those around
- * a `restart` of the server, or its `end`.
- * @param {Recorded} message @returns {{ steps: Step[], isComplete: boolean, gaps: Gap[] }}
+ * The steps of a message after its routing, and what is missing: its `beginning`, some `steps` in the middle, those
+ * around a `restart` of the server, or its `end`.
+ * @param {Recorded} message
+ * @returns {{ steps: Step[], isComplete: boolean, gaps: Gap[] }}
  */
 export function historyOf(message) {
   const { origin, steps } = message
-  /** @type {Gap[]} */ const gaps = []
+  /** @type {Gap[]} */
+  const gaps = []
   if (!origin) gaps.push('beginning')
   if (message.steps_omitted) gaps.push('steps')
   if (steps.some(({ type }) => type === 'restarted')) gaps.push('restart')
@@ -149,11 +169,15 @@ export function historyOf(message) {
   return { steps, isComplete: !gaps.length, gaps }
 }
 
-/** True if a message has left all its queues, so that nothing more can happen to it. @param {Recorded} message */
+/**
+ * True if a message has left all its queues, so that nothing more can happen to it.
+ * @param {Recorded} message
+ */
 function isFinished({ origin, steps }) {
   if (origin?.delayed) return steps.some(({ type }) => type === 'became' || type === 'dropped')
   if (origin && origin.queue_count > origin.queues.length) return false
-  /** @type {Map<string, Step | null>} */ const last = new Map(origin?.queues.map((queue) => [queue, null]))
+  /** @type {Map<string, Step | null>} */
+  const last = new Map(origin?.queues.map((queue) => [queue, null]))
   for (const step of steps) if (step.queue) last.set(step.queue, step)
   if (!origin && !last.size) return false
   const isMoved = last.size === 1 && steps.at(-1)?.type === 'became'

@@ -14,7 +14,10 @@ export interface MessageBase {
   bytes?: Uint8Array
   /** Default: true. */
   persistent: boolean
-  /** The sender consumes from a temporary queue of its own, names it in `reply_to`, and matches replies by `correlation_id`. Default: false. */
+  /**
+   * The sender consumes from a temporary queue of its own, names it in `reply_to`, and matches replies by
+   * `correlation_id`. Default: false.
+   */
   awaitsReply: boolean
   /** A queue's name. It is not used with `awaitsReply`. Default: '', for none. */
   replyTo: string

@@ -5,7 +5,8 @@ import { path, server } from './server.js'
 
 export class WaitingQueues {
   #vhost
-  /** @type {Map<string, Promise<void>>} */ #declared = new Map()
+  /** @type {Map<string, Promise<void>>} */
+  #declared = new Map()
 
   /** @param {string} vhost */
   constructor(vhost) {
@@ -13,7 +14,8 @@ export class WaitingQueues {
   }
 
   /**
-   * Declares the queue for a delay, and then sends. After a failure it is declared again, since it may have been deleted.
+   * Declares the queue for a delay, and then sends. After a failure it is declared again, since it may have been
+   * deleted.
    * @param {Place} output
    * @param {number} ms
    * @param {() => Promise<unknown>} send

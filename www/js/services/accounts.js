@@ -1,4 +1,5 @@
-// Enters the reports of a system's instances into its ledger, together with what the broker says about routes and backlogs.
+// Enters the reports of a system's instances into its ledger, together with what the broker says about routes and
+// backlogs.
 import { Ledger } from './balance.js'
 
 /**
@@ -16,16 +17,36 @@ const MARKS_MAX = 30_000
 
 export class Accounts {
   #describe
-  /** What it enters at the next look. @type {((topologies: Topology[]) => void)[]} */ #told = []
+
+  /**
+   * What it enters at the next look.
+   * @type {((topologies: Topology[]) => void)[]}
+   */
+  #told = []
+
   #marks = 0
   #isDue = false
-  /** That of the last look, unless the system has been idle since. @type {Topology | null} */ #topology = null
-  /** The sources' ids whose messages it has seen being sent. @type {Set<string>} */ #series = new Set()
+
+  /**
+   * That of the last look, unless the system has been idle since.
+   * @type {Topology | null}
+   */
+  #topology = null
+
+  /**
+   * The sources' ids whose messages it has seen being sent.
+   * @type {Set<string>}
+   */
+  #series = new Set()
+
   #adopts
   ledger = new Ledger()
   isEnded = false
 
-  /** @param {() => Promise<Topology | null>} describe @param {{ adopts?: boolean }} [options] adopts: what was sent before it began counts, too */
+  /**
+   * @param {() => Promise<Topology | null>} describe
+   * @param {{ adopts?: boolean }} [options] adopts: what was sent before it began counts, too
+   */
   constructor(describe, { adopts = false } = {}) {
     this.#adopts = adopts
     this.#describe = describe
@@ -148,9 +169,10 @@ export class Accounts {
 }
 
 /**
- * The subscriptions that have certainly got a message and must acknowledge it; null if its routes are unknown. A result is
- * finished where no service reads it, while a source's message waits for its first reader.
- * @param {(import('./types.js').Reach | null)[]} reaches @param {boolean} isFirst
+ * The subscriptions that have certainly got a message and must acknowledge it; null if its routes are unknown. A result
+ * is finished where no service reads it, while a source's message waits for its first reader.
+ * @param {(import('./types.js').Reach | null)[]} reaches
+ * @param {boolean} isFirst
  */
 function awaited(reaches, isFirst) {
   const known = reaches.filter((one) => one !== null)

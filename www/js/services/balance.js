@@ -1,7 +1,8 @@
 // Follows each sent message, and all that comes of it, to its fate. It needs no cluster, and its memory is bounded.
 //
-// A message has a part for each route by which a subscription gets it. Reports come in any order, so a part may be settled
-// before the ledger has heard where it came from. When a broker moves a part, the parts at its destinations decide its fate.
+// A message has a part for each route by which a subscription gets it. Reports come in any order, so a part may be
+// settled before the ledger has heard where it came from. When a broker moves a part, the parts at its destinations
+// decide its fate.
 import { isFromOutside, remember } from './messages.js'
 import { OrderCheck } from './order.js'
 
@@ -9,8 +10,8 @@ import { OrderCheck } from './order.js'
  * @typedef {import('./types.js').Loss} Loss
  * @typedef {import('./types.js').Place} Place
  * @typedef {'completed' | 'deadLettered' | 'lost' | 'waiting' | 'unchecked'} Fate
- * @typedef {{ parent: Part | null, key: string, index: number, times: number }} Origin one send of the parent, which a repeat
- *   makes again. `key` is the parent's
+ * @typedef {{ parent: Part | null, key: string, index: number, times: number }} Origin one send of the parent, which a
+ *   repeat makes again. `key` is the parent's
  * @typedef {import('./types.js').Topology} Topology
  * @typedef {object} Part
  * @property {string} route
@@ -24,7 +25,8 @@ import { OrderCheck } from './order.js'
  * @property {number} completed
  * @property {number} deadLettered
  * @property {number} lost
- * @property {{ fate?: Fate, loss?: Loss, to?: Part[], count: number } | null} vanished what seems to have become of its copies
+ * @property {{ fate?: Fate, loss?: Loss, to?: Part[], count: number } | null} vanished what seems to have become of its
+ *   copies
  * @property {string[]} trail the subscriptions in which it has died since it was last rejected
  * @property {number} since
  * @property {number} due of a delayed result that no service reads: it is complete once it has arrived. Otherwise 0
@@ -33,10 +35,23 @@ import { OrderCheck } from './order.js'
  * @property {boolean} isInterrupted
  * @property {boolean} isRejected
  * @property {boolean} isRestored
- * @typedef {{ id: string, route: string, subscription: string, routingKey?: string | undefined, count: number,
- *   due: number }} Waiting
- * @typedef {{ id: string, parts: Part[], sends: Map<string, Origin[]>, isSent: boolean, isUnchecked: boolean, isReordered: boolean,
- *   passes: import('./order.js').Pass[], counted: (keyof import('./types.js').Balance)[] }} Message
+ * @typedef {object} Waiting
+ * @property {string} id
+ * @property {string} route
+ * @property {string} subscription
+ * @property {string | undefined} [routingKey]
+ * @property {number} count
+ * @property {number} due
+ *
+ * @typedef {object} Message
+ * @property {string} id
+ * @property {Part[]} parts
+ * @property {Map<string, Origin[]>} sends
+ * @property {boolean} isSent
+ * @property {boolean} isUnchecked
+ * @property {boolean} isReordered
+ * @property {import('./order.js').Pass[]} passes
+ * @property {(keyof import('./types.js').Balance)[]} counted
  */
 
 /** The most waiting messages that are followed, and the most finished ones whose repeats are recognized. */
@@ -45,20 +60,38 @@ const REMEMBERED = { waiting: 20_000, finished: 5000 }
 const PLACES_MAX = 5000
 /** A part must have waited for so many looks at the broker before it can be missed there. */
 const LOOKS_MIN = 4
-/** A delay begins before its report comes, so a message may rightly leave its waiting place so much sooner than noted. In ms. */
+/**
+ * A delay begins before its report comes, so a message may rightly leave its waiting place so much sooner than noted.
+ * In ms.
+ */
 const EARLY_MS = 2000
 
 export class Ledger {
-  /** @type {Map<string, Message>} */ #waiting = new Map()
-  /** @type {Map<string, Message>} */ #finished = new Map()
-  /** @type {Set<Message>} */ #changed = new Set()
+  /** @type {Map<string, Message>} */
+  #waiting = new Map()
+  /** @type {Map<string, Message>} */
+  #finished = new Map()
+  /** @type {Set<Message>} */
+  #changed = new Set()
   #order = new OrderCheck()
-  /** @type {Map<string, Loss>} */ #losses = new Map()
-  /** How many messages each subscription lacked at the last look. @type {Map<string, number>} */ #missing = new Map()
+  /** @type {Map<string, Loss>} */
+  #losses = new Map()
+
+  /**
+   * How many messages each subscription lacked at the last look.
+   * @type {Map<string, number>}
+   */
+  #missing = new Map()
+
   /** The last size of each place that gets delayed messages, and its growth that none has claimed. */
   #arrivals = /** @type {Map<string, { size: number, spare: number }>} */ (new Map())
-  /** The first completions since the last look, in their order. @type {{ message: Message, part: Part, key: string }[]} */
+
+  /**
+   * The first completions since the last look, in their order.
+   * @type {{ message: Message, part: Part, key: string }[]}
+   */
   #completions = []
+
   #looks = 0
   /** @type {import('./types.js').Balance} */
   balance = { sent: 0, completed: 0, deadLettered: 0, lost: 0, waiting: 0, unchecked: 0, repeated: 0, reordered: 0 }
@@ -76,9 +109,14 @@ export class Ledger {
     this.#message(id).isSent = true
   }
 
-  /** What a later page needs to go on waiting for the oldest parts. @param {number} max @returns {Waiting[]} */
+  /**
+   * What a later page needs to go on waiting for the oldest parts.
+   * @param {number} max
+   * @returns {Waiting[]}
+   */
   listWaiting(max) {
-    /** @type {Waiting[]} */ const all = []
+    /** @type {Waiting[]} */
+    const all = []
     for (const { id, parts, isSent } of this.#waiting.values())
       for (const part of isSent ? parts : []) {
         if (all.length === max) return all
@@ -88,7 +126,10 @@ export class Ledger {
     return all
   }
 
-  /** One that turns out to be gone is forgotten, since it may have ended in any way. @param {Waiting} waiting */
+  /**
+   * One that turns out to be gone is forgotten, since it may have ended in any way.
+   * @param {Waiting} waiting
+   */
   restore({ id, route, subscription, routingKey, due, count }) {
     this.sent(id)
     Object.assign(this.#part(this.#message(id), route, subscription), {
@@ -99,7 +140,10 @@ export class Ledger {
     })
   }
 
-  /** Counts messages that can't be followed. @param {number} count */
+  /**
+   * Counts messages that can't be followed.
+   * @param {number} count
+   */
   sentUnchecked(count) {
     this.balance.sent += count
     this.balance.unchecked += count
@@ -107,7 +151,9 @@ export class Ledger {
 
   /**
    * A broker has stored a copy for these subscriptions; null if they are not known.
-   * @param {import('./types.js').Copy} copy @param {string | undefined} from the parent's subscription @param {string[] | null} subscriptions
+   * @param {import('./types.js').Copy} copy
+   * @param {string | undefined} from the parent's subscription
+   * @param {string[] | null} subscriptions
    * @param {number} [due] if they only hold it until then
    */
   stored({ id, route, routingKey, index, parent: before }, from, subscriptions, due = 0) {
@@ -183,7 +229,11 @@ export class Ledger {
     }
   }
 
-  /** A service has begun its work on it, and has ended before it was settled. @param {import('./types.js').Mark} mark @param {string} subscription */
+  /**
+   * A service has begun its work on it, and has ended before it was settled.
+   * @param {import('./types.js').Mark} mark
+   * @param {string} subscription
+   */
   interrupted({ id, route }, subscription) {
     this.#part(this.#message(id), route, subscription).isInterrupted = true
   }
@@ -203,8 +253,8 @@ export class Ledger {
   }
 
   /**
-   * Brings the balance up to date. If more parts wait for a subscription than its broker holds, the oldest have vanished. One that
-   * turns up later is taken back.
+   * Brings the balance up to date. If more parts wait for a subscription than its broker holds, the oldest have
+   * vanished. One that turns up later is taken back.
    * @param {import('./types.js').Topology | null} topology null while the broker doesn't answer
    */
   look(topology) {
@@ -222,7 +272,8 @@ export class Ledger {
 
   /** @param {import('./types.js').Topology} topology */
   #findVanished(topology) {
-    /** @type {Map<string, [Message, Part][]>} */ const open = new Map()
+    /** @type {Map<string, [Message, Part][]>} */
+    const open = new Map()
     for (const message of this.#waiting.values())
       for (const part of message.parts) {
         if (part.since > this.#looks - LOOKS_MIN || fateOf(part) !== 'waiting') continue
@@ -326,7 +377,8 @@ export class Ledger {
   /** @param {Message} message */
   #count(message) {
     const { id, parts, isSent, isUnchecked, isReordered } = message
-    /** @type {Map<Part, number>} */ const known = new Map()
+    /** @type {Map<Part, number>} */
+    const known = new Map()
     const fates = parts.map((part) => fateOf(part, known))
     const worst = /** @type {const} */ (['waiting', 'lost', 'deadLettered']).find((one) => fates.includes(one))
     const fate = isUnchecked ? 'unchecked' : (worst ?? 'completed')
@@ -373,7 +425,12 @@ export class Ledger {
     return message
   }
 
-  /** A subscription that ends with a space stands for the first that begins with it. @param {Message} message @param {string} route @param {string} subscription */
+  /**
+   * A subscription that ends with a space stands for the first that begins with it.
+   * @param {Message} message
+   * @param {string} route
+   * @param {string} subscription
+   */
   #part(message, route, subscription) {
     const { parts } = message
     const isIt = (/** @type {string} */ other) =>
@@ -447,7 +504,10 @@ function wayOf(from, key, to, topology, seen = new Set()) {
   return []
 }
 
-/** @param {Message} message @param {string} route */
+/**
+ * @param {Message} message
+ * @param {string} route
+ */
 function sendsOn({ sends }, route) {
   const origins = sends.get(route) ?? []
   sends.set(route, origins)
@@ -456,7 +516,9 @@ function sendsOn({ sends }, route) {
 
 /**
  * How often its subscription gets it if nothing is repeated. That is more than once where two branches have met.
- * @param {Part} part @param {Map<Part, number>} known @returns {number}
+ * @param {Part} part
+ * @param {Map<Part, number>} known
+ * @returns {number}
  */
 function copiesOf(part, known = new Map()) {
   if (!known.has(part)) {
@@ -471,17 +533,27 @@ function copiesOf(part, known = new Map()) {
   return known.get(part) ?? 1
 }
 
-/** Its copies that are neither settled nor moved. @param {Part} part */
+/**
+ * Its copies that are neither settled nor moved.
+ * @param {Part} part
+ */
 const openOf = (part) => copiesOf(part) - part.moved - part.completed - part.deadLettered - part.lost
 
-/** @param {Part} part @param {Map<Part, number>} known */
+/**
+ * @param {Part} part
+ * @param {Map<Part, number>} known
+ */
 function isRepeated(part, known) {
   const { isInterrupted, isRejected, completed, deadLettered, lost } = part
   const isSettled = isRejected || completed + deadLettered + lost > 0
   return completed > copiesOf(part, known) - part.moved || (isInterrupted && isSettled)
 }
 
-/** @param {Part} part @param {Map<Part, number>} [known] @returns {Fate} */
+/**
+ * @param {Part} part
+ * @param {Map<Part, number>} [known]
+ * @returns {Fate}
+ */
 function fateOf(part, known) {
   const rest = copiesOf(part, known) - part.moved - part.completed
   if (rest <= 0) return 'completed'

@@ -1,4 +1,5 @@
-// Checks a service (types.d.ts) that comes from a form, a link or localStorage, and fills in its defaults. It needs no cluster.
+// Checks a service (types.d.ts) that comes from a form, a link or localStorage, and fills in its defaults. It needs no
+// cluster.
 import { t } from '../i18n/index.js'
 import { isReservedTopic } from '../state/internal-topics.js'
 import {
@@ -30,8 +31,15 @@ import { deadLettersOf, readersAmong } from './model.js'
  * @typedef {import('./types.js').Place} Place
  * @typedef {import('./types.js').Service} Service
  */
-/** @template Value @typedef {import('./checks.js').Check<Value>} Check */
-/** @template {Broker} Name @typedef {import('./types.js').Service<Name extends 'kafka' ? import('./types.js').KafkaOptions : import('./types.js').QueueOptions>} ServiceOf */
+/**
+ * @template Value
+ * @typedef {import('./checks.js').Check<Value>} Check
+ */
+/**
+ * @template {Broker} Name
+ * @typedef {import('./types.js').Service<Name extends 'kafka' ? import('./types.js').KafkaOptions :
+ *   import('./types.js').QueueOptions>} ServiceOf
+ */
 
 const HOUR_MS = 3_600_000
 
@@ -59,7 +67,10 @@ const queueOptions = {
   ...SENDING,
 }
 
-/** @param {Check<Place>} check @returns {Check<Place>} */
+/**
+ * @param {Check<Place>} check
+ * @returns {Check<Place>}
+ */
 const withAlias = (check) => (given, place) => {
   if (!Object.hasOwn(Object(given), 'alias')) return check(given, place)
   const { alias: wanted, ...rest } = Object(given)
@@ -81,7 +92,10 @@ const WRAPPERS = [
   /^(?:(?:const|let|var)\s+(\w+)\s*=\s*)?(?:async\s+)?(?:function\s*\(|(?:\([^()]*\)|\w+)\s*=>)/,
 ]
 
-/** True if its lines are inside a function that nothing calls. @param {string} text */
+/**
+ * True if its lines are inside a function that nothing calls.
+ * @param {string} text
+ */
 function isWrapped(text) {
   const code = text.replace(/^[ \t]*\/\/.*|^[ \t]*\/\*[^]*?\*\//gm, '').trim()
   return WRAPPERS.some((wrapper) => {
@@ -96,7 +110,11 @@ const handler = where(
   () => t('setup.wrapped'),
 )
 
-/** @param {Check<Place>} place @param {Record<string, Check<unknown>>} options @param {{ nameBytes: number, rate: number }} max */
+/**
+ * @param {Check<Place>} place
+ * @param {Record<string, Check<unknown>>} options
+ * @param {{ nameBytes: number, rate: number }} max
+ */
 const serviceWith = (place, options, max = { nameBytes: LIMITS.clientNameBytes, rate: 1000 }) =>
   record({
     name: nonEmpty(max.nameBytes),
@@ -163,7 +181,10 @@ const SERVICES = {
 /** @param {boolean} isSource */
 export const defaultText = (isSource) => (isSource ? 'message {n}' : '{body}')
 
-/** The default of each field. `text` is null, since its default depends on the inputs. @param {Broker} broker */
+/**
+ * The default of each field. `text` is null, since its default depends on the inputs.
+ * @param {Broker} broker
+ */
 export const defaultsOf = (broker) => ({ ...SERVICES[broker]({ name: '-' }, ''), name: '', handler: undefined })
 
 /** @param {Place[]} places */
@@ -171,7 +192,10 @@ const distinct = (places) => [...new Map(places.map((one) => [JSON.stringify(one
 
 /**
  * Returns a copy with all defaults.
- * @template {Broker} Name @param {Name} broker @param {unknown} given @param {string} [place] its name in errors
+ * @template {Broker} Name
+ * @param {Name} broker
+ * @param {unknown} given
+ * @param {string} [place] its name in errors
  * @throws {SetupError}
  */
 export function checkService(broker, given, place = 'service') {
@@ -197,7 +221,10 @@ export function checkService(broker, given, place = 'service') {
 
 /**
  * The services of one system.
- * @template {Broker} Name @param {Name} broker @param {unknown} given @param {string} place
+ * @template {Broker} Name
+ * @param {Name} broker
+ * @param {unknown} given
+ * @param {string} place
  * @param {ServiceOf<Name>[]} [more] made of the clients of an earlier version
  */
 export function checkServices(broker, given, place, more = []) {
@@ -212,7 +239,11 @@ export function checkServices(broker, given, place, more = []) {
   return services
 }
 
-/** The first that would get its own dead letters back. Nothing would end that, since they are no outputs. @param {Broker} broker @param {Service[]} all */
+/**
+ * The first that would get its own dead letters back. Nothing would end that, since they are no outputs.
+ * @param {Broker} broker
+ * @param {Service[]} all
+ */
 export function inDeadCycle(broker, all) {
   const after = new Map(all.map((one) => [one, readersAmong(all, deadLettersOf(broker, one))]))
   return all.find((service) => {
@@ -222,7 +253,10 @@ export function inDeadCycle(broker, all) {
   })
 }
 
-/** @param {object} values @param {object} defaults */
+/**
+ * @param {object} values
+ * @param {object} defaults
+ */
 const differing = (values, defaults) =>
   Object.fromEntries(
     Object.entries(values).filter(
@@ -230,7 +264,11 @@ const differing = (values, defaults) =>
     ),
   )
 
-/** A service without its default values, for a link. @param {Broker} broker @param {Service} service */
+/**
+ * A service without its default values, for a link.
+ * @param {Broker} broker
+ * @param {Service} service
+ */
 export function briefService(broker, service) {
   const defaults = defaultsOf(broker)
   return differing(

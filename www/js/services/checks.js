@@ -1,32 +1,45 @@
-// The parts from which the checks of services and setups are built. Each returns its value with the defaults, or throws.
+// The parts from which the checks of services and setups are built. Each returns its value with the defaults, or
+// throws.
 import { isLong } from '../formats/exact-json.js'
 import { t } from '../i18n/index.js'
 
-/** @template Value @typedef {(given: unknown, place: string) => Value} Check */
+/**
+ * @template Value
+ * @typedef {(given: unknown, place: string) => Value} Check
+ */
 
 export const LIMITS = {
-  /** Of names, keys and ids, as in AMQP. */ nameBytes: 255,
+  /** Of names, keys and ids, as in AMQP. */
+  nameBytes: 255,
   clientNameBytes: 60,
-  /** Of a body, a reply and a selector. */ textBytes: 10_000,
+  /** Of a body, a reply and a selector. */
+  textBytes: 10_000,
   headers: 20,
   headerBytes: 150,
   argumentsBytes: 10_000,
-  /** Each of exchanges, queues, topics and policies. */ declared: 2000,
+  /** Each of exchanges, queues, topics and policies. */
+  declared: 2000,
   bindings: 5000,
-  /** Of a service's text and key. */ templateBytes: 30_000,
+  /** Of a service's text and key. */
+  templateBytes: 30_000,
   handlerBytes: 10_000,
-  /** Of a message that a handler makes. Kafka takes little more by default. */ bodyBytes: 1_000_000,
-  /** Of a handler's state. */ stateKeys: 1000,
+  /** Of a message that a handler makes. Kafka takes little more by default. */
+  bodyBytes: 1_000_000,
+  /** Of a handler's state. */
+  stateKeys: 1000,
   stateChars: 100_000,
   inputs: 100,
   outputs: 10,
   instances: 16,
-  /** Of all services of a system. */ allInstances: 400,
+  /** Of all services of a system. */
+  allInstances: 400,
   samples: 6,
   prefetch: 1000,
   delayMs: 86_400_000,
-  /** The different delays of a handler. Each needs a queue or a topic for each output. */ delays: 10,
-  /** Of all headers that a handler gives one message. AMQP must fit them into a frame. */ sentHeadersBytes: 2000,
+  /** The different delays of a handler. Each needs a queue or a topic for each output. */
+  delays: 10,
+  /** Of all headers that a handler gives one message. AMQP must fit them into a frame. */
+  sentHeadersBytes: 2000,
 }
 /** Headers that STOMP itself needs. */
 export const RESERVED_PROPERTIES = ['destination', 'receipt', 'transaction', 'content-length']
@@ -37,7 +50,10 @@ const PLACE_CHARS_MAX = 120
 export class SetupError extends Error {
   name = 'SetupError'
 
-  /** @param {string} place such as `services[1].workMs` @param {string} reason */
+  /**
+   * @param {string} place such as `services[1].workMs`
+   * @param {string} reason
+   */
   constructor(place, reason) {
     super(t('setup.wrong', { place: place.slice(0, PLACE_CHARS_MAX), reason }))
     this.place = place
@@ -48,48 +64,86 @@ export class SetupError extends Error {
 /** @param {string} text */
 export const byteLength = (text) => new TextEncoder().encode(text).length
 
-/** False for a name that a JMS client would take for several destinations, a pattern, or a temporary one. @param {string} name */
+/**
+ * False for a name that a JMS client would take for several destinations, a pattern, or a temporary one.
+ * @param {string} name
+ */
 export const isPlainName = (name) => name === name.trim() && !/,|:\/\/|(^|\.)[*>](\.|$)/.test(name)
 
-/** @template Value @param {Check<Value>} check @param {(value: Value) => boolean} isValid @param {() => string} reason @returns {Check<Value>} */
+/**
+ * @template Value
+ * @param {Check<Value>} check
+ * @param {(value: Value) => boolean} isValid
+ * @param {() => string} reason
+ * @returns {Check<Value>}
+ */
 export const where = (check, isValid, reason) => (given, place) => {
   const value = check(given, place)
   if (isValid(value)) return value
   throw new SetupError(place, reason())
 }
 
-/** @template Value @param {(given: unknown) => boolean} isValid @param {() => string} reason @returns {Check<Value>} */
+/**
+ * @template Value
+ * @param {(given: unknown) => boolean} isValid
+ * @param {() => string} reason
+ * @returns {Check<Value>}
+ */
 const typed = (isValid, reason) => where((given) => /** @type {Value} */ (given), isValid, reason)
 
-/** @template Value @param {Check<Value>} check @param {unknown} fallback @returns {Check<Value>} */
+/**
+ * @template Value
+ * @param {Check<Value>} check
+ * @param {unknown} fallback
+ * @returns {Check<Value>}
+ */
 export const or = (check, fallback) => (given, place) => check(given === undefined ? fallback : given, place)
 
-/** @template Value @param {Check<Value>} check @returns {Check<Value | null>} */
+/**
+ * @template Value
+ * @param {Check<Value>} check
+ * @returns {Check<Value | null>}
+ */
 export const optional = (check) => (given, place) =>
   given === undefined || given === null ? null : check(given, place)
 
-/** @param {number} max bytes @returns {Check<string>} */
+/**
+ * @param {number} max bytes
+ * @returns {Check<string>}
+ */
 export const text = (max) =>
   typed(
     (given) => typeof given === 'string' && byteLength(given) <= max,
     () => t('setup.text', { max }),
   )
 
-/** @param {number} min @param {number} max @returns {Check<number>} */
+/**
+ * @param {number} min
+ * @param {number} max
+ * @returns {Check<number>}
+ */
 export const whole = (min, max) =>
   typed(
     (given) => Number.isInteger(given) && Number(given) >= min && Number(given) <= max,
     () => t('setup.whole', { min, max }),
   )
 
-/** @param {number} min @param {number} max @returns {Check<number>} */
+/**
+ * @param {number} min
+ * @param {number} max
+ * @returns {Check<number>}
+ */
 export const between = (min, max) =>
   typed(
     (given) => typeof given === 'number' && given >= min && given <= max,
     () => t('setup.between', { min: String(min), max }),
   )
 
-/** @template {string | boolean} const Value @param {Value[]} values @returns {Check<Value>} */
+/**
+ * @template {string | boolean} const Value
+ * @param {Value[]} values
+ * @returns {Check<Value>}
+ */
 export const oneOf = (...values) =>
   typed(
     (given) => values.some((value) => value === given),
@@ -102,7 +156,12 @@ export const object = typed(
   () => t('setup.object'),
 )
 
-/** @template Value @param {Check<Value>} check @param {number} max @returns {Check<Value[]>} */
+/**
+ * @template Value
+ * @param {Check<Value>} check
+ * @param {number} max
+ * @returns {Check<Value[]>}
+ */
 export const list =
   (check, max) =>
   (given = [], place) => {
@@ -111,7 +170,8 @@ export const list =
   }
 
 /**
- * @template {Record<string, Check<unknown>>} Fields @param {Fields} fields
+ * @template {Record<string, Check<unknown>>} Fields
+ * @param {Fields} fields
  * @param {{ isOpen?: boolean }} [options] isOpen: other fields are dropped, not refused
  * @returns {Check<{ [Name in keyof Fields]: ReturnType<Fields[Name]> }>}
  */
@@ -125,7 +185,12 @@ export const record =
     return Object.fromEntries(entries)
   }
 
-/** @template Value @param {Check<string>} key @param {Check<Value>} check @returns {Check<Record<string, Value>>} */
+/**
+ * @template Value
+ * @param {Check<string>} key
+ * @param {Check<Value>} check
+ * @returns {Check<Record<string, Value>>}
+ */
 const table =
   (key, check) =>
   (given = {}, place) => {

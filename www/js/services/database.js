@@ -1,7 +1,8 @@
 // The IndexedDB database in which a cluster's handlers keep their state. docs/dev/formats.md lists its rows.
 //
-// One tab writes a broker's rows. It claims them with a fencing token, which each of its transactions checks. So a tab that has
-// not yet noticed that the services have moved can store nothing more, and therefore acknowledges nothing more.
+// One tab writes a broker's rows. It claims them with a fencing token, which each of its transactions checks. So a tab
+// that has not yet noticed that the services have moved can store nothing more, and therefore acknowledges nothing
+// more.
 import { servicesDatabase } from '../state/clusters.js'
 import { randomHex } from './messages.js'
 
@@ -43,11 +44,13 @@ export class ServiceDatabase {
   #connection = null
   /** Empty unless this tab has claimed the rows. */
   #token = ''
+
   /**
    * The oldest first. All that wait share the next transaction.
    * @type {Write[]}
    */
   #queue = []
+
   #isWriting = false
   /** Rises with each row, so that rows are read in the order in which they were written. */
   #sequence = 0
@@ -204,7 +207,8 @@ export class ServiceDatabase {
 }
 
 /**
- * The id in a cluster's catalog, which tells it from an earlier cluster of that name. Its brokers need not run for this.
+ * The id in a cluster's catalog, which tells it from an earlier cluster of that name. Its brokers need not run for
+ * this.
  * @param {string} cluster
  * @returns {Promise<string>}
  */
@@ -236,7 +240,8 @@ function resultOf(request) {
 }
 
 /**
- * Resolves when the transaction has committed. Relaxed durability outlasts a crash of the browser, and the brokers use it too.
+ * Resolves when the transaction has committed. Relaxed durability outlasts a crash of the browser, and the brokers use
+ * it too.
  * @template Result
  * @param {IDBDatabase} connection
  * @param {IDBTransactionMode} mode

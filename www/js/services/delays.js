@@ -1,10 +1,14 @@
-// Where a message waits that a handler has sent with a delay. The place is made at its first use, and its name says all about it.
+// Where a message waits that a handler has sent with a delay. The place is made at its first use, and its name says all
+// about it.
 /** @import { Broker, Place, Service } from './types.js' */
 import { isSamePlace } from './model.js'
 
 const NAME = /^delay\.([1-9]\d{0,7})(ms|s)\.(to|via)\.(.*)$/s
 
-/** Null on ActiveMQ, which schedules the message. @type {(broker: Broker, output: Place, ms: number) => Place | null} */
+/**
+ * Null on ActiveMQ, which schedules the message.
+ * @type {(broker: Broker, output: Place, ms: number) => Place | null}
+ */
 export function delayPlaceOf(broker, { kind, name }, ms) {
   if (broker === 'activemq') return null
   const time = ms % 1000 ? `${ms}ms` : `${ms / 1000}s`
@@ -14,7 +18,10 @@ export function delayPlaceOf(broker, { kind, name }, ms) {
   }
 }
 
-/** The reverse of `delayPlaceOf`; null for any other name. @type {(broker: Broker, name: string) => { output: Place, ms: number } | null} */
+/**
+ * The reverse of `delayPlaceOf`; null for any other name.
+ * @type {(broker: Broker, name: string) => { output: Place, ms: number } | null}
+ */
 export function delayOf(broker, name) {
   const [, count, unit, way, target] = NAME.exec(name) ?? []
   if (!count) return null
@@ -34,7 +41,10 @@ export const delaysOf = (broker, { inputs, outputs }, names) =>
     return delay && outputs.some((one) => isSamePlace(one, delay.output)) ? { name, ...delay } : []
   })
 
-/** Of RabbitMQ's waiting queue. Without a key of its own, a dead letter keeps its routing key. @type {(output: Place, ms: number) => object} */
+/**
+ * Of RabbitMQ's waiting queue. Without a key of its own, a dead letter keeps its routing key.
+ * @type {(output: Place, ms: number) => object}
+ */
 export const delayArgumentsOf = ({ kind, name }, ms) => ({
   'x-message-ttl': ms,
   'x-dead-letter-exchange': kind === 'exchange' ? name : '',

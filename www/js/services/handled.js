@@ -4,10 +4,16 @@ import { idOf } from './messages.js'
 
 const MAX = { attempts: 2000, entries: 20, chars: 500 }
 
-/** The oldest first. @type {{ trace: string, handled: Handled }[]} */
+/**
+ * The oldest first.
+ * @type {{ trace: string, handled: Handled }[]}
+ */
 const kept = []
 
-/** A slice alone would keep the whole text in memory. @param {string} text */
+/**
+ * A slice alone would keep the whole text in memory.
+ * @param {string} text
+ */
 const cut = (text) => (text.length > MAX.chars ? [...text.slice(0, MAX.chars)].with(-1, '…').join('') : text)
 
 /**
@@ -43,5 +49,8 @@ export function noteHandled(call, how) {
   if (kept.push({ trace, handled }) > MAX.attempts) kept.shift()
 }
 
-/** The oldest first. @param {string} traceId */
+/**
+ * The oldest first.
+ * @param {string} traceId
+ */
 export const handledIn = (traceId) => kept.flatMap(({ trace, handled }) => (trace === traceId ? handled : []))

@@ -1,5 +1,5 @@
-// The handler of one service, and its state. The page keeps the state, so that it outlasts the handler's worker.
-// An instance gets a decision only once its changes and its results are stored, so no message is acknowledged before that.
+// The handler of one service, and its state. The page keeps the state, so that it outlasts the handler's worker. An
+// instance gets a decision only once its changes and its results are stored, so no message is acknowledged before that.
 import { t } from '../i18n/index.js'
 import { LIMITS } from './checks.js'
 import { noteHandled } from './handled.js'
@@ -14,7 +14,10 @@ import { Outbox } from './outbox.js'
 /** An error is shown for at least so long, in ms. */
 const SHOWN_MS = 10_000
 
-/** The texts that the user has written, or has seen and agreed to. No other text runs. @type {Set<string>} */
+/**
+ * The texts that the user has written, or has seen and agreed to. No other text runs.
+ * @type {Set<string>}
+ */
 const allowed = new Set()
 
 /** @param {{ handler?: string }[]} services */
@@ -28,25 +31,48 @@ export const needsConsent = (text = '') => text !== '' && !allowed.has(text)
 export class Handler {
   #text = ''
   #store
-  /** @type {import('./sandbox.js').Sandbox | null} */ #sandbox = null
-  /** All instances share the state, so they take turns. @type {Promise<unknown>} */ #turn = Promise.resolve()
-  /** @type {{ error: HandlerError, until: number } | null} */ #failed = null
-  /** @type {HandlerError | undefined} */ #warning
+  /** @type {import('./sandbox.js').Sandbox | null} */
+  #sandbox = null
+
+  /**
+   * All instances share the state, so they take turns.
+   * @type {Promise<unknown>}
+   */
+  #turn = Promise.resolve()
+
+  /** @type {{ error: HandlerError, until: number } | null} */
+  #failed = null
+  /** @type {HandlerError | undefined} */
+  #warning
   #chars = 0
+
   /**
    * The keys that have changed since the last write, the latest last.
    * @type {Set<string>}
    */
   #changedKeys = new Set()
+
   /** The last write that a decision depends on. It resolves with false if another tab has taken over first. */
   #stored = Promise.resolve(true)
-  /** The keys that the worker still has to forget. @type {string[]} */ #forgotten = []
-  /** The JSON of each key's value. The key that was changed longest ago is the first. @type {Map<string, string>} */
+
+  /**
+   * The keys that the worker still has to forget.
+   * @type {string[]}
+   */
+  #forgotten = []
+
+  /**
+   * The JSON of each key's value. The key that was changed longest ago is the first.
+   * @type {Map<string, string>}
+   */
   state = new Map()
+
   forgottenKeys = 0
   outbox = new Outbox()
-  /** @type {import('./types.js').Status['delays']} */ delays = []
-  /** Since the last error. */ hasSucceeded = false
+  /** @type {import('./types.js').Status['delays']} */
+  delays = []
+  /** Since the last error. */
+  hasSucceeded = false
 
   /** @param {import('./types.js').HandlerStore} store */
   constructor(store) {
@@ -93,7 +119,10 @@ export class Handler {
     this.#restart()
   }
 
-  /** Shows an error. @param {HandlerError} error */
+  /**
+   * Shows an error.
+   * @param {HandlerError} error
+   */
   fail(error) {
     this.#failed = { error, until: Date.now() + SHOWN_MS }
     this.hasSucceeded = false
@@ -147,7 +176,11 @@ export class Handler {
     this.#write()
   }
 
-  /** As `Owner.decide`. @param {Call[] | null} calls null only compiles it @returns {Promise<Decision[]>} */
+  /**
+   * As `Owner.decide`.
+   * @param {Call[] | null} calls null only compiles it
+   * @returns {Promise<Decision[]>}
+   */
   async run(calls) {
     /** @type {Decision[]} */
     const decisions = []
@@ -224,7 +257,10 @@ export class Handler {
     return error.kind === 'syntax' ? 'held' : 'failed'
   }
 
-  /** @param {string} key @param {string | null} json null deletes it */
+  /**
+   * @param {string} key
+   * @param {string | null} json null deletes it
+   */
   #put(key, json) {
     const { state } = this
     const before = state.get(key)

@@ -1,11 +1,14 @@
-// Turns what earlier releases have stored into today's services. Links up to version 3, and localStorage's version 1, had clients.
+// Turns what earlier releases have stored into today's services. Links up to version 3, and localStorage's version 1,
+// had clients.
 import { checkService } from './check.js'
 import { LIMITS, byteLength, list, object, text, whole } from './checks.js'
 import { asTemplate, hasBlanks, numbered } from './model.js'
 
 /** @typedef {Record<string, unknown>} Json */
 
-/** The demo's producer, which those versions had as a flag. In this order, its keys go to the three partitions in turn. */
+/**
+ * The demo's producer, which those versions had as a flag. In this order, its keys go to the three partitions in turn.
+ */
 export const DEMO = {
   name: 'demo',
   outputs: [/** @type {const} */ ({ kind: 'topic', name: 'coffee-orders' })],
@@ -28,7 +31,10 @@ const LIST_MAX = 100
 /** So many characters fit into the name of a service, with a number. */
 const NAME_CHARS = 80
 const interval = whole(100, 3_600_000)
-/** Those versions filled in only `{n}`. What is no text is left to the service's check. @param {unknown} given */
+/**
+ * Those versions filled in only `{n}`. What is no text is left to the service's check.
+ * @param {unknown} given
+ */
 const template = (given, kept = ['{n}']) => (typeof given === 'string' ? asTemplate(given, kept) : given)
 
 /** @type {Record<string, (given: Json, place: string) => Json>} */
@@ -81,10 +87,14 @@ export const KAFKA_LISTS = Object.keys(KAFKA)
 
 /**
  * Kafka's clients could have the same name, so later ones get a number.
- * @param {Json} clients with `members`, `producers`, `generators` and `demo` @param {string[]} [taken] gets their names
+ * @param {Json} clients with `members`, `producers`, `generators` and `demo`
+ * @param {string[]} [taken] gets their names
  */
 export function fromKafkaClients(clients, taken = []) {
-  /** @param {Json} draft @param {string} place */
+  /**
+   * @param {Json} draft
+   * @param {string} place
+   */
   function named(draft, place) {
     const name = text(LIMITS.textBytes)(draft.name, place).slice(0, NAME_CHARS) || 'client'
     taken.push(taken.includes(name) ? numbered(name, taken, 2) : name)
@@ -98,7 +108,10 @@ export function fromKafkaClients(clients, taken = []) {
   return clients.demo ? [...services, named(DEMO, 'demo')] : services
 }
 
-/** Links up to version 4, and localStorage up to version 2, filled in no routing key. @param {import('./types.js').Service} service */
+/**
+ * Links up to version 4, and localStorage up to version 2, filled in no routing key.
+ * @param {import('./types.js').Service} service
+ */
 export function keepRoutingKeys({ outputs }) {
   for (const output of outputs.filter(hasBlanks)) {
     const kept = asTemplate(output.routingKey ?? '', [])
@@ -107,7 +120,11 @@ export function keepRoutingKeys({ outputs }) {
   }
 }
 
-/** The fields of a source that repeats a message of Play's form. @param {object} message @returns {import('./types.js').Draft} */
+/**
+ * The fields of a source that repeats a message of Play's form.
+ * @param {object} message
+ * @returns {import('./types.js').Draft}
+ */
 export function repeating(message) {
   const {
     text = '',
@@ -129,7 +146,12 @@ export function repeating(message) {
   }
 }
 
-/** A consumer or a repeating producer. @param {'rabbitmq' | 'activemq'} broker @param {unknown} given @param {string} place */
+/**
+ * A consumer or a repeating producer.
+ * @param {'rabbitmq' | 'activemq'} broker
+ * @param {unknown} given
+ * @param {string} place
+ */
 export function fromQueueClient(broker, given, place) {
   const {
     name,

@@ -25,7 +25,10 @@ export const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const { random, floor } = Math
 
-/** The number of the n-th message's key, from 1. @type {Record<string, (keys: number, n: number) => number>} */
+/**
+ * The number of the n-th message's key, from 1.
+ * @type {Record<string, (keys: number, n: number) => number>}
+ */
 const DISTRIBUTIONS = {
   cycle: (keys, n) => ((n - 1) % keys) + 1,
   uniform: (keys) => 1 + floor(random() * keys),
@@ -45,20 +48,33 @@ export const randomHex = (digits) =>
       .padStart(8, '0'),
   ).join('')
 
-/** Sets a key, and forgets the one that was set longest ago. @template Value @param {Map<string, Value>} map @param {string} key @param {Value} value @param {number} max */
+/**
+ * Sets a key, and forgets the one that was set longest ago.
+ * @template Value
+ * @param {Map<string, Value>} map
+ * @param {string} key
+ * @param {Value} value
+ * @param {number} max
+ */
 export function remember(map, key, value, max) {
   map.delete(key)
   if (map.set(key, value).size > max) map.delete(map.keys().next().value ?? '')
 }
 
-/** Its part of a route. That of a handler ends with `*`. @param {Service} service */
+/**
+ * Its part of a route. That of a handler ends with `*`.
+ * @param {Service} service
+ */
 export const stepOf = ({ name, handler }) =>
   name.replace(/[%/]/g, encodeURIComponent).replace(/\*$/, '%2A') + (handler ? '*' : '')
 
 /** @param {Outgoing} message */
 export const stepsOf = ({ headers }) => headers?.tabmq_route?.split('/') ?? []
 
-/** The id of the sent message that it has come of; '' if it has none. @param {Outgoing} message */
+/**
+ * The id of the sent message that it has come of; '' if it has none.
+ * @param {Outgoing} message
+ */
 export const idOf = ({ headers }) => headers?.tabmq_id ?? TRACEPARENT.exec(headers?.traceparent ?? '')?.[1] ?? ''
 
 /**
@@ -70,13 +86,19 @@ export function parseId(id) {
   return series ? { series, number: Number(number) } : null
 }
 
-/** A message that no service has sent has no route, so its span tells it from others of its trace. @param {Outgoing} message */
+/**
+ * A message that no service has sent has no route, so its span tells it from others of its trace.
+ * @param {Outgoing} message
+ */
 export const routeOf = ({ headers }) => headers?.tabmq_route ?? `/${headers?.traceparent}`
 
 /** @param {string} route */
 export const isFromOutside = (route) => route.startsWith('/')
 
-/** A number from 0 to 1 that depends only on these facts: FNV-1a, with MurmurHash3's last step. @param {unknown[]} facts */
+/**
+ * A number from 0 to 1 that depends only on these facts: FNV-1a, with MurmurHash3's last step.
+ * @param {unknown[]} facts
+ */
 export function chanceOf(facts) {
   let hash = 0x811c9dc5
   for (const char of facts.join(' ')) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193)
@@ -84,7 +106,10 @@ export function chanceOf(facts) {
   return ((hash ^ (hash >>> 16)) >>> 0) / 2 ** 32
 }
 
-/** Twelve hex digits. @param {unknown[]} facts */
+/**
+ * Twelve hex digits.
+ * @param {unknown[]} facts
+ */
 const digestOf = (facts) =>
   [facts, ['again', ...facts]]
     .map((all) =>
@@ -94,7 +119,10 @@ const digestOf = (facts) =>
     )
     .join('')
 
-/** Tells a send from all others, but not from its repeats. @param {import('./types.js').Incoming} message */
+/**
+ * Tells a send from all others, but not from its repeats.
+ * @param {import('./types.js').Incoming} message
+ */
 export function sendIdOf(message) {
   const { tabmq_send_id, tabmq_id } = message.headers ?? {}
   return tabmq_send_id || (stepsOf(message).length === 1 && tabmq_id) || digestOf([message.origin])
@@ -110,22 +138,35 @@ export function sendIdAfter(sendId, facts) {
   return `${first.slice(0, 64)}-${digestOf([way, JSON.stringify(facts)])}`
 }
 
-/** The ids of what a handler sends. @type {(call: import('./types.js').Call, sends: import('./types.js').Send[]) => string[]} */
+/**
+ * The ids of what a handler sends.
+ * @type {(call: import('./types.js').Call, sends: import('./types.js').Send[]) => string[]}
+ */
 export function sendIdsOf({ sendId, input, service }, sends) {
-  /** @type {Map<string, number>} */ const counts = new Map()
+  /** @type {Map<string, number>} */
+  const counts = new Map()
   return sends.map(({ output }) => {
     counts.set(output, (counts.get(output) ?? 0) + 1)
     return sendIdAfter(sendId, [input, service, output, counts.get(output)])
   })
 }
 
-/** The time of a message's first sending, if it has waited since; otherwise 0. @param {{ tabmq_sent_at?: unknown }} [headers] */
+/**
+ * The time of a message's first sending, if it has waited since; otherwise 0.
+ * @param {{ tabmq_sent_at?: unknown }} [headers]
+ */
 export const sentAtOf = (headers) => new Date(Number(String(headers?.tabmq_sent_at))).getTime() || 0
 
-/** Matches the headers that a handler neither gets nor sets. @param {import('./types.js').Broker} broker */
+/**
+ * Matches the headers that a handler neither gets nor sets.
+ * @param {import('./types.js').Broker} broker
+ */
 export const reservedOn = (broker) => RESERVED[broker]
 
-/** @param {unknown} value @returns {string} */
+/**
+ * @param {unknown} value
+ * @returns {string}
+ */
 function headerText(value) {
   if (ArrayBuffer.isView(value)) return utf8.decode(value)
   if (Array.isArray(value)) return value.map(headerText).join()
@@ -134,7 +175,10 @@ function headerText(value) {
   return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? String(one) : one))
 }
 
-/** The headers that a handler gets. @type {(broker: import('./types.js').Broker, all?: object) => Record<string, string>} */
+/**
+ * The headers that a handler gets.
+ * @type {(broker: import('./types.js').Broker, all?: object) => Record<string, string>}
+ */
 export const ownHeadersOf = (broker, all = {}) =>
   Object.fromEntries(
     Object.entries(all).flatMap(([name, value]) => (RESERVED[broker].test(name) ? [] : [[name, headerText(value)]])),
@@ -143,7 +187,11 @@ export const ownHeadersOf = (broker, all = {}) =>
 /** @param {string} [parent] */
 const traceAfter = (parent = '') => `00-${TRACEPARENT.exec(parent)?.[1] ?? randomHex(32)}-${randomHex(16)}-01`
 
-/** The headers of services among those of a message. @param {Record<string, unknown>} [headers] @returns {import('./types.js').Stamp} */
+/**
+ * The headers of services among those of a message.
+ * @param {Record<string, unknown>} [headers]
+ * @returns {import('./types.js').Stamp}
+ */
 export const stampOf = ({ traceparent, tabmq_id, tabmq_route, tabmq_attempt, tabmq_send_id } = {}) => ({
   traceparent: traceparent?.toString(),
   tabmq_id: tabmq_id?.toString(),
@@ -152,13 +200,23 @@ export const stampOf = ({ traceparent, tabmq_id, tabmq_route, tabmq_attempt, tab
   tabmq_send_id: tabmq_send_id?.toString(),
 })
 
-/** True if it is this service's own output again, and no handler has sent it there. @param {Service} service @param {Outgoing} message */
+/**
+ * True if it is this service's own output again, and no handler has sent it there.
+ * @param {Service} service
+ * @param {Outgoing} message
+ */
 export function hasPassed(service, message) {
   const steps = stepsOf(message)
   return steps.lastIndexOf(stepOf(service)) > steps.findLastIndex((step) => step.endsWith('*'))
 }
 
-/** The n-th message of a source. @param {Service} service @param {string} source its id @param {number} n @returns {Outgoing} */
+/**
+ * The n-th message of a source.
+ * @param {Service} service
+ * @param {string} source its id
+ * @param {number} n
+ * @returns {Outgoing}
+ */
 export function messageOf(service, source, n) {
   const { options, keys } = service
   const { size, distribution } = 'size' in options ? options : { size: 0, distribution: 'cycle' }
@@ -171,7 +229,10 @@ export function messageOf(service, source, n) {
   return { key, value: fill(service.text, n), headers }
 }
 
-/** What a service makes of an input. @type {(service: Service, input: Outgoing, n: number, sendId: string) => Outgoing} */
+/**
+ * What a service makes of an input.
+ * @type {(service: Service, input: Outgoing, n: number, sendId: string) => Outgoing}
+ */
 export function resultOf(service, { key, value, headers = {}, correlationId }, n, sendId) {
   const { traceparent, tabmq_id, tabmq_route } = headers
   return {

@@ -21,7 +21,10 @@ export const RUNAWAY = { steps: 100, descendants: 1000 }
 /** A handler is the body of this function. */
 export const HANDLER_HEAD = 'function handle(message, input, state, send) {'
 
-/** The name by which a handler knows an input or an output. @param {Place} place */
+/**
+ * The name by which a handler knows an input or an output.
+ * @param {Place} place
+ */
 export const aliasOf = ({ alias, name }) => alias ?? name
 
 /** @param {Pick<Service, 'failureRate' | 'handler'>} service */
@@ -30,20 +33,34 @@ export const canFail = ({ failureRate, handler }) => failureRate > 0 || Boolean(
 /** @param {Pick<Service, 'inputs'>} service */
 export const isSource = ({ inputs }) => inputs.length === 0
 
-/** @param {Place} a @param {Place} b */
+/**
+ * @param {Place} a
+ * @param {Place} b
+ */
 export const isSamePlace = (a, b) => a.kind === b.kind && a.name === b.name
 
 /** @param {{ state: string }} instance */
 export const isActive = ({ state }) => state === 'starting' || state === 'running'
 
-/** Its consumer group on Kafka. @param {Service} service */
+/**
+ * Its consumer group on Kafka.
+ * @param {Service} service
+ */
 export const groupOf = ({ name, options }) => ('group' in options && options.group) || name
 
-/** A topic's name is ASCII, so other letters become their codes. @param {string} name */
+/**
+ * A topic's name is ASCII, so other letters become their codes.
+ * @param {string} name
+ */
 const topicStem = (name) =>
   name.replace(/[^\w.-]/g, (char) => (char <= '~' ? '-' : char.charCodeAt(0).toString(16))).slice(0, 200)
 
-/** Where its dead letters go; null if it has none. @param {Broker} broker @param {Service} service @returns {Place | null} */
+/**
+ * Where its dead letters go; null if it has none.
+ * @param {Broker} broker
+ * @param {Service} service
+ * @returns {Place | null}
+ */
 export function deadLettersOf(broker, service) {
   const { name, inputs, retry } = service
   if (!inputs.length || !canFail(service) || !retry.deadLetters) return null
@@ -53,14 +70,21 @@ export function deadLettersOf(broker, service) {
 
 /**
  * The queue in which the messages of an input wait for a retry; null if there is none.
- * @param {Broker} broker @param {Service} service @param {Place} input @returns {Place | null}
+ * @param {Broker} broker
+ * @param {Service} service
+ * @param {Place} input
+ * @returns {Place | null}
  */
 export const retryQueueOf = (broker, service, { kind, name }) =>
   broker === 'rabbitmq' && kind === 'queue' && canFail(service) && service.retry.retries
     ? { kind, name: `${name}.retry` }
     : null
 
-/** All places that it needs, each once. @param {Broker} broker @param {Service} service */
+/**
+ * All places that it needs, each once.
+ * @param {Broker} broker
+ * @param {Service} service
+ */
 export function placesOf(broker, service) {
   const { inputs, outputs } = service
   const retries = inputs.map((input) => retryQueueOf(broker, service, input))
@@ -70,7 +94,12 @@ export function placesOf(broker, service) {
 
 const BLANK = /\{(n|body|[\p{L}\d .-]+(?:\|[\p{L}\d .-]+)+)\}/gu
 
-/** Fills in `{n}`, `{tea|cake}` and `{body}`. @param {string} template @param {number} n from 1 @param {string} [body] */
+/**
+ * Fills in `{n}`, `{tea|cake}` and `{body}`.
+ * @param {string} template
+ * @param {number} n from 1
+ * @param {string} [body]
+ */
 export function fill(template, n, body = '{body}') {
   let room = FILLED_CHARS_MAX
   return template.replace(BLANK, (_, name) => {
@@ -81,27 +110,40 @@ export function fill(template, n, body = '{body}') {
   })
 }
 
-/** True if an output's routing key has something to fill in. @param {Place} output */
+/**
+ * True if an output's routing key has something to fill in.
+ * @param {Place} output
+ */
 export const hasBlanks = ({ routingKey = '' }) => fill(routingKey, 1) !== routingKey
 
-/** True if 0.5.0 would send something else for it, so that it is stored in a newer format. @param {Service} service */
+/**
+ * True if 0.5.0 would send something else for it, so that it is stored in a newer format.
+ * @param {Service} service
+ */
 export const needsNewFormat = ({ handler, outputs }) => Boolean(handler) || outputs.some(hasBlanks)
 
 /**
  * A template with which a source sends this text, in every release that has templates. There is no escape, so a choice
  * between equal letters breaks each blank up: `{a|b}` becomes `{{a|a}|b}`.
- * @param {string} text @param {string[]} kept the blanks that stay
+ * @param {string} text
+ * @param {string[]} kept the blanks that stay
  */
 export const asTemplate = (text, kept) =>
   text.replace(BLANK, (blank, name) =>
     blank === '{body}' || kept.includes(blank) ? blank : `{${name.replace(/./u, '{$&|$&}')}}`,
   )
 
-/** The bytes of each message of a source, roughly. @param {Service} service */
+/**
+ * The bytes of each message of a source, roughly.
+ * @param {Service} service
+ */
 export const sizeOf = ({ options, text, key }) =>
   Math.max(('size' in options && options.size) || text.length, key.length)
 
-/** What the running ones ask of the tab. @param {Service[]} services */
+/**
+ * What the running ones ask of the tab.
+ * @param {Service[]} services
+ */
 export function loadOf(services) {
   const load = { instances: 0, perSecond: 0, bytesPerSecond: 0 }
   const active = services.filter(({ running }) => running)
@@ -122,11 +164,17 @@ const COPIES_MAX = 1000
 /** Per second, if each instance got each message. The clients of queues run on the page's thread. */
 const DELIVERIES_MAX = 5000
 
-/** @param {Service[]} services @param {Place | null} place */
+/**
+ * @param {Service[]} services
+ * @param {Place | null} place
+ */
 export const readersAmong = (services, place) =>
   services.filter(({ inputs }) => place && inputs.some((one) => isSamePlace(one, place)))
 
-/** True if fan-outs may make a flood of one message. @param {Service[]} services */
+/**
+ * True if fan-outs may make a flood of one message.
+ * @param {Service[]} services
+ */
 function multiplies(services) {
   const next = new Map(services.map((one) => [one, one.outputs.flatMap((place) => readersAmong(services, place))]))
   return services.some((first) => {
@@ -151,7 +199,11 @@ export function isLight(services) {
   )
 }
 
-/** The first of `stem-1`, `stem-2`, … that is free. @param {string} stem @param {string[]} taken */
+/**
+ * The first of `stem-1`, `stem-2`, … that is free.
+ * @param {string} stem
+ * @param {string[]} taken
+ */
 export function numbered(stem, taken, from = 1) {
   while (taken.includes(`${stem}-${from}`)) from++
   return `${stem}-${from}`

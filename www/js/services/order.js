@@ -1,7 +1,8 @@
 // Finds the messages that a later one with the same key has overtaken, for the ledger (balance.js).
 //
-// A stream is the messages that are promised an order: those of one source that reach a subscription by the same route, with
-// the same keys on the way. A message that is sent round again, as for a retry, stays in the stream of its first pass.
+// A stream is the messages that are promised an order: those of one source that reach a subscription by the same route,
+// with the same keys on the way. A message that is sent round again, as for a retry, stays in the stream of its first
+// pass.
 import { parseId, remember } from './messages.js'
 
 /**
@@ -60,8 +61,8 @@ export class OrderCheck {
   }
 
   /**
-   * Only once a message is complete is it known which of its passes were the last. The earlier ones prove nothing, since
-   * messages that all go round equally often keep their order.
+   * Only once a message is complete is it known which of its passes were the last. The earlier ones prove nothing,
+   * since messages that all go round equally often keep their order.
    * @param {Message} message
    * @returns {string[]} the ids of the messages that have turned out to be overtaken, which may include its own
    */
@@ -95,7 +96,8 @@ function sendsOf({ route, origins, ofRoute }) {
 }
 
 /**
- * Its earliest ancestor that the same service has read, or else itself. It must have `earlierKeys`, which rules out a cycle.
+ * Its earliest ancestor that the same service has read, or else itself. It must have `earlierKeys`, which rules out a
+ * cycle.
  * @param {Part} part
  */
 function firstPassOf(part) {
@@ -106,7 +108,8 @@ function firstPassOf(part) {
 }
 
 /**
- * The keys that it had on its way. Only messages that shared each of them were promised an order. Null if it lacked one.
+ * The keys that it had on its way. Only messages that shared each of them were promised an order. Null if it lacked
+ * one.
  * @param {Part} part
  * @param {Map<Part, string | null>} known
  * @returns {string | null}

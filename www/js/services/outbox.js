@@ -1,5 +1,6 @@
-// What a handler has sent, until the broker has stored it. After a crash or a refusal, the handler runs again with the state
-// that these messages have left, and may then send nothing, as in a join. The outbox adds what that run leaves out.
+// What a handler has sent, until the broker has stored it. After a crash or a refusal, the handler runs again with the
+// state that these messages have left, and may then send nothing, as in a join. The outbox adds what that run leaves
+// out.
 /** @import { Call, HandlerChange, Send } from './types.js' */
 import { sendIdsOf } from './messages.js'
 
@@ -23,6 +24,7 @@ export class Outbox {
    * @type {Map<string, Send[]>}
    */
   #sends = new Map()
+
   /**
    * The origins whose sends differ from the stored ones. Null until the outbox has to be stored.
    * @type {Set<string> | null}

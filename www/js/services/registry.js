@@ -28,22 +28,29 @@ const savedInstances = list(record({ name, isWanted: flag(true) }), LIMITS.insta
 
 /** @template {import('./types.js').Instance} Instance */
 export class Registry extends Notifier {
-  /** @type {TabLock | null} */ #lock = null
-  /** @type {Promise<void> | undefined} */ #opening
-  /** @type {Map<string, System<Instance>>} */ #systems = new Map()
+  /** @type {TabLock | null} */
+  #lock = null
+  /** @type {Promise<void> | undefined} */
+  #opening
+  /** @type {Map<string, System<Instance>>} */
+  #systems = new Map()
   /** Aborted when this tab gets or loses the lock. */
   #tenure = new AbortController()
+
   /**
    * From getting the lock until the stored services are read.
    * @type {Promise<void> | null}
    */
   #loading = null
+
   #waiting
-  /** True until anything is saved. */ isNew = true
+  /** True until anything is saved. */
+  isNew = true
 
   /**
    * The subclass calls `read`.
-   * @param {import('./types.js').Broker} broker @param {(name: string, service: Service, owner: import('./types.js').Owner) => Instance} create
+   * @param {import('./types.js').Broker} broker
+   * @param {(name: string, service: Service, owner: import('./types.js').Owner) => Instance} create
    */
   constructor(broker, create) {
     super()
@@ -82,27 +89,46 @@ export class Registry extends Notifier {
     return [...this.#systems.values()].flatMap(({ instances }) => instances)
   }
 
-  /** @param {string} vhost @returns {System<Instance>} */
+  /**
+   * @param {string} vhost
+   * @returns {System<Instance>}
+   */
   system(vhost) {
     const system = this.#systems.get(vhost) ?? new System(this, vhost)
     this.#systems.set(vhost, system)
     return system
   }
 
-  /** @abstract Creates the places that a service lacks. @param {string} _vhost @param {Service} _service */
+  /**
+   * @abstract Creates the places that a service lacks.
+   * @param {string} _vhost
+   * @param {Service} _service
+   */
   async prepare(_vhost, _service) {}
 
-  /** @abstract The places that a form can suggest. @param {string} _vhost @returns {Promise<(import('./types.js').Place & { type?: string })[]>} */
+  /**
+   * @abstract The places that a form can suggest.
+   * @param {string} _vhost
+   * @returns {Promise<(import('./types.js').Place & { type?: string })[]>}
+   */
   async places(_vhost) {
     return []
   }
 
-  /** @abstract The groups or queues whose messages a service takes. @param {Service} _service @returns {{ name: string, mayBeInUse: boolean }[]} */
+  /**
+   * @abstract The groups or queues whose messages a service takes.
+   * @param {Service} _service
+   * @returns {{ name: string, mayBeInUse: boolean }[]}
+   */
   claimsOf(_service) {
     return []
   }
 
-  /** @abstract Null while the broker is down. @param {System<Instance>} _system @returns {Promise<import('./types.js').Topology | null>} */
+  /**
+   * @abstract Null while the broker is down.
+   * @param {System<Instance>} _system
+   * @returns {Promise<import('./types.js').Topology | null>}
+   */
   async topology(_system) {
     return null
   }
@@ -110,7 +136,11 @@ export class Registry extends Notifier {
   /** @abstract Starts the instances that are wanted and wait. */
   resume() {}
 
-  /** @abstract Takes its own fields from a saved value of any version, and returns the services' entries. @param {Json | null} saved @returns {unknown} */
+  /**
+   * @abstract Takes its own fields from a saved value of any version, and returns the services' entries.
+   * @param {Json | null} saved
+   * @returns {unknown}
+   */
   restore(saved) {
     return saved?.services
   }
@@ -205,7 +235,8 @@ export class Registry extends Notifier {
     const saved = this.storage.read()
     this.isNew &&= !saved
     this.clear()
-    /** @type {Service[]} */ const started = []
+    /** @type {Service[]} */
+    const started = []
     this.saved.intact(this.restore(saved), ({ vhost, service: given, instances, state, outbox, isAllowed }) => {
       const [service, system] = [checkService(this.broker, given), this.system(String(vhost))]
       if (typeof vhost !== 'string' || system.get(service.name) || system.instances.length >= LIMITS.allInstances)
@@ -259,7 +290,8 @@ export class Registry extends Notifier {
 }
 
 /**
- * The lowest version that can hold a service, so that older releases open as much as they can. Version 1 had consumers and producers.
+ * The lowest version that can hold a service, so that older releases open as much as they can. Version 1 had consumers
+ * and producers.
  * @param {Service} service
  */
 const versionFor = (service) => (service.handler ? WITH_HANDLER_DATA : needsNewFormat(service) ? 3 : 2)

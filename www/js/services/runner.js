@@ -1,4 +1,5 @@
-// What an instance of a service does, on any broker, from one start to its end. An adapter connects it to a real client.
+// What an instance of a service does, on any broker, from one start to its end. An adapter connects it to a real
+// client.
 import {
   REFUSALS,
   asText,
@@ -24,8 +25,8 @@ import { RUNAWAY, aliasOf, fill, sizeOf } from './model.js'
  * @typedef {import('./types.js').Service} Service
  * @typedef {import('./types.js').Incoming} Incoming
  * @typedef {import('./types.js').Outgoing} Outgoing
- * @typedef {{ message: Outgoing, cause?: Incoming, index: number, isStored?: boolean }} Result index: which of its cause's
- *   results it is
+ * @typedef {{ message: Outgoing, cause?: Incoming, index: number, isStored?: boolean }} Result index: which of its
+ *   cause's results it is
  * @typedef {{ output: number, results: Result[] }} Parcel what is sent at once, to one output and with one delay
  * @typedef {import('./types.js').Call} Call
  * @typedef {object} Attempt one of a handler, which has decided
@@ -50,7 +51,9 @@ const KEY_CHARS = 100
 const COMPARED_CHARS = 10_000
 /** The most messages whose descendants an instance counts. */
 const FAMILIES_MAX = 2000
-/** A service may never get the message at which it is to be killed. One whose number is so many times as high will do. */
+/**
+ * A service may never get the message at which it is to be killed. One whose number is so many times as high will do.
+ */
 const KILL_OVERDUE = 1.2
 
 /** The id of a source's messages, and the number of the last one. */
@@ -61,14 +64,30 @@ export class Runner {
   #wake = () => {}
   #isHindered = false
   #results = 0
-  /** How many messages it has sent because of each id. @type {Map<string, number>} */ #descendants = new Map()
-  /** @type {Set<Promise<unknown>>} */ #busy = new Set()
-  /** The messages whose work has begun, and that it still has to settle. @type {Set<Incoming>} */ #begun = new Set()
+
+  /**
+   * How many messages it has sent because of each id.
+   * @type {Map<string, number>}
+   */
+  #descendants = new Map()
+
+  /** @type {Set<Promise<unknown>>} */
+  #busy = new Set()
+
+  /**
+   * The messages whose work has begun, and that it still has to settle.
+   * @type {Set<Incoming>}
+   */
+  #begun = new Set()
+
   isEnded = false
   /** Of a source. `skipped`: due, but more than a second late. */
   figures = { sent: 0, acked: 0, failed: 0, inFlight: 0, skipped: 0 }
 
-  /** @param {Service} service @param {import('./types.js').Adapter} adapter */
+  /**
+   * @param {Service} service
+   * @param {import('./types.js').Adapter} adapter
+   */
   constructor(service, adapter) {
     this.service = service
     this.#adapter = adapter
@@ -111,7 +130,9 @@ export class Runner {
 
   /**
    * Sends the outputs of messages whose work is done, and then settles them in their order.
-   * @param {Incoming[]} messages @param {number} [attempt] of a retry @returns {Promise<void>}
+   * @param {Incoming[]} messages
+   * @param {number} [attempt] of a retry
+   * @returns {Promise<void>}
    */
   async complete(messages, attempt) {
     if (!messages.length || this.isEnded) return
@@ -131,7 +152,8 @@ export class Runner {
     const refused = await this.#forward(parcels)
     if (!refused) return
     if (this.#isKillPoint(messages)) return this.#awaitKill()
-    /** @type {Incoming[]} */ const stored = []
+    /** @type {Incoming[]} */
+    const stored = []
     for (const message of messages) {
       if (!refused.has(message)) {
         // A retry in place leaves no trace on the broker.
@@ -147,7 +169,10 @@ export class Runner {
     this.#acknowledge(stored, runaways)
   }
 
-  /** @param {Incoming[]} messages @param {Set<Incoming>} runaways */
+  /**
+   * @param {Incoming[]} messages
+   * @param {Set<Incoming>} runaways
+   */
   #acknowledge(messages, runaways) {
     for (const type of /** @type {const} */ (['runaway', 'completed']))
       this.report(
@@ -175,7 +200,11 @@ export class Runner {
     while (!this.isEnded) await this.#sleep(RESEND_MS)
   }
 
-  /** Tells how the work on messages has ended. @param {import('./types.js').Ending | 'interrupted'} type @param {Incoming[]} messages */
+  /**
+   * Tells how the work on messages has ended.
+   * @param {import('./types.js').Ending | 'interrupted'} type
+   * @param {Incoming[]} messages
+   */
   report(type, messages) {
     for (const message of messages) this.#begun.delete(message)
     for (const input of new Set(messages.map((message) => message.input))) {
@@ -226,7 +255,10 @@ export class Runner {
       this.#adapter.report({ type: 'sent', count, ids: messages.flatMap(({ message }) => idOf(message) || []) })
   }
 
-  /** @param {Incoming[]} messages @param {() => boolean} isRevoked */
+  /**
+   * @param {Incoming[]} messages
+   * @param {() => boolean} isRevoked
+   */
   async #handle(messages, isRevoked) {
     if (this.service.handler) return this.#handleEach(messages, isRevoked)
 
@@ -238,7 +270,8 @@ export class Runner {
     for (const message of taken) this.#begun.add(message)
     if (this.service.workMs) await this.#wait(() => this.service.workMs * taken.length)
 
-    /** @type {Incoming[]} */ const succeeded = []
+    /** @type {Incoming[]} */
+    const succeeded = []
     for (const message of taken) {
       if (!unlucky.has(message)) {
         succeeded.push(message)
@@ -252,7 +285,10 @@ export class Runner {
     await this.complete(succeeded)
   }
 
-  /** @param {Incoming} message @param {number} attempt */
+  /**
+   * @param {Incoming} message
+   * @param {number} attempt
+   */
   #fails(message, attempt) {
     if (!this.#isUnlucky(message, attempt)) return false
     this.#adapter.attempted(this.#callOf(message, attempt), { isUnlucky: true })
@@ -273,13 +309,16 @@ export class Runner {
   }
 
   /**
-   * If the handler decides on several messages at once, their results are sent side by side. Each is acknowledged once its
-   * own are stored, and those before it are settled.
+   * If the handler decides on several messages at once, their results are sent side by side. Each is acknowledged once
+   * its own are stored, and those before it are settled.
    * @param {Incoming[]} messages
    * @param {() => boolean} isRevoked
    */
   async #handleEach(messages, isRevoked) {
-    /** Resolves with what is still unsent. @param {Parcel} parcel */
+    /**
+     * Resolves with what is still unsent.
+     * @param {Parcel} parcel
+     */
     const tryOnce = (parcel) =>
       this.#send(parcel.output, parcel.results).then(
         () => [],
@@ -302,8 +341,8 @@ export class Runner {
   }
 
   /**
-   * The first half of a handler's attempts, for at least the first message. It waits while the handler can't run, and is
-   * `held` if the instance ends or loses its handler first.
+   * The first half of a handler's attempts, for at least the first message. It waits while the handler can't run, and
+   * is `held` if the instance ends or loses its handler first.
    * @param {Incoming[]} messages
    * @param {number} [retry] the number of the attempt, if it is not the one that the messages came for
    * @returns {Promise<Attempt[]>}
@@ -330,7 +369,8 @@ export class Runner {
   }
 
   /**
-   * The second half; false if the attempt fails. The work time comes last, so a crash in it repeats what the handler has done.
+   * The second half; false if the attempt fails. The work time comes last, so a crash in it repeats what the handler
+   * has done.
    * @param {Incoming} message
    * @param {Attempt} attempt
    */
@@ -371,14 +411,18 @@ export class Runner {
     }
   }
 
-  /** What a handler sends. @type {(cause: Incoming, call: Call, sends: import('./types.js').Send[]) => Parcel[]} */
+  /**
+   * What a handler sends.
+   * @type {(cause: Incoming, call: Call, sends: import('./types.js').Send[]) => Parcel[]}
+   */
   #chosen(cause, call, sends) {
     const { outputs } = this.service
     const n = ++this.#results
     // The outbox puts its own first.
     const added = sends.filter(({ tried }) => tried).length
     const sendIds = sendIdsOf(call, sends.slice(added))
-    /** @type {Map<string, Parcel>} */ const parcels = new Map()
+    /** @type {Map<string, Parcel>} */
+    const parcels = new Map()
     for (const [at, place] of outputs.entries())
       for (const [position, send] of sends.entries()) {
         const { output, value, key, routingKey, delay, headers, tried, isStored } = send
@@ -403,7 +447,12 @@ export class Runner {
     return [...parcels.values()]
   }
 
-  /** Fills in the output's routing key. @param {number} index @param {{ n: number, message: Outgoing, cause?: Incoming }[]} all @returns {Result[]} */
+  /**
+   * Fills in the output's routing key.
+   * @param {number} index
+   * @param {{ n: number, message: Outgoing, cause?: Incoming }[]} all
+   * @returns {Result[]}
+   */
   #addressed(index, all) {
     const { routingKey } = this.service.outputs[index]
     return all.map(({ n, message, cause }) => {
@@ -416,7 +465,11 @@ export class Runner {
     })
   }
 
-  /** Counts what a message is about to cause. True if that is too much. @param {Incoming} message @param {number} results */
+  /**
+   * Counts what a message is about to cause. True if that is too much.
+   * @param {Incoming} message
+   * @param {number} results
+   */
   #isRunaway(message, results) {
     const steps = stepsOf(message)
     if (steps.length >= RUNAWAY.steps) return true
@@ -427,7 +480,10 @@ export class Runner {
     return sum > RUNAWAY.descendants
   }
 
-  /** Follows the retry rule after a failed attempt. @param {Incoming} message */
+  /**
+   * Follows the retry rule after a failed attempt.
+   * @param {Incoming} message
+   */
   async #recover(message, failed = attemptOf(message)) {
     const { retryLater, postpone } = message
     for (let attempt = failed; !this.isEnded; attempt++) {
@@ -451,12 +507,18 @@ export class Runner {
   }
 
   /**
-   * Resolves with the messages that have a result which the broker will never take, or with null if the instance ends first.
+   * Resolves with the messages that have a result which the broker will never take, or with null if the instance ends
+   * first.
    * @param {Parcel[]} parcels
    */
   async #forward(parcels) {
-    /** @type {Set<Incoming | undefined>} */ const refused = new Set()
-    /** @param {Result[]} own @param {number} output @returns {Promise<boolean>} */
+    /** @type {Set<Incoming | undefined>} */
+    const refused = new Set()
+    /**
+     * @param {Result[]} own
+     * @param {number} output
+     * @returns {Promise<boolean>}
+     */
     const store = async (own, output) => {
       let reason = /** @type {string | null} */ (null)
       const refuse = (/** @type {Error & { type?: string }} */ error) => {
@@ -479,7 +541,10 @@ export class Runner {
     return stored.includes(false) ? null : refused
   }
 
-  /** @param {number} output @param {Result[]} results */
+  /**
+   * @param {number} output
+   * @param {Result[]} results
+   */
   async #send(output, results) {
     // The user may have removed an output that refuses messages.
     const place = this.service.outputs[output]
@@ -500,7 +565,10 @@ export class Runner {
     this.#adapter.report({ type: 'stored', output, delay, count: results.length, copies })
   }
 
-  /** Tries until it succeeds. False if the instance ends first. @param {() => Promise<unknown>} send */
+  /**
+   * Tries until it succeeds. False if the instance ends first.
+   * @param {() => Promise<unknown>} send
+   */
   async #persist(send) {
     while (!this.isEnded) {
       if (await this.#attempt(send)) return true
@@ -520,7 +588,10 @@ export class Runner {
     return error === null
   }
 
-  /** New settings can shorten a wait that has begun. @param {() => number} ms */
+  /**
+   * New settings can shorten a wait that has begun.
+   * @param {() => number} ms
+   */
   async #wait(ms) {
     const [began, longest] = [performance.now(), ms()]
     const left = () => began + Math.min(longest, ms()) - performance.now()
@@ -535,7 +606,10 @@ export class Runner {
     })
   }
 
-  /** @template T @param {Promise<T>} work */
+  /**
+   * @template T
+   * @param {Promise<T>} work
+   */
   #track(work) {
     this.#busy.add(work)
     return work.finally(() => this.#busy.delete(work))
@@ -551,7 +625,10 @@ const outboxKeyOf = ({ outboxKey, origin }) => outboxKey ?? origin
 /** @param {Incoming} message */
 const keyOf = ({ key }) => asText(key).slice(0, KEY_CHARS)
 
-/** @param {Incoming} message @returns {import('./types.js').Mark[]} */
+/**
+ * @param {Incoming} message
+ * @returns {import('./types.js').Mark[]}
+ */
 function marksOf(message) {
   const id = idOf(message)
   return id ? [{ id, route: routeOf(message), key: keyOf(message) }] : []

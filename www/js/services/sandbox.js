@@ -12,15 +12,27 @@ await addTexts('services')
  * @typedef {import('./types.js').HandlerError} HandlerError
  * @typedef {{ sends: import('./types.js').Send[], changes: [string, string | null][], error: HandlerError | null,
  *   warning?: HandlerError }} Answer warning: its `message` names the options that `send` doesn't know
- * @typedef {Pick<Answer, 'sends' | 'changes'> & { fault?: Fault, unknown?: Fault, isLast?: boolean }} Reply an answer as the worker sends it
- * @typedef {{ calls: Call[], known: [string, string][], forgotten: string[], delays: Delays, reserved: RegExp | null }} Question
+ * @typedef {Pick<Answer, 'sends' | 'changes'> & { fault?: Fault, unknown?: Fault, isLast?: boolean }} Reply an answer
+ *   as the worker sends it
+ * @typedef {object} Question
+ * @property {Call[]} calls
+ * @property {[string, string][]} known
+ * @property {string[]} forgotten
+ * @property {Delays} delays
+ * @property {RegExp | null} reserved
+ *
  * @typedef {import('./types.js').Status['delays']} Delays
  * @typedef {{ key?: string | null, routingKey?: string | null, delay?: unknown, headers?: unknown }} Options of `send`
- * @typedef {{ kind: 'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends' | 'late' | 'options' | 'json' | 'body' | 'delay' |
- *   'delays' | 'delayed' | 'stomp' | 'headers' | 'headersSize' | 'reserved', detail: string, stack: string }} Fault
+ * @typedef {object} Fault
+ * @property {'thrown' | 'output' | 'key' | 'state' | 'async' | 'sends' | 'late' | 'options' | 'json' | 'body' |
+ *   'delay' | 'delays' | 'delayed' | 'stomp' | 'headers' | 'headersSize' | 'reserved'} kind
+ * @property {string} detail
+ * @property {string} stack
  */
 
-/** A call may take so many ticks of so many ms. Counting ticks keeps a busy or sleeping page from blaming the handler. */
+/**
+ * A call may take so many ticks of so many ms. Counting ticks keeps a busy or sleeping page from blaming the handler.
+ */
 const PATIENCE = { ticks: 20, ms: 100 }
 const MESSAGE_CHARS = 300
 /** After so many ms, the rest of a question's calls wait for the next one, so that a slow handler can be stopped. */
@@ -42,19 +54,34 @@ const MAX = {
 
 /**
  * The worker's script. It is turned into text, so it must use nothing from outside.
- * @param {EventTarget & { onmessage: (event: { data: Question }) => void, postMessage: (message: unknown) => void }} scope
- * @param {(...given: unknown[]) => unknown} handle @param {typeof MAX} max
+ * @param {EventTarget & { onmessage: (event: { data: Question }) => void, postMessage: (message: unknown) => void }}
+ *   scope
+ * @param {(...given: unknown[]) => unknown} handle
+ * @param {typeof MAX} max
  */
 function serve(scope, handle, max) {
-  /** @type {Record<string, unknown>} */ const values = Object.create(null)
-  /** The JSON that the page has. @type {Map<string, string>} */ const stored = new Map()
-  /** A value that was read may have been changed in place. @type {Set<string | symbol>} */ const touched = new Set()
+  /** @type {Record<string, unknown>} */
+  const values = Object.create(null)
+  /**
+   * The JSON that the page has.
+   * @type {Map<string, string>}
+   */
+  const stored = new Map()
+  /**
+   * A value that was read may have been changed in place.
+   * @type {Set<string | symbol>}
+   */
+  const touched = new Set()
   const state = new Proxy(values, {
     get: (all, key) => touched.add(key) && Reflect.get(all, key),
     set: (all, key, value) => touched.add(key) && Reflect.set(all, key, value),
     deleteProperty: (all, key) => touched.add(key) && Reflect.deleteProperty(all, key),
   })
-  /** The answer that is not sent yet. @type {Reply | null} */ let open = null
+  /**
+   * The answer that is not sent yet.
+   * @type {Reply | null}
+   */
+  let open = null
   class Refusal extends Error {
     /** @param {Fault['kind']} kind */
     constructor(kind, detail = '') {
@@ -62,7 +89,10 @@ function serve(scope, handle, max) {
       this.kind = kind
     }
   }
-  /** @param {unknown} error @returns {Fault} */
+  /**
+   * @param {unknown} error
+   * @returns {Fault}
+   */
   function faultOf(error) {
     if (error instanceof Refusal) return { kind: error.kind, detail: error.message, stack: String(error.stack) }
     try {
@@ -72,7 +102,10 @@ function serve(scope, handle, max) {
       return { kind: 'thrown', detail: typeof error, stack: '' }
     }
   }
-  /** Fails an attempt, or only shows the error if that is over. @param {unknown} error */
+  /**
+   * Fails an attempt, or only shows the error if that is over.
+   * @param {unknown} error
+   */
   function fail(error, answer = open) {
     if (answer && answer === open) answer.fault ??= faultOf(error)
     else scope.postMessage({ late: faultOf(error) })
@@ -103,7 +136,10 @@ function serve(scope, handle, max) {
       fail(Reflect.get(event, type === 'error' ? 'error' : 'reason'))
     })
 
-  /** @param {string} key @param {string | undefined} json */
+  /**
+   * @param {string} key
+   * @param {string | undefined} json
+   */
   function keep(key, json) {
     if (json === undefined) {
       stored.delete(key)
@@ -143,7 +179,10 @@ function serve(scope, handle, max) {
     return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
   }
 
-  /** stompjs would change these, or end its frame at them. @type {(key?: string, headers?: Record<string, string>) => void} */
+  /**
+   * stompjs would change these, or end its frame at them.
+   * @type {(key?: string, headers?: Record<string, string>) => void}
+   */
   function checkForStomp(key = '', headers = {}) {
     if (key.includes('\0')) throw new Refusal('stomp', JSON.stringify(key))
     for (const [name, value] of Object.entries(headers))
@@ -161,7 +200,11 @@ function serve(scope, handle, max) {
     } catch {
       // It is plain text.
     }
-    /** @param {string} output @param {unknown} body @param {Options} options */
+    /**
+     * @param {string} output
+     * @param {unknown} body
+     * @param {Options} options
+     */
     function send(output, body = text, options = {}) {
       if (hasReturned) return fail(new Refusal('late'), answer)
       if (!outputs.includes(output)) throw new Refusal('output', String(output))
@@ -218,9 +261,11 @@ function serve(scope, handle, max) {
 
   /** @type {(call: Call | undefined, question: Question) => Promise<Reply>} */
   async function answerTo(call, question) {
-    /** @type {Reply} */ const answer = (open = { sends: [], changes: [] })
+    /** @type {Reply} */
+    const answer = (open = { sends: [], changes: [] })
     if (call) decide(call, question, answer)
-    // What its promises do belongs to this message. They run before the first task, and their errors are told before the second.
+    // What its promises do belongs to this message. They run before the first task, and their errors are told before
+    // the second.
     await nextTask()
     await nextTask()
     for (const key of [...touched].filter((one) => typeof one === 'string'))
@@ -245,10 +290,15 @@ export class Sandbox {
   #lines
   #known
   #hasStarted = false
-  /** @type {(answer: Answer | null, isLast: boolean) => void} */ #answer = () => {}
+  /** @type {(answer: Answer | null, isLast: boolean) => void} */
+  #answer = () => {}
   isEnded = false
 
-  /** @param {string} text @param {[string, string][]} state @param {(error: HandlerError) => void} failedLate */
+  /**
+   * @param {string} text
+   * @param {[string, string][]} state
+   * @param {(error: HandlerError) => void} failedLate
+   */
   constructor(text, state, failedLate) {
     this.#lines = text.split('\n').length
     this.#known = state
@@ -306,7 +356,10 @@ export class Sandbox {
     this.#answer(error ? { sends: [], changes: [], error } : null, true)
   }
 
-  /** @param {Fault} fault @returns {HandlerError} */
+  /**
+   * @param {Fault} fault
+   * @returns {HandlerError}
+   */
   #errorOf({ kind, detail, stack }) {
     // Chromium, Firefox and Safari all have `blob:…:line:column` in a stack.
     const lines = stack.split(`${this.#url}:`).map((rest) => parseInt(rest) - 1)

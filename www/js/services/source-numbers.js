@@ -1,9 +1,12 @@
-// Lets a source's `{n}` go on after a reload or a crash, since a handler's state may remember the numbers that it has seen.
+// Lets a source's `{n}` go on after a reload or a crash, since a handler's state may remember the numbers that it has
+// seen.
 
 /**
  * @import { ServiceStorage } from './storage.js'
  * @import { Instance } from './types.js'
- * @typedef {{ vhost: string, instances: Instance[] }} System
+ * @typedef {object} System
+ * @property {string} vhost
+ * @property {Instance[]} instances
  */
 
 export class SourceNumbers {

@@ -1,8 +1,8 @@
 // Saves the services of one broker, with the state and the unstored results of their handlers.
 //
-// The list of services is in localStorage, where a write is in time even just before a reload. But a browser takes seconds to
-// put that on the disk, so handlers keep their data in IndexedDB, beside a copy of the list. The services of an app's cluster
-// last only as long as the tab, and have everything in sessionStorage.
+// The list of services is in localStorage, where a write is in time even just before a reload. But a browser takes
+// seconds to put that on the disk, so handlers keep their data in IndexedDB, beside a copy of the list. The services of
+// an app's cluster last only as long as the tab, and have everything in sessionStorage.
 import { app } from '../app.js'
 import { parseExact } from '../formats/exact-json.js'
 import { t } from '../i18n/index.js'
@@ -37,18 +37,22 @@ const NUMBERS_KEY = ['numbers']
 export class ServiceStorage {
   #database
   #snapshot
+
   /**
    * What the database had when it was last read.
    * @type {Row[]}
    */
   #rows = []
+
   /** Counts the changes of the list, from its first handler on. */
   #revision = 0
+
   /**
    * The handlers that were emptied while the database could not be claimed, by `idOf`.
    * @type {Set<string>}
    */
   #cleared = new Set()
+
   #hasHandlers = false
   /** True while localStorage has handlers' data that the database lacks. */
   #isMigrating = false
@@ -113,7 +117,10 @@ export class ServiceStorage {
     return true
   }
 
-  /** Replaces the database's rows with what was read. That migrates an older list, and drops the data of removed services. */
+  /**
+   * Replaces the database's rows with what was read. That migrates an older list, and drops the data of removed
+   * services.
+   */
   async rewrite() {
     const snapshot = this.#snapshot()
     if (!snapshot) return
@@ -183,7 +190,8 @@ export class ServiceStorage {
   }
 
   /**
-   * The copy counts where localStorage is behind it: after a crash of the browser, or just after a change in another tab.
+   * The copy counts where localStorage is behind it: after a crash of the browser, or just after a change in another
+   * tab.
    * @param {Json | null} local
    * @param {Json | null} copy
    */

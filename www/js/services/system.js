@@ -29,7 +29,10 @@ import { Tally } from './tally.js'
 /** A service has the first of these states that one of its instances has. */
 const STATES = /** @type {const} */ (['running', 'starting', 'stopping', 'failed', 'crashed'])
 
-/** @param {unknown} a @param {unknown} b */
+/**
+ * @param {unknown} a
+ * @param {unknown} b
+ */
 const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 
 /**
@@ -41,22 +44,40 @@ const paced = (decision, pace = 1) =>
     ? decision
     : decision.map((send) => (send.delay ? { ...send, delay: Math.ceil(send.delay / pace) } : send))
 
-/** What is left of a service without some places; null if it has no purpose then. @template {Service} One @param {One} service @param {(place: Place) => boolean} isGone */
+/**
+ * What is left of a service without some places; null if it has no purpose then.
+ * @template {Service} One
+ * @param {One} service
+ * @param {(place: Place) => boolean} isGone
+ */
 export function withoutPlaces(service, isGone) {
   const [inputs, outputs] = [service.inputs, service.outputs].map((places) => places.filter((one) => !isGone(one)))
   return (isSource(service) ? outputs : inputs).length ? { ...service, inputs, outputs } : null
 }
 
-/** @template {import('./types.js').Instance} Instance @implements {Services} */
+/**
+ * @template {import('./types.js').Instance} Instance
+ * @implements {Services}
+ */
 export class System {
-  /** The groups and queues that the user has agreed to read, or that the page has read first. @type {Set<string>} */
+  /**
+   * The groups and queues that the user has agreed to read, or that the page has read first.
+   * @type {Set<string>}
+   */
   #allowed = new Set()
-  /** @type {Map<string, Entry<Instance>>} */ entries = new Map()
-  #accounts = new Accounts(() => this.registry.topology(this), { adopts: true })
-  /** @type {number | null} */ #seed = null
-  /** @type {import('./types.js').Experiment} */ #experiment = {}
 
-  /** @param {import('./registry.js').Registry<Instance>} registry @param {string} vhost */
+  /** @type {Map<string, Entry<Instance>>} */
+  entries = new Map()
+  #accounts = new Accounts(() => this.registry.topology(this), { adopts: true })
+  /** @type {number | null} */
+  #seed = null
+  /** @type {import('./types.js').Experiment} */
+  #experiment = {}
+
+  /**
+   * @param {import('./registry.js').Registry<Instance>} registry
+   * @param {string} vhost
+   */
   constructor(registry, vhost) {
     this.registry = registry
     this.broker = registry.broker
@@ -89,7 +110,10 @@ export class System {
     return [...this.entries.keys()].flatMap((name) => this.get(name) ?? [])
   }
 
-  /** @param {string} name @returns {Service | undefined} */
+  /**
+   * @param {string} name
+   * @returns {Service | undefined}
+   */
   get(name) {
     const { service, instances = [] } = this.entries.get(name) ?? {}
     return service && { ...service, instances: instances.length, running: instances.some(({ isWanted }) => isWanted) }
@@ -135,18 +159,27 @@ export class System {
     return true
   }
 
-  /** Adds services in their order. The sources start last, so that each queue and subscription gets their first message. @param {Service[]} services */
+  /**
+   * Adds services in their order. The sources start last, so that each queue and subscription gets their first message.
+   * @param {Service[]} services
+   */
   async putAll(services) {
     for (const service of services) await this.put(isSource(service) ? { ...service, running: false } : service)
     for (const service of services) if (isSource(service) && service.running) await this.start(service.name)
   }
 
-  /** @param {string} name @param {number} instances */
+  /**
+   * @param {string} name
+   * @param {number} instances
+   */
   async scale(name, instances) {
     return this.entries.has(name) && this.put({ ...this.get(name), instances })
   }
 
-  /** @param {string} name @param {string} [instance] */
+  /**
+   * @param {string} name
+   * @param {string} [instance]
+   */
   async start(name, instance) {
     const service = this.get(name)
     if (!service || !(await this.#mayRead(service))) return false
@@ -154,17 +187,26 @@ export class System {
     return true
   }
 
-  /** @param {string} name @param {string} [instance] */
+  /**
+   * @param {string} name
+   * @param {string} [instance]
+   */
   stop(name, instance) {
     return this.#each(name, instance, false, (one) => one.stop())
   }
 
-  /** @param {string} name @param {string} [instance] */
+  /**
+   * @param {string} name
+   * @param {string} [instance]
+   */
   crash(name, instance) {
     return this.#each(name, instance, false, (one) => one.end('crashed'))
   }
 
-  /** @param {string} name @param {string} [instance] */
+  /**
+   * @param {string} name
+   * @param {string} [instance]
+   */
   remove(name, instance) {
     return this.#each(name, instance, false, (one, entry) => {
       entry.instances = entry.instances.filter((other) => other !== one)
@@ -177,7 +219,10 @@ export class System {
     })
   }
 
-  /** Takes deleted places out of the services, which would create them again. @param {(place: Place) => boolean} isGone */
+  /**
+   * Takes deleted places out of the services, which would create them again.
+   * @param {(place: Place) => boolean} isGone
+   */
   async forget(isGone) {
     const affected = this.list().filter(({ inputs, outputs }) => [...inputs, ...outputs].some(isGone))
     if (affected.length) await this.runHere()
@@ -196,12 +241,18 @@ export class System {
     await Promise.allSettled(changes)
   }
 
-  /** The services that `forget` would remove. @param {(place: Place) => boolean} isGone */
+  /**
+   * The services that `forget` would remove.
+   * @param {(place: Place) => boolean} isGone
+   */
   dependentOn(isGone) {
     return this.list().filter((service) => !withoutPlaces(service, isGone))
   }
 
-  /** @param {string} name @returns {import('./types.js').Status | undefined} */
+  /**
+   * @param {string} name
+   * @returns {import('./types.js').Status | undefined}
+   */
   status(name) {
     const entry = this.entries.get(name)
     if (!entry) return undefined
@@ -250,7 +301,10 @@ export class System {
     return this.#accounts.ledger.losses
   }
 
-  /** @param {number | null} [seed] @param {import('./types.js').Experiment & { adopts?: boolean }} [options] adopts: as for `Accounts` */
+  /**
+   * @param {number | null} [seed]
+   * @param {import('./types.js').Experiment & { adopts?: boolean }} [options] adopts: as for `Accounts`
+   */
   resetCounts(seed = null, options = {}) {
     this.#experiment = options
     this.#accounts.isEnded = true
@@ -285,7 +339,8 @@ export class System {
 
   /**
    * Lists a service with at least its number of instances, and starts nothing.
-   * @param {Service} service @param {{ name: string, isWanted: boolean }[]} [saved] its instances
+   * @param {Service} service
+   * @param {{ name: string, isWanted: boolean }[]} [saved] its instances
    */
   enter(service, saved = []) {
     const { name, running } = service
@@ -349,7 +404,12 @@ export class System {
     await Promise.all([...changes, ...surplus.map((one) => one.stop())])
   }
 
-  /** @param {string} name @param {string | undefined} instance @param {boolean} isWanted @param {(instance: Instance, entry: Entry<Instance>) => unknown} act */
+  /**
+   * @param {string} name
+   * @param {string | undefined} instance
+   * @param {boolean} isWanted
+   * @param {(instance: Instance, entry: Entry<Instance>) => unknown} act
+   */
   async #each(name, instance, isWanted, act) {
     await this.runHere()
     const entry = this.entries.get(name)
@@ -361,7 +421,10 @@ export class System {
     await Promise.all(acts)
   }
 
-  /** Asks before a service competes with an app for its messages. @param {Service} service */
+  /**
+   * Asks before a service competes with an app for its messages.
+   * @param {Service} service
+   */
   async #mayRead(service) {
     if (app.isPlayground || app.source.can('rewind')) return true
     const claims = this.registry.claimsOf(service).filter(({ name }) => !this.#allowed.has(name))

@@ -2,11 +2,13 @@
 import { Meter } from '../state/meter.js'
 
 class FlowMeter extends Meter {
-  /** @type {Record<number, number>} */ byDelay = {}
+  /** @type {Record<number, number>} */
+  byDelay = {}
 }
 
 export class Tally {
-  /** @type {Record<'inputs' | 'outputs', FlowMeter[]>} */ meters = { inputs: [], outputs: [] }
+  /** @type {Record<'inputs' | 'outputs', FlowMeter[]>} */
+  meters = { inputs: [], outputs: [] }
   /** @type {import('./types.js').Counts} */
   counts = { sent: 0, completed: 0, repeated: 0, failed: 0, deadLettered: 0, dropped: 0, runaway: 0 }
 
@@ -27,13 +29,20 @@ export class Tally {
     this.counts.repeated++
   }
 
-  /** @param {'inputs' | 'outputs'} side @param {number} index @returns {import('./types.js').Flow} */
+  /**
+   * @param {'inputs' | 'outputs'} side
+   * @param {number} index
+   * @returns {import('./types.js').Flow}
+   */
   flow(side, index) {
     const meter = this.#meter(side, index)
     return { total: meter.total, perSecond: meter.perSecond(performance.now()), byDelay: { ...meter.byDelay } }
   }
 
-  /** @param {'inputs' | 'outputs'} side @param {number} index */
+  /**
+   * @param {'inputs' | 'outputs'} side
+   * @param {number} index
+   */
   #meter(side, index) {
     return (this.meters[side][index] ??= new FlowMeter())
   }

@@ -1,9 +1,10 @@
-// A service is a client that the user builds on the page: it reads its inputs, works, and writes to its outputs. It is plain
-// JSON with the same fields on every broker. `checkService` (check.js) fills in the defaults, so stored JSON may leave them out.
+// A service is a client that the user builds on the page: it reads its inputs, works, and writes to its outputs. It is
+// plain JSON with the same fields on every broker. `checkService` (check.js) fills in the defaults, so stored JSON may
+// leave them out.
 //
 // A scenario of version 4 or 5 (setups/scenario.js) has Kafka's services in `services`, and the others in
-// `rabbitmq[].services` and `activemq[].services`. `read` turns the clients and the demo of earlier versions into services.
-// A scenario need not declare the places that its services name.
+// `rabbitmq[].services` and `activemq[].services`. `read` turns the clients and the demo of earlier versions into
+// services. A scenario need not declare the places that its services name.
 import type { Headers } from '../queues/types.js'
 
 export type Broker = 'kafka' | 'rabbitmq' | 'activemq'
@@ -11,15 +12,18 @@ export type Broker = 'kafka' | 'rabbitmq' | 'activemq'
 /**
  * Kafka has topics, RabbitMQ queues and exchanges, and ActiveMQ queues and topics.
  *
- * On RabbitMQ, an output to a queue uses the default exchange. For the inputs that are exchanges, each instance binds one
- * temporary queue of its own, and the exchange '' gives it that queue without a binding.
+ * On RabbitMQ, an output to a queue uses the default exchange. For the inputs that are exchanges, each instance binds
+ * one temporary queue of its own, and the exchange '' gives it that queue without a binding.
  */
 export interface Place {
   kind: 'topic' | 'queue' | 'exchange'
   name: string
   /** The name that a handler uses, if a translation has given the place another. */
   alias?: string
-  /** Only for an exchange: the routing key of an output, written like `text`, or the binding key of an input. Absent if it is empty. */
+  /**
+   * Only for an exchange: the routing key of an output, written like `text`, or the binding key of an input. Absent if
+   * it is empty.
+   */
   routingKey?: string
   /** Only for an input from a headers exchange. Absent if there are none. */
   arguments?: Headers
@@ -28,14 +32,15 @@ export interface Place {
 /**
  * What follows a failed attempt. model.js names the places.
  *
- * - Kafka: the record's partition pauses, so its later records wait too. After the last attempt, the instance copies the
- *   record to the topic `SERVICE.dlq`, or skips it without `deadLetters`.
+ * - Kafka: the record's partition pauses, so its later records wait too. After the last attempt, the instance copies
+ *   the record to the topic `SERVICE.dlq`, or skips it without `deadLetters`.
  * - RabbitMQ: the instance copies the message to the queue `QUEUE.retry`, with `expiration: delayMs` and the next
  *   `tabmq_attempt`, and acks. That queue dead-letters it back to QUEUE, so later messages overtake it. A message of a
- *   temporary queue is retried as on ActiveMQ. After the last attempt, the instance copies it to the queue `SERVICE.dlq`.
- *   Without `deadLetters`, it rejects it, so the queue's own dead-letter exchange applies, if there is one.
- * - ActiveMQ: the instance waits and tries again, as a JMS client's redelivery policy does. After the last attempt, it sends
- *   a NACK, and the broker moves a persistent message to `ActiveMQ.DLQ`. Without `deadLetters`, it acks.
+ *   temporary queue is retried as on ActiveMQ. After the last attempt, the instance copies it to the queue
+ *   `SERVICE.dlq`. Without `deadLetters`, it rejects it, so the queue's own dead-letter exchange applies, if there is
+ *   one.
+ * - ActiveMQ: the instance waits and tries again, as a JMS client's redelivery policy does. After the last attempt, it
+ *   sends a NACK, and the broker moves a persistent message to `ActiveMQ.DLQ`. Without `deadLetters`, it acks.
  */
 export interface Retry {
   /** The attempts after the first one. Default: 2. */
@@ -61,22 +66,28 @@ export interface Service<Options = KafkaOptions | QueueOptions> {
   failureRate: number
   retry: Retry
   /**
-   * The body of `HANDLER_HEAD` (model.js), which replaces `text`. Absent if there is none, and for a source. An attempt runs it,
-   * stores what it sends, takes `workMs`, and acknowledges. It runs only once the user has allowed its text (handler.js).
+   * The body of `HANDLER_HEAD` (model.js), which replaces `text`. Absent if there is none, and for a source. An attempt
+   * runs it, stores what it sends, takes `workMs`, and acknowledges. It runs only once the user has allowed its text
+   * (handler.js).
    */
   handler?: string
-  /** Without a handler, each gets every result, with the input's key. The input is acknowledged once all have stored it. */
+  /**
+   * Without a handler, each gets every result, with the input's key. The input is acknowledged once all have stored it.
+   */
   outputs: Place[]
   /**
-   * The body that it sends, as `fill` (model.js) reads it: `{n}` is the message's number from 1, `{tea|cake}` each word in
-   * turn, and `{body}` the input's body. Default: `message {n}` for a source, and otherwise `{body}`.
+   * The body that it sends, as `fill` (model.js) reads it: `{n}` is the message's number from 1, `{tea|cake}` each word
+   * in turn, and `{body}` the input's body. Default: `message {n}` for a source, and otherwise `{body}`.
    */
   text: string
   /** Of a source: messages per second, for each instance. It may be a fraction. Default: 1. */
   rate: number
   /** Of a source: each instance stops after so many messages, and then begins again at 1. Default: 0, for no end. */
   count: number
-  /** Of a source, written like `text`: Kafka's key, ActiveMQ's JMSXGroupID, or the header `tabmq_key`. Default: '', for none. */
+  /**
+   * Of a source, written like `text`: Kafka's key, ActiveMQ's JMSXGroupID, or the header `tabmq_key`. Default: '', for
+   * none.
+   */
   key: string
   /** Of a source: `{n}` in the key starts again after this number. Default: 0, for never. */
   keys: number
@@ -134,7 +145,10 @@ export interface QueueOptions {
   correlationId: string
   /** Only ActiveMQ has the rest. Default: ''. */
   selector?: string
-  /** It needs one instance, and one input that is a topic. Instances can share a virtual topic's queue instead. Default: null. */
+  /**
+   * It needs one instance, and one input that is a topic. Instances can share a virtual topic's queue instead. Default:
+   * null.
+   */
   durable?: { clientId: string; name: string } | null
   /** AMQ_SCHEDULED_DELAY of what it sends. Default: 0. */
   delayMs?: number
@@ -154,11 +168,17 @@ export type Stamp = {
   tabmq_id?: string
   /** The services that it has passed, such as `shop/payment`. See `stepOf` and `hasPassed` (messages.js). */
   tabmq_route?: string
-  /** RabbitMQ: the number of the attempt, from 2. With a handler, such a copy has its first routing key in `tabmq_routing_key`. */
+  /**
+   * RabbitMQ: the number of the attempt, from 2. With a handler, such a copy has its first routing key in
+   * `tabmq_routing_key`.
+   */
   tabmq_attempt?: string
   /** Except in a source's first output: its `sendId` for a handler (`sendIdOf` in messages.js). */
   tabmq_send_id?: string
-  /** When it was sent, in ms since the epoch: on RabbitMQ, whose timestamps have only seconds, and after Kafka's delay topic. */
+  /**
+   * When it was sent, in ms since the epoch: on RabbitMQ, whose timestamps have only seconds, and after Kafka's delay
+   * topic.
+   */
   tabmq_sent_at?: string
 }
 
@@ -179,11 +199,15 @@ export interface Counts {
 }
 
 /**
- * `sent = completed + deadLettered + lost + waiting + unchecked`, at all times. It is up to half a second old. A message stands
- * for all that came of it, and has the first of these fates that one of its parts has: waiting, lost, deadLettered, completed.
+ * `sent = completed + deadLettered + lost + waiting + unchecked`, at all times. It is up to half a second old. A
+ * message stands for all that came of it, and has the first of these fates that one of its parts has: waiting, lost,
+ * deadLettered, completed.
  */
 export interface Balance {
-  /** The confirmed messages of sources, typed ones, and others with a `traceparent` once a service has finished with them. */
+  /**
+   * The confirmed messages of sources, typed ones, and others with a `traceparent` once a service has finished with
+   * them.
+   */
   sent: number
   /** A result that is stored where no service reads it is complete. A source's own message waits for a reader. */
   completed: number
@@ -193,20 +217,25 @@ export interface Balance {
   waiting: number
   /** Not followed: generated without headers, routed by headers or a plugin's exchange, or too many for the page. */
   unchecked: number
-  /** Sent messages of which a service has completed a part twice, or has settled one whose work had been interrupted. */
+  /**
+   * Sent messages of which a service has completed a part twice, or has settled one whose work had been interrupted.
+   */
   repeated: number
   /** Sent messages that a service has finished with after a later one of the same stream (order.js). */
   reordered: number
 }
 
-/** The copies that were lost at one `service` or in one `place`; a rejected one has both. A sent message can lose several. */
+/**
+ * The copies that were lost at one `service` or in one `place`; a rejected one has both. A sent message can lose
+ * several.
+ */
 export interface Loss {
   service?: string
   place?: Place
   /**
-   * `unroutable` is certain, and so is what a service reports. Others are found by comparing the backlog with the messages that should
-   * wait, about three seconds later, and guessed from the queue's limits. That is only certain where nobody purges or moves
-   * messages, as in a comparison. `removed` claims no cause.
+   * `unroutable` is certain, and so is what a service reports. Others are found by comparing the backlog with the
+   * messages that should wait, about three seconds later, and guessed from the queue's limits. That is only certain
+   * where nobody purges or moves messages, as in a comparison. `removed` claims no cause.
    */
   cause: 'discarded' | 'runaway' | 'unroutable' | 'expired' | 'overflowed' | 'deleted' | 'removed'
   count: number
@@ -237,8 +266,8 @@ export interface Status {
   /** `running` if any instance runs. */
   state: State
   /**
-   * An instance is named `payment` if it was made as the only one, and otherwise `payment-2`. In Traffic, that is Kafka's
-   * client id and AMQP's connection name. For STOMP's client id, see `clientName` (queues/jms/clients.js).
+   * An instance is named `payment` if it was made as the only one, and otherwise `payment-2`. In Traffic, that is
+   * Kafka's client id and AMQP's connection name. For STOMP's client id, see `clientName` (queues/jms/clients.js).
    */
   instances: { name: string; state: State }[]
   /** Why an instance has failed or can't send, or else what is wrong with the handler, as a sentence; otherwise ''. */
@@ -260,11 +289,11 @@ export interface Status {
 }
 
 /**
- * The services of Kafka, of ActiveMQ, or of one virtual host: `await servicesOf(broker, vhost)` (index.js). They are saved, and
- * one tab runs them. A change moves them to the tab that makes it.
+ * The services of Kafka, of ActiveMQ, or of one virtual host: `await servicesOf(broker, vhost)` (index.js). They are
+ * saved, and one tab runs them. A change moves them to the tab that makes it.
  *
- * In an app's cluster, `put`, `start` and `scale` ask before they take the app's messages, and resolve with false after a no.
- * Without `instance`, a call applies to all instances.
+ * In an app's cluster, `put`, `start` and `scale` ask before they take the app's messages, and resolve with false after
+ * a no. Without `instance`, a call applies to all instances.
  */
 export interface Services {
   readonly broker: Broker
@@ -291,7 +320,9 @@ export interface Services {
   /** Cuts the connections. Kafka notices that when the session times out. */
   crash(name: string, instance?: string): Promise<void>
   scale(name: string, instances: number): Promise<boolean>
-  /** Tells of changed services and states. Figures change without it, so poll them. Returns what removes the listener. */
+  /**
+   * Tells of changed services and states. Figures change without it, so poll them. Returns what removes the listener.
+   */
   onChange(listener: () => void): () => void
   status(name: string): Status | undefined
   counts(): Balance
@@ -299,8 +330,8 @@ export interface Services {
   /** Counts a message that the user has sent, once the broker has confirmed it. */
   typed(place: Place, traceparent: string, routingKey?: string): void
   /**
-   * Begins a new balance, without the messages that are under way. With a seed, whether an attempt fails depends only on it, the
-   * message's number and route, the service and the attempt. So the same attempts fail on each broker.
+   * Begins a new balance, without the messages that are under way. With a seed, whether an attempt fails depends only
+   * on it, the message's number and route, the service and the attempt. So the same attempts fail on each broker.
    */
   resetCounts(seed?: number | null, experiment?: Experiment): void
   /** A handler's state, the latest change first. `forgottenKeys` have made room for others. */
@@ -321,17 +352,26 @@ export interface Experiment {
   awaitsKill?(): void
 }
 
-/** For `editService(options)` (index.js), the one form. It resolves with the service, or with nothing if the user cancels. */
+/**
+ * For `editService(options)` (index.js), the one form. It resolves with the service, or with nothing if the user
+ * cancels.
+ */
 export interface EditOptions {
   broker: Broker
   vhost?: string
   /** The service to change, or the first values of a new one. */
   service?: Draft
-  /** With `submit`, only a new service's name can be edited. Default: true, unless the system has a service of that name. */
+  /**
+   * With `submit`, only a new service's name can be edited. Default: true, unless the system has a service of that
+   * name.
+   */
   isNew?: boolean
   /** What the title calls a new one. Default: a service. */
   role?: 'producer' | 'consumer'
-  /** Replaces `put`, so that the form needs no cluster. An error stays in the form, beside the field that its `field` names. */
+  /**
+   * Replaces `put`, so that the form needs no cluster. An error stays in the form, beside the field that its `field`
+   * names.
+   */
   submit?: (service: Service) => unknown
   /** The places to suggest. Default: those of the cluster, or none with `submit`. */
   places?: Place[]
@@ -345,7 +385,9 @@ export interface Outgoing {
   key: Uint8Array | string | null
   value: Uint8Array | string | null
   headers?: Stamp
-  /** Replaces that of an output to an exchange. Of an incoming message on RabbitMQ: the one that it was published with. */
+  /**
+   * Replaces that of an output to an exchange. Of an incoming message on RabbitMQ: the one that it was published with.
+   */
   routingKey?: string
   correlationId?: string
   /** In ms, from 1. */
@@ -482,7 +524,10 @@ export type Reach = { read: string[]; unread: string[]; isUnroutable: boolean }
 /** The subscriptions behind a dead-letter exchange, and the message's routing key there. */
 export type Moves = Omit<Reach, 'isUnroutable'> & { routingKey?: string | undefined }
 
-/** A broker at one moment. A subscription is what shares one copy of each message, such as a queue, or a group on a topic. */
+/**
+ * A broker at one moment. A subscription is what shares one copy of each message, such as a queue, or a group on a
+ * topic.
+ */
 export interface Topology {
   /** Null if only the broker can tell. */
   reach(place: Place, routingKey: string): Reach | null

@@ -12,7 +12,11 @@ import { listed, placeIn } from './lab-services.js'
 /** @type {Place['kind'][]} */
 const KINDS = ['topic', 'queue', 'exchange']
 
-/** The places without which a command can't be carried out. @param {Command} command @returns {Place[]} */
+/**
+ * The places without which a command can't be carried out.
+ * @param {Command} command
+ * @returns {Place[]}
+ */
 function needsOf(command) {
   const { destination, deadLetters, retryQueue, exchange, keys = [] } = command
   const named = KINDS.flatMap((kind) => (command[kind] ? `/${kind}/${command[kind]}` : []))
@@ -22,8 +26,12 @@ function needsOf(command) {
 }
 
 export class Room {
-  /** The names of the places that stay. @type {Map<Limit, Set<string>>} */
+  /**
+   * The names of the places that stay.
+   * @type {Map<Limit, Set<string>>}
+   */
   #taken = new Map()
+
   /** @type {Map<Limit, Set<string>>} */
   #leftOut = new Map()
 
@@ -128,12 +136,18 @@ export class Room {
     return Boolean(this.#taken.get(this.#limitOf(place))?.has(`${place.kind}/${place.name}`))
   }
 
-  /** @param {Place} place @returns {Limit} */
+  /**
+   * @param {Place} place
+   * @returns {Limit}
+   */
   #limitOf({ kind }) {
     return this.broker === 'activemq' ? 'destination' : kind
   }
 
-  /** @param {Limit} limit @param {string} name */
+  /**
+   * @param {Limit} limit
+   * @param {string} name
+   */
   #leaveOut(limit, name) {
     this.#leftOut.set(limit, (this.#leftOut.get(limit) ?? new Set()).add(name))
   }

@@ -10,7 +10,10 @@ import { isForDelays } from './translate-flows.js'
 const READERS_AT = 100
 export const SOURCES_AT = 1500
 
-/** The system of the scenario's broker, and what is different in the Lab. `RULES` must be loaded. @param {import('./scenario.js').Scenario} scenario */
+/**
+ * The system of the scenario's broker, and what is different in the Lab. `RULES` must be loaded.
+ * @param {import('./scenario.js').Scenario} scenario
+ */
 export function scriptOf(scenario) {
   const {
     broker,
@@ -82,7 +85,11 @@ export function scriptOf(scenario) {
   return { script, hasHandlers: handled.length > 0, notes: [...handlers, ...room.notes, ...writer.notes] }
 }
 
-/** @param {Writer} writer @param {import('../queues/types.js').Definitions} definitions @param {(name: string) => boolean} isKept */
+/**
+ * @param {Writer} writer
+ * @param {import('../queues/types.js').Definitions} definitions
+ * @param {(name: string) => boolean} isKept
+ */
 function declare(writer, { exchanges, queues, policies }, isKept) {
   for (const { name, type, arguments: table } of exchanges.filter((one) => isKept(one.name))) {
     writer.declare({ kind: 'exchange', name }, { type })

@@ -13,7 +13,10 @@ import { RULES, fieldOf, instancesOf } from '../lab/commands.js'
  * @typedef {import('../lab/types.js').Field} Field
  */
 
-/** The commands for a source, and for any other service. @type {Record<Broker, string[]>} */
+/**
+ * The commands for a source, and for any other service.
+ * @type {Record<Broker, string[]>}
+ */
 export const CLIENTS = {
   kafka: ['producer', 'consumer'],
   rabbitmq: ['publisher', 'worker'],
@@ -23,7 +26,10 @@ export const CLIENTS = {
 export const OPTIONS = 'group kind commit maxPollInterval fromBeginning partitions prefetch ack selector durable'.split(
   ' ',
 )
-/** Those that it has only for a source. @type {Record<Broker, string[]>} */
+/**
+ * Those that it has only for a source.
+ * @type {Record<Broker, string[]>}
+ */
 export const SOURCE_OPTIONS = {
   kafka: ['acks', 'linger', 'idempotent'],
   rabbitmq: ['persistent'],
@@ -35,13 +41,23 @@ const VIRTUAL_QUEUE = /^Consumer\.([^.]+)\.(VirtualTopic\..*)$/s
 /** A shortened virtual topic leaves room for this part of the names of its queues. */
 const CONSUMER_PREFIX = 'Consumer.reader.'
 
-/** The first few names. @param {string[]} names */
+/**
+ * The first few names.
+ * @param {string[]} names
+ */
 export const listed = (names) => names.slice(0, 9).fill('…', 8).join(', ')
 
-/** The text as the engine's names have it: a letter first, then letters, digits, dots, hyphens and underscores. @param {string} text */
+/**
+ * The text as the engine's names have it: a letter first, then letters, digits, dots, hyphens and underscores.
+ * @param {string} text
+ */
 const asWord = (text) => text.replace(/[^\p{Alpha}\p{N}._-]/gu, '-').replace(/^(?!\p{Alpha})/u, 'n')
 
-/** The engine counts code points. @param {string} text @param {number} max */
+/**
+ * The engine counts code points.
+ * @param {string} text
+ * @param {number} max
+ */
 const cut = (text, max) => [...text].slice(0, max).join('')
 
 /** @param {string} name */
@@ -49,35 +65,66 @@ const shown = (name) => name.replace(/^(.{60}).+/su, '$1…')
 
 /** Writes the commands for one system. `RULES` must be loaded. */
 export class Writer {
-  /** What is different in the Lab, as sentences. @type {Set<string>} */ notes = new Set()
-  /** What has to come before the clients. @type {Command[]} */ declarations = []
-  /** The Lab's name for each name, by `MAX/NAME`. @type {Map<string, string>} */ #names = new Map()
-  /** @type {Set<string>} */ #takenNames = new Set()
+  /**
+   * What is different in the Lab, as sentences.
+   * @type {Set<string>}
+   */
+  notes = new Set()
+
+  /**
+   * What has to come before the clients.
+   * @type {Command[]}
+   */
+  declarations = []
+
+  /**
+   * The Lab's name for each name, by `MAX/NAME`.
+   * @type {Map<string, string>}
+   */
+  #names = new Map()
+
+  /** @type {Set<string>} */
+  #takenNames = new Set()
   #takenClients = new Set(RULES.reserved.clients)
-  /** The last number that has made a name unique. */ #number = 1
+  /** The last number that has made a name unique. */
+  #number = 1
   #nameMax = fieldOf('queue', 'queue').max
   #destinationMax = fieldOf('sender', 'destination').max
-  /** The routing keys of bindings, and the virtual topics with a queue whose name is too long. */ #tight = new Set()
+  /** The routing keys of bindings, and the virtual topics with a queue whose name is too long. */
+  #tight = new Set()
   #declared
 
-  /** @param {Broker} broker @param {Command[]} given the commands that the run has carried out */
+  /**
+   * @param {Broker} broker
+   * @param {Command[]} given the commands that the run has carried out
+   */
   constructor(broker, given = []) {
     this.broker = broker
     this.#declared = new Set(given.map((one) => `${one.do}/${one[one.do]}`))
   }
 
-  /** Takes the places that will be read or bound, which can leave less room for a name. @param {Omit<Place, 'kind'>[]} places */
+  /**
+   * Takes the places that will be read or bound, which can leave less room for a name.
+   * @param {Omit<Place, 'kind'>[]} places
+   */
   expect(places) {
     for (const { name, routingKey } of places)
       this.#tight.add(routingKey || (name !== cut(name, this.#destinationMax) && VIRTUAL_QUEUE.exec(name)?.[2]))
   }
 
-  /** A name that the engine takes, and that no other thing has got. @param {string} wanted */
+  /**
+   * A name that the engine takes, and that no other thing has got.
+   * @param {string} wanted
+   */
   name(wanted, max = this.#nameMax) {
     return this.#renamed(wanted, this.#nameOf(wanted, max))
   }
 
-  /** The names of a source's keys, with one note for all that change. @param {string} name whose they are @param {string[]} wanted */
+  /**
+   * The names of a source's keys, with one note for all that change.
+   * @param {string} name whose they are
+   * @param {string[]} wanted
+   */
   #keys(name, wanted) {
     const changed = [...new Set(wanted)].filter((one) => this.#nameOf(one) !== one)
     const [first] = changed
@@ -95,7 +142,11 @@ export class Writer {
     return name
   }
 
-  /** A name for a client, which leaves room for those of its instances. @param {string} wanted @param {number} instances */
+  /**
+   * A name for a client, which leaves room for those of its instances.
+   * @param {string} wanted
+   * @param {number} instances
+   */
   #clientName(wanted, instances) {
     const max = this.#nameMax - (instances > 1 ? `-${instances}`.length : 0)
     const isTaken = (/** @type {string} */ client) =>
@@ -105,7 +156,11 @@ export class Writer {
     return this.#renamed(wanted, client)
   }
 
-  /** @param {string} wanted @param {number} max @param {(name: string) => boolean} isTaken */
+  /**
+   * @param {string} wanted
+   * @param {number} max
+   * @param {(name: string) => boolean} isTaken
+   */
   #unique(wanted, max, isTaken) {
     // RabbitMQ's own headers exchanges can't be declared with another type.
     const isReserved = this.broker === 'rabbitmq' && ['amq.headers', 'amq.match'].includes(wanted)
@@ -118,7 +173,10 @@ export class Writer {
     return name
   }
 
-  /** @param {string} wanted @param {string} name */
+  /**
+   * @param {string} wanted
+   * @param {string} name
+   */
   #renamed(wanted, name) {
     if (name !== wanted) this.notes.add(t('labSetup.renamed', { wanted: shown(wanted), name }))
     return name
@@ -136,12 +194,19 @@ export class Writer {
     return Math.round(value)
   }
 
-  /** @param {string} name @param {string[]} settings */
+  /**
+   * @param {string} name
+   * @param {string[]} settings
+   */
   lacks(name, settings) {
     if (settings.length) this.notes.add(t('labSetup.lacks', { name, settings: settings.join(', ') }))
   }
 
-  /** Declares a place unless it exists. @param {Place} place @param {Record<string, unknown>} [fields] */
+  /**
+   * Declares a place unless it exists.
+   * @param {Place} place
+   * @param {Record<string, unknown>} [fields]
+   */
   declare({ kind, name, routingKey }, fields) {
     if (!name || this.broker === 'activemq') return
     const own = this.name(name)
@@ -153,7 +218,11 @@ export class Writer {
     Object.assign(command, { type: isKnown ? type : 'fanout' })
   }
 
-  /** Returns false if it was declared before. @param {string} name @param {Command} command */
+  /**
+   * Returns false if it was declared before.
+   * @param {string} name
+   * @param {Command} command
+   */
   #declareOnce(name, command) {
     if (this.#declared.has(`${command.do}/${name}`)) return false
     this.#declared.add(`${command.do}/${name}`)
@@ -161,7 +230,10 @@ export class Writer {
     return true
   }
 
-  /** A client of the Lab has one input, or as a source one output, so a service may need several commands. @param {Service} service */
+  /**
+   * A client of the Lab has one input, or as a source one output, so a service may need several commands.
+   * @param {Service} service
+   */
   clients(service) {
     const side = service.inputs.length ? 'inputs' : 'outputs'
     const bound = service.inputs.filter(({ kind }) => kind === 'exchange')
@@ -169,7 +241,8 @@ export class Writer {
     const parts = service[side].filter((one) => !bound.includes(one)).map((one) => ({ ...service, [side]: [one] }))
     for (const instance of bound.length ? instancesOf({ client: name, instances: service.instances }) : []) {
       // RabbitMQ refuses a queue whose name begins with `amq.`.
-      /** @type {Place} */ const queue = { kind: 'queue', name: `${instance}.queue`.replace(/^amq\./, 'amq-') }
+      /** @type {Place} */
+      const queue = { kind: 'queue', name: `${instance}.queue`.replace(/^amq\./, 'amq-') }
       this.declare(queue)
       for (const exchange of bound.filter((one) => one.name)) this.bind(exchange, queue.name)
       this.notes.add(t('labSetup.temporary', { name }))
@@ -181,7 +254,10 @@ export class Writer {
     )
   }
 
-  /** @param {Place} exchange @param {string} queue */
+  /**
+   * @param {Place} exchange
+   * @param {string} queue
+   */
   bind(exchange, queue) {
     this.declare(exchange)
     this.declarations.push({
@@ -211,7 +287,11 @@ export class Writer {
     return this.#names.get(`${this.#nameMax}/${wanted}`) ?? this.name(wanted, max)
   }
 
-  /** @param {Service} service @param {string} client @returns {Command} */
+  /**
+   * @param {Service} service
+   * @param {string} client
+   * @returns {Command}
+   */
   #client(service, client) {
     const { broker } = this
     const {
@@ -219,7 +299,8 @@ export class Writer {
       instances,
       inputs: [input],
     } = service
-    /** @type {NonNullable<Draft['options']>} */ const options = service.options
+    /** @type {NonNullable<Draft['options']>} */
+    const options = service.options
     const has = [...OPTIONS, ...(input ? [] : SOURCE_OPTIONS[broker])]
     const usual = Object.entries(defaultsOf(broker).options)
     this.lacks(
@@ -239,7 +320,10 @@ export class Writer {
     return { do: kind, ...Object.fromEntries(needed) }
   }
 
-  /** @param {Service} service @param {NonNullable<Draft['options']>} options */
+  /**
+   * @param {Service} service
+   * @param {NonNullable<Draft['options']>} options
+   */
   #source(
     { name, outputs: [output], rate, count, key, keys: period },
     { acks, linger = 0, idempotent, persistent, headers = {} },
@@ -296,7 +380,10 @@ export class Writer {
     }
   }
 
-  /** @param {Service} service @param {NonNullable<Draft['options']>} options */
+  /**
+   * @param {Service} service
+   * @param {NonNullable<Draft['options']>} options
+   */
   #reader(service, { kind, commit, fromBeginning, maxPollInterval = 0, prefetch, ack, selector, durable }) {
     const { broker } = this
     const {
@@ -364,7 +451,11 @@ export class Writer {
     return `/queue/${this.name(key)}`
   }
 
-  /** An ActiveMQ name. The queue of a virtual topic keeps its form, by which it gets the topic's messages. @param {string} wanted @returns {string} */
+  /**
+   * An ActiveMQ name. The queue of a virtual topic keeps its form, by which it gets the topic's messages.
+   * @param {string} wanted
+   * @returns {string}
+   */
   #destination(wanted) {
     const max = this.#destinationMax
     const [, consumer, virtual] = VIRTUAL_QUEUE.exec(wanted) ?? []
@@ -375,14 +466,20 @@ export class Writer {
   }
 }
 
-/** True if a sender of the Lab can set this JMS property. @param {string} name */
+/**
+ * True if a sender of the Lab can set this JMS property.
+ * @param {string} name
+ */
 function isProperty(name) {
   const { properties, prefixes } = RULES.reserved
   const isReserved = properties.includes(name) || prefixes.some((prefix) => name.startsWith(prefix))
   return !isReserved && !/[.-]/.test(name) && name === cut(asWord(name), fieldOf('sender', 'property').max)
 }
 
-/** @param {unknown} a @param {unknown} b */
+/**
+ * @param {unknown} a
+ * @param {unknown} b
+ */
 export const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 
 /** @param {string} target such as `/queue/orders` */
@@ -391,7 +488,12 @@ export function placeIn(target) {
   return /** @type {Place} */ ({ kind, name, ...(routingKey && { routingKey }) })
 }
 
-/** As much of a client's command as a service can say. @param {Broker} broker @param {Command} command @returns {Draft} */
+/**
+ * As much of a client's command as a service can say.
+ * @param {Broker} broker
+ * @param {Command} command
+ * @returns {Draft}
+ */
 export function draftOf(broker, command) {
   const {
     client,

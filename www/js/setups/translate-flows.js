@@ -6,27 +6,40 @@ import { VIRTUAL, deadLettersOf, groupOf, hasBlanks, isSamePlace, retryQueueOf }
  * @typedef {import('../services/types.js').Place} Place
  * @typedef {import('../services/types.js').Service} Service
  * @typedef {Pick<import('./scenario.js').Scenario, 'broker' | 'topics' | 'services' | 'rabbitmq' | 'activemq'>} Setups
- * @typedef {{ readers: Service[], inputs: Map<Service, Place>, isTemporary: boolean }} Subscription Its readers share one copy of each message. A
- *   temporary one exists for each instance, and only while that runs
+ * @typedef {{ readers: Service[], inputs: Map<Service, Place>, isTemporary: boolean }} Subscription Its readers share
+ *   one copy of each message. A temporary one exists for each instance, and only while that runs
  * @typedef {{ name: string, place: Place, subscriptions: Subscription[] }} Flow the messages that are sent to one place
  * @typedef {(kind: string, ...names: string[]) => void} Noting
  */
 
-/** The services of its broker; for RabbitMQ, those of the first virtual host. @param {Setups} scenario @returns {Service[]} */
+/**
+ * The services of its broker; for RabbitMQ, those of the first virtual host.
+ * @param {Setups} scenario
+ * @returns {Service[]}
+ */
 export const systemOf = (scenario) =>
   (scenario.broker === 'kafka' ? scenario : scenario[scenario.broker][0])?.services ?? []
 
-/** True for a place that only holds the delayed messages of handlers, which make it again. @param {Setups} scenario @param {string} name */
+/**
+ * True for a place that only holds the delayed messages of handlers, which make it again.
+ * @param {Setups} scenario
+ * @param {string} name
+ */
 export const isForDelays = (scenario, name) =>
   delayOf(scenario.broker, name) !== null &&
   !systemOf(scenario).some(({ inputs, outputs }) => [...inputs, ...outputs].some((place) => place.name === name))
 
-/** @param {Setups} scenario @param {Noting} note is told what the flows leave out */
+/**
+ * @param {Setups} scenario
+ * @param {Noting} note is told what the flows leave out
+ */
 export function flowsOf(scenario, note) {
   const [{ broker }, services] = [scenario, systemOf(scenario)]
   const reaches = broker === 'rabbitmq' ? amqpRouting(scenario, note) : plainRouting(scenario, note)
-  /** @type {Flow[]} */ const flows = []
-  /** @type {Map<string, Subscription>} */ const subscriptions = new Map()
+  /** @type {Flow[]} */
+  const flows = []
+  /** @type {Map<string, Subscription>} */
+  const subscriptions = new Map()
 
   /** @param {Place} place */
   function flowTo(place) {
@@ -58,7 +71,11 @@ export function flowsOf(scenario, note) {
   return { flows, flowTo }
 }
 
-/** @param {Setups} scenario @param {Noting} note @returns {(output: Place, input: Place) => boolean} */
+/**
+ * @param {Setups} scenario
+ * @param {Noting} note
+ * @returns {(output: Place, input: Place) => boolean}
+ */
 function plainRouting({ broker, topics, services }, note) {
   const used = services.flatMap(({ inputs, outputs }) => [...inputs, ...outputs].map(({ name }) => name))
   if (broker === 'kafka')
@@ -70,7 +87,10 @@ function plainRouting({ broker, topics, services }, note) {
     (output.kind === 'topic' && input.kind === 'queue' && VIRTUAL.exec(input.name)?.[1] === output.name)
 }
 
-/** Only the broker evaluates patterns and headers, so such a binding lets everything pass. @type {typeof plainRouting} */
+/**
+ * Only the broker evaluates patterns and headers, so such a binding lets everything pass.
+ * @type {typeof plainRouting}
+ */
 function amqpRouting(scenario, note) {
   const [setup] = scenario.rabbitmq
   if (!setup) return isSamePlace
@@ -82,13 +102,19 @@ function amqpRouting(scenario, note) {
         note('lost', `${key} (${name})`)
   for (const { name, definition } of policies) note('lost', ...Object.keys(definition).map((key) => `${key} (${name})`))
 
-  /** True if the routing key differs from message to message. A handler may choose one that its output leaves open. @param {Place} output */
+  /**
+   * True if the routing key differs from message to message. A handler may choose one that its output leaves open.
+   * @param {Place} output
+   */
   const varies = (output) =>
     hasBlanks(output) ||
     (!output.routingKey &&
       setup.services.some(({ handler, outputs }) => handler && outputs.some((one) => isSamePlace(one, output))))
 
-  /** @param {string} exchange @param {string | null} routingKey null if it varies */
+  /**
+   * @param {string} exchange
+   * @param {string | null} routingKey null if it varies
+   */
   function passes(exchange, bindingKey = '', routingKey = '') {
     const type = exchanges.find(({ name }) => name === exchange)?.type ?? /^amq\.(.+)/.exec(exchange)?.[1] ?? 'topic'
     const isExact = type === 'direct' || (type === 'topic' && !/[*#]/.test(bindingKey))

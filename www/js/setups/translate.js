@@ -22,13 +22,16 @@ const QUEUE_RATE_MAX = 1000
 
 /**
  * Each service gets the same messages as before, or a note says why not.
- * @param {Scenario} scenario @param {Broker} to
- * @returns {{ scenario: Scenario, notes: Note[] }} @throws {SetupError} if the result exceeds a limit
+ * @param {Scenario} scenario
+ * @param {Broker} to
+ * @returns {{ scenario: Scenario, notes: Note[] }}
+ * @throws {SetupError} if the result exceeds a limit
  */
 export function translate(scenario, to) {
   const [from, services] = [scenario.broker, systemOf(scenario)]
   if (from === to) return { scenario, notes: [] }
-  /** @type {Map<string, Set<string>>} */ const noted = new Map()
+  /** @type {Map<string, Set<string>>} */
+  const noted = new Map()
   /** @type {Noting} */
   const note = (kind, ...names) => names.forEach((name) => noted.set(kind, (noted.get(kind) ?? new Set()).add(name)))
   const { flows, flowTo } = flowsOf(scenario, note)
@@ -37,7 +40,8 @@ export function translate(scenario, to) {
   const copyOf = (/** @type {Service} */ service) => copies[services.indexOf(service)]
   const failing = services.filter((one) => deadLettersOf(from, one))
   const target = new Target(to, note)
-  /** @type {Map<Flow, Place>} */ const outputs = new Map()
+  /** @type {Map<Flow, Place>} */
+  const outputs = new Map()
 
   for (const flow of flows) {
     const dead = failing
@@ -84,7 +88,10 @@ export function translate(scenario, to) {
   }
 }
 
-/** False if a routing key is at most the name of a queue. @param {Scenario} scenario of RabbitMQ */
+/**
+ * False if a routing key is at most the name of a queue.
+ * @param {Scenario} scenario of RabbitMQ
+ */
 function routesByKey(scenario) {
   const places = systemOf(scenario).flatMap(({ inputs, outputs }) => [...inputs, ...outputs])
   return (
@@ -93,11 +100,18 @@ function routesByKey(scenario) {
   )
 }
 
-/** A service without its places. @param {Service} service @param {Broker} from @param {Broker} to @param {Noting} note */
+/**
+ * A service without its places.
+ * @param {Service} service
+ * @param {Broker} from
+ * @param {Broker} to
+ * @param {Noting} note
+ */
 function carriedOver(service, from, to, note) {
   const { name, key, retry } = service
   const [usual, known] = [from, to].map((broker) => defaultsOf(broker).options)
-  /** @type {Record<string, unknown>} */ const options = {}
+  /** @type {Record<string, unknown>} */
+  const options = {}
   for (const [option, value] of Object.entries(service.options)) {
     if (ROUTING_OPTIONS.includes(option) || JSON.stringify(value) === JSON.stringify(usual[option])) continue
     if (option === 'selector') note('selector', name)
@@ -122,7 +136,10 @@ function carriedOver(service, from, to, note) {
   return { ...service, rate, options, inputs: /** @type {Place[]} */ ([]) }
 }
 
-/** A name that every broker takes, and that means nothing special to one. @param {string} name */
+/**
+ * A name that every broker takes, and that means nothing special to one.
+ * @param {string} name
+ */
 const slug = (name) =>
   name
     // The blanks of a routing key, such as `{info|error}`.
@@ -131,7 +148,11 @@ const slug = (name) =>
     .replace(/^([_.-]|amq\.|ActiveMQ\.|VirtualTopic\.|Consumer\.)+|[.-]+$/g, '')
     .slice(0, 50) || 'messages'
 
-/** Returns a function that gives out each name only once. @param {Noting} note @param {(name: string) => boolean} isValid */
+/**
+ * Returns a function that gives out each name only once.
+ * @param {Noting} note
+ * @param {(name: string) => boolean} isValid
+ */
 function namer(note, isValid) {
   const taken = new Set()
   // To Kafka, `a.b` and `a_b` collide.
@@ -147,23 +168,37 @@ function namer(note, isValid) {
 
 /** Collects what the other broker has to declare. */
 class Target {
-  /** @type {{ topic: string, partitions: number }[]} */ topics = []
-  /** @type {object[]} */ exchanges = []
-  /** @type {object[]} */ queues = []
-  /** @type {object[]} */ bindings = []
+  /** @type {{ topic: string, partitions: number }[]} */
+  topics = []
+  /** @type {object[]} */
+  exchanges = []
+  /** @type {object[]} */
+  queues = []
+  /** @type {object[]} */
+  bindings = []
 
-  /** @param {Broker} broker @param {Noting} note */
+  /**
+   * @param {Broker} broker
+   * @param {Noting} note
+   */
   constructor(broker, note) {
     this.broker = broker
     this.note = note
     this.free = namer(note, (name) => broker !== 'kafka' && /^[\p{L}\d-]{1,50}$/u.test(name))
   }
 
-  /** Returns where to send, and what each subscription reads. @param {Flow} flow @returns {{ output: Place, inputs: Place[] }} */
+  /**
+   * Returns where to send, and what each subscription reads.
+   * @param {Flow} flow
+   * @returns {{ output: Place, inputs: Place[] }}
+   */
   add({ name: wanted, subscriptions }) {
     const [{ broker, note }, name] = [this, this.free(wanted)]
     const lasting = subscriptions.filter(({ isTemporary }) => !isTemporary)
-    /** @param {Place['kind']} kind @param {string} noted */
+    /**
+     * @param {Place['kind']} kind
+     * @param {string} noted
+     */
     const onePlace = (kind, noted) => {
       note(noted, name)
       return { output: { kind, name }, inputs: subscriptions.map(() => ({ kind, name })) }

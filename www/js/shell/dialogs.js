@@ -8,13 +8,17 @@ import { toast } from '../kit/toasts.js'
 import { BROKER_NAMES, broker } from './broker.js'
 
 /**
- * Makes a function that opens a dialog, and resolves when it is closed. Like a view, the content is kept while it is not
- * shown, so that a running export goes on and typed texts stay.
- * @param {string} tag @param {() => Promise<unknown>} load @param {() => string} title
+ * Makes a function that opens a dialog, and resolves when it is closed. Like a view, the content is kept while it is
+ * not shown, so that a running export goes on and typed texts stay.
+ * @param {string} tag
+ * @param {() => Promise<unknown>} load
+ * @param {() => string} title
  */
 function opener(tag, load, title) {
-  /** @type {HTMLElement | undefined} */ let content
-  /** @type {Promise<void> | null} */ let shown = null
+  /** @type {HTMLElement | undefined} */
+  let content
+  /** @type {Promise<void> | null} */
+  let shown = null
   async function show() {
     try {
       await load()

@@ -20,13 +20,23 @@ function mayReload() {
   return !isTooSoon && !hasUnsavedWork() && !document.querySelector('dialog:modal')
 }
 
-/** @param {string} name @param {string} label @param {() => unknown} run */
+/**
+ * @param {string} name
+ * @param {string} label
+ * @param {() => unknown} run
+ */
 const button = (name, label, run) => html`<button type="button" data-do=${name} @click=${run}>${label}</button>`
 
 class Elsewhere extends View {
   static slices = ['page', 'brokers']
   #isTakingOver = false
-  /** Where the command that this page has lost runs now. @type {URL | null} */ #found = null
+
+  /**
+   * Where the command that this page has lost runs now.
+   * @type {URL | null}
+   */
+  #found = null
+
   #timer = 0
 
   connectedCallback() {
@@ -58,7 +68,11 @@ class Elsewhere extends View {
   render() {
     const { source, store } = app
     const silence = store.sources.owner()
-    /** @param {string} name @param {string} text @param {unknown} [offer] */
+    /**
+     * @param {string} name
+     * @param {string} text
+     * @param {unknown} [offer]
+     */
     const notice = (name, text, offer = '') =>
       html`<p class="elsewhere" role="status" data-note=${name}>
         <span>${text}</span> ${silence && source.role !== 'closed' ? lasting(silence.since) : ''} ${offer}

@@ -2,7 +2,10 @@
 import { host } from '../host.js'
 import { hasUrl, visit } from '../kit/router.js'
 
-/** Follows a link without adding to the site's history. @param {MouseEvent} event */
+/**
+ * Follows a link without adding to the site's history.
+ * @param {MouseEvent} event
+ */
 function followLink(event) {
   const link = /** @type {Element} */ (event.target).closest('a[href]:not([target], [download])')
   const opensTab = event.button === 1 || event.ctrlKey || event.metaKey || event.shiftKey
@@ -11,7 +14,10 @@ function followLink(event) {
   visit(String(link.getAttribute('href')))
 }
 
-/** Except in the devtools, this hides the header and reports the view's height to the site. @param {HTMLElement} shell */
+/**
+ * Except in the devtools, this hides the header and reports the view's height to the site.
+ * @param {HTMLElement} shell
+ */
 export function embed(shell) {
   addEventListener('click', followLink)
   addEventListener('auxclick', followLink)
@@ -26,7 +32,10 @@ export function embed(shell) {
   }).observe(shell)
 }
 
-/** Whether an app of this site has a stored cluster of this name open. @param {string | null} name */
+/**
+ * Whether an app of this site has a stored cluster of this name open.
+ * @param {string | null} name
+ */
 export async function isOpenInApp(name) {
   if (!name) return false
   const { held = [] } = (await navigator.locks?.query().catch(() => null)) ?? {}

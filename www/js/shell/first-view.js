@@ -42,7 +42,11 @@ export function rememberView() {
   if (KEY && !opensOnTraffic() && ROUTES.has(route().name)) inSession(() => sessionStorage.setItem(KEY, location.hash))
 }
 
-/** An app's page may have no storage. @template T @param {() => T} use */
+/**
+ * An app's page may have no storage.
+ * @template T
+ * @param {() => T} use
+ */
 function inSession(use) {
   try {
     return use()

@@ -12,7 +12,12 @@ const NOTICED_MS = 1000
 class FullStorage extends View {
   static slices = ['brokers', 'topics', 'progress']
   static everyMs = 1000
-  /** When the notice appeared, in ms; null while it is not shown. @type {number | null} */ #since = null
+
+  /**
+   * When the notice appeared, in ms; null while it is not shown.
+   * @type {number | null}
+   */
+  #since = null
 
   /** Says it when there is room again, because a notice that only disappears leaves people in doubt. */
   willUpdate() {

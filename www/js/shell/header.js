@@ -13,9 +13,15 @@ import { BROKERS, BROKER_NAMES, pathOf, playAddress } from './broker.js'
 import { shareSimulation, showCluster, showShare } from './dialogs.js'
 import { ENTRIES, ROUTES, TABS } from './routes.js'
 
-/** @typedef {import('../kit/field.js').Entered} Entered @typedef {import('./broker.js').Broker} Broker */
+/**
+ * @typedef {import('../kit/field.js').Entered} Entered
+ * @typedef {import('./broker.js').Broker} Broker
+ */
 
-/** Paths in a box of 24. @type {Record<string, string>} */
+/**
+ * Paths in a box of 24.
+ * @type {Record<string, string>}
+ */
 const ICONS = {
   auto: 'M12 3a9 9 0 1 0 0 18zM12 3a9 9 0 0 1 0 18',
   light:
@@ -50,16 +56,24 @@ function queueServerState() {
 
 class Header extends View {
   static properties = { shown: {}, broker: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
-  /** Each broker's Inspect opens at the view at which it was left. @type {Partial<Record<Broker, string>>} */
+
+  /**
+   * Each broker's Inspect opens at the view at which it was left.
+   * @type {Partial<Record<Broker, string>>}
+   */
   #inspected = {}
+
   #wide = matchMedia(WIDE)
 
   constructor() {
     super()
-    /** The name of the view. */ this.shown = ''
-    /** @type {Broker} */ this.broker = 'kafka'
+    /** The name of the view. */
+    this.shown = ''
+    /** @type {Broker} */
+    this.broker = 'kafka'
     this.hasFailed = false
-    /** @type {number | null} */ this.readyMs = null
+    /** @type {number | null} */
+    this.readyMs = null
   }
 
   connectedCallback() {
@@ -182,7 +196,9 @@ class Header extends View {
     </button>`
   }
 
-  /** The course is about all brokers at once. Until the source is open, the address tells whether it will have queues. */
+  /**
+   * The course is about all brokers at once. Until the source is open, the address tells whether it will have queues.
+   */
   get #hasSwitch() {
     const hasQueues = app.source?.can('queues') ?? !(option('pipe') || option('source') === 'lab')
     return hasQueues && !ROUTES.get(this.shown)?.isSimulated
@@ -200,7 +216,11 @@ class Header extends View {
     return html`<nav class="broker-switch" aria-label=${t('shell.broker')}>${BROKERS.map(link)}</nav>`
   }
 
-  /** The address that shows the same entry for another broker. In Inspect, Traffic stays Traffic, and a list stays a list. @param {Broker} other */
+  /**
+   * The address that shows the same entry for another broker. In Inspect, Traffic stays Traffic, and a list stays a
+   * list.
+   * @param {Broker} other
+   */
   #counterpart(other) {
     if (this.shown === 'map') return `#/${pathOf('map', other)}`
     const entry = ROUTES.get(this.shown)?.entry ?? 'play'
@@ -210,7 +230,10 @@ class Header extends View {
     return `#/${this.shown === 'traffic' ? traffic : last === traffic ? first : last}`
   }
 
-  /** True if the shown view goes to that broker by itself, as the map does with its system. @param {Broker} other */
+  /**
+   * True if the shown view goes to that broker by itself, as the map does with its system.
+   * @param {Broker} other
+   */
   #takesAlong(other) {
     const view = /** @type {(Element & { takeTo?: (broker: Broker) => boolean }) | null} */ (
       document.querySelector('main > .view')
@@ -223,7 +246,10 @@ class Header extends View {
     if (this.#hasSwitch && !this.#takesAlong(next)) navigate(this.#counterpart(next))
   }
 
-  /** @param {string} entry @param {Broker} of */
+  /**
+   * @param {string} entry
+   * @param {Broker} of
+   */
   #address(entry, of = this.broker) {
     if (entry === 'inspect') return `#/${this.#inspected[of] ?? TABS[of][0].views[0]}`
     return `#/${entry === 'play' || entry === 'code' ? pathOf(entry, of) : entry}`

@@ -6,7 +6,10 @@ const ANSWER_WAIT_MS = 3000
 /** @param {string} hex */
 const bytesOf = (hex) => Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16))
 
-/** Empty if this page can't follow a restart. @returns {string} */
+/**
+ * Empty if this page can't follow a restart.
+ * @returns {string}
+ */
 export const restartKey = () => Object(app.source.cluster)[Symbol.for('tabmq.devtoolsLink')]?.().restartKey ?? ''
 
 /** The page loads its parts late, and another program at its port could send one that reads the key. */

@@ -5,10 +5,14 @@ import { explain, t } from '../i18n/index.js'
 import { salvageLive } from '../source/live.js'
 import { missingText } from './lost-records.js'
 
-/** Resolves with the report to show. @param {string} cluster */
+/**
+ * Resolves with the report to show.
+ * @param {string} cluster
+ */
 export async function downloadSalvaged(cluster) {
   // The browser may keep blobs on disk.
-  /** @type {Blob[]} */ const parts = []
+  /** @type {Blob[]} */
+  const parts = []
   const { complete, topics, records, groups, missing, warnings } = await salvageLive({
     name: cluster,
     write: (bytes) => parts.push(new Blob([bytes.slice()])),

@@ -11,8 +11,10 @@
  * - `writeSchemas`: change the schema registry. In another Kafka cluster, its topic belongs to that cluster's registry
  * - `demos`: run the page's demos and examples
  * - `runInBrowser`: store its data in this browser, move to this tab, and accept outside clients through `tabmq attach`
- * - `rewind`: stop its clock and set it back. Its time is not the browser's, and it passes when the page waits for an answer
- * @typedef {'addBroker' | 'decommission' | 'controlBrokers' | 'watchBrokers' | 'measureMemory' | 'readWholeTopics' | 'queues'
+ * - `rewind`: stop its clock and set it back. Its time is not the browser's, and it passes when the page waits for an
+ *   answer
+ * @typedef {'addBroker' | 'decommission' | 'controlBrokers' | 'watchBrokers' | 'measureMemory' | 'readWholeTopics' |
+ *   'queues'
  *   | 'snapshots' | 'writeSchemas' | 'demos' | 'runInBrowser' | 'rewind'} Capability
  */
 

@@ -4,7 +4,11 @@ import { ClusterModel } from '../../sdk/model.js'
 
 /** @typedef {import('./survey.js').Survey} Survey */
 
-/** True if `known` lacks one of the facts. @param {any} known @param {object} facts */
+/**
+ * True if `known` lacks one of the facts.
+ * @param {any} known
+ * @param {object} facts
+ */
 const differs = (known, facts) =>
   Object.entries(facts).some(([name, value]) => JSON.stringify(known?.[name]) !== JSON.stringify(value))
 
@@ -12,8 +16,10 @@ export class Changes {
   /** The state after all events so far. */
   model = new ClusterModel()
   #listener
-  /** @type {Map<string, string>} */ #topicIds = new Map()
-  /** @type {Map<string, Map<string, string | null>>} */ #configs = new Map()
+  /** @type {Map<string, string>} */
+  #topicIds = new Map()
+  /** @type {Map<string, Map<string, string | null>>} */
+  #configs = new Map()
 
   /** @param {(event: import('./cluster-source.js').ClusterEvent) => void} listener */
   constructor(listener) {
@@ -39,7 +45,10 @@ export class Changes {
     if (survey.transactions) this.#transactions(survey.transactions)
   }
 
-  /** @param {string} type @param {object} facts `frequent: true` keeps the event out of the timeline */
+  /**
+   * @param {string} type
+   * @param {object} facts `frequent: true` keeps the event out of the timeline
+   */
   tell(type, facts) {
     const event = /** @type {import('./cluster-source.js').ClusterEvent} */ ({
       type,
@@ -51,7 +60,10 @@ export class Changes {
     this.#listener(event)
   }
 
-  /** Kafka lists only brokers that are not fenced. Replicas name the others. @param {Survey} survey */
+  /**
+   * Kafka lists only brokers that are not fenced. Replicas name the others.
+   * @param {Survey} survey
+   */
   #brokers({ brokers, topics }) {
     const listed = brokers.map(({ nodeId }) => nodeId)
     const named = topics.flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas))
@@ -62,7 +74,10 @@ export class Changes {
     }
   }
 
-  /** @param {Survey['topics'][0]} described @param {Survey} survey */
+  /**
+   * @param {Survey['topics'][0]} described
+   * @param {Survey} survey
+   */
   #partitions({ name: topic, partitions }, { moves }) {
     const known = [...(this.model.topics.get(topic) ?? [])]
     if (partitions.length > known.length) {
@@ -93,7 +108,8 @@ export class Changes {
   /**
    * Each replica gets its own size and the leader's offsets. Kafka tells clients no log end offset, and no offset of a
    * follower: the views leave those out.
-   * @param {Survey['topics'][0]} described @param {Survey} survey
+   * @param {Survey['topics'][0]} described
+   * @param {Survey} survey
    */
   #progress({ name: topic, offsets }, { bytes }) {
     for (const [partition, { replicas, progress }] of (this.model.topics.get(topic) ?? []).entries()) {

@@ -1,5 +1,5 @@
-// A Kafka cluster that tabmq does not run, through `npx tabmq pipe --ui`. Its brokers report no events, so the page asks
-// for their state again and again (survey.js), and makes events of the differences (changes.js).
+// A Kafka cluster that tabmq does not run, through `npx tabmq pipe --ui`. Its brokers report no events, so the page
+// asks for their state again and again (survey.js), and makes events of the differences (changes.js).
 import { connectKafka } from '../../sdk/index.js'
 import { explain, t } from '../i18n/index.js'
 import { Changes } from './changes.js'
@@ -15,7 +15,10 @@ const ANSWER_MS = 5000
 /** Configs are long and seldom change, so only one of this many surveys reads them. */
 const CONFIGS_EVERY = 10
 
-/** @param {string} token of the command that serves this page @returns {Promise<ClusterSource>} */
+/**
+ * @param {string} token of the command that serves this page
+ * @returns {Promise<ClusterSource>}
+ */
 export async function openKafka(token) {
   const source = new KafkaSource(await connectKafka({ url: `ws://${location.host}/pipe/${token}` }))
   await source.begin()
@@ -31,14 +34,22 @@ function refuse() {
 export class KafkaSource {
   #remote
   #admin
-  /** @type {Set<Parameters<ClusterSource['subscribe']>[0]>} */ #listeners = new Set()
+  /** @type {Set<Parameters<ClusterSource['subscribe']>[0]>} */
+  #listeners = new Set()
   #changes = new Changes((event) => this.#listeners.forEach((listener) => listener(event)))
   #surveys = 0
   name = 'Kafka'
-  /** `waiting` while a request of the last survey has failed. @type {ClusterSource['role']} */ role = 'joined'
+
+  /**
+   * `waiting` while a request of the last survey has failed.
+   * @type {ClusterSource['role']}
+   */
+  role = 'joined'
+
   /** Why it has failed. */
   trouble = ''
-  /** @type {import('./survey.js').Survey | null} */ latest = null
+  /** @type {import('./survey.js').Survey | null} */
+  latest = null
   latency = new Latency()
 
   /** @param {import('../../sdk/index.js').RemoteKafka} remote */
@@ -101,7 +112,10 @@ export class KafkaSource {
     return kafka
   }
 
-  /** After the admin has changed configs, the next survey reads them. @param {import('../../sdk/index.js').Admin} admin */
+  /**
+   * After the admin has changed configs, the next survey reads them.
+   * @param {import('../../sdk/index.js').Admin} admin
+   */
   #noticing(admin) {
     const alter = admin.alterConfigs.bind(admin)
     admin.alterConfigs = (given) => alter(given).finally(() => (this.#surveys = 0))

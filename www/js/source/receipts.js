@@ -23,7 +23,11 @@ const KEY_LABEL_BYTES = 120
 /** The most labels in a receipt. */
 const LABELS_MAX = 4
 
-/** The beginning of a key or value, as one line of text. @param {Uint8Array | string | null} value @param {number} [bytesMax] */
+/**
+ * The beginning of a key or value, as one line of text.
+ * @param {Uint8Array | string | null} value
+ * @param {number} [bytesMax]
+ */
 export function labelOf(value, bytesMax = LABEL_BYTES) {
   if (value === null) return '∅'
   const bytes = typeof value === 'string' ? utf8.encode(value.slice(0, bytesMax + 1)) : value
@@ -34,7 +38,10 @@ export function labelOf(value, bytesMax = LABEL_BYTES) {
 /** @param {string | Uint8Array} key */
 export const keyLabelOf = (key) => labelOf(key, KEY_LABEL_BYTES)
 
-/** Tells a record from another one that got the same offset (FNV-1a). @param {{ key?: any, value: any }} record */
+/**
+ * Tells a record from another one that got the same offset (FNV-1a).
+ * @param {{ key?: any, value: any }} record
+ */
 export function fingerprint({ key, value }) {
   let hash = 0x811c9dc5
   for (const part of [key ?? '', value ?? '']) {
@@ -46,7 +53,8 @@ export function fingerprint({ key, value }) {
 
 /**
  * A producer that gives receipts for its sends, except for those in transactions.
- * @param {Producer} producer @param {(receipt: Receipt) => void} note
+ * @param {Producer} producer
+ * @param {(receipt: Receipt) => void} note
  * @param {(topic: string) => number[]} sizesOf the numbers of partitions by which the producer may divide keys
  */
 export function withReceipts(producer, note, sizesOf) {
@@ -79,7 +87,9 @@ export function withReceipts(producer, note, sizesOf) {
 
 /**
  * An ack names only the first offset in each partition. The keys tell which records went there. Empty if they don't.
- * @param {any[]} messages @param {Awaited<ReturnType<Producer['send']>>} results @param {number[]} sizes
+ * @param {any[]} messages
+ * @param {Awaited<ReturnType<Producer['send']>>} results
+ * @param {number[]} sizes
  * @returns {Run[]}
  */
 function runsOf(messages, results, sizes) {
@@ -103,11 +113,14 @@ function runsOf(messages, results, sizes) {
 
 /**
  * The receipts for records that a member got: one for each stretch of offsets without a gap.
- * @param {string} group @param {string} topic @param {number} partition
+ * @param {string} group
+ * @param {string} topic
+ * @param {number} partition
  * @param {{ offset: string, value: Uint8Array | null }[]} messages
  */
 export function deliveries(group, topic, partition, messages) {
-  /** @type {(Receipt & { kind: 'delivered' })[]} */ const receipts = []
+  /** @type {(Receipt & { kind: 'delivered' })[]} */
+  const receipts = []
   for (const message of messages) {
     const [from, last] = [Number(message.offset), receipts.at(-1)]
     if (last?.to === from) last.to++

@@ -6,17 +6,25 @@ import { ConfigResourceTypes, ConfigSource } from '../../sdk/index.js'
 
 /** The errors for something that was deleted between two requests. */
 const GONE = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'TRANSACTIONAL_ID_NOT_FOUND']
-/** The errors for details that the page does without: sizes, reassignments and the quorum need a permission on the cluster. */
+/**
+ * The errors for details that the page does without: sizes, reassignments and the quorum need a permission on the
+ * cluster.
+ */
 const WITHHELD = ['CLUSTER_AUTHORIZATION_FAILED', 'UNSUPPORTED_VERSION']
 
 /**
  * Rejects if the cluster does not name its brokers and topics. Any other part is null if its request has failed;
  * `failures` has the errors.
- * @param {Admin} admin @param {boolean} withConfigs
+ * @param {Admin} admin
+ * @param {boolean} withConfigs
  */
 export async function survey(admin, withConfigs) {
-  /** @type {Error[]} */ const failures = []
-  /** @template T @param {Promise<T>} answer */
+  /** @type {Error[]} */
+  const failures = []
+  /**
+   * @template T
+   * @param {Promise<T>} answer
+   */
   const orNull = (answer) =>
     answer.catch((error) => {
       // An older Kafka lacks some APIs. The admin then rejects with this class.
@@ -40,7 +48,8 @@ export async function survey(admin, withConfigs) {
 
 /**
  * The offsets of the partitions that have a leader.
- * @param {Admin} admin @param {import('../../sdk/index.js').TopicDescription} described
+ * @param {Admin} admin
+ * @param {import('../../sdk/index.js').TopicDescription} described
  */
 async function offsetsOf(admin, { name: topic, partitions: all }) {
   const partitions = all.filter(({ leader }) => leader >= 0).map(({ partitionId }) => partitionId)
@@ -57,7 +66,12 @@ async function offsetsOf(admin, { name: topic, partitions: all }) {
   )
 }
 
-/** Bytes by `broker/topic-partition`. @param {Admin} admin @param {number} broker @returns {Promise<[string, number][]>} */
+/**
+ * Bytes by `broker/topic-partition`.
+ * @param {Admin} admin
+ * @param {number} broker
+ * @returns {Promise<[string, number][]>}
+ */
 async function sizesOn(admin, broker) {
   const { replicas } = await admin.describeLogDirs(broker)
   return replicas.map(({ topic, partition, bytes }) => [`${broker}/${topic}-${partition}`, bytes])
@@ -87,7 +101,11 @@ async function transactionsOf(admin) {
   return (await admin.describeTransactions(transactions.map(({ transactionalId }) => transactionalId))).transactions
 }
 
-/** The configs that each topic sets itself. @param {Admin} admin @param {{ name: string }[]} topics */
+/**
+ * The configs that each topic sets itself.
+ * @param {Admin} admin
+ * @param {{ name: string }[]} topics
+ */
 async function configsOf(admin, topics) {
   const asked = topics.map(({ name }) => ({ type: ConfigResourceTypes.TOPIC, name }))
   const { resources } = await admin.describeConfigs({ resources: asked })

@@ -2,7 +2,10 @@
 
 /** @typedef {import('../source/cluster-source.js').Broker} Broker */
 
-/** True for a broker that Start can bring back. @param {{ state?: string }} broker */
+/**
+ * True for a broker that Start can bring back.
+ * @param {{ state?: string }} broker
+ */
 export const isDown = ({ state }) => state === 'crashed' || state === 'stopped'
 
 /**

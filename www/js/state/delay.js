@@ -7,14 +7,18 @@
  */
 
 /**
- * @param {Pick<import('./store.js').Store, 'sources' | 'link' | 'refuses'>} store @param {Delay} delay
+ * @param {Pick<import('./store.js').Store, 'sources' | 'link' | 'refuses'>} store
+ * @param {Delay} delay
  * @returns {{ cause: Cause | null, needsController: boolean }} needsController: only the controller can end the wait
  */
 export function causeOf(store, { topic, partition: index, error }) {
   const { sources } = store
   const partition = index === null ? undefined : sources.partitions(topic)[index]
   if (index === null || !partition || sources.owner()) return { cause: null, needsController: true }
-  /** @param {Cause['why']} why @param {Cause['params']} params */
+  /**
+   * @param {Cause['why']} why
+   * @param {Cause['params']} params
+   */
   const because = (why, params, needsController = false) => ({
     cause: { why, params: { partition: String(index), ...params } },
     needsController,

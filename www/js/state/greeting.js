@@ -2,10 +2,16 @@
 import { store, stored } from '../kit/settings.js'
 import { toast } from '../kit/toasts.js'
 
-/** @param {string} cluster @param {string} text */
+/**
+ * @param {string} cluster
+ * @param {string} text
+ */
 export const greetIn = (cluster, text) => store('greeting', `${cluster} ${text}`)
 
-/** Shows the sentence, once. @param {string} cluster */
+/**
+ * Shows the sentence, once.
+ * @param {string} cluster
+ */
 export function greet(cluster) {
   const greeting = stored('greeting')
   if (!greeting?.startsWith(`${cluster} `)) return

@@ -6,7 +6,10 @@ import { queueServerStatus } from './queue-server.js'
 
 /** @typedef {import('./delay.js').Delay} Delay */
 
-/** A silence as a sentence. @param {import('./sources.js').Silence} silence */
+/**
+ * A silence as a sentence.
+ * @param {import('./sources.js').Silence} silence
+ */
 export const silenceInWords = ({ why, params }) => t(`silent.${why}`, params)
 
 /** What delays every change of topics, groups and configs; '' if nothing does. */
@@ -22,14 +25,20 @@ export function hindranceOfQueues() {
   return queueServerStatus.lacksBrokers ? t('storedInKafka.short') : ''
 }
 
-/** What a producer waits for, in a beginner's words; '' if it is not known. @param {Delay | null} delay */
+/**
+ * What a producer waits for, in a beginner's words; '' if it is not known.
+ * @param {Delay | null} delay
+ */
 export function delayInWords(delay) {
   if (!delay) return hindranceOfChanges()
   const { cause, needsController } = causeOf(app.store, delay)
   return `${cause ? t(`delay.${cause.why}`, cause.params) : ''} ${needsController ? hindranceOfChanges() : ''}`.trim()
 }
 
-/** As `delayInWords`, after the partition's name and Kafka's error. @param {Delay | null} delay */
+/**
+ * As `delayInWords`, after the partition's name and Kafka's error.
+ * @param {Delay | null} delay
+ */
 export function hindranceOfRecords(delay) {
   if (!delay) return hindranceOfChanges()
   const { topic, partition, error } = delay

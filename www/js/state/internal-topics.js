@@ -1,9 +1,13 @@
-// Kafka's own topics (`Topic.isInternal`), and the queue server's journal. A user's topic may begin with two underscores, too.
+// Kafka's own topics (`Topic.isInternal`), and the queue server's journal. A user's topic may begin with two
+// underscores, too.
 const RESERVED = new Set(['__consumer_offsets', '__transaction_state', '__share_group_state', '__queues'])
 /** The schema registry's state. To the brokers, it is an ordinary topic. */
 export const SCHEMAS_TOPIC = '_schemas'
 
-/** True for a topic that users can't create or delete. @param {string} topic */
+/**
+ * True for a topic that users can't create or delete.
+ * @param {string} topic
+ */
 export const isReservedTopic = (topic) => RESERVED.has(topic)
 
 /** @param {string | undefined} topic */

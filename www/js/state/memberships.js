@@ -3,10 +3,16 @@ import { app } from '../app.js'
 
 const CLIENTS_MAX = 2000
 
-/** The most recently seen client is last. @type {Map<string, Set<string>>} */
+/**
+ * The most recently seen client is last.
+ * @type {Map<string, Set<string>>}
+ */
 const known = new Map()
 
-/** @param {string} group @param {{ clientId: string }[]} members */
+/**
+ * @param {string} group
+ * @param {{ clientId: string }[]} members
+ */
 function note(group, members) {
   for (const { clientId } of members) {
     const groups = known.get(clientId) ?? new Set()
@@ -16,7 +22,10 @@ function note(group, members) {
   for (const clientId of known.keys()) if (known.size > CLIENTS_MAX) known.delete(clientId)
 }
 
-/** Without those that were deleted. @param {Iterable<string>} groups */
+/**
+ * Without those that were deleted.
+ * @param {Iterable<string>} groups
+ */
 const groupsAmong = (groups) => [...groups].filter((group) => app.store.model.groups.has(group))
 
 export function rememberMembers() {

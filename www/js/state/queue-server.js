@@ -10,6 +10,7 @@ class QueueServerStatus extends Notifier {
    * @type {State | null}
    */
   state = null
+
   #reason = ''
 
   /**

@@ -3,7 +3,8 @@
 
 /**
  * Whether a request and its response pass a link in time. Both directions are needed, whichever end sends the request.
- * @param {import('../source/cluster-source.js').LinkFaults[]} directions @param {number} timeoutMs
+ * @param {import('../source/cluster-source.js').LinkFaults[]} directions
+ * @param {number} timeoutMs
  */
 export const linkWorks = (directions, timeoutMs) =>
   directions.every(({ cut, lossRatio }) => !cut && lossRatio < 1) &&
@@ -11,10 +12,11 @@ export const linkWorks = (directions, timeoutMs) =>
 
 /**
  * Tries every set of failures only if a link is broken: 512 sets with the 9 brokers that a cluster can have.
- * @param {number[]} up the voters that run @param {number} majority
+ * @param {number[]} up the voters that run
+ * @param {number} majority
  * @param {(a: number, b: number) => boolean} works true for a link that works, and if `a === b`
- * @returns {{ together: number, spare: number, critical: number[] }} together: the most voters that one of them reaches;
- *   spare: this many more may fail, whichever they are, or -1 without a majority; critical: the voters whose
+ * @returns {{ together: number, spare: number, critical: number[] }} together: the most voters that one of them
+ *   reaches; spare: this many more may fail, whichever they are, or -1 without a majority; critical: the voters whose
  *   failure alone ends the majority
  */
 export function tolerance(up, majority, works) {
@@ -32,5 +34,8 @@ export function tolerance(up, majority, works) {
   return { together, spare, critical: up.filter((_, bit) => largest(1 << bit) < majority) }
 }
 
-/** @param {number} set @returns {number} */
+/**
+ * @param {number} set
+ * @returns {number}
+ */
 const size = (set) => (set ? 1 + size(set & (set - 1)) : 0)

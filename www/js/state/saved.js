@@ -10,7 +10,10 @@ export class Saved {
   #isNewer = false
   #version
 
-  /** @param {string} name @param {number} [version] it reads the earlier ones too */
+  /**
+   * @param {string} name
+   * @param {number} [version] it reads the earlier ones too
+   */
   constructor(name, version = 1) {
     this.#version = version
     this.key = clientsPrefix(app.source.name) + name
@@ -31,7 +34,10 @@ export class Saved {
     return this.isShared ? localStorage : this.isKept ? sessionStorage : null
   }
 
-  /** Null if there is nothing that can be used. @returns {Record<string, unknown> | null} */
+  /**
+   * Null if there is nothing that can be used.
+   * @returns {Record<string, unknown> | null}
+   */
   read() {
     let json
     try {
@@ -52,7 +58,10 @@ export class Saved {
     return null
   }
 
-  /** False if the browser refuses it. @param {object} value */
+  /**
+   * False if the browser refuses it.
+   * @param {object} value
+   */
   write(value) {
     try {
       this.#storage?.setItem(this.key, JSON.stringify({ version: this.#version, ...value }))
@@ -63,12 +72,20 @@ export class Saved {
     }
   }
 
-  /** Calls `changed` when another tab has written the value. @param {() => void} changed */
+  /**
+   * Calls `changed` when another tab has written the value.
+   * @param {() => void} changed
+   */
   watch(changed) {
     addEventListener('storage', ({ key }) => key === this.key && this.isShared && changed())
   }
 
-  /** The entries of a saved list that pass a check. @template Entry @param {unknown} list @param {(entry: Record<string, unknown>) => Entry} check */
+  /**
+   * The entries of a saved list that pass a check.
+   * @template Entry
+   * @param {unknown} list
+   * @param {(entry: Record<string, unknown>) => Entry} check
+   */
   intact(list, check) {
     return (Array.isArray(list) ? list : list === undefined ? [] : [null]).flatMap((entry) => {
       try {

@@ -4,10 +4,14 @@ import { Notifier } from '../notifier.js'
 import { SCHEMAS_TOPIC } from './internal-topics.js'
 
 /**
- * @typedef {{ part: 'key' | 'value' | 'body', name: string, vhost?: string }} Scope a topic's keys or values, or a queue's bodies
- * @typedef {{ name: string, text: string }} SchemaText
- * @typedef {{ name: string, texts: SchemaText[], schema: import('../../sdk/registry/types.js').Schema, message?: string }}
- *   SchemaFile `texts`: it and its imports
+ * @typedef {{ part: 'key' | 'value' | 'body', name: string, vhost?: string }} Scope a topic's keys or values, or a
+ *   queue's bodies
+ * @typedef {object} SchemaText
+ * @property {string} name
+ * @property {string} text
+ *
+ * @typedef {{ name: string, texts: SchemaText[], schema: import('../../sdk/registry/types.js').Schema, message?: string
+ *   }} SchemaFile `texts`: it and its imports
  */
 
 /** @type {Map<string, SchemaFile>} */
@@ -23,7 +27,10 @@ export function outdate() {
 /** In the Lab, a request would become part of the run. */
 export const hasRegistry = () => app.store.model.topics.has(SCHEMAS_TOPIC) && !app.source.can('rewind')
 
-/** @param {string} name @returns {Scope[]} */
+/**
+ * @param {string} name
+ * @returns {Scope[]}
+ */
 export const scopesOfTopic = (name) => [
   { part: 'value', name },
   { part: 'key', name },
@@ -35,7 +42,10 @@ export const keyOf = ({ part, name, vhost }) => JSON.stringify([part, name, vhos
 /** @param {Scope[]} scopes */
 export const fileOf = (scopes) => (files.size ? scopes.map((one) => files.get(keyOf(one))).find(Boolean) : undefined)
 
-/** @param {Scope} scope @param {SchemaFile | undefined} file */
+/**
+ * @param {Scope} scope
+ * @param {SchemaFile | undefined} file
+ */
 export function setFile(scope, file) {
   if (file) files.set(keyOf(scope), file)
   else files.delete(keyOf(scope))

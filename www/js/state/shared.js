@@ -4,14 +4,15 @@ import { app } from '../app.js'
 /**
  * @typedef {{ topic: string, partition: number, first: number, last: number, member: string, holder: string | null,
  *   lockedUntil: number | null, deliveries: number, silence: import('./sources.js').Silence | null }} InFlight
- *   consecutive records. `holder`: the client id of the member that has them; null if nobody has, because a member gave them
- *   back or lost them
+ *   consecutive records. `holder`: the client id of the member that has them; null if nobody has, because a member gave
+ *   them back or lost them
  */
 
 /**
- * The records in flight by partition and offset, and the number of those that members have. A new leader delivers all of
- * them again, so what its predecessor reported does not count any more.
- * @param {string} group @returns {{ rows: InFlight[], acquired: number }}
+ * The records in flight by partition and offset, and the number of those that members have. A new leader delivers all
+ * of them again, so what its predecessor reported does not count any more.
+ * @param {string} group
+ * @returns {{ rows: InFlight[], acquired: number }}
  */
 export function inFlight(group) {
   const { model, sources } = app.store

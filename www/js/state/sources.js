@@ -14,8 +14,10 @@ import { linkWorks, tolerance } from './quorum.js'
 
 /**
  * The reason why a source can't report, and the time since when (ms since the epoch). Its text is `silent.<why>`.
- * @typedef {{ since: number, why: 'owner' | 'kafka' | 'queues' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator',
- *   params: Record<string, string | number> }} Silence
+ * @typedef {object} Silence
+ * @property {number} since
+ * @property {'owner' | 'kafka' | 'queues' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator'} why
+ * @property {Record<string, string | number>} params
  *
  * @typedef {{ voters: number[], up: number[], majority: number, controller: number | null, epoch: number }
  *   & ReturnType<typeof tolerance>} Quorum up: voters that run
@@ -46,6 +48,7 @@ const UNHEARD = Object.freeze({
 
 export class Sources {
   #store
+
   /**
    * The times since when there has been no owner, no majority or no controller.
    * @type {Map<'owner' | 'majority' | 'electing', number>}
@@ -73,7 +76,11 @@ export class Sources {
     return changes.includes(true)
   }
 
-  /** @param {'owner' | 'majority' | 'electing'} what @param {boolean} gone @param {number} at */
+  /**
+   * @param {'owner' | 'majority' | 'electing'} what
+   * @param {boolean} gone
+   * @param {number} at
+   */
   #is(what, gone, at) {
     if (gone === this.#since.has(what)) return false
     if (gone) this.#since.set(what, at)
@@ -100,7 +107,11 @@ export class Sources {
     return { voters, up, majority, ...tolerance(up, majority, works), controller: leads ? active : null, epoch }
   }
 
-  /** Whether two brokers answer each other in time: by default in the quorum's. @param {number} a @param {number} b */
+  /**
+   * Whether two brokers answer each other in time: by default in the quorum's.
+   * @param {number} a
+   * @param {number} b
+   */
   reaches(a, b, timeoutMs = this.#timeoutMs()) {
     return a === b || linkWorks([this.#store.link(a, b), this.#store.link(b, a)], timeoutMs)
   }
@@ -117,7 +128,10 @@ export class Sources {
     return id !== null && id !== undefined && UP.has(this.#store.model.brokers.get(id)?.state ?? '')
   }
 
-  /** The silence of everything, because the tab that ran the brokers is gone. @returns {Silence | null} */
+  /**
+   * The silence of everything, because the tab that ran the brokers is gone.
+   * @returns {Silence | null}
+   */
   owner() {
     const since = this.#since.get('owner')
     return since === undefined
@@ -125,7 +139,10 @@ export class Sources {
       : { since, why: this.#store.source.can('watchBrokers') ? 'owner' : 'kafka', params: {} }
   }
 
-  /** The silence of the controller, which reports topics, leaders, the ISR and configs. @returns {Silence | null} */
+  /**
+   * The silence of the controller, which reports topics, leaders, the ISR and configs.
+   * @returns {Silence | null}
+   */
   controller() {
     const owner = this.owner()
     if (owner) return owner
@@ -139,7 +156,8 @@ export class Sources {
 
   /**
    * The silence of a partition's leader, which reports offsets, size and segments.
-   * @param {import('../../sdk/model.js').Partition} partition @returns {Silence | null}
+   * @param {import('../../sdk/model.js').Partition} partition
+   * @returns {Silence | null}
    */
   leader({ leader, replicas }) {
     const owner = this.owner()
@@ -155,7 +173,8 @@ export class Sources {
 
   /**
    * The silence of a group's coordinator, which reports members, generation and commits.
-   * @param {string} group @returns {Silence | null}
+   * @param {string} group
+   * @returns {Silence | null}
    */
   coordinator(group) {
     return this.#coordinating(OFFSETS_TOPIC, group).silence
@@ -163,13 +182,18 @@ export class Sources {
 
   /**
    * The broker that coordinates a transactional id, and its silence.
-   * @param {string} id @returns {{ broker: number | null, silence: Silence | null }}
+   * @param {string} id
+   * @returns {{ broker: number | null, silence: Silence | null }}
    */
   transactionCoordinator(id) {
     return this.#coordinating(TRANSACTIONS_TOPIC, id)
   }
 
-  /** @param {string} topic @param {string} key @returns {{ broker: number | null, silence: Silence | null }} */
+  /**
+   * @param {string} topic
+   * @param {string} key
+   * @returns {{ broker: number | null, silence: Silence | null }}
+   */
   #coordinating(topic, key) {
     const partitions = this.#store.model.topics.get(topic) ?? []
     const partition = partitions[coordinatorPartition(key, partitions.length)]
@@ -180,12 +204,20 @@ export class Sources {
     return { broker, silence: silence && { since: silence.since, why: 'coordinator', params: { id: broker ?? '–' } } }
   }
 
-  /** Compare it by identity: it is another one after the topic was created again. @param {string} topic @returns {unknown} */
+  /**
+   * Compare it by identity: it is another one after the topic was created again.
+   * @param {string} topic
+   * @returns {unknown}
+   */
   incarnation(topic) {
     return this.#store.model.topics.get(topic)
   }
 
-  /** The current state of a topic's partitions, as far as it is known. @param {string} topic @returns {Known[]} */
+  /**
+   * The current state of a topic's partitions, as far as it is known.
+   * @param {string} topic
+   * @returns {Known[]}
+   */
   partitions(topic) {
     // A partition may be reported before those with lower numbers.
     return [...(this.#store.model.topics.get(topic) ?? [])].map((partition = /** @type {any} */ (UNHEARD)) => ({
@@ -200,9 +232,10 @@ export class Sources {
 }
 
 /**
- * The partition of an internal topic for a group or a transactional id: Java's `String.hashCode` without its sign, modulo
- * the partitions.
- * @param {string} key @param {number} partitions
+ * The partition of an internal topic for a group or a transactional id: Java's `String.hashCode` without its sign,
+ * modulo the partitions.
+ * @param {string} key
+ * @param {number} partitions
  */
 function coordinatorPartition(key, partitions) {
   let hash = 0

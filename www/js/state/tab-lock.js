@@ -4,10 +4,19 @@ export class TabLock {
   #name
   #changed
   #waiting = new AbortController()
-  /** A second request would take the lock from the first. @type {Promise<unknown> | null} */ #stealing = null
+
+  /**
+   * A second request would take the lock from the first.
+   * @type {Promise<unknown> | null}
+   */
+  #stealing = null
+
   isHeld = false
 
-  /** @param {string} name @param {() => void} changed is called when this tab has got or lost the lock */
+  /**
+   * @param {string} name
+   * @param {() => void} changed is called when this tab has got or lost the lock
+   */
   constructor(name, changed) {
     this.#name = name
     this.#changed = changed
@@ -29,7 +38,10 @@ export class TabLock {
     this.#hold({ signal: this.#waiting.signal })
   }
 
-  /** @param {LockOptions} options @returns {Promise<boolean>} true when it has the lock */
+  /**
+   * @param {LockOptions} options
+   * @returns {Promise<boolean>} true when it has the lock
+   */
   #hold(options) {
     return new Promise((resolve) => {
       let hasHeld = false

@@ -1,15 +1,19 @@
-// Which transactions are open, and what they hide: consumers with `read_committed` read up to the last stable offset, which
-// no open transaction has passed.
+// Which transactions are open, and what they hide: consumers with `read_committed` read up to the last stable offset,
+// which no open transaction has passed.
 import { app } from '../app.js'
 
 /** @typedef {import('../../sdk/model.js').Transaction} Transaction */
 
-/** True from the first record to the last marker. @param {Transaction} transaction */
+/**
+ * True from the first record to the last marker.
+ * @param {Transaction} transaction
+ */
 export const isOpen = ({ state }) => state === 'Ongoing' || state.startsWith('Prepare')
 
 /**
  * The open transactions with records in a partition, as far as their coordinators have reported them.
- * @param {string} topic @param {number} partition
+ * @param {string} topic
+ * @param {number} partition
  */
 export function openIn(topic, partition) {
   return [...app.store.model.transactions]

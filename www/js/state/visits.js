@@ -14,15 +14,21 @@ export const VISITS_MAX = 3
 export const LINK_NAME = /^link-[0-9a-z]{1,7}$/
 
 /**
- * A setup file opens as a link whose text is `text`, while its JSON waits in sessionStorage under `key`. The field `format`
- * tells it from a definitions.json.
+ * A setup file opens as a link whose text is `text`, while its JSON waits in sessionStorage under `key`. The field
+ * `format` tells it from a definitions.json.
  */
 export const SETUP_FILE = { format: 'tabmq setup', text: 'file', key: 'tabmq.setup-file', bytesMax: 2_000_000 }
 
-/** Old visits are deleted, so no other cluster may pass for one. @param {Visit | null} one */
+/**
+ * Old visits are deleted, so no other cluster may pass for one.
+ * @param {Visit | null} one
+ */
 const isVisit = (one) => typeof one?.name === 'string' && LINK_NAME.test(one.name) && typeof one.from === 'string'
 
-/** Oldest first. @returns {Visit[]} */
+/**
+ * Oldest first.
+ * @returns {Visit[]}
+ */
 export function visits() {
   let intact = []
   try {
@@ -40,12 +46,18 @@ export function visits() {
 /** @param {string} name of a cluster */
 export const visitOf = (name) => visits().find((one) => one.name === name)
 
-/** Adds or changes a visit, which becomes the latest. @param {Visit} visit */
+/**
+ * Adds or changes a visit, which becomes the latest.
+ * @param {Visit} visit
+ */
 export function noteVisit(visit) {
   store('visits', JSON.stringify([...visits().filter(({ name }) => name !== visit.name), visit]))
 }
 
-/** The cluster, if it still exists, becomes an ordinary one. @param {string} name */
+/**
+ * The cluster, if it still exists, becomes an ordinary one.
+ * @param {string} name
+ */
 export function endVisit(name) {
   if (visitOf(name)) store('visits', JSON.stringify(visits().filter((one) => one.name !== name)))
 }

@@ -5,7 +5,10 @@ import { toast } from '../kit/toasts.js'
 /** @type {Set<string>} */
 const told = new Set()
 
-/** Shows each text only once, however many values it applies to. @param {string} text */
+/**
+ * Shows each text only once, however many values it applies to.
+ * @param {string} text
+ */
 export function warnOnce(text) {
   if (!told.has(text)) toast(text, 'bad')
   told.add(text)

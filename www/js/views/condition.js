@@ -1,5 +1,5 @@
-// A notice above every view while the quorum has no majority: the cause, the effect, and what to do. The views of RabbitMQ and
-// ActiveMQ have no quorum to show, so they get one sentence on how tabmq stores its queues.
+// A notice above every view while the quorum has no majority: the cause, the effect, and what to do. The views of
+// RabbitMQ and ActiveMQ have no quorum to show, so they get one sentence on how tabmq stores its queues.
 import { html } from 'lit'
 import { navigate } from '../kit/router.js'
 import { View } from '../kit/view.js'

@@ -30,7 +30,10 @@ export const lasting = (since) =>
 /** @param {() => unknown} draw */
 const aging = (draw) => html`<tabmq-aging .draw=${draw}></tabmq-aging>`
 
-/** The time since a moment, in whole seconds or minutes. @param {number} since ms since the epoch */
+/**
+ * The time since a moment, in whole seconds or minutes.
+ * @param {number} since ms since the epoch
+ */
 function age(since) {
   const ms = Math.max(SECOND_MS, clusterTime() - since)
   const unit = ms < MINUTE_MS ? SECOND_MS : MINUTE_MS
@@ -45,7 +48,8 @@ class Aging extends View {
 
   constructor() {
     super()
-    /** @type {() => unknown} */ this.draw = () => ''
+    /** @type {() => unknown} */
+    this.draw = () => ''
   }
 
   render() {

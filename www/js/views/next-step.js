@@ -1,4 +1,5 @@
-// The link after Play's sentence. It offers the first step of the tour that the user has not done, and does it on a click.
+// The link after Play's sentence. It offers the first step of the tour that the user has not done, and does it on a
+// click.
 import { html } from 'lit'
 import { t } from '../i18n/index.js'
 import { restartsFromDisk } from '../state/reload.js'

@@ -4,7 +4,10 @@ import { t } from '../i18n/index.js'
 /** The most runs of partitions that a text lists for a topic. */
 const RUNS_MAX = 8
 
-/** `0–499, 502, 503`: three or more in a row are a range. @param {number[]} partitions */
+/**
+ * `0–499, 502, 503`: three or more in a row are a range.
+ * @param {number[]} partitions
+ */
 function ranges(partitions) {
   const sorted = [...partitions].sort((a, b) => a - b)
   const runs = []
@@ -20,7 +23,10 @@ function ranges(partitions) {
   return at < sorted.length ? t('groups.andMore', { listed, count: sorted.length - at }) : listed
 }
 
-/** `partitions 0–2 of orders; partition 1 of payments`; '' without partitions. @param {Record<string, number[]>} topics */
+/**
+ * `partitions 0–2 of orders; partition 1 of payments`; '' without partitions.
+ * @param {Record<string, number[]>} topics
+ */
 export const partitionsInWords = (topics) =>
   Object.entries(topics)
     .filter(([, partitions]) => partitions.length)

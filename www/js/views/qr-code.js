@@ -5,7 +5,10 @@ import { t } from '../i18n/index.js'
 /** The code of a longer link is too fine for a phone's camera. */
 const QR_MAX = 1200
 
-/** The code, or a note that says why there is none. @param {string} text */
+/**
+ * The code, or a note that says why there is none.
+ * @param {string} text
+ */
 export const qrCode = (text) =>
   drawn(text).catch((error) => html`<p class="note">${t('present.noCode', { reason: error.message })}</p>`)
 

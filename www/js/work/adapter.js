@@ -25,24 +25,42 @@ export class KafkaAdapter {
   #runner
   #producer
   #relays
-  /** @type {{ disconnect: () => Promise<void> } | undefined} */ #consumer
+  /** @type {{ disconnect: () => Promise<void> } | undefined} */
+  #consumer
   #figures = new Figures()
   #postponed = new PostponedRecords()
+
   /**
-   * For each partition: the offsets that it has given back, to get them again in the next turn. They have their receipts.
+   * For each partition: the offsets that it has given back, to get them again in the next turn. They have their
+   * receipts.
    * @type {Map<string, string[]>}
    */
   #givenBack = new Map()
+
   #told = ''
   #timer = setInterval(() => this.#report(), FIGURES_EVERY_MS)
-  /** The numbers of partitions that each output has had, the latest first. @type {Map<string, number[]>} */ #sizes =
-    new Map()
-  /** Handlers wait for it. @type {Promise<unknown> | null} */ #stuck = null
+
+  /**
+   * The numbers of partitions that each output has had, the latest first.
+   * @type {Map<string, number[]>}
+   */
+  #sizes = new Map()
+
+  /**
+   * Handlers wait for it.
+   * @type {Promise<unknown> | null}
+   */
+  #stuck = null
+
   #unstick = () => {}
   #rejectsNext = false
   #seed
   #killAt
-  /** The calls that wait for the handler, which answers in order. @type {((decisions: import('../services/types.js').Decision[]) => void)[]} */
+
+  /**
+   * The calls that wait for the handler, which answers in order.
+   * @type {((decisions: import('../services/types.js').Decision[]) => void)[]}
+   */
   #calls = []
 
   /**
@@ -140,7 +158,10 @@ export class KafkaAdapter {
     }
   }
 
-  /** @param {string} topic @param {import('../../sdk/index.js').Message[]} messages */
+  /**
+   * @param {string} topic
+   * @param {import('../../sdk/index.js').Message[]} messages
+   */
   async #send(topic, messages) {
     const [{ acks, compression }, began] = [this.#service.options, performance.now()]
     await this.#producer.send({ topic, messages, acks, compression })
@@ -195,7 +216,10 @@ export class KafkaAdapter {
     })
   }
 
-  /** False if it was stopped meanwhile. @param {import('../../sdk/index.js').Consumer | import('../../sdk/index.js').ShareConsumer} either */
+  /**
+   * False if it was stopped meanwhile.
+   * @param {import('../../sdk/index.js').Consumer | import('../../sdk/index.js').ShareConsumer} either
+   */
   async #subscribe(either) {
     const consumer = (this.#consumer = /** @type {import('../../sdk/index.js').Consumer} */ (either))
     const { GROUP_JOIN, REBALANCING, CRASH } = consumer.events
@@ -214,7 +238,9 @@ export class KafkaAdapter {
 
   /**
    * Resolves with the last record that is finished.
-   * @param {string} topic @param {number} partition @param {KafkaMessage[]} records
+   * @param {string} topic
+   * @param {number} partition
+   * @param {KafkaMessage[]} records
    * @param {import('../../sdk/index.js').EachBatchPayload} [payload] missing in a share group
    */
   async #take(topic, partition, records, payload) {

@@ -5,11 +5,14 @@ import { instancesHere } from './services.js'
 
 /**
  * @typedef {import('./instance.js').KafkaInstance} Instance
- * @typedef {{ name: string, group: string | null, state: Instance['state'], instance: Instance, member?: Instance }} Own
- *   A producer has no group, and is no member
+ * @typedef {{ name: string, group: string | null, state: Instance['state'], instance: Instance, member?: Instance }}
+ *   Own A producer has no group, and is no member
  */
 
-/** @param {string} topic @returns {Own[]} */
+/**
+ * @param {string} topic
+ * @returns {Own[]}
+ */
 export function clientsOf(topic) {
   return instancesHere().flatMap((instance) => {
     const { name, state, service, spec } = instance
@@ -20,7 +23,10 @@ export function clientsOf(topic) {
   })
 }
 
-/** In words, where they are not the defaults. @param {import('./types.js').KafkaService} service */
+/**
+ * In words, where they are not the defaults.
+ * @param {import('./types.js').KafkaService} service
+ */
 export function settingsOf(service) {
   const { rate, workMs, failureRate, outputs, options } = service
   if (isSource(service))

@@ -16,8 +16,11 @@ import { readsOf } from './topology.js'
  * @typedef {{ topic: string, partition: number, offset: number, label: string, order: number }} Arrival a record that a
  *   member got. `order` rises from one to the next
  * @typedef {import('../source/receipts.js').Receipt & { kind: 'delivered' }} Delivery
- * @typedef {{ post: ReturnType<typeof joinThread>, cut: (options: { leaveGroups: boolean }) => void, sizes: Map<string, number>,
- *   deciding: Promise<unknown> }} Run
+ * @typedef {object} Run
+ * @property {ReturnType<typeof joinThread>} post
+ * @property {(options: { leaveGroups: boolean }) => void} cut
+ * @property {Map<string, number>} sizes
+ * @property {Promise<unknown>} deciding
  */
 
 /** The time in which an instance must stop before it is cut off, in ms. */
@@ -31,39 +34,64 @@ const SLOW_WORK_MS = 4000
 
 /** Tells of the instances' states, assignments and figures. */
 export const changes = new Notifier()
-/** Called for all that members get. @type {Set<(member: KafkaInstance, delivery: Delivery) => void>} */
+/**
+ * Called for all that members get.
+ * @type {Set<(member: KafkaInstance, delivery: Delivery) => void>}
+ */
 export const onDelivery = new Set()
 let [arrived, soon] = [0, 0]
 
-/** A heavy source would delay the heartbeats of the others. @param {Service} service */
+/**
+ * A heavy source would delay the heartbeats of the others.
+ * @param {Service} service
+ */
 const threadOf = (service) => (isLight([{ ...service, running: true }]) ? SHARED_THREAD : `tabmq load ${service.name}`)
-/** What is fixed when an instance starts. @param {Service} service */
+/**
+ * What is fixed when an instance starts.
+ * @param {Service} service
+ */
 const fixedPart = (service) => JSON.stringify([service.inputs, service.options, threadOf(service)])
 
 export class KafkaInstance {
   #owner
   #stateChanged
-  /** @type {Run | null} */ #run = null
-  /** @type {Promise<unknown>} */ #stopping = Promise.resolve()
+  /** @type {Run | null} */
+  #run = null
+  /** @type {Promise<unknown>} */
+  #stopping = Promise.resolve()
   #stopped = () => {}
-  /** @type {import('../services/types.js').State} */ state = 'stopped'
+  /** @type {import('../services/types.js').State} */
+  state = 'stopped'
   isWanted = false
   isFinished = false
   isSlow = false
   lastNumber = 0
-  /** @type {object | null} */ error = null
-  /** @type {import('./types.js').AllFigures | null} */ figures = null
+  /** @type {object | null} */
+  error = null
+  /** @type {import('./types.js').AllFigures | null} */
+  figures = null
   memberId = ''
   leads = false
-  /** @type {Record<string, number[]>} */ assignment = {}
-  /** When it last got its partitions, in ms since the epoch, or 0. */ joinedAt = 0
-  /** It has lost its place in the group. */ out = false
-  /** @type {'' | 'asked' | 'handler'} */ stuck = ''
-  /** The latest ones, oldest first. @type {Arrival[]} */ arrivals = []
+  /** @type {Record<string, number[]>} */
+  assignment = {}
+  /** When it last got its partitions, in ms since the epoch, or 0. */
+  joinedAt = 0
+  /** It has lost its place in the group. */
+  out = false
+  /** @type {'' | 'asked' | 'handler'} */
+  stuck = ''
 
   /**
-   * @param {string} name @param {import('../services/types.js').Service} service
-   * @param {import('../services/types.js').Owner} owner @param {() => void} stateChanged
+   * The latest ones, oldest first.
+   * @type {Arrival[]}
+   */
+  arrivals = []
+
+  /**
+   * @param {string} name
+   * @param {import('../services/types.js').Service} service
+   * @param {import('../services/types.js').Owner} owner
+   * @param {() => void} stateChanged
    */
   constructor(name, service, owner, stateChanged) {
     this.name = name
@@ -132,7 +160,10 @@ export class KafkaInstance {
     await this.#stopping
   }
 
-  /** A member that has crashed stays in its group until its session times out. @param {'stopped' | 'crashed' | 'failed'} state */
+  /**
+   * A member that has crashed stays in its group until its session times out.
+   * @param {'stopped' | 'crashed' | 'failed'} state
+   */
   end(state) {
     if (!this.#run) return
     const { cut, deciding, post } = this.#run
@@ -155,12 +186,18 @@ export class KafkaInstance {
     return true
   }
 
-  /** It also moves the records of a delay topic that another instance has made. @type {(topic: string, exists: boolean) => void} */
+  /**
+   * It also moves the records of a delay topic that another instance has made.
+   * @type {(topic: string, exists: boolean) => void}
+   */
   tellTopic(topic, exists) {
     if (delayOf('kafka', topic)) this.#run?.post({ type: 'delayTopic', topic, exists })
   }
 
-  /** Slows only this instance, until its next start. @param {boolean} isSlow */
+  /**
+   * Slows only this instance, until its next start.
+   * @param {boolean} isSlow
+   */
   slow(isSlow) {
     const { service } = this
     const slowed = { rate: service.rate / SLOWER, workMs: service.workMs * SLOWER || SLOW_WORK_MS }
@@ -169,7 +206,10 @@ export class KafkaInstance {
     changes.changed()
   }
 
-  /** Lets its handler hang at the next batch, or go on, or reject the next record of a share group. @param {'stuck' | 'resumed' | 'reject'} type */
+  /**
+   * Lets its handler hang at the next batch, or go on, or reject the next record of a share group.
+   * @param {'stuck' | 'resumed' | 'reject'} type
+   */
   disturb(type) {
     this.stuck = type === 'stuck' ? 'asked' : ''
     this.#run?.post({ type })
@@ -177,7 +217,10 @@ export class KafkaInstance {
     changes.changed()
   }
 
-  /** @param {Run} run @param {import('./types.js').FromInstance} message */
+  /**
+   * @param {Run} run
+   * @param {import('./types.js').FromInstance} message
+   */
   #heard(run, message) {
     // What it did just before its end still counts.
     if (message.type === 'report') return this.#owner.report(message.report)
@@ -255,7 +298,10 @@ export class KafkaInstance {
     }, FIGURES_EVERY_MS)
   }
 
-  /** The producer needs the numbers of partitions for its receipts. @param {Run} run */
+  /**
+   * The producer needs the numbers of partitions for its receipts.
+   * @param {Run} run
+   */
   #tellSizes({ post, sizes }) {
     for (const { name: topic } of this.service.outputs) {
       const count = app.store.model.topics.get(topic)?.length ?? this.service.options.partitions

@@ -29,7 +29,8 @@ export class PostponedRecords {
   }
 
   /**
-   * The number of a record's next attempt, if it was postponed. It counts once, so a replay begins with the first again.
+   * The number of a record's next attempt, if it was postponed. It counts once, so a replay begins with the first
+   * again.
    * @param {string} partition
    * @param {string} offset
    */

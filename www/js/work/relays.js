@@ -1,5 +1,5 @@
-// Kafka's delays: a topic for each, and a consumer that pauses until the oldest record is due and then moves it to its output.
-// All records of a topic have the same delay, so none waits behind one that is due later.
+// Kafka's delays: a topic for each, and a consumer that pauses until the oldest record is due and then moves it to its
+// output. All records of a topic have the same delay, so none waits behind one that is due later.
 /** @import { Consumer, EachBatchPayload, Kafka, KafkaMessage, Message } from '../../sdk/index.js' */
 /** @import { Place, Service } from '../services/types.js' */
 import { delayPlaceOf, delaysOf } from '../services/delays.js'
@@ -24,9 +24,17 @@ export class Relays {
   #owner
   #isEnded = false
   #isHindered = false
-  /** The cluster's delay topics. @type {Set<string>} */ #topics = new Set()
-  /** @type {Map<string, Promise<void>>} */ #creating = new Map()
-  /** @type {Map<string, Consumer>} */ #consumers = new Map()
+
+  /**
+   * The cluster's delay topics.
+   * @type {Set<string>}
+   */
+  #topics = new Set()
+
+  /** @type {Map<string, Promise<void>>} */
+  #creating = new Map()
+  /** @type {Map<string, Consumer>} */
+  #consumers = new Map()
 
   /**
    * @param {Kafka} kafka
@@ -51,7 +59,10 @@ export class Relays {
     this.#follow()
   }
 
-  /** Resolves with the name of the topic for a delay, once it exists. @type {(output: Place, ms: number) => Promise<string>} */
+  /**
+   * Resolves with the name of the topic for a delay, once it exists.
+   * @type {(output: Place, ms: number) => Promise<string>}
+   */
   async topicFor(output, ms) {
     const { name } = /** @type {Place} */ (delayPlaceOf('kafka', output, ms))
     if (!this.#topics.has(name) && !this.#creating.has(name))
@@ -131,7 +142,8 @@ export class Relays {
   }
 
   /**
-   * Moves the records that are due. Resolves with the time until the next one is, or with null if the batch has no more.
+   * Moves the records that are due. Resolves with the time until the next one is, or with null if the batch has no
+   * more.
    * @type {(payload: EachBatchPayload, output: string, ms: number) => Promise<number | null>}
    */
   async #move({ batch: { messages }, resolveOffset }, output, ms) {

@@ -14,7 +14,8 @@ const RESUME_EVERY_MS = 200
 
 /**
  * Creates a topic with up to three replicas. False if it exists.
- * @param {string} topic @param {{ partitions?: number, config?: Record<string, string>, signal?: AbortSignal }} [options]
+ * @param {string} topic
+ * @param {{ partitions?: number, config?: Record<string, string>, signal?: AbortSignal }} [options]
  */
 export async function ensureTopic(topic, { partitions = 3, config = {}, signal } = {}) {
   const { topics, brokers } = app.store.model
@@ -29,9 +30,14 @@ export async function ensureTopic(topic, { partitions = 3, config = {}, signal }
 
 /** @extends {Registry<KafkaInstance>} */
 class KafkaRegistry extends Registry {
-  /** Version 1 had a key for each tab. These are deleted when their clients are saved as services. @type {string[]} */
+  /**
+   * Version 1 had a key for each tab. These are deleted when their clients are saved as services.
+   * @type {string[]}
+   */
   #oldKeys = []
-  /** The topic that was shown before a reload. */ shown = ''
+
+  /** The topic that was shown before a reload. */
+  shown = ''
 
   constructor() {
     super('kafka', (name, service, owner) => new KafkaInstance(name, service, owner, () => this.changed()))
@@ -48,7 +54,10 @@ class KafkaRegistry extends Registry {
     })
   }
 
-  /** @param {string} _vhost @param {Service} service */
+  /**
+   * @param {string} _vhost
+   * @param {Service} service
+   */
   async prepare(_vhost, service) {
     const { partitions } = /** @type {import('./types.js').KafkaService} */ (service).options
     for (const { name } of placesOf('kafka', service))
@@ -93,7 +102,8 @@ class KafkaRegistry extends Registry {
     this.shown = typeof saved?.shown === 'string' ? saved.shown : ''
     if (saved || !this.saved.isShared) return saved?.services
     this.#oldKeys = keysWith(`${this.saved.key}/`)
-    /** @type {string[]} */ const names = []
+    /** @type {string[]} */
+    const names = []
     const ofTabs = this.saved.intact(this.#oldKeys, (key) => {
       const clients = JSON.parse(localStorage[String(key)]).clients ?? {}
       this.shown ||= String(clients.shown ?? '')

@@ -24,7 +24,10 @@ const generatorSpec = ({ outputs, rate, count, key, keys, text, options }) => ({
   idempotent: options.idempotent && options.acks === -1,
 })
 
-/** For `commandsOf`. @param {Service} service */
+/**
+ * For `commandsOf`.
+ * @param {Service} service
+ */
 export const actionOf = (service) =>
   isSource(service)
     ? { what: 'generate', given: [generatorSpec(service)] }

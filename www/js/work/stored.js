@@ -35,7 +35,10 @@ async function search(topic, time, missing) {
   }
 }
 
-/** Marks the outbox's sends that their topics have. @param {Decision[]} decisions */
+/**
+ * Marks the outbox's sends that their topics have.
+ * @param {Decision[]} decisions
+ */
 export async function markStored(decisions) {
   const unsure = decisions.flatMap((sends) => (typeof sends === 'string' ? [] : sends.filter(({ tried }) => tried)))
   const searches = [...new Set(unsure.map(topicOf))].map(async (topic) => {

@@ -1,4 +1,5 @@
-// The workers in which Kafka's services run. A worker starts with its first instance at the latest, and ends with its last.
+// The workers in which Kafka's services run. A worker starts with its first instance at the latest, and ends with its
+// last.
 import { host } from '../host.js'
 
 /**
@@ -17,7 +18,8 @@ export const SHARED_THREAD = 'tabmq services'
 function startThread(name) {
   const worker =
     host?.startWorker('work', name) ?? new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name })
-  /** @type {Listeners} */ const listeners = new Map()
+  /** @type {Listeners} */
+  const listeners = new Map()
   const close = () => {
     worker.onmessage = worker.onerror = null
     worker.terminate()
@@ -51,7 +53,8 @@ export function prepareSharedThread() {
 
 /**
  * Makes room for an instance in the worker of that name, and returns the function that sends it commands.
- * @param {string} name @param {(message: FromInstance) => void} heard
+ * @param {string} name
+ * @param {(message: FromInstance) => void} heard
  */
 export function joinThread(name, heard) {
   const [thread, id] = [threads.get(name) ?? startThread(name), ++ids]

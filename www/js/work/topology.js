@@ -38,7 +38,11 @@ function hasDropped(topic, group) {
   })
 }
 
-/** @param {Service[]} services @param {string[]} clientIds of their instances @returns {import('../services/types.js').Topology} */
+/**
+ * @param {Service[]} services
+ * @param {string[]} clientIds of their instances
+ * @returns {import('../services/types.js').Topology}
+ */
 export const topologyOf = (services, clientIds) => ({
   reach(place) {
     const read = [...new Set(readersAmong(services, place).map((one) => `${place.name} ${groupOf(one)}`))]

@@ -1,5 +1,5 @@
-// Transactions of the page's own producers, for people who want to see an open one. Each has a producer with a transactional
-// id of its own.
+// Transactions of the page's own producers, for people who want to see an open one. Each has a producer with a
+// transactional id of its own.
 import { app, atRewind } from '../app.js'
 import { Notifier } from '../notifier.js'
 
@@ -7,22 +7,36 @@ import { Notifier } from '../notifier.js'
 export const TIMEOUT_MS = 5 * 60_000
 
 /**
- * @typedef {{ producer: import('../../sdk/index.js').Producer,
- *   transaction: import('../../sdk/index.js').Transaction }} Own
+ * @typedef {object} Own
+ * @property {import('../../sdk/index.js').Producer} producer
+ * @property {import('../../sdk/index.js').Transaction} transaction
  */
 
-/** By transactional id. @type {Map<string, Own>} */
+/**
+ * By transactional id.
+ * @type {Map<string, Own>}
+ */
 const own = new Map()
 atRewind.add(() => own.clear())
 const notifier = new Notifier()
 
-/** @param {() => void} listener @returns {() => void} removes the listener */
+/**
+ * @param {() => void} listener
+ * @returns {() => void} removes the listener
+ */
 export const onOwn = (listener) => notifier.onChange(listener)
 
-/** True if this page's producer has the transaction open. @param {string} id */
+/**
+ * True if this page's producer has the transaction open.
+ * @param {string} id
+ */
 export const isOwn = (id) => own.has(id)
 
-/** Begins a transaction with some records, and leaves it open. @param {string} topic @param {number} records */
+/**
+ * Begins a transaction with some records, and leaves it open.
+ * @param {string} topic
+ * @param {number} records
+ */
 export async function begin(topic, records) {
   const id = freeId()
   const producer = app.source
@@ -41,7 +55,11 @@ export async function begin(topic, records) {
   }
 }
 
-/** Commits or aborts a transaction of this page. @param {string} id @param {boolean} isCommit */
+/**
+ * Commits or aborts a transaction of this page.
+ * @param {string} id
+ * @param {boolean} isCommit
+ */
 export async function end(id, isCommit) {
   const { producer, transaction } = /** @type {Own} */ (own.get(id))
   try {

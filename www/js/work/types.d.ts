@@ -1,4 +1,5 @@
-// The messages between an instance of a Kafka service on the page (instance.js) and its adapter in a worker (adapter.js).
+// The messages between an instance of a Kafka service on the page (instance.js) and its adapter in a worker
+// (adapter.js).
 import type { Producer } from '../../sdk/index.js'
 import type { Runner } from '../services/runner.js'
 import type { Attempted, Call, Decision, KafkaOptions, Report, Service } from '../services/types.js'

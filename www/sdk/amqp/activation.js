@@ -1,5 +1,5 @@
-// What follows the load of a server whose journal other processes may use too. It has fenced its predecessor by then, so
-// nothing here ends it: the definitions were checked before the fence, and a refusal now is only a warning.
+// What follows the load of a server whose journal other processes may use too. It has fenced its predecessor by then,
+// so nothing here ends it: the definitions were checked before the fence, and a refusal now is only a warning.
 import { TabmqOptionError, TabmqStartError } from '../base/index.js'
 import { importing, reasonOf } from './protocol.js'
 import { warnOnce } from './warnings.js'
@@ -9,7 +9,8 @@ const PAUSES_MS = [200, 800, 2000]
 
 /**
  * Imports the definitions, and lets the host serve clients. The request is on its way when this returns its promise.
- * @param {import('./messages.js').Served} queues @param {import('./messages.js').Link} link
+ * @param {import('./messages.js').Served} queues
+ * @param {import('./messages.js').Link} link
  * @param {string | undefined} definitions
  */
 export async function activate(queues, link, definitions) {
@@ -28,7 +29,10 @@ export async function activate(queues, link, definitions) {
   if (queues.state === 'running' || queues.state === 'blocked') await host?.serve(queues)
 }
 
-/** The error for a server that has failed while it started. See `Sharing` in src/queues/server. @param {string} reason */
+/**
+ * The error for a server that has failed while it started. See `Sharing` in src/queues/server.
+ * @param {string} reason
+ */
 export function startError(reason) {
   const [, option, rest] = /^(definitions|guest): (.*)/s.exec(reason) ?? []
   if (!option) return new TabmqStartError(`The queue server has failed: ${reason}`)

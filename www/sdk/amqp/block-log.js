@@ -1,6 +1,9 @@
 // Says on the console when the queue server blocks publishers, why, and when that is over.
 
-/** By the `reason` of the state. @type {Record<string, string>} */
+/**
+ * By the `reason` of the state.
+ * @type {Record<string, string>}
+ */
 const REASONS = {
   diskFull: 'the storage is full. Acknowledge or purge messages, or delete topics',
   unavailable: 'the journal takes no writes: too few of its brokers are running and in sync',
@@ -10,7 +13,10 @@ const REASONS = {
 export class BlockLog {
   #isBlocked = false
 
-  /** @param {string} state @param {string} [reason] */
+  /**
+   * @param {string} state
+   * @param {string} [reason]
+   */
   changed(state, reason = '') {
     if (state === 'blocked') console.warn(`tabmq: publishers are blocked (${reason}), because ${REASONS[reason]}`)
     else if (this.#isBlocked) console.warn('tabmq: publishers are no longer blocked')

@@ -11,13 +11,25 @@ export class BrokerPorts {
   wasReached = false
   /** The bytes that all brokers have sent. */
   received = 0
-  /** By connection. @type {Map<number, MessagePort>} */ #ports = new Map()
-  /** Why TCP addresses can't be reached. @type {Map<string, string>} */ #troubles = new Map()
+
+  /**
+   * By connection.
+   * @type {Map<number, MessagePort>}
+   */
+  #ports = new Map()
+
+  /**
+   * Why TCP addresses can't be reached.
+   * @type {Map<string, string>}
+   */
+  #troubles = new Map()
+
   /**
    * By the broker's host name, with the connections made through it. No `port`: the broker is down.
    * @type {Map<string, { port: MessagePort | undefined, from: string | undefined, conns: Set<number> }>}
    */
   #acceptors = new Map()
+
   #servers
   #route
   #credentials
@@ -40,7 +52,11 @@ export class BrokerPorts {
     this.#unreachable = unreachable
   }
 
-  /** @param {number} conn @param {string} host @param {number} port */
+  /**
+   * @param {number} conn
+   * @param {string} host
+   * @param {number} port
+   */
   connect(conn, host, port) {
     const acceptor = this.#acceptors.get(host)
     if (acceptor && !acceptor.port) return this.#take((server, now) => server.brokerClosed(now, conn))
@@ -61,7 +77,11 @@ export class BrokerPorts {
     this.#take((server, now) => server.brokerOpened(now, conn))
   }
 
-  /** @param {number} conn @param {string} host @param {number} port */
+  /**
+   * @param {number} conn
+   * @param {string} host
+   * @param {number} port
+   */
   #channel(conn, host, port) {
     const { port1, port2 } = new MessageChannel()
     const acceptor = this.#acceptors.get(host)
@@ -74,7 +94,8 @@ export class BrokerPorts {
 
   /**
    * A broker starts, or is down: the connections to its last run are over.
-   * @param {{ broker: string, from: string | undefined }} message @param {MessagePort | undefined} port
+   * @param {{ broker: string, from: string | undefined }} message
+   * @param {MessagePort | undefined} port
    */
   useAcceptor({ broker, from }, port) {
     const last = this.#acceptors.get(broker)
@@ -83,7 +104,10 @@ export class BrokerPorts {
     for (const conn of last?.conns ?? []) this.closed(conn)
   }
 
-  /** @param {string} address @param {string | null} reason null if it is connected */
+  /**
+   * @param {string} address
+   * @param {string | null} reason null if it is connected
+   */
   #told(address, reason) {
     if (reason === null) return void this.#troubles.delete(address)
     this.#troubles.set(address, reason)
@@ -91,13 +115,19 @@ export class BrokerPorts {
     this.#unreachable([...this.#troubles].map(([where, why]) => `${where}: ${why}`).join('; '))
   }
 
-  /** @param {number} conn @param {Uint8Array} bytes a view of the wasm's memory */
+  /**
+   * @param {number} conn
+   * @param {Uint8Array} bytes a view of the wasm's memory
+   */
   send(conn, bytes) {
     const port = this.#ports.get(conn)
     if (port) postBytes(port, bytes.slice().buffer)
   }
 
-  /** Closes a connection for the server. Returns false if it was closed already. @param {number} conn */
+  /**
+   * Closes a connection for the server. Returns false if it was closed already.
+   * @param {number} conn
+   */
   close(conn) {
     const port = this.#ports.get(conn)
     if (!port) return false
@@ -116,7 +146,10 @@ export class BrokerPorts {
     for (const { port } of this.#acceptors.values()) port?.close()
   }
 
-  /** The broker has closed a connection, has refused it, or has ended. @param {number} conn */
+  /**
+   * The broker has closed a connection, has refused it, or has ended.
+   * @param {number} conn
+   */
   closed(conn) {
     if (this.close(conn)) this.#take((server, now) => server.brokerClosed(now, conn))
   }

@@ -11,11 +11,21 @@ const AHEAD_BYTES_MAX = 64 << 20
 /**
  * `ahead`: bytes of the client that the server has not read. `read`: those that it has read, and not reported.
  * `unconfirmed`: bytes of the server that the client has not reported.
- * @typedef {{ port: MessagePort, tab: string, ahead: number, read: number, unconfirmed: number }} Client
+ * @typedef {object} Client
+ * @property {MessagePort} port
+ * @property {string} tab
+ * @property {number} ahead
+ * @property {number} read
+ * @property {number} unconfirmed
  */
 
 export class ClientPorts {
-  /** By socket. @type {Map<number, Client>} */ #clients = new Map()
+  /**
+   * By socket.
+   * @type {Map<number, Client>}
+   */
+  #clients = new Map()
+
   #last = 0
   #take
 
@@ -24,7 +34,10 @@ export class ClientPorts {
     this.#take = take
   }
 
-  /** @param {MessagePort} port @param {Extract<import('./messages.js').ToWorker, { type: 'accept' }>} client */
+  /**
+   * @param {MessagePort} port
+   * @param {Extract<import('./messages.js').ToWorker, { type: 'accept' }>} client
+   */
   accept(port, { tab, name, protocol, isInProcess = false }) {
     const socket = (this.#last = (this.#last + 1) >>> 0)
     const client = { port, tab, ahead: 0, read: 0, unconfirmed: 0 }
@@ -35,7 +48,11 @@ export class ClientPorts {
     port.addEventListener('close', () => this.#drop(socket))
   }
 
-  /** @param {number} socket @param {Client} client @param {unknown} data */
+  /**
+   * @param {number} socket
+   * @param {Client} client
+   * @param {unknown} data
+   */
   #heard(socket, client, data) {
     if (typeof data === 'number') {
       const bytes = Math.min(Math.floor(data), client.unconfirmed)
@@ -50,7 +67,10 @@ export class ClientPorts {
     } else this.#drop(socket)
   }
 
-  /** @param {number} socket @param {Uint8Array} bytes a view of the wasm's memory */
+  /**
+   * @param {number} socket
+   * @param {Uint8Array} bytes a view of the wasm's memory
+   */
   send(socket, bytes) {
     const client = this.#clients.get(socket)
     if (!client) return
@@ -58,7 +78,10 @@ export class ClientPorts {
     postBytes(client.port, bytes.slice().buffer)
   }
 
-  /** @param {number} socket @param {number} bytes */
+  /**
+   * @param {number} socket
+   * @param {number} bytes
+   */
   read(socket, bytes) {
     const client = this.#clients.get(socket)
     if (!client) return
@@ -70,7 +93,10 @@ export class ClientPorts {
     client.read = 0
   }
 
-  /** Closes a connection for the server. Returns false if it was closed already. @param {number} socket */
+  /**
+   * Closes a connection for the server. Returns false if it was closed already.
+   * @param {number} socket
+   */
   close(socket) {
     const port = this.#clients.get(socket)?.port
     if (!port) return false
@@ -81,12 +107,18 @@ export class ClientPorts {
     return true
   }
 
-  /** Closes a connection, and tells the server. @param {number} socket */
+  /**
+   * Closes a connection, and tells the server.
+   * @param {number} socket
+   */
   #drop(socket) {
     if (this.close(socket)) this.#take((server, now) => server.closed(now, socket))
   }
 
-  /** Closes the connections of a tab, or all. @param {string} [tab] */
+  /**
+   * Closes the connections of a tab, or all.
+   * @param {string} [tab]
+   */
   hangUp(tab) {
     for (const [socket, client] of this.#clients) if (tab === undefined || client.tab === tab) this.#drop(socket)
   }

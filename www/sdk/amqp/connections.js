@@ -2,7 +2,8 @@
 import { hangUp, prepared, stayAlive } from '../platform/index.js'
 
 export class Connections {
-  /** @type {Set<MessagePort>} */ #ports = new Set()
+  /** @type {Set<MessagePort>} */
+  #ports = new Set()
 
   /** A new connection. Like a socket, it keeps Node's process alive until one of its ends closes it. */
   open() {

@@ -19,7 +19,10 @@ const TRACE_AHEAD_MAX = 16 << 20
 const DAMAGE_REPORTS_MAX = 1000
 
 /** @typedef {import('./messages.js').FromWorker} FromWorker */
-/** An input, which waits for the next turn. @typedef {(server: QueueServer, now: number) => void} Input */
+/**
+ * An input, which waits for the next turn.
+ * @typedef {(server: QueueServer, now: number) => void} Input
+ */
 
 const now = () => performance.timeOrigin + performance.now()
 
@@ -30,35 +33,53 @@ export class Driver {
   #brokers
   #clients
   #testing
-  /** @type {Input[]} */ #inputs = []
+  /** @type {Input[]} */
+  #inputs = []
   #isDue = false
   #isPaused = false
   #isEnded = false
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
   #timerAt = Infinity
   #traceAhead = 0
   #drops = new DropLog()
   #blocks = new BlockLog()
   #damageCount = 0
-  /** @type {Sharing | undefined} */ #sharing
+  /** @type {Sharing | undefined} */
+  #sharing
   #isLoaded = false
   #owesKeptTopics
-  /** @type {MessagePort | undefined} */ #acceptor
-  /** Takes the response, by request. @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
+  /** @type {MessagePort | undefined} */
+  #acceptor
+
+  /**
+   * Takes the response, by request.
+   * @type {Map<number, (response: import('./messages.js').ApiResponse) => void>}
+   */
   #requests = new Map()
+
   #lastRequest = 0
   #turns = new TurnCounter()
   /** How many of the inputs are polls of the waits. A turn that has no others is not counted. */
   #pollCount = 0
-  /** Why the server stays `loading`. @type {string | undefined} */ #obstacle
 
   /**
-   * @param {Extract<import('./messages.js').ToWorker, { type: 'open' }>} options @param {WebAssembly.Memory} memory
+   * Why the server stays `loading`.
+   * @type {string | undefined}
+   */
+  #obstacle
+
+  /**
+   * @param {Extract<import('./messages.js').ToWorker, { type: 'open' }>} options
+   * @param {WebAssembly.Memory} memory
    * @param {(message: FromWorker, transfer?: Transferable[]) => void} toHost
    */
   constructor(options, memory, toHost) {
     const { journal, cacheBytes, rabbitmqVersion, limits, isSeparate = false, hasOpenJms } = options
-    /** After this server's end, the worker may run another one. @type {typeof toHost} */
+    /**
+     * After this server's end, the worker may run another one.
+     * @type {typeof toHost}
+     */
     const post = (message, transfer) => {
       if (!this.#isEnded || message.type === 'ended') toHost(message, transfer)
     }
@@ -92,7 +113,11 @@ export class Driver {
     this.#server.free()
   }
 
-  /** Handles a message of the host. @param {import('./messages.js').ToWorker} message @param {MessagePort} port */
+  /**
+   * Handles a message of the host.
+   * @param {import('./messages.js').ToWorker} message
+   * @param {MessagePort} port
+   */
   heard(message, port) {
     switch (message.type) {
       case 'accept':
@@ -138,7 +163,10 @@ export class Driver {
     }
   }
 
-  /** @param {MessagePort} acceptor @param {string} tab */
+  /**
+   * @param {MessagePort} acceptor
+   * @param {string} tab
+   */
   #acceptFrom(acceptor, tab) {
     this.#closeAcceptor()
     this.#acceptor = acceptor
@@ -181,7 +209,11 @@ export class Driver {
       send: clients.send.bind(clients),
       read: clients.read.bind(clients),
       close: clients.close.bind(clients),
-      /** @param {number} id @param {number} status @param {string} body */
+      /**
+       * @param {number} id
+       * @param {number} status
+       * @param {string} body
+       */
       respond: (id, status, body) => {
         this.#requests.get(id)?.({ status, body })
         this.#requests.delete(id)
@@ -215,7 +247,10 @@ export class Driver {
     }
   }
 
-  /** @param {Input} input @param {boolean} [isUrgent] the turn does not wait for other inputs */
+  /**
+   * @param {Input} input
+   * @param {boolean} [isUrgent] the turn does not wait for other inputs
+   */
   #take(input, isUrgent) {
     if (this.#isEnded) return
     this.#inputs.push(input)
@@ -264,7 +299,10 @@ export class Driver {
     if (this.#sharing && obstacle) console.warn(`tabmq: the queue server waits, because ${reason}`)
   }
 
-  /** An earlier timer stays, and its tick leads to the next one: cheaper than a new timer in each turn. @param {number} at */
+  /**
+   * An earlier timer stays, and its tick leads to the next one: cheaper than a new timer in each turn.
+   * @param {number} at
+   */
   #schedule(at) {
     if (at >= this.#timerAt) return
     const wait = Math.min(at - now(), WAIT_MS_MAX)
@@ -277,7 +315,10 @@ export class Driver {
     }, Math.ceil(wait))
   }
 
-  /** A panic has a message. A failed allocation has none: it executes `unreachable`. @param {Error} error */
+  /**
+   * A panic has a message. A failed allocation has none: it executes `unreachable`.
+   * @param {Error} error
+   */
   #reasonOf(error) {
     if (!(error instanceof WebAssembly.RuntimeError && /unreachable/i.test(error.message))) return error.message
     return `it has run out of memory at ${Math.round(this.#memory.buffer.byteLength / 1e6)} MB`

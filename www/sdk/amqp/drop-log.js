@@ -1,6 +1,9 @@
 // Warns of the messages that the queue server drops because of a fault. It tells of these while tracing is off, too.
 
-/** By the `reason` of the event. @type {Record<string, string>} */
+/**
+ * By the `reason` of the event.
+ * @type {Record<string, string>}
+ */
 const FAULTS = {
   lost: 'the journal does not have the content',
   topic_refused: "the stream's topic has refused the record, or was not available for 60 s",
@@ -11,7 +14,12 @@ const HAS_FAULT = new RegExp(`"reason":"(${Object.keys(FAULTS).join('|')})"`)
 const QUIET_MS = 1000
 
 export class DropLog {
-  /** By queue and cause. @type {Map<string, number>} */ #counts = new Map()
+  /**
+   * By queue and cause.
+   * @type {Map<string, number>}
+   */
+  #counts = new Map()
+
   #isQuiet = false
 
   /** @param {string} json the events of a turn */

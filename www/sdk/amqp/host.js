@@ -7,25 +7,66 @@ import { Supervisor } from './supervisor.js'
 /** @typedef {import('./server-worker.js').ServerWorker} ServerWorker */
 /** @typedef {import('./messages.js').HoldMode} HoldMode */
 /** @typedef {import('./messages.js').HoldResult} HoldResult */
-/** `parts`: of the next body. @typedef {{ traces: boolean, records: boolean, parts: string[], definitions: Set<string> }} Tab */
+/**
+ * `parts`: of the next body.
+ * @typedef {object} Tab
+ * @property {boolean} traces
+ * @property {boolean} records
+ * @property {string[]} parts
+ * @property {Set<string>} definitions
+ */
 
 export class Host {
   #link
   #supervisor
-  /** By name. @type {Map<string, Tab>} */ #tabs = new Map()
-  /** @type {HoldMode | undefined} */ #mode
-  /** What waits for the first start, or for the end of a reset or restore; else null. @type {(() => void)[] | null} */
+
+  /**
+   * By name.
+   * @type {Map<string, Tab>}
+   */
+  #tabs = new Map()
+
+  /** @type {HoldMode | undefined} */
+  #mode
+
+  /**
+   * What waits for the first start, or for the end of a reset or restore; else null.
+   * @type {(() => void)[] | null}
+   */
   #waiting = []
-  /** The definitions of the server that a restore has ended. @type {string[]} */ #kept = []
-  /** The last change of the server. The next one waits for it. @type {Promise<unknown>} */
+
+  /**
+   * The definitions of the server that a restore has ended.
+   * @type {string[]}
+   */
+  #kept = []
+
+  /**
+   * The last change of the server. The next one waits for it.
+   * @type {Promise<unknown>}
+   */
   #changing = Promise.resolve()
-  /** Of the last hold or release. @type {HoldResult} */ #result = {}
-  /** What the current server has reported. @type {import('../amqp.js').JournalDamage[]} */ #damage = []
+
+  /**
+   * Of the last hold or release.
+   * @type {HoldResult}
+   */
+  #result = {}
+
+  /**
+   * What the current server has reported.
+   * @type {import('../amqp.js').JournalDamage[]}
+   */
+  #damage = []
+
   #isFirst = true
   #isEnded = false
   #isEndAbrupt = false
 
-  /** @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings */
+  /**
+   * @param {import('./messages.js').Link} link
+   * @param {import('./server-worker.js').Settings} settings
+   */
   constructor(link, settings) {
     this.#link = link
     this.#supervisor = new Supervisor(link, settings, {
@@ -52,7 +93,11 @@ export class Host {
     })
   }
 
-  /** Follows the router: the first call starts the server, unless it is held. @param {HoldMode | undefined} mode @param {number} step */
+  /**
+   * Follows the router: the first call starts the server, unless it is held.
+   * @param {HoldMode | undefined} mode
+   * @param {number} step
+   */
   route(mode, step) {
     this.#inTurn(async () => {
       const isChange = mode !== this.#mode || this.#isFirst
@@ -63,7 +108,10 @@ export class Host {
     })
   }
 
-  /** @param {import('./messages.js').ToHost & { from: string }} message @param {MessagePort} [port] */
+  /**
+   * @param {import('./messages.js').ToHost & { from: string }} message
+   * @param {MessagePort} [port]
+   */
   heard(message, port) {
     const { from } = message
     const tab = this.#tabs.get(from) ?? { traces: false, records: false, parts: [], definitions: new Set() }
@@ -103,14 +151,20 @@ export class Host {
     }
   }
 
-  /** A tab has ended, or has closed the queues. @param {string} tab */
+  /**
+   * A tab has ended, or has closed the queues.
+   * @param {string} tab
+   */
   left(tab) {
     this.#tabs.delete(tab)
     this.#supervisor.server?.post({ type: 'hangUp', tab })
     this.#switchTrace()
   }
 
-  /** Ends the server for good. Returns false if it could not close its connections. @param {{ cleanly: boolean }} how */
+  /**
+   * Ends the server for good. Returns false if it could not close its connections.
+   * @param {{ cleanly: boolean }} how
+   */
   async end({ cleanly }) {
     this.#isEnded = true
     this.#tabs.clear()
@@ -148,7 +202,10 @@ export class Host {
     this.#link.accessChanged?.()
   }
 
-  /** @param {HoldMode} mode @returns {Promise<HoldResult>} */
+  /**
+   * @param {HoldMode} mode
+   * @returns {Promise<HoldResult>}
+   */
   async #hold(mode) {
     const { server } = this.#supervisor
     if (mode === 'pause') return server?.pause(true).then(() => ({})) ?? {}
@@ -167,7 +224,10 @@ export class Host {
     return { isEmpty: true }
   }
 
-  /** After a reset or restore, resolves when the server runs again with its definitions. @returns {Promise<HoldResult>} */
+  /**
+   * After a reset or restore, resolves when the server runs again with its definitions.
+   * @returns {Promise<HoldResult>}
+   */
   async #release() {
     if (this.#mode === 'pause') await this.#supervisor.server?.pause(false)
     if (!this.#waiting) return {}
@@ -213,13 +273,17 @@ export class Host {
   }
 }
 
-/** True if no message waits in a queue or is delayed. A stream's are in its topic. @param {ServerWorker} server */
+/**
+ * True if no message waits in a queue or is delayed. A stream's are in its topic.
+ * @param {ServerWorker} server
+ */
 async function isEmpty(server) {
   // The exchanges first, because delayed messages move from there to the queues.
   for (const path of ['/api/exchanges', '/api/queues']) {
     const { status, body } = await server.request({ method: 'GET', path, body: '' })
     if (status !== 200) return false
-    /** @type {{ type: string, messages?: number, messages_delayed?: number }[]} */ const items = JSON.parse(body)
+    /** @type {{ type: string, messages?: number, messages_delayed?: number }[]} */
+    const items = JSON.parse(body)
     if (items.some((item) => item.type !== 'stream' && (item.messages || item.messages_delayed))) return false
   }
   return true

@@ -84,7 +84,9 @@ export type Incoming = FromRouter | FromHost | (ToHost & { from: string })
 export interface Journal {
   servers: string[]
   tcp?: { ssl: import('../node/ports/tcp.js').Tls; sasl?: import('../index.js').SaslOptions }
-  /** With `tcp`. See `Sharing` in src/queues/server. `isPatient`: it also waits for brokers that it has never reached. */
+  /**
+   * With `tcp`. See `Sharing` in src/queues/server. `isPatient`: it also waits for brokers that it has never reached.
+   */
   sharing?: {
     isStandby: boolean
     sessionTimeout: number
@@ -159,8 +161,8 @@ export interface Link {
   /** The queues, from the first call of `openQueues` until they are closed. */
   queues?: import('./queues.js').Queues | undefined
   /**
-   * In the host's tab: the server that takes clients, or the response while there is none. Undefined while clients wait for
-   * the first start, a reset or a restore.
+   * In the host's tab: the server that takes clients, or the response while there is none. Undefined while clients wait
+   * for the first start, a reset or a restore.
    */
   access?: import('./server-worker.js').ServerWorker | ApiResponse | undefined
   /** Null unless the brokers run in this tab. */
@@ -199,7 +201,10 @@ export type ToWorker =
   | { type: 'accept'; tab: string; name: string; protocol: Protocol | 'jobs'; isInProcess?: boolean | undefined }
   /** With a port that brings further connections and requests, of the tab `tab`: see `ToAcceptor`. */
   | { type: 'addAcceptor'; tab: string }
-  /** With the acceptor of the broker with this host name (node/ports/acceptors.js); without a port if the broker is down. */
+  /**
+   * With the acceptor of the broker with this host name (node/ports/acceptors.js); without a port if the broker is
+   * down.
+   */
   | { type: 'useAcceptor'; broker: string; from: string | undefined }
   /** Closes the connections of a tab, or those of all tabs and the acceptor. */
   | { type: 'hangUp'; tab?: string }

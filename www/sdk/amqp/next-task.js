@@ -1,12 +1,17 @@
 // A task without a timer: a hidden tab runs timers once a second, and a test's fake timers never run them.
 
-/** @type {(() => void)[]} */ let waiting = []
-/** @type {MessageChannel | undefined} */ let channel
+/** @type {(() => void)[]} */
+let waiting = []
+/** @type {MessageChannel | undefined} */
+let channel
 
 /** A browser takes long to create a channel, so one is kept. Elsewhere an open channel would keep the process alive. */
 const keepsChannel = 'indexedDB' in globalThis
 
-/** Calls `run` in a later task, in the order of the calls. @param {() => void} run */
+/**
+ * Calls `run` in a later task, in the order of the calls.
+ * @param {() => void} run
+ */
 export function inNextTask(run) {
   if (waiting.push(run) > 1) return
   const { port1, port2 } = (channel ??= new MessageChannel())

@@ -5,10 +5,16 @@ import { Queues } from './queues.js'
 
 /** @typedef {import('./messages.js').Link} Link */
 
-/** @param {unknown} cluster @returns {Link | undefined} */
+/**
+ * @param {unknown} cluster
+ * @returns {Link | undefined}
+ */
 export const linkOf = (cluster) => Object(cluster)[QUEUE_LINK]
 
-/** @param {unknown} cluster @param {unknown} [given] */
+/**
+ * @param {unknown} cluster
+ * @param {unknown} [given]
+ */
 export async function openOnCluster(cluster, given = {}) {
   const link = linkOf(cluster)
   if (!link && 'journal' in Object(cluster))
@@ -24,7 +30,10 @@ export async function openOnCluster(cluster, given = {}) {
   return Queues.open(link, options)
 }
 
-/** @param {unknown} given @param {Link['restored']} restored that of 'tabmq' */
+/**
+ * @param {unknown} given
+ * @param {Link['restored']} restored that of 'tabmq'
+ */
 export async function openOnJournal(given, restored) {
   let checked
   try {
@@ -37,7 +46,9 @@ export async function openOnJournal(given, restored) {
 
 /**
  * The link of a process that is its own host, and has no cluster.
- * @param {ReturnType<typeof checkJournalOptions>} checked @param {Link['restored']} restored @returns {Link}
+ * @param {ReturnType<typeof checkJournalOptions>} checked
+ * @param {Link['restored']} restored
+ * @returns {Link}
  */
 function soleLink({ journal, isStandby, sessionTimeout, rabbitmqVersion, host, options }, restored) {
   const sharing = { isStandby, hasStarted: false, host }

@@ -22,7 +22,10 @@ import { credentialsOf } from '../sasl/index.js'
 const BODY_LENGTH_MAX = 32 << 20
 const CACHE_BYTES = 16 << 20
 
-/** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
+/**
+ * @template T
+ * @typedef {import('../base/options.js').Rule<T>} Rule
+ */
 
 /** @type {Rule<string | object | undefined>} */
 const definitions = {
@@ -63,7 +66,11 @@ export function checkOptions(given) {
   }
 }
 
-/** The options of a later `openQueues` that come too late for the server. @param {Options} first @param {Options} later */
+/**
+ * The options of a later `openQueues` that come too late for the server.
+ * @param {Options} first
+ * @param {Options} later
+ */
 export function lateOptions(first, later) {
   const names = /** @type {const} */ (['cacheBytes', 'wasmUrl', 'workerUrl'])
   const given = names.filter((name) => later[name] !== undefined && later[name] !== CACHE_BYTES)
@@ -86,7 +93,8 @@ export function checkJournalOptions(given) {
   if (sasl) credentialsOf(sasl)
   /** @type {import('./messages.js').Journal} */
   const place = unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } })
-  /** @type {import('./messages.js').JournalHost | undefined} */ const host = Object(given)[JOURNAL_HOST]
+  /** @type {import('./messages.js').JournalHost | undefined} */
+  const host = Object(given)[JOURNAL_HOST]
   return {
     journal: place,
     isStandby: standby,
@@ -97,7 +105,10 @@ export function checkJournalOptions(given) {
   }
 }
 
-/** @param {unknown} given @returns {import('./messages.js').ApiRequest} */
+/**
+ * @param {unknown} given
+ * @returns {import('./messages.js').ApiRequest}
+ */
 export function checkRequest(given) {
   const { method, path, body, login } = check(given, { method: text, path: text, body: anything, login: anything })
   if (login !== undefined && !(typeof login.user === 'string' && typeof login.password === 'string'))
@@ -110,7 +121,11 @@ export function checkRequest(given) {
   }
 }
 
-/** A text counts as JSON already. @param {unknown} value @param {string} option */
+/**
+ * A text counts as JSON already.
+ * @param {unknown} value
+ * @param {string} option
+ */
 function jsonOf(value, option) {
   let json
   try {
@@ -124,12 +139,18 @@ function jsonOf(value, option) {
   return json
 }
 
-/** @param {unknown} value @returns {string[]} */
+/**
+ * @param {unknown} value
+ * @returns {string[]}
+ */
 function serversOf(value) {
   return typeof value === 'string' ? value.split(',') : Array.isArray(value) ? value : []
 }
 
-/** False for arrays, bytes, URLs and promises. @param {object} value */
+/**
+ * False for arrays, bytes, URLs and promises.
+ * @param {object} value
+ */
 function isPlain(value) {
   return ['[object Object]', '[object Module]'].includes(Object.prototype.toString.call(value))
 }

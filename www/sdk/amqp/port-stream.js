@@ -19,10 +19,18 @@ const END_TIMEOUT_MS = 10_000
  */
 
 export class PortStream {
-  /** Written and not sent. */ waitingBytes = 0
-  /** @type {MessagePort | undefined} */ #port
+  /** Written and not sent. */
+  waitingBytes = 0
+  /** @type {MessagePort | undefined} */
+  #port
   #listener
-  /** Whole chunks that wait, from `#first` on. @type {ArrayBuffer[]} */ #chunks = []
+
+  /**
+   * Whole chunks that wait, from `#first` on.
+   * @type {ArrayBuffer[]}
+   */
+  #chunks = []
+
   #first = 0
   #open = new Uint8Array(CHUNK_BYTES)
   #openBytes = 0
@@ -30,9 +38,13 @@ export class PortStream {
   #unreported = 0
   #isScheduled = false
   #isEnding = false
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #endTimer
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #endTimer
 
-  /** @param {MessagePort} port @param {Listener} listener */
+  /**
+   * @param {MessagePort} port
+   * @param {Listener} listener
+   */
   constructor(port, listener) {
     this.#port = port
     this.#listener = listener
@@ -53,7 +65,10 @@ export class PortStream {
     return this.waitingBytes + this.#unreportedByServer > WINDOW_BYTES
   }
 
-  /** Copies the bytes. They leave after the current microtasks, or when the window has room. @param {Uint8Array} bytes */
+  /**
+   * Copies the bytes. They leave after the current microtasks, or when the window has room.
+   * @param {Uint8Array} bytes
+   */
   write(bytes) {
     if (!this.#port || this.#isEnding) return
     this.waitingBytes += bytes.length
@@ -72,7 +87,10 @@ export class PortStream {
     })
   }
 
-  /** Lets the server send so many more bytes. @param {number} bytes */
+  /**
+   * Lets the server send so many more bytes.
+   * @param {number} bytes
+   */
   markRead(bytes) {
     this.#unreported += bytes
     if (this.#unreported < REPORT_BYTES) return

@@ -26,7 +26,10 @@ const NAME_LENGTH_MAX = 255
 /** The longest wait of `openQueues` for earlier calls, whose definitions may be blocked, in ms. */
 const EARLIER_WAIT_MS = 10000
 
-/** What each call takes and gives is declared there. @typedef {import('../amqp.js').Queues} Api */
+/**
+ * What each call takes and gives is declared there.
+ * @typedef {import('../amqp.js').Queues} Api
+ */
 /** @typedef {import('./messages.js').StateChange} StateChange */
 /** @typedef {import('../amqp.js').JournalDamage} JournalDamage */
 
@@ -41,21 +44,58 @@ export class Queues {
   #files
   #connections = new Connections()
   #lastConnection = 0
-  /** @type {StateChange} */ #change = { state: 'loading', reason: undefined }
-  /** @type {Set<(change: StateChange) => void>} */ #stateListeners = new Set()
-  /** @type {Set<(events: import('../amqp.js').TraceEvent[]) => void>} */ #traceListeners = new Set()
-  /** @type {Set<(damage: JournalDamage) => void>} */ #damageListeners = new Set()
-  /** By message. @type {Map<string, JournalDamage>} */ #damage = new Map()
-  /** Those given to `openQueues`, as JSON. @type {Set<string>} */ #definitions = new Set()
-  /** The calls of `openQueues` that are under way or have succeeded. */ #users = 0
-  /** Resolves when those calls have settled. @type {Promise<unknown> | undefined} */ #opens
-  /** @type {Promise<void> | undefined} */ #closing
-  /** With a shared journal, what follows the last load. @type {Promise<void> | undefined} */ #activation
-  /** Lets the process end, which a standby keeps alive until it runs. @type {(() => void) | undefined} */ #stopWaiting
+  /** @type {StateChange} */
+  #change = { state: 'loading', reason: undefined }
+  /** @type {Set<(change: StateChange) => void>} */
+  #stateListeners = new Set()
+  /** @type {Set<(events: import('../amqp.js').TraceEvent[]) => void>} */
+  #traceListeners = new Set()
+  /** @type {Set<(damage: JournalDamage) => void>} */
+  #damageListeners = new Set()
+
+  /**
+   * By message.
+   * @type {Map<string, JournalDamage>}
+   */
+  #damage = new Map()
+
+  /**
+   * Those given to `openQueues`, as JSON.
+   * @type {Set<string>}
+   */
+  #definitions = new Set()
+
+  /** The calls of `openQueues` that are under way or have succeeded. */
+  #users = 0
+
+  /**
+   * Resolves when those calls have settled.
+   * @type {Promise<unknown> | undefined}
+   */
+  #opens
+
+  /** @type {Promise<void> | undefined} */
+  #closing
+
+  /**
+   * With a shared journal, what follows the last load.
+   * @type {Promise<void> | undefined}
+   */
+  #activation
+
+  /**
+   * Lets the process end, which a standby keeps alive until it runs.
+   * @type {(() => void) | undefined}
+   */
+  #stopWaiting
+
   #closed = closingForMany()
   #clusterClosed = () => void this.#close(false)
 
-  /** @param {import('./messages.js').Link} link @param {import('./options.js').Options} options */
+  /**
+   * @param {import('./messages.js').Link} link
+   * @param {import('./options.js').Options} options
+   */
   constructor(link, options) {
     this.#link = link
     this.#options = options
@@ -81,7 +121,8 @@ export class Queues {
 
   /**
    * The queues of a link, when their server runs and has the definitions.
-   * @param {import('./messages.js').Link} link @param {import('./options.js').Options} options
+   * @param {import('./messages.js').Link} link
+   * @param {import('./options.js').Options} options
    * @returns {Promise<Queues>}
    */
   static async open(link, options) {
@@ -112,7 +153,10 @@ export class Queues {
     }
   }
 
-  /** @param {import('./options.js').Options} options @param {Promise<unknown> | undefined} earlier the earlier calls */
+  /**
+   * @param {import('./options.js').Options} options
+   * @param {Promise<unknown> | undefined} earlier the earlier calls
+   */
   async #prepare(options, earlier) {
     await this.#loaded(options)
     const mayTakeOver = storageRule.default !== 'memory' && !this.#link.neverHosts
@@ -176,7 +220,11 @@ export class Queues {
     }
   }
 
-  /** @param {string} name @param {import('../amqp.js').Protocol | 'jobs'} protocol @param {boolean} isInProcess */
+  /**
+   * @param {string} name
+   * @param {import('../amqp.js').Protocol | 'jobs'} protocol
+   * @param {boolean} isInProcess
+   */
   #connect(name, protocol, isInProcess) {
     this.#checkOpen()
     const { client, server } = this.#connections.open()
@@ -202,7 +250,10 @@ export class Queues {
     return this.#route.call({ type: 'request', ...request })
   }
 
-  /** @param {string} name @param {(value: never) => void} listener */
+  /**
+   * @param {string} name
+   * @param {(value: never) => void} listener
+   */
   on(name, listener) {
     /** @type {Set<unknown> | undefined} */
     const listeners = new Map(
@@ -248,7 +299,10 @@ export class Queues {
     if (response.status >= 300) throw this.#public(new KafkaJSNonRetriableError(`${type}: ${reasonOf(response)}`))
   }
 
-  /** Imports definitions now and, unless they are refused, after each reset. @param {string} body */
+  /**
+   * Imports definitions now and, unless they are refused, after each reset.
+   * @param {string} body
+   */
   async [DEFINE_QUEUES](body) {
     const response = await this.request(importing(body))
     if (response.status >= 300) return response
@@ -267,7 +321,10 @@ export class Queues {
     for (const sentence of ignored) warnOnce(this.#link, `definitions: ignored ${sentence}`)
   }
 
-  /** Waits while the server loads. @param {{ timeout: number, signal?: AbortSignal | undefined }} options */
+  /**
+   * Waits while the server loads.
+   * @param {{ timeout: number, signal?: AbortSignal | undefined }} options
+   */
   async #loaded({ timeout, signal }) {
     if (this.state === 'loading') {
       const done = stayAlive()
@@ -334,7 +391,11 @@ export class Queues {
     emit(this.#stateListeners, { ...change })
   }
 
-  /** Comes before the listeners, so that their clients find the definitions. @param {{ isStandby: boolean, hasStarted: boolean }} sharing @param {boolean} wasLoading */
+  /**
+   * Comes before the listeners, so that their clients find the definitions.
+   * @param {{ isStandby: boolean, hasStarted: boolean }} sharing
+   * @param {boolean} wasLoading
+   */
   #followSharing(sharing, wasLoading) {
     const { state } = this
     const isActive = state === 'running' || state === 'blocked'
@@ -348,7 +409,10 @@ export class Queues {
     else this.#stopWaiting = void this.#stopWaiting?.()
   }
 
-  /** This bundle has copies of the error classes. A program checks for those of 'tabmq'. @param {Error} error */
+  /**
+   * This bundle has copies of the error classes. A program checks for those of 'tabmq'.
+   * @param {Error} error
+   */
   #public(error) {
     return this.#link.restored(flattened(error))
   }
@@ -358,7 +422,12 @@ export class Queues {
   }
 }
 
-/** A listener that throws is reported as uncaught, and the others go on. @template T @param {Set<(value: T) => void>} listeners @param {T} value */
+/**
+ * A listener that throws is reported as uncaught, and the others go on.
+ * @template T
+ * @param {Set<(value: T) => void>} listeners
+ * @param {T} value
+ */
 function emit(listeners, value) {
   for (const listener of [...listeners]) {
     try {

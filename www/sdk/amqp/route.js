@@ -1,5 +1,5 @@
-// This tab's way to the queue server. It follows the router (tabs/queue-router.js), and runs the server while the router
-// names this tab as the host.
+// This tab's way to the queue server. It follows the router (tabs/queue-router.js), and runs the server while the
+// router names this tab as the host.
 import { stayAlive } from '../platform/index.js'
 import { Host } from './host.js'
 import { unavailable } from './protocol.js'
@@ -17,17 +17,33 @@ export class Route {
   #link
   #settings
   #on
-  /** The tab that runs the server. @type {string | undefined} */ #to
-  /** @type {Host | null} */ #host = null
-  /** What waits for a host. @type {[ToHost, MessagePort | undefined][]} */ #outbox = []
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #outboxTimer
-  /** @type {Map<number, (response: ApiResponse) => void>} */ #calls = new Map()
+
+  /**
+   * The tab that runs the server.
+   * @type {string | undefined}
+   */
+  #to
+
+  /** @type {Host | null} */
+  #host = null
+
+  /**
+   * What waits for a host.
+   * @type {[ToHost, MessagePort | undefined][]}
+   */
+  #outbox = []
+
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #outboxTimer
+  /** @type {Map<number, (response: ApiResponse) => void>} */
+  #calls = new Map()
   #lastCall = 0
   #unwatch
   #isClosed = false
 
   /**
-   * @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings
+   * @param {import('./messages.js').Link} link
+   * @param {import('./server-worker.js').Settings} settings
    * @param {{ greet: () => void, state: (change: import('./messages.js').StateChange) => void,
    *   damage: (damage: import('../amqp.js').JournalDamage) => void,
    *   trace: (events: string) => void, lost: () => void }} on greet: there is a new host; lost: the connections to the
@@ -50,7 +66,10 @@ export class Route {
     return this.#to !== undefined
   }
 
-  /** @param {import('./messages.js').Incoming} message @param {MessagePort} [port] */
+  /**
+   * @param {import('./messages.js').Incoming} message
+   * @param {MessagePort} [port]
+   */
   #heard(message, port) {
     switch (message.type) {
       case 'route':
@@ -100,7 +119,11 @@ export class Route {
     for (const waiting of this.#outbox.splice(0)) this.post(...waiting)
   }
 
-  /** Sends a message to the host, as soon as there is one. @param {ToHost} message @param {MessagePort} [port] */
+  /**
+   * Sends a message to the host, as soon as there is one.
+   * @param {ToHost} message
+   * @param {MessagePort} [port]
+   */
   post(message, port) {
     if (this.#to === undefined) {
       if (this.#outbox.push([message, port]) > 1) return
@@ -142,7 +165,10 @@ export class Route {
     for (const respond of [...this.#calls.values()]) respond(unavailable(reason))
   }
 
-  /** Leaves. If this tab runs the server, another tab does after it. @param {{ cleanly: boolean }} how */
+  /**
+   * Leaves. If this tab runs the server, another tab does after it.
+   * @param {{ cleanly: boolean }} how
+   */
   async close(how) {
     this.#isClosed = true
     this.#unwatch()

@@ -1,5 +1,5 @@
-// The wasm and the workers of the queue server. A tab loads them when it opens the queues, because it may have no network
-// when it becomes the host.
+// The wasm and the workers of the queue server. A tab loads them when it opens the queues, because it may have no
+// network when it becomes the host.
 import { WorkerPool, moduleAt } from '../platform/index.js'
 
 /** @import { BrokerWorker } from '../cluster/workers.js' */
@@ -10,14 +10,19 @@ const KEPT_BYTES_MAX = 32 << 20
 export class ServerFiles {
   /** False until `openQueues` has succeeded. Until then, its caller gets the error of a missing file. */
   isRetried = false
+
   /**
    * The worker of the server that a reset has ended.
    * @type {BrokerWorker | undefined}
    */
   #kept
+
   #isClosed = false
 
-  /** @param {import('./messages.js').Link} link @param {import('./options.js').Options} options */
+  /**
+   * @param {import('./messages.js').Link} link
+   * @param {import('./options.js').Options} options
+   */
   constructor(link, { wasmUrl, workerUrl }) {
     this.module = () => moduleAt(wasmUrl)
     this.pool = new WorkerPool(workerUrl, link.trusted, link.refusesBlobs)

@@ -20,25 +20,45 @@ const SHUT_DOWN_WAIT_MS = 3000
 export class ServerWorker {
   #link
   #on
-  /** @type {import('../cluster/workers.js').BrokerWorker | undefined} */ #worker
-  /** Messages that wait for the worker's `ready`; null after that. @type {[ToWorker, MessagePort[]][] | null} */
+  /** @type {import('../cluster/workers.js').BrokerWorker | undefined} */
+  #worker
+
+  /**
+   * Messages that wait for the worker's `ready`; null after that.
+   * @type {[ToWorker, MessagePort[]][] | null}
+   */
   #early = []
-  /** Ports that report the end of a broker, by connection. @type {Map<number, MessagePort>} */ #brokers = new Map()
-  /** @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */ #requests = new Map()
+
+  /**
+   * Ports that report the end of a broker, by connection.
+   * @type {Map<number, MessagePort>}
+   */
+  #brokers = new Map()
+
+  /** @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
+  #requests = new Map()
   #lastRequest = 0
-  /** @type {(() => void)[]} */ #pauses = []
+  /** @type {(() => void)[]} */
+  #pauses = []
   #isEnded = false
   #isLost = false
   #hasSuccessor = false
   /** The size of the wasm's memory at the end. A worker of an earlier release does not tell. */
   #memoryBytes = Infinity
-  /** @type {import('../cluster/faults.js').Faults | null | undefined} */ #faults
-  /** @type {(ending: Ending) => void} */ #resolveEnded
-  /** Resolves when the server has ended. @type {Promise<Ending>} */
+  /** @type {import('../cluster/faults.js').Faults | null | undefined} */
+  #faults
+  /** @type {(ending: Ending) => void} */
+  #resolveEnded
+
+  /**
+   * Resolves when the server has ended.
+   * @type {Promise<Ending>}
+   */
   ended = new Promise((resolve) => (this.#resolveEnded = resolve))
 
   /**
-   * @param {import('./messages.js').Link} link @param {Settings} settings
+   * @param {import('./messages.js').Link} link
+   * @param {Settings} settings
    * @param {{ state: (change: import('./messages.js').StateChange) => void, trace: (events: string) => void,
    *   damage: (damage: import('../amqp.js').JournalDamage) => void,
    *   lost: () => void }} on lost: the worker has ended without closing the connections of its clients
@@ -169,14 +189,20 @@ export class ServerWorker {
     }
   }
 
-  /** @param {ToWorker} message @param {MessagePort[]} [ports] */
+  /**
+   * @param {ToWorker} message
+   * @param {MessagePort[]} [ports]
+   */
   post(message, ports = []) {
     if (this.#isEnded) ports.forEach(refuse)
     else if (this.#early) this.#early.push([message, ports])
     else this.#send(message, ports)
   }
 
-  /** @param {ToWorker} message @param {MessagePort[]} [ports] */
+  /**
+   * @param {ToWorker} message
+   * @param {MessagePort[]} [ports]
+   */
   #send(message, ports = []) {
     const worker = /** @type {import('../messages.js').To<ToWorker>} */ (/** @type {unknown} */ (this.#worker))
     worker.postMessage(message, ports)
@@ -184,18 +210,25 @@ export class ServerWorker {
 
   /**
    * Resolves with status 503 if the server ends first.
-   * @param {import('./messages.js').ApiRequest} request @returns {Promise<import('./messages.js').ApiResponse>}
+   * @param {import('./messages.js').ApiRequest} request
+   * @returns {Promise<import('./messages.js').ApiResponse>}
    */
   request({ method, path, body, login }) {
     return this.#ask((id) => ({ type: 'request', id, method, path, body, login }))
   }
 
-  /** Resolves when all that is due by then has happened, or with false if the server ends first. @param {number} aheadMs */
+  /**
+   * Resolves when all that is due by then has happened, or with false if the server ends first.
+   * @param {number} aheadMs
+   */
   async advance(aheadMs) {
     return (await this.#ask((id) => ({ type: 'advance', id, aheadMs }))).status < 300
   }
 
-  /** @param {(id: number) => ToWorker} message @returns {Promise<import('./messages.js').ApiResponse>} */
+  /**
+   * @param {(id: number) => ToWorker} message
+   * @returns {Promise<import('./messages.js').ApiResponse>}
+   */
   async #ask(message) {
     if (this.#isEnded) return unavailable('the queue server has ended')
     const id = ++this.#lastRequest
@@ -203,7 +236,11 @@ export class ServerWorker {
     return new Promise((resolve) => this.#requests.set(id, resolve))
   }
 
-  /** Resolves when the server is between two turns. @param {boolean} isPaused @returns {Promise<void>} */
+  /**
+   * Resolves when the server is between two turns.
+   * @param {boolean} isPaused
+   * @returns {Promise<void>}
+   */
   async pause(isPaused) {
     if (this.#isEnded) return
     this.post({ type: 'pause', isPaused })
@@ -248,7 +285,10 @@ export class ServerWorker {
   }
 }
 
-/** Closes a client's connection that no server has taken. @param {MessagePort} port */
+/**
+ * Closes a client's connection that no server has taken.
+ * @param {MessagePort} port
+ */
 export function refuse(port) {
   port.postMessage(null)
   port.close()

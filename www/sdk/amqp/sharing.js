@@ -7,7 +7,12 @@ const PING_MS = 1000
 /** @typedef {import('./messages.js').FromWorker} FromWorker */
 
 export class Sharing {
-  /** Why the server waits as a standby. @type {string | undefined} */ reason
+  /**
+   * Why the server waits as a standby.
+   * @type {string | undefined}
+   */
+  reason
+
   #take
   #post
   #hasAsked = false
@@ -15,13 +20,19 @@ export class Sharing {
   #isStalled = false
   #timer = setInterval(() => this.#ping(), PING_MS)
 
-  /** @param {(input: import('./driver.js').Input) => void} take @param {(message: FromWorker) => void} post */
+  /**
+   * @param {(input: import('./driver.js').Input) => void} take
+   * @param {(message: FromWorker) => void} post
+   */
   constructor(take, post) {
     this.#take = take
     this.#post = post
   }
 
-  /** Follows each turn until the server runs. @param {import('../queues.js').QueueServer} server */
+  /**
+   * Follows each turn until the server runs.
+   * @param {import('../queues.js').QueueServer} server
+   */
   follow(server) {
     const reason = server.standbyReason()
     if (reason !== undefined && reason !== this.reason) this.#post({ type: 'state', state: 'standby', reason })

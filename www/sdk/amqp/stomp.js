@@ -7,7 +7,8 @@ import { webSocketClass } from './websocket.js'
 /** @typedef {Pick<import('../amqp.js').Queues, 'connect' | 'stompDialect'>} Queues */
 
 /**
- * @param {unknown} source a cluster, or its queues @param {unknown} given the options
+ * @param {unknown} source a cluster, or its queues
+ * @param {unknown} given the options
  * @param {(cluster: unknown) => Promise<Queues>} open
  */
 export function stompSockets(source, given, open) {

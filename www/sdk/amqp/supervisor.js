@@ -19,17 +19,37 @@ const RETRY_MS = 3000
 /** @typedef {import('./messages.js').StateChange} StateChange */
 
 export class Supervisor {
-  /** @type {StateChange} */ change = { state: 'loading', reason: undefined }
-  /** The server that loads or runs. @type {ServerWorker | null} */ server = null
-  /** Called at the next change of the state. @type {(() => void)[]} */ #waiting = []
+  /** @type {StateChange} */
+  change = { state: 'loading', reason: undefined }
+
+  /**
+   * The server that loads or runs.
+   * @type {ServerWorker | null}
+   */
+  server = null
+
+  /**
+   * Called at the next change of the state.
+   * @type {(() => void)[]}
+   */
+  #waiting = []
+
   #link
   #settings
   #on
-  /** The times of the latest restarts. @type {number[]} */ #restarts = []
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #retry
 
   /**
-   * @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings
+   * The times of the latest restarts.
+   * @type {number[]}
+   */
+  #restarts = []
+
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #retry
+
+  /**
+   * @param {import('./messages.js').Link} link
+   * @param {import('./server-worker.js').Settings} settings
    * @param {{ changed: () => void, started: (server: ServerWorker) => void, trace: (events: string) => void,
    *   damage: (damage: import('../amqp.js').JournalDamage) => void, lost: () => void }} on
    */
@@ -46,7 +66,10 @@ export class Supervisor {
     this.#launch(undefined)
   }
 
-  /** Ends the server. @param {StateChange} change the state from now on */
+  /**
+   * Ends the server.
+   * @param {StateChange} change the state from now on
+   */
   async stop(change, { cleanly } = { cleanly: false }) {
     const { server } = this
     clearTimeout(this.#retry)
@@ -55,7 +78,10 @@ export class Supervisor {
     await server?.end({ cleanly, hasSuccessor: change.state === 'loading' })
   }
 
-  /** Resolves when the state is another than `loading`, or with false after the `timeout`. @returns {Promise<boolean>} */
+  /**
+   * Resolves when the state is another than `loading`, or with false after the `timeout`.
+   * @returns {Promise<boolean>}
+   */
   loaded() {
     return new Promise((resolve) => {
       const timer = loadTimer(this.#settings.timeout, () => resolve(false))

@@ -13,9 +13,17 @@ export class Testing {
   #server
   #post
   #faults
-  /** Those that the server has. @type {Pending[]} */
+
+  /**
+   * Those that the server has.
+   * @type {Pending[]}
+   */
   #pending = []
-  /** The calls that wait for the server's clock. @type {number[]} */
+
+  /**
+   * The calls that wait for the server's clock.
+   * @type {number[]}
+   */
   #advances = []
 
   /**

@@ -6,7 +6,10 @@ const REMEMBERED_MAX = 1000
 /** @type {WeakMap<import('./messages.js').Link, Set<string>>} */
 const printed = new WeakMap()
 
-/** @param {import('./messages.js').Link} link @param {string} text */
+/**
+ * @param {import('./messages.js').Link} link
+ * @param {string} text
+ */
 export function warnOnce(link, text) {
   const texts = printed.get(link) ?? new Set()
   if (texts.has(text)) return

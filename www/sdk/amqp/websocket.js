@@ -1,4 +1,5 @@
-// A `WebSocket` class whose connections go to the queue server, for clients such as @cloudamqp/amqp-client and @stomp/stompjs.
+// A `WebSocket` class whose connections go to the queue server, for clients such as @cloudamqp/amqp-client
+// and @stomp/stompjs.
 import { inNextTask } from './next-task.js'
 import { PortStream } from './port-stream.js'
 
@@ -22,12 +23,18 @@ const encoder = new TextEncoder()
  */
 export function webSocketClass(connect) {
   class QueueWebSocket extends PortWebSocket {
-    /** @param {string | URL} url @param {string | string[]} [protocols] */
+    /**
+     * @param {string | URL} url
+     * @param {string | string[]} [protocols]
+     */
     constructor(url, protocols) {
       super(connect, url, protocols)
     }
 
-    /** Returns a function that undoes it. @param {string | URL} [url] */
+    /**
+     * Returns a function that undoes it.
+     * @param {string | URL} [url]
+     */
     static install(url = DEFAULT_URL) {
       return install(QueueWebSocket, urlOf(url))
     }
@@ -37,7 +44,10 @@ export function webSocketClass(connect) {
   )
 }
 
-/** @param {new (url: string, protocols?: string | string[]) => object} Ours @param {string} href */
+/**
+ * @param {new (url: string, protocols?: string | string[]) => object} Ours
+ * @param {string} href
+ */
 function install(Ours, href) {
   const before = globalThis.WebSocket
   let isInstalled = true
@@ -69,7 +79,10 @@ class Missing {
   }
 }
 
-/** A URL as `WebSocket` normalizes it. @param {string | URL} given */
+/**
+ * A URL as `WebSocket` normalizes it.
+ * @param {string | URL} given
+ */
 function urlOf(given) {
   let url
   try {
@@ -86,14 +99,29 @@ function urlOf(given) {
 class PortWebSocket extends EventTarget {
   #url
   #protocol = ''
-  /** @type {BinaryType} */ #binaryType = 'blob'
-  /** @type {number} */ #state = CONNECTING
-  /** @type {PortStream | undefined} */ #stream
+  /** @type {BinaryType} */
+  #binaryType = 'blob'
+  /** @type {number} */
+  #state = CONNECTING
+  /** @type {PortStream | undefined} */
+  #stream
   /** Bytes given to `send` that the stream does not have: they wait for a Blob to be read, or came too late. */
   #heldBytes = 0
-  /** Settles when the last Blob and all after it are in the stream. @type {Promise<void> | undefined} */ #blobs
+
+  /**
+   * Settles when the last Blob and all after it are in the stream.
+   * @type {Promise<void> | undefined}
+   */
+  #blobs
+
   #closing = { code: NORMAL, reason: '' }
-  /** The `on…` properties, by event. @type {Map<string, (event: Event) => void>} */ #handlers = new Map()
+
+  /**
+   * The `on…` properties, by event.
+   * @type {Map<string, (event: Event) => void>}
+   */
+  #handlers = new Map()
+
   #callHandler = (/** @type {Event} */ event) => this.#handlers.get(event.type)?.call(this, event)
 
   static {
@@ -120,7 +148,11 @@ class PortWebSocket extends EventTarget {
       })
   }
 
-  /** @param {Connect} connect @param {string | URL} url @param {string | string[]} [protocols] */
+  /**
+   * @param {Connect} connect
+   * @param {string | URL} url
+   * @param {string | string[]} [protocols]
+   */
   constructor(connect, url, protocols = []) {
     super()
     this.#url = urlOf(url)
@@ -173,7 +205,10 @@ class PortWebSocket extends EventTarget {
     })
   }
 
-  /** @param {number} [code] @param {string} [reason] */
+  /**
+   * @param {number} [code]
+   * @param {string} [reason]
+   */
   close(code, reason = '') {
     if (code !== undefined && code !== NORMAL && !(code >= 3000 && code <= 4999))
       throw new DOMException(`The code must be 1000, or from 3000 to 4999, not ${code}`, 'InvalidAccessError')
@@ -195,7 +230,10 @@ class PortWebSocket extends EventTarget {
     this.#blobs = blobs
   }
 
-  /** @param {Connect} connect @param {string[]} offered */
+  /**
+   * @param {Connect} connect
+   * @param {string[]} offered
+   */
   async #open(connect, offered) {
     const { origin } = new URL(this.#url)
     const subprotocol = offered.includes('amqp') ? 'amqp' : (offered[0] ?? '')
@@ -222,7 +260,10 @@ class PortWebSocket extends EventTarget {
     this.dispatchEvent(new Event('open'))
   }
 
-  /** @param {{ code: number, reason: string }} how @param {Error} [error] why the socket has never opened */
+  /**
+   * @param {{ code: number, reason: string }} how
+   * @param {Error} [error] why the socket has never opened
+   */
   #closed({ code, reason }, error) {
     this.#state = CLOSED
     if (error) this.dispatchEvent(Object.assign(new Event('error'), { error, message: error.message }))

@@ -1,5 +1,5 @@
-// Reasons and errors as data, as in src/base/coded.rs. The page has a text for each code in www/js/i18n/*/errors.js; its
-// tests find the codes by the calls of `coded`.
+// Reasons and errors as data, as in src/base/coded.rs. The page has a text for each code in www/js/i18n/*/errors.js;
+// its tests find the codes by the calls of `coded`.
 
 /** @typedef {import('../events.js').Coded} Coded */
 
@@ -16,22 +16,34 @@ export function coded(code, template, { cause, ...given } = {}) {
   return { code, values, text, ...(inner && { cause: inner }) }
 }
 
-/** @param {unknown} value @returns {value is Coded} */
+/**
+ * @param {unknown} value
+ * @returns {value is Coded}
+ */
 export const isCoded = (value) => typeof Object(value).text === 'string' && typeof Object(value).code === 'string'
 
-/** @param {unknown} reason an error, a Coded or a sentence @returns {Coded} */
+/**
+ * @param {unknown} reason an error, a Coded or a sentence
+ * @returns {Coded}
+ */
 export function codedOf(reason) {
   if (isCoded(reason)) return reason
   const error = /** @type {{ coded?: Coded, message?: string } | undefined} */ (reason)
   return error?.coded ?? { code: 'other', values: {}, text: String(error?.message ?? reason) }
 }
 
-/** The two fields of an event that say why. Both are there, so that they replace earlier ones. @param {unknown} why */
+/**
+ * The two fields of an event that say why. Both are there, so that they replace earlier ones.
+ * @param {unknown} why
+ */
 export function because(why) {
   const found = why === undefined ? undefined : codedOf(why)
   return { reason: found?.text, coded: found }
 }
 
-/** True for a reason why a broker did not start that concerns only its own storage. @param {Coded} [reason] */
+/**
+ * True for a reason why a broker did not start that concerns only its own storage.
+ * @param {Coded} [reason]
+ */
 export const isOfStorage = (reason) =>
   ['storageNotOpened', 'storageNotRead', 'storageLate'].includes(reason?.code ?? '')

@@ -7,7 +7,9 @@ export class NewerStateError extends KafkaJSNonRetriableError {}
 /**
  * The fields of a commit's metadata; none if it is no JSON object, as when an admin has set the offset. Throws if its
  * version is unknown.
- * @param {string | null} metadata @param {number} newest the version that this tabmq writes @param {string} group
+ * @param {string | null} metadata
+ * @param {number} newest the version that this tabmq writes
+ * @param {string} group
  * @returns {Record<string, unknown>}
  */
 export function fieldsOf(metadata, newest, group) {

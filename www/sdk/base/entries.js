@@ -2,10 +2,16 @@
 import { tagOf } from './bytes.js'
 import { TabmqOptionError } from './errors.js'
 
-/** @param {unknown} pair @returns {pair is [string, unknown]} */
+/**
+ * @param {unknown} pair
+ * @returns {pair is [string, unknown]}
+ */
 const isEntry = (pair) => Array.isArray(pair) && pair.length === 2 && typeof pair[0] === 'string'
 
-/** True for an instance whose contents only its methods or its prototype give. @param {object} value */
+/**
+ * True for an instance whose contents only its methods or its prototype give.
+ * @param {object} value
+ */
 function isOpaque(value) {
   const prototype = Object.getPrototypeOf(value)
   if (prototype === null || Object.getPrototypeOf(prototype) === null) return false
@@ -14,7 +20,9 @@ function isOpaque(value) {
 
 /**
  * The entries of an object, or of a Map, Headers or another iterable of pairs. Throws for any other value.
- * @param {unknown} value @param {string} option its name in an error @returns {[string, unknown][]}
+ * @param {unknown} value
+ * @param {string} option its name in an error
+ * @returns {[string, unknown][]}
  */
 export function entriesOf(value, option) {
   if (typeof value === 'object' && value !== null) {

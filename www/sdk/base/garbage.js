@@ -1,5 +1,6 @@
-// Chromium frees the buffers of messages and of IndexedDB only in a full collection, and starts one after some 64 MB of them in each
-// worker. Detaching a buffer does not free it. But a buffer that is never touched counts towards that limit, and takes no memory.
+// Chromium frees the buffers of messages and of IndexedDB only in a full collection, and starts one after some 64 MB of
+// them in each worker. Detaching a buffer does not free it. But a buffer that is never touched counts towards that
+// limit, and takes no memory.
 
 /** A collection is brought about after this many bytes of garbage, */
 const GARBAGE_BYTES = 8 << 20

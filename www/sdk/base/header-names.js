@@ -2,8 +2,15 @@
 
 const NAMES = Symbol.for('tabmq.headerNames')
 
-/** @param {object} headers @param {string[]} names */
+/**
+ * @param {object} headers
+ * @param {string[]} names
+ */
 export const keepHeaderNames = (headers, names) => Object.defineProperty(headers, NAMES, { value: names })
 
-/** The name of each header of a consumed record, in order. @param {object} headers @returns {string[]} */
+/**
+ * The name of each header of a consumed record, in order.
+ * @param {object} headers
+ * @returns {string[]}
+ */
 export const headerNamesOf = (headers) => Reflect.get(headers, NAMES) ?? Object.keys(headers)

@@ -6,7 +6,10 @@ import { tagOf } from './bytes.js'
 
 /**
  * A deep copy of objects and arrays, without their proxies. Other values, such as bytes, are not copied.
- * @template T @param {T} value @param {Map<unknown, unknown>} [copies] by original, for cycles @returns {T}
+ * @template T
+ * @param {T} value
+ * @param {Map<unknown, unknown>} [copies] by original, for cycles
+ * @returns {T}
  */
 export function unproxied(value, copies = new Map()) {
   if (!Array.isArray(value) && tagOf(value) !== 'Object') return value

@@ -1,16 +1,20 @@
-// Who needs the queue server's recording of recent traffic: tabmq's page, the devtools and `cluster.ui()`. They are bundled
-// separately and may come before the queues are open, so they are counted on the signal that they all share.
+// Who needs the queue server's recording of recent traffic: tabmq's page, the devtools and `cluster.ui()`. They are
+// bundled separately and may come before the queues are open, so they are counted on the signal that they all share.
 
 const RECORDERS = Symbol.for('tabmq.trafficRecorders')
 
-/** @param {AbortSignal} closed the cluster's @returns {{ count: number, changed?: () => void }} */
+/**
+ * @param {AbortSignal} closed the cluster's
+ * @returns {{ count: number, changed?: () => void }}
+ */
 export function recordersOf(closed) {
   if (!(RECORDERS in closed)) Reflect.set(closed, RECORDERS, { count: 0 })
   return Reflect.get(closed, RECORDERS)
 }
 
 /**
- * Makes the cluster's queue server record, whenever it runs, until the returned function is called. It starts no server.
+ * Makes the cluster's queue server record, whenever it runs, until the returned function is called. It starts no
+ * server.
  * @param {AbortSignal} closed the cluster's
  */
 export function recordTraffic(closed) {

@@ -17,9 +17,10 @@ const OTHER_WORDS =
   /newer version|Unknown config|Invalid value|\.wasm\b|Web Workers|Content.Security.Policy|can't be used: E(NOTDIR|EXIST|NOENT)|may have the file open|it has (?!broker-\d).*, but no /
 
 /**
- * Adds the hint to an error's message, unless the error is known to have another cause. Its `coded` stays: the page has a
- * button instead.
- * @param {Error & { coded?: import('./coded.js').Coded }} error @param {{ name: string, dataDir?: string }} cluster
+ * Adds the hint to an error's message, unless the error is known to have another cause. Its `coded` stays: the page has
+ * a button instead.
+ * @param {Error & { coded?: import('./coded.js').Coded }} error
+ * @param {{ name: string, dataDir?: string }} cluster
  */
 export function pointToSalvage(error, { name, dataDir }) {
   if (error?.name !== 'TabmqStartError' || OTHER_WORDS.test(error.message)) return

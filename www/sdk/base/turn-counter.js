@@ -1,5 +1,5 @@
-// Counts the turns of a broker or the queue server in its worker, so that `waitFor` and `drained` poll only when something may have
-// changed (waits/shared-polls.js).
+// Counts the turns of a broker or the queue server in its worker, so that `waitFor` and `drained` poll only when
+// something may have changed (waits/shared-polls.js).
 
 export class TurnCounter {
   count = 0

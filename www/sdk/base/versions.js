@@ -2,15 +2,18 @@
 // After a site's update, an open tab or a cached script may still be of the previous release.
 import { coded } from './coded.js'
 
-/** Raise it when a message changes so that the other side would misread it. A tab or script that sends none counts as another version. */
+/**
+ * Raise it when a message changes so that the other side would misread it. A tab or script that sends none counts as
+ * another version.
+ */
 export const MESSAGES_VERSION = 1
 
 /** The same for the messages between the queue server's host and its worker, and for `queueLink`. */
 export const QUEUES_VERSION = 3
 
 /**
- * As in src/queues/server/jobs/frame.rs. A queue server refuses the jobs of any other version, so tabs tell each other theirs.
- * Those of 0.5.0 and 0.6.0 tell none.
+ * As in src/queues/server/jobs/frame.rs. A queue server refuses the jobs of any other version, so tabs tell each other
+ * theirs. Those of 0.5.0 and 0.6.0 tell none.
  */
 export const JOBS_VERSION = 3
 
@@ -25,7 +28,10 @@ export const RELOAD_OTHER = 'that tab has another version of tabmq: reload the o
 /** What the owner tells a tab of another version, which shows it as it is. */
 export const RELOAD_BOTH = 'that tab has another version of tabmq: reload this tab, or else reload the other tab'
 
-/** Why a worker can't use the wasm module that the page has given it. @param {string} script */
+/**
+ * Why a worker can't use the wasm module that the page has given it.
+ * @param {string} script
+ */
 export const otherScript = (script) =>
   coded(
     'otherScript',

@@ -1,5 +1,5 @@
-// The injected faults, in memory that the brokers' threads share with the cluster's owner. So all brokers count the same
-// hits, a fault holds as soon as it is written, and the owner knows of a hit before the client gets its response.
+// The injected faults, in memory that the brokers' threads share with the cluster's owner. So all brokers count the
+// same hits, a fault holds as soon as it is written, and the owner knows of a hit before the client gets its response.
 
 export const FAULTS_MAX = 100
 /** Stands for the key of a Kafka API in the queue server's faults. */
@@ -18,9 +18,14 @@ const USED = FAULTS_MAX * NUMBERS
 export const FAULTS_BYTES = 4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES
 
 /**
- * A fault as src/hosts/web/host/faults.rs reads it. `id` rises with each one, `key` is that of the API, and `code` that of the error, or 0.
+ * A fault as src/hosts/web/host/faults.rs reads it. `id` rises with each one, `key` is that of the API, and `code` that
+ * of the error, or 0.
  * @typedef {import('../index.js').Fault & { id: number, key: number, code: number }} Rule
- * @typedef {{ rule: Rule, slot: number, hitCount: number }} Pending
+ * @typedef {object} Pending
+ * @property {Rule} rule
+ * @property {number} slot
+ * @property {number} hitCount
+ *
  * @typedef {import('../index.js').FaultHit} Hit
  */
 
@@ -28,7 +33,8 @@ export const FAULTS_BYTES = 4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES
 const encode = (value) => new TextEncoder().encode(JSON.stringify(value))
 
 export class FaultSlots {
-  /** @type {Int32Array} */ #numbers
+  /** @type {Int32Array} */
+  #numbers
   #texts
 
   /** @param {ArrayBufferLike} buffer of `FAULTS_BYTES` */
@@ -43,7 +49,11 @@ export class FaultSlots {
     return undefined
   }
 
-  /** Only for the owner. @param {number} slot @param {Rule} rule */
+  /**
+   * Only for the owner.
+   * @param {number} slot
+   * @param {Rule} rule
+   */
   write(slot, rule) {
     const [text, at] = [encode(rule), slot * NUMBERS]
     this.#texts.set(text, slot * SLOT_BYTES)
@@ -53,7 +63,10 @@ export class FaultSlots {
     Atomics.store(this.#numbers, USED, Math.max(slot + 1, this.#numbers[USED]))
   }
 
-  /** Only for the owner. The slot keeps its hits. @param {number} slot */
+  /**
+   * Only for the owner. The slot keeps its hits.
+   * @param {number} slot
+   */
   clear(slot) {
     Atomics.and(this.#numbers, slot * NUMBERS + STATE, ~PENDING)
   }
@@ -64,9 +77,13 @@ export class FaultSlots {
     Atomics.store(this.#numbers, USED, 0)
   }
 
-  /** The pending rules, oldest first. @param {number} [api] only those of this API */
+  /**
+   * The pending rules, oldest first.
+   * @param {number} [api] only those of this API
+   */
   pending(api) {
-    /** @type {Pending[]} */ const found = []
+    /** @type {Pending[]} */
+    const found = []
     for (let slot = 0; slot < Atomics.load(this.#numbers, USED); slot++) {
       const [state, at] = [this.#state(slot), slot * NUMBERS]
       if (!(state & PENDING) || (api !== undefined && this.#numbers[at + API] !== api)) continue
@@ -80,7 +97,9 @@ export class FaultSlots {
 
   /**
    * Counts a hit. False if the rule is no longer pending.
-   * @param {Pending} found @param {Hit} hit @param {boolean} [hasHappened] it counts even then
+   * @param {Pending} found
+   * @param {Hit} hit
+   * @param {boolean} [hasHappened] it counts even then
    */
   claim({ rule, slot }, hit, hasHappened = false) {
     for (;;) {
@@ -99,12 +118,18 @@ export class FaultSlots {
     return (this.#state(slot) & PENDING) !== 0
   }
 
-  /** False in the moment between counting a hit and writing its details. @param {number} slot */
+  /**
+   * False in the moment between counting a hit and writing its details.
+   * @param {number} slot
+   */
   hasDetails(slot) {
     return this.#hitLengths(slot, this.#state(slot)).every((length) => length > 0)
   }
 
-  /** @param {number} slot @returns {import('../index.js').FaultStatus} */
+  /**
+   * @param {number} slot
+   * @returns {import('../index.js').FaultStatus}
+   */
   status(slot) {
     const state = this.#state(slot)
     const hits = this.#hitLengths(slot, state).flatMap((length, index) =>
@@ -113,7 +138,11 @@ export class FaultSlots {
     return { pending: (state & PENDING) !== 0, hitCount: state & HITS, hits }
   }
 
-  /** @param {number} slot @param {number} index @param {Hit} hit */
+  /**
+   * @param {number} slot
+   * @param {number} index
+   * @param {Hit} hit
+   */
   #writeHit(slot, index, hit) {
     let text = encode(hit)
     for (let max = HIT_BYTES / 2; text.length > HIT_BYTES; max /= 2)
@@ -129,13 +158,19 @@ export class FaultSlots {
     Atomics.store(this.#numbers, slot * NUMBERS + HIT_LENGTHS + index, text.length)
   }
 
-  /** @param {number} slot @param {number} state */
+  /**
+   * @param {number} slot
+   * @param {number} state
+   */
   #hitLengths(slot, state) {
     const length = Math.min(state & HITS, DETAILS_MAX)
     return Array.from({ length }, (_, index) => Atomics.load(this.#numbers, slot * NUMBERS + HIT_LENGTHS + index))
   }
 
-  /** @param {number} at @param {number} length */
+  /**
+   * @param {number} at
+   * @param {number} length
+   */
   #text(at, length) {
     return new TextDecoder().decode(this.#texts.slice(at, at + length))
   }
@@ -146,10 +181,16 @@ export class FaultSlots {
   }
 }
 
-/** @param {number} slot @param {number} index */
+/**
+ * @param {number} slot
+ * @param {number} index
+ */
 const hitAt = (slot, index) => slot * SLOT_BYTES + RULE_BYTES + index * HIT_BYTES
 
-/** True if a status lacks the details of a hit that a broker is still writing. @param {import('../index.js').FaultStatus} status */
+/**
+ * True if a status lacks the details of a hit that a broker is still writing.
+ * @param {import('../index.js').FaultStatus} status
+ */
 export const lacksDetails = ({ hitCount, hits }) => hits.length < Math.min(hitCount, DETAILS_MAX)
 
 /**
@@ -159,14 +200,24 @@ export const lacksDetails = ({ hitCount, hits }) => hits.length < Math.min(hitCo
  * @param {(clientId: string) => boolean} isSpared true for a client that only the faults with its `clientId` hit
  */
 export function brokerFaults(slots, broker, isSpared) {
-  /** Those of the current request. @type {Pending[]} */ let found = []
+  /**
+   * Those of the current request.
+   * @type {Pending[]}
+   */
+  let found = []
   return {
     /** @param {number} api */
     pending(api) {
       found = slots.pending(api).filter(({ rule }) => (rule.broker ?? broker) === broker)
       return found.length > 0 ? found.map(({ rule }) => rule) : undefined
     },
-    /** @param {number} id @param {string} clientId @param {string} [groupId] @param {string} [topic] @param {number} [partition] */
+    /**
+     * @param {number} id
+     * @param {string} clientId
+     * @param {string} [groupId]
+     * @param {string} [topic]
+     * @param {number} [partition]
+     */
     claim(id, clientId, groupId, topic, partition) {
       const own = found.find(({ rule }) => rule.id === id)
       if (!own || (own.rule.clientId === undefined && isSpared(clientId))) return false

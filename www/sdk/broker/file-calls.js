@@ -5,13 +5,17 @@ const ANSWER_WAIT_MS = 3000
 /** While a call that was given up is pending, the others fail at once, for at most this many ms. */
 const SKIP_MS = 60000
 
-/** @type {Set<{ handle: object, skipsUntil: number }>} */ const pending = new Set()
+/** @type {Set<{ handle: object, skipsUntil: number }>} */
+const pending = new Set()
 
 const late = () => new DOMException('The file system has not answered', 'TimeoutError')
 
 /**
  * Rejects with a TimeoutError if the file system does not answer.
- * @template T @param {object} handle @param {() => Promise<T>} call @returns {Promise<T>}
+ * @template T
+ * @param {object} handle
+ * @param {() => Promise<T>} call
+ * @returns {Promise<T>}
  */
 export function callOn(handle, call) {
   return new Promise((resolve, reject) => {

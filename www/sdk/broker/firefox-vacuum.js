@@ -1,5 +1,6 @@
-// Firefox keeps a database in SQLite, and the pages of deleted rows count for the quota until it vacuums the file. It does
-// that when a database has been idle for 2 s, which a broker's may never be, and after a transaction that the quota refused.
+// Firefox keeps a database in SQLite, and the pages of deleted rows count for the quota until it vacuums the file. It
+// does that when a database has been idle for 2 s, which a broker's may never be, and after a transaction that the
+// quota refused.
 
 const STORE = 'meta'
 /** Not the key of any row. */
@@ -28,7 +29,10 @@ export async function vacuum(name, bytes) {
   }
 }
 
-/** @param {string} name @returns {Promise<IDBDatabase | null>} */
+/**
+ * @param {string} name
+ * @returns {Promise<IDBDatabase | null>}
+ */
 function openExisting(name) {
   return new Promise((resolve) => {
     const request = indexedDB.open(name)
@@ -43,7 +47,8 @@ function openExisting(name) {
 
 /**
  * Resolves when the transaction has ended, whether or not it was committed.
- * @param {IDBDatabase} database @param {(store: IDBObjectStore) => unknown} request
+ * @param {IDBDatabase} database
+ * @param {(store: IDBObjectStore) => unknown} request
  */
 function transact(database, request) {
   return new Promise((resolve) => {

@@ -4,9 +4,14 @@ import { KafkaJSNonRetriableError } from '../base/index.js'
 const [ASKED, FROZEN, FREE] = [0, 1, 2]
 
 /** @typedef {import('../cluster/workers.js').BrokerWorker} BrokerWorker */
-/** @type {WeakMap<BrokerWorker, Int32Array>} */ const states = new WeakMap()
+/** @type {WeakMap<BrokerWorker, Int32Array>} */
+const states = new WeakMap()
 
-/** Resolves when the thread stands still, or has ended. @param {BrokerWorker} worker @param {() => boolean} isRunning */
+/**
+ * Resolves when the thread stands still, or has ended.
+ * @param {BrokerWorker} worker
+ * @param {() => boolean} isRunning
+ */
 export async function freeze(worker, isRunning) {
   if (typeof SharedArrayBuffer === 'undefined')
     throw new KafkaJSNonRetriableError('pause needs shared memory, which this page lacks: use it in Node')
@@ -28,7 +33,10 @@ export function thaw(worker) {
   Atomics.notify(state, 0)
 }
 
-/** In the broker's thread: returns after `thaw`. @param {Int32Array} state */
+/**
+ * In the broker's thread: returns after `thaw`.
+ * @param {Int32Array} state
+ */
 export function standStill(state) {
   Atomics.compareExchange(state, 0, ASKED, FROZEN)
   Atomics.wait(state, 0, FROZEN)

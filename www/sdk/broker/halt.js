@@ -6,7 +6,10 @@ import { thaw } from './freeze.js'
 const HALT_WAIT_MS = 5000
 const [RUNNING, HALTED] = [0, 1]
 
-/** Returns when the brokers have flushed their files. @param {import('../cluster/workers.js').BrokerWorker[]} workers */
+/**
+ * Returns when the brokers have flushed their files.
+ * @param {import('../cluster/workers.js').BrokerWorker[]} workers
+ */
 export function haltAll(workers) {
   const states = workers.map((worker) => {
     const state = new Int32Array(new SharedArrayBuffer(4))
@@ -17,7 +20,10 @@ export function haltAll(workers) {
   for (const state of states) if (Atomics.wait(state, 0, RUNNING, HALT_WAIT_MS) === 'timed-out') return
 }
 
-/** In a broker's thread, when the broker has ended. @param {Int32Array} state */
+/**
+ * In a broker's thread, when the broker has ended.
+ * @param {Int32Array} state
+ */
 export function confirmHalt(state) {
   Atomics.store(state, 0, HALTED)
   Atomics.notify(state, 0)

@@ -5,7 +5,10 @@ const STEP_BYTES = 32 << 20
 /** Beyond this size a step might not fit, which would crash the broker early. */
 const BYTES_MAX = 1 << 30
 
-/** Returns a function to call often. @param {import('../tabmq.js').InitOutput} wasm */
+/**
+ * Returns a function to call often.
+ * @param {import('../tabmq.js').InitOutput} wasm
+ */
 export function headroom({ memory, __wbindgen_malloc: allocate, __wbindgen_free: free }) {
   let known = STEP_BYTES
   return () => {

@@ -1,19 +1,21 @@
 // The reserve: space that each broker sets aside beside its database, in files of the origin's private file system.
 // They count for the browser's quota, and deleting one frees its share at once, which deleting rows of a database does
 // not. When the quota is reached, the reserve makes room for metadata, for consumers' offsets, and for the records of a
-// deletion. The brokers decide when to release it and when to set it aside again (src/kafka/storage/space.rs). Before they
-// run, the page decides.
+// deletion. The brokers decide when to release it and when to set it aside again (src/kafka/storage/space.rs). Before
+// they run, the page decides.
 //
-// Chromium's IndexedDB goes by what was free up to 30 s ago, so it would also fill the space of a newer reserve. Files are
-// checked against the quota at once. So before a broker writes records, it probes with a file whether there is room.
-// If the file system does not answer, it writes them without that.
+// Chromium's IndexedDB goes by what was free up to 30 s ago, so it would also fill the space of a newer reserve. Files
+// are checked against the quota at once. So before a broker writes records, it probes with a file whether there is
+// room. If the file system does not answer, it writes them without that.
 import { callOn } from './file-calls.js'
 import { vacuum } from './firefox-vacuum.js'
 
 /** The number of parts of a broker's reserve. */
 const PARTS = 2
-/** Bytes a part may have: the first that is at most an eighth of what is free, or else the last. It is much because
- * Chromium counts some files twice while it compacts them. */
+/**
+ * Bytes a part may have: the first that is at most an eighth of what is free, or else the last. It is much because
+ * Chromium counts some files twice while it compacts them.
+ */
 const SIZES = [4, 2, 1, 0.5].map((megabytes) => megabytes * 1024 * 1024)
 const SHARE = 8
 /**
@@ -34,18 +36,21 @@ const LOCK_WAIT_MS = 2000
 export class Reserve {
   #name
   #cluster
+
   /**
    * A channel to the cluster's other brokers. They share the quota: space that one broker releases must not be filled
    * with records by the others.
    */
   #peers
+
   #peersFull = false
   /** The size of a part in bytes; 0 until it is chosen. */
   #size = 0
   /** The bytes of records that may be written before the next probe, and during it. */
   #credit = 0
   #overdraft = 0
-  /** @type {Promise<boolean> | undefined} */ #probing
+  /** @type {Promise<boolean> | undefined} */
+  #probing
 
   /** @param {string} database the broker's database: tabmq/CLUSTER/ID */
   constructor(database) {
@@ -67,7 +72,10 @@ export class Reserve {
     return this.#peersFull
   }
 
-  /** Tells the other brokers whether the quota is reached. @param {boolean} full */
+  /**
+   * Tells the other brokers whether the quota is reached.
+   * @param {boolean} full
+   */
   tellPeers(full) {
     this.#peersFull = full
     this.#credit = this.#overdraft = 0
@@ -92,7 +100,10 @@ export class Reserve {
     return alone(() => vacuum(decodeURIComponent(this.#name), (HEADROOM + 1) * this.#size))
   }
 
-  /** False unless the reserve is set aside, and so many bytes of records fit beside it. @param {number} bytes */
+  /**
+   * False unless the reserve is set aside, and so many bytes of records fit beside it.
+   * @param {number} bytes
+   */
   async admits(bytes) {
     if (bytes >= this.#credit + this.#overdraft) await this.#probing
     const mustWait = bytes >= this.#credit + this.#overdraft
@@ -132,7 +143,10 @@ export class Reserve {
     return free > 0
   }
 
-  /** Sets aside what is missing, as far as there is room. Returns the number of parts. @param {FileSystemDirectoryHandle} folder */
+  /**
+   * Sets aside what is missing, as far as there is room. Returns the number of parts.
+   * @param {FileSystemDirectoryHandle} folder
+   */
   async #makeParts(folder) {
     const names = Array.from({ length: PARTS }, (_, part) => `${this.#name}-${part}`)
     const sizes = await Promise.all(names.map((name) => sizeOf(folder, name)))
@@ -152,7 +166,8 @@ export class Reserve {
 
   /**
    * The first of these sizes for which there is room, or 0.
-   * @param {FileSystemDirectoryHandle} folder @param {number[]} sizes
+   * @param {FileSystemDirectoryHandle} folder
+   * @param {number[]} sizes
    */
   async #probe(folder, sizes, ifUnknown = sizes[0]) {
     if (sizes.length === 0) return 0
@@ -166,7 +181,10 @@ export class Reserve {
 
 /**
  * Rejects if the file can't be opened: browsers refuse even an empty file when the quota is used up.
- * @template T @param {FileSystemDirectoryHandle} folder @param {string} name @param {(file: SyncFile) => T} work
+ * @template T
+ * @param {FileSystemDirectoryHandle} folder
+ * @param {string} name
+ * @param {(file: SyncFile) => T} work
  */
 async function withFile(folder, name, work) {
   const handle = await callOn(folder, () => folder.getFileHandle(name, { create: true }))
@@ -182,8 +200,8 @@ async function withFile(folder, name, work) {
 }
 
 /**
- * True for an error that says nothing about room: a worker that is frozen or has just ended has the file open, the app has
- * deleted the folder, or the file system does not answer.
+ * True for an error that says nothing about room: a worker that is frozen or has just ended has the file open, the app
+ * has deleted the folder, or the file system does not answer.
  * @param {Error} error
  */
 const saysNothing = ({ name }) =>
@@ -191,7 +209,8 @@ const saysNothing = ({ name }) =>
 
 /**
  * False if a worker has the file open, or has deleted it meanwhile.
- * @param {FileSystemDirectoryHandle} folder @param {string} name
+ * @param {FileSystemDirectoryHandle} folder
+ * @param {string} name
  */
 const remove = (folder, name) =>
   callOn(folder, () => folder.removeEntry(name)).then(
@@ -204,13 +223,18 @@ function namesIn(folder) {
   // @ts-ignore: an async iterable that TypeScript's DOM does not know
   const keys = folder.keys()
   return callOn({ folder, keys }, async () => {
-    /** @type {string[]} */ const names = []
+    /** @type {string[]} */
+    const names = []
     for await (const name of keys) names.push(name)
     return names
   })
 }
 
-/** 0 for a missing file. @param {FileSystemDirectoryHandle} folder @param {string} name */
+/**
+ * 0 for a missing file.
+ * @param {FileSystemDirectoryHandle} folder
+ * @param {string} name
+ */
 async function sizeOf(folder, name) {
   try {
     const handle = await callOn(folder, () => folder.getFileHandle(name))
@@ -226,7 +250,9 @@ const usableFolder = async () => ('FileSystemSyncAccessHandle' in globalThis ? f
 /**
  * Runs `work` while no other broker of this site looks for room. Brokers that look at the same time take the room from
  * each other, and all of them find the storage full.
- * @template T @param {() => Promise<T>} work @returns {Promise<T>}
+ * @template T
+ * @param {() => Promise<T>} work
+ * @returns {Promise<T>}
  */
 async function alone(work) {
   let begun = false
@@ -243,7 +269,11 @@ async function alone(work) {
   }
 }
 
-/** Gives a file this size, if there is room. @param {SyncFile} file @param {number} size */
+/**
+ * Gives a file this size, if there is room.
+ * @param {SyncFile} file
+ * @param {number} size
+ */
 function fits(file, size) {
   try {
     file.truncate(size)
@@ -253,7 +283,10 @@ function fits(file, size) {
   }
 }
 
-/** The folder of the reserves. Null if the browser has no private file system, or it does not answer. @param {boolean} create */
+/**
+ * The folder of the reserves. Null if the browser has no private file system, or it does not answer.
+ * @param {boolean} create
+ */
 async function folderOf(create) {
   try {
     const root = await callOn(navigator.storage, () => navigator.storage.getDirectory())
@@ -267,7 +300,10 @@ async function folderOf(create) {
  * Runs `work`, which writes to a database of this cluster while its brokers can't help. If the quota is reached, `work`
  * runs again after a file of the brokers' reserve has been deleted, and so on. The brokers set the reserve aside again
  * when there is room.
- * @template T @param {string} cluster @param {() => Promise<T>} work @returns {Promise<T>}
+ * @template T
+ * @param {string} cluster
+ * @param {() => Promise<T>} work
+ * @returns {Promise<T>}
  */
 export async function withReserve(cluster, work) {
   for (;;) {
@@ -280,9 +316,10 @@ export async function withReserve(cluster, work) {
 }
 
 /**
- * False if the quota has no room for so many more bytes. Chromium's estimate always has 10 GiB free, so this tries with a
- * file, to which nothing is written.
- * @param {string} cluster @param {number} bytes
+ * False if the quota has no room for so many more bytes. Chromium's estimate always has 10 GiB free, so this tries with
+ * a file, to which nothing is written.
+ * @param {string} cluster
+ * @param {number} bytes
  */
 export async function isFree(cluster, bytes) {
   const folder = await folderOf(true)
@@ -300,7 +337,8 @@ export async function isFree(cluster, bytes) {
 
 /**
  * The bytes that must be free beside the records that brokers take: for the parts that are missing, and for a probe.
- * @param {string} cluster @param {{ storageFull?: boolean }[]} brokers
+ * @param {string} cluster
+ * @param {{ storageFull?: boolean }[]} brokers
  */
 export async function spareBytes(cluster, brokers) {
   const folder = await folderOf(false)
@@ -314,7 +352,8 @@ export async function spareBytes(cluster, brokers) {
 
 /**
  * Deletes files of a cluster's reserve, each broker's first part first. Without `count`, deletes all of them.
- * @param {string} cluster @returns {Promise<boolean>} false if nothing was freed
+ * @param {string} cluster
+ * @returns {Promise<boolean>} false if nothing was freed
  */
 export async function released(cluster, count = Infinity, lastPart = PARTS - 1) {
   const folder = await folderOf(false)

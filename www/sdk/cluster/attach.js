@@ -5,17 +5,28 @@ import { Listening, dial, relay } from '../net/index.js'
 
 /**
  * Opens a port for each broker. Resolves when all are open.
- * @param {import('../net/listeners.js').Door} door @param {string} url that the command has printed
+ * @param {import('../net/listeners.js').Door} door
+ * @param {string} url that the command has printed
  * @param {(reason: unknown) => void} detached is called when the command, or the connection with it, has ended
  *   after that
  */
 export async function attach(door, url, detached) {
-  /** Ports that the command is opening. @type {Map<number, (answer: any) => void>} */
+  /**
+   * Ports that the command is opening.
+   * @type {Map<number, (answer: any) => void>}
+   */
   const calls = new Map()
   let next = 0
-  /** Why the command is gone. @type {Error | undefined} */ let ended
+  /**
+   * Why the command is gone.
+   * @type {Error | undefined}
+   */
+  let ended
   let isAttached = false
-  /** Takes the connections and requests of RabbitMQ's clients. @type {(message: any) => void} */
+  /**
+   * Takes the connections and requests of RabbitMQ's clients.
+   * @type {(message: any) => void}
+   */
   let forQueues = () => {}
   const { tunnel, hello, hangUp } = await dial(
     'attach',
@@ -34,10 +45,16 @@ export async function attach(door, url, detached) {
       if (isAttached) detached(reason)
     },
   )
-  /** By broker. @type {Map<number, import('../net/listeners.js').Connect>} */
+  /**
+   * By broker.
+   * @type {Map<number, import('../net/listeners.js').Connect>}
+   */
   const connects = new Map()
 
-  /** Resolves with the command's answer, or with `{ error }`. @param {object} message */
+  /**
+   * Resolves with the command's answer, or with `{ error }`.
+   * @param {object} message
+   */
   async function call(message) {
     if (ended) return { error: ended }
     const call = ++next
@@ -66,7 +83,8 @@ export async function attach(door, url, detached) {
 
   /**
    * @param {number} id
-   * @param {import('../net/listeners.js').Connect} connect @returns {import('../net/listeners.js').BrokerGate}
+   * @param {import('../net/listeners.js').Connect} connect
+   * @returns {import('../net/listeners.js').BrokerGate}
    */
   function newGate(id, connect) {
     connects.set(id, connect)

@@ -1,4 +1,5 @@
-// Asks the brokers for their progress, on behalf of the waits. It goes through their workers, so that no fault hits it and no metric counts it.
+// Asks the brokers for their progress, on behalf of the waits. It goes through their workers, so that no fault hits it
+// and no metric counts it.
 import { isFrozen } from '../broker/index.js'
 import { within } from '../platform/index.js'
 

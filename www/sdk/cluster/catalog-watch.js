@@ -1,4 +1,5 @@
-// Notices that a cluster's stored data is gone. Its brokers would not, while they are idle. Nothing here creates a database.
+// Notices that a cluster's stored data is gone. Its brokers would not, while they are idle. Nothing here creates a
+// database.
 import { sleep, within } from '../platform/index.js'
 
 const RETRY_MS = 1000
@@ -6,7 +7,10 @@ const ANSWER_WAIT_MS = 10000
 
 /**
  * Calls `deleted` when a script deletes the catalog or the site's data is cleared, until the signal is aborted.
- * @param {string} name @param {string} clusterId @param {() => void} deleted @param {AbortSignal} signal
+ * @param {string} name
+ * @param {string} clusterId
+ * @param {() => void} deleted
+ * @param {AbortSignal} signal
  */
 export async function watchCatalog(name, clusterId, deleted, signal) {
   while (!signal.aborted) {
@@ -20,7 +24,8 @@ export async function watchCatalog(name, clusterId, deleted, signal) {
 
 /**
  * True if the catalog is gone, or is that of a later cluster. False also if the browser does not tell.
- * @param {string} name @param {string} clusterId
+ * @param {string} name
+ * @param {string} clusterId
  */
 export function isDeleted(name, clusterId) {
   const look = async () => {
@@ -30,7 +35,10 @@ export function isDeleted(name, clusterId) {
   return within(ANSWER_WAIT_MS, look(), Error).catch(() => false)
 }
 
-/** Chromium deletes a site's databases if their files are corrupt, and tells only the next opening. @param {string} name */
+/**
+ * Chromium deletes a site's databases if their files are corrupt, and tells only the next opening.
+ * @param {string} name
+ */
 export function warnOfWipe(name) {
   if (!('dataLoss' in IDBVersionChangeEvent.prototype)) return
   openCatalog(name).then(
@@ -39,7 +47,11 @@ export function warnOfWipe(name) {
   )
 }
 
-/** Null if there is none. @param {string} name @returns {Promise<IDBDatabase | null>} */
+/**
+ * Null if there is none.
+ * @param {string} name
+ * @returns {Promise<IDBDatabase | null>}
+ */
 function openCatalog(name) {
   return new Promise((resolve, reject) => {
     const request = indexedDB.open(`tabmq/${name}`)
@@ -59,7 +71,10 @@ function openCatalog(name) {
 
 /**
  * Keeps a connection for as long as it may. Resolves with true if the catalog is deleted.
- * @param {IDBDatabase} database @param {string} clusterId @param {AbortSignal} signal @returns {Promise<boolean>}
+ * @param {IDBDatabase} database
+ * @param {string} clusterId
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>}
  */
 function untilClosed(database, clusterId, signal) {
   return new Promise((resolve) => {
@@ -80,7 +95,11 @@ function untilClosed(database, clusterId, signal) {
   })
 }
 
-/** Rejects if the catalog can't be read. @param {IDBDatabase} database @param {string} clusterId */
+/**
+ * Rejects if the catalog can't be read.
+ * @param {IDBDatabase} database
+ * @param {string} clusterId
+ */
 async function isOfOther(database, clusterId) {
   /** @type {Uint8Array | undefined} */
   const stored = await new Promise((resolve, reject) => {

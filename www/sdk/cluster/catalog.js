@@ -10,7 +10,10 @@ import { warnOfWipe } from './catalog-watch.js'
 const DELETE_WAIT_MS = 10000
 /** The time in which the browser must answer each request, in ms. */
 const ANSWER_WAIT_MS = 30000
-/** How often a write that the quota refuses makes the browser free space. Not a time, since a busy machine needs as many steps. */
+/**
+ * How often a write that the quota refuses makes the browser free space. Not a time, since a busy machine needs as many
+ * steps.
+ */
 const RECLAIMS_MAX = 100
 const RECLAIM_PAUSE_MS = 50
 /** Version 1 has no settings. */
@@ -33,15 +36,19 @@ const VERSION = 2
 /** @typedef {import('./settings.js').Settings} Settings */
 
 export class Catalog {
-  /** True if nothing was stored when it was opened. */ isNew = false
+  /** True if nothing was stored when it was opened. */
+  isNew = false
   #name
   #epoch
   #folder
-  /** @type {Stored} */ #stored
-  /** The last write. Losses are found at any time, also during another change. */ #saving = Promise.resolve()
+  /** @type {Stored} */
+  #stored
+  /** The last write. Losses are found at any time, also during another change. */
+  #saving = Promise.resolve()
 
   /**
-   * @param {string} name @param {number | null} epoch the number of the ownership that writes; null for a cluster in
+   * @param {string} name
+   * @param {number | null} epoch the number of the ownership that writes; null for a cluster in
    *   memory or in a folder
    * @param {import('../node/folder/data-folder.js').DataFolder} [folder] in Node
    */
@@ -53,7 +60,8 @@ export class Catalog {
 
   /**
    * Reads the catalog. A new cluster gets the requested number of brokers.
-   * @param {number | undefined} asked @param {(brokers: number) => void} check may throw before anything is stored
+   * @param {number | undefined} asked
+   * @param {(brokers: number) => void} check may throw before anything is stored
    * @param {string} [clusterId] of a new cluster
    */
   async open(asked, check, clusterId) {
@@ -85,7 +93,9 @@ export class Catalog {
     return this.#stored
   }
 
-  /** Voters that have all lost their storage would begin a new cluster, and the other brokers would delete their logs. */
+  /**
+   * Voters that have all lost their storage would begin a new cluster, and the other brokers would delete their logs.
+   */
   async #checkVoters() {
     const [name, folder, { brokers, voters, settings }] = [this.#name, this.#folder, this.#stored]
     // The settings are stored when the brokers have opened their storage for the first time.
@@ -134,18 +144,28 @@ export class Catalog {
     return this.#save({ losses })
   }
 
-  /** Stores the settings, if they have changed. @param {Settings} settings @param {Stored['fromFiles']} fromFiles */
+  /**
+   * Stores the settings, if they have changed.
+   * @param {Settings} settings
+   * @param {Stored['fromFiles']} fromFiles
+   */
   async keep(settings, fromFiles) {
     const next = { ...this.#stored, settings, fromFiles }
     if (JSON.stringify(next) !== JSON.stringify(this.#stored)) await this.#save({ settings, fromFiles })
   }
 
-  /** The name of a broker's database; null for a cluster in memory. @param {number} id */
+  /**
+   * The name of a broker's database; null for a cluster in memory.
+   * @param {number} id
+   */
   database(id) {
     return this.#epoch === null ? null : databaseOf(this.#name, id)
   }
 
-  /** What a broker that starts needs to use its folder, if it has one. @param {number} id */
+  /**
+   * What a broker that starts needs to use its folder, if it has one.
+   * @param {number} id
+   */
   lease(id) {
     return this.#folder?.lease(id)
   }
@@ -159,7 +179,8 @@ export class Catalog {
 
   /**
    * Removes a broker that has left, and deletes its database.
-   * @param {number} id @param {number[]} voters the remaining voters
+   * @param {number} id
+   * @param {number[]} voters the remaining voters
    */
   async remove(id, voters) {
     const { brokers, gone } = this.#stored
@@ -201,7 +222,8 @@ export class Catalog {
 
 /**
  * The number of a new ownership. A catalog that this version can't read is refused before anything is written.
- * @param {string} name @returns {Promise<number>}
+ * @param {string} name
+ * @returns {Promise<number>}
  */
 export async function nextEpoch(name) {
   warnOfWipe(name)
@@ -209,12 +231,20 @@ export async function nextEpoch(name) {
   return withRoom(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
 }
 
-/** The stored catalog in the current version; null if there is none. @param {string} name @returns {Promise<Stored | null>} */
+/**
+ * The stored catalog in the current version; null if there is none.
+ * @param {string} name
+ * @returns {Promise<Stored | null>}
+ */
 async function read(name) {
   return current(name, await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
 }
 
-/** @param {string} name @param {string | null | undefined} text as stored @returns {Stored | null} */
+/**
+ * @param {string} name
+ * @param {string | null | undefined} text as stored
+ * @returns {Stored | null}
+ */
 function current(name, text) {
   if (text === null || text === undefined) return null
   const { checksum, ...catalog } = parsed(text) ?? {}
@@ -230,13 +260,19 @@ function current(name, text) {
   return { ...added, ...catalog, version: VERSION }
 }
 
-/** FNV-1a. A changed digit in a setting could make retention delete records. @param {Stored} catalog */
+/**
+ * FNV-1a. A changed digit in a setting could make retention delete records.
+ * @param {Stored} catalog
+ */
 function checksumOf(catalog) {
   const bytes = new TextEncoder().encode(JSON.stringify(catalog))
   return bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0
 }
 
-/** The catalogs of earlier releases have no checksum. @param {Stored} catalog as parsed */
+/**
+ * The catalogs of earlier releases have no checksum.
+ * @param {Stored} catalog as parsed
+ */
 function isPlausible({ version, clusterId, brokers, voters, gone = [], next = Infinity, settings }) {
   const areIds = (/** @type {number[]} */ ids) =>
     Array.isArray(ids) &&
@@ -253,7 +289,10 @@ function isPlausible({ version, clusterId, brokers, voters, gone = [], next = In
   )
 }
 
-/** True also if the browser does not tell. @param {string} database */
+/**
+ * True also if the browser does not tell.
+ * @param {string} database
+ */
 async function exists(database) {
   const databases = await indexedDB.databases?.().catch(() => undefined)
   return databases?.some(({ name }) => name === database) ?? true
@@ -269,7 +308,10 @@ async function rebuilt(name) {
   return brokers.length > 0 ? newCluster(brokers) : null
 }
 
-/** The brokers that have a database. @param {string} name */
+/**
+ * The brokers that have a database.
+ * @param {string} name
+ */
 async function storedBrokers(name) {
   const prefix = `tabmq/${name}/`
   const databases = (await indexedDB.databases?.().catch(() => [])) ?? []
@@ -278,9 +320,12 @@ async function storedBrokers(name) {
 }
 
 /**
- * Runs `work` on the catalog's database, also if the quota is reached. Chromium may count more than the whole reserve for
- * what the brokers have deleted, and keeps that figure while nothing is written.
- * @template T @param {string} name @param {() => Promise<T>} work @returns {Promise<T>}
+ * Runs `work` on the catalog's database, also if the quota is reached. Chromium may count more than the whole reserve
+ * for what the brokers have deleted, and keeps that figure while nothing is written.
+ * @template T
+ * @param {string} name
+ * @param {() => Promise<T>} work
+ * @returns {Promise<T>}
  */
 async function withRoom(name, work) {
   const seconds = ANSWER_WAIT_MS / 1000
@@ -308,7 +353,10 @@ function parsed(text) {
   }
 }
 
-/** @param {string} detail @param {unknown} [cause] */
+/**
+ * @param {string} detail
+ * @param {unknown} [cause]
+ */
 function newer(detail, cause) {
   return new TabmqStartError(
     coded(
@@ -320,10 +368,16 @@ function newer(detail, cause) {
   )
 }
 
-/** @param {string} name @param {number} id */
+/**
+ * @param {string} name
+ * @param {number} id
+ */
 const databaseOf = (name, id) => `tabmq/${name}/${id}`
 
-/** @param {number[]} brokers @returns {Stored} */
+/**
+ * @param {number[]} brokers
+ * @returns {Stored}
+ */
 function newCluster(brokers, clusterId = randomClusterId()) {
   const [count, next] = [brokers.length, Math.max(...brokers) + 1]
   const voters = brokers.slice(0, count >= 5 ? 5 : count >= 3 ? 3 : 1)
@@ -333,7 +387,10 @@ function newCluster(brokers, clusterId = randomClusterId()) {
 /**
  * Checks the option `brokers` for an existing cluster. It may be the cluster's current number of brokers, or the number
  * at its creation.
- * @param {string} name @param {number | undefined} asked @param {number} count @param {number} created
+ * @param {string} name
+ * @param {number | undefined} asked
+ * @param {number} count
+ * @param {number} created
  */
 export function checkBrokers(name, asked, count, created) {
   if (asked === undefined || asked === count || asked === created) return
@@ -344,7 +401,10 @@ export function checkBrokers(name, asked, count, created) {
   )
 }
 
-/** Deletes all data of a cluster that is open nowhere. @param {string} name */
+/**
+ * Deletes all data of a cluster that is open nowhere.
+ * @param {string} name
+ */
 export async function deleteData(name) {
   const { brokers = [], gone = [] } = (await read(name)) ?? (await rebuilt(name)) ?? {}
   const databases = [...brokers, ...gone].map((id) => databaseOf(name, id))
@@ -352,7 +412,11 @@ export async function deleteData(name) {
   await released(name)
 }
 
-/** Deletes a database. @param {string} database @param {string} whose */
+/**
+ * Deletes a database.
+ * @param {string} database
+ * @param {string} whose
+ */
 function deleted(database, whose) {
   return within(
     DELETE_WAIT_MS,
@@ -368,7 +432,10 @@ function deleted(database, whose) {
   )
 }
 
-/** @param {any} error @returns {never} */
+/**
+ * @param {any} error
+ * @returns {never}
+ */
 function storageRefused(error) {
   if (error instanceof TabmqStartError) throw error
   if (/written by a newer version/.test(error?.message)) throw newer(error.message, error)

@@ -1,5 +1,5 @@
-// `cluster.advanceTime`. The queue server has a clock of its own that moves on. The brokers' clock doesn't, so this deletes the
-// records that retention would have.
+// `cluster.advanceTime`. The queue server has a clock of its own that moves on. The brokers' clock doesn't, so this
+// deletes the records that retention would have.
 import { DAY_MS, KafkaJSTimeout, TabmqOptionError, abortSignal, by, check, whole } from '../base/index.js'
 import { asking, sleep, within } from '../platform/index.js'
 import { Retention } from './retention.js'
@@ -119,8 +119,8 @@ export class Clock {
   }
 
   /**
-   * The first offset from `time` on, by partition. If the topic was created again, they are wrong, but do no harm: records are
-   * deleted by their topic's id.
+   * The first offset from `time` on, by partition. If the topic was created again, they are wrong, but do no harm:
+   * records are deleted by their topic's id.
    * @param {string} topic
    * @param {string} topicId
    * @param {number} time

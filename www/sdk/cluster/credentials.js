@@ -10,7 +10,8 @@ const ANSWER_WAIT_MS = 1000
 
 /**
  * Resolves when none of these brokers knows of a stored credential.
- * @param {import('./workers.js').Workers} workers @param {number[]} ids
+ * @param {import('./workers.js').Workers} workers
+ * @param {number[]} ids
  */
 export async function resetCredentials(workers, ids) {
   const waits = ids.map(async (id) => {
@@ -21,7 +22,10 @@ export async function resetCredentials(workers, ids) {
   await Promise.all(waits)
 }
 
-/** @param {import('./workers.js').BrokerWorker} worker @returns {Promise<boolean>} */
+/**
+ * @param {import('./workers.js').BrokerWorker} worker
+ * @returns {Promise<boolean>}
+ */
 function isReset(worker) {
   const { port1, port2 } = new MessageChannel()
   const answer = new Promise((resolve) => (port1.onmessage = ({ data }) => resolve(data)))

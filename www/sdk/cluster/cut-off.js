@@ -1,10 +1,11 @@
-// A broker that is cut off from the controller does not learn that it was replaced. It goes on serving old metadata, and
-// old ends of the partitions that it has led, so a backup must not ask it.
+// A broker that is cut off from the controller does not learn that it was replaced. It goes on serving old metadata,
+// and old ends of the partitions that it has led, so a backup must not ask it.
 import { HOST_PREFIX, refused } from './connections.js'
 
 /**
  * Refuses connections to such brokers.
- * @param {import('../kafka/kafka.js').ClusterEnd} end @param {import('../events/model.js').ClusterModel} model
+ * @param {import('../kafka/kafka.js').ClusterEnd} end
+ * @param {import('../events/model.js').ClusterModel} model
  * @returns {import('../kafka/kafka.js').ClusterEnd}
  */
 export function avoidingCutOff(end, model) {

@@ -1,5 +1,6 @@
-// `reset({ keepDefinitions: true })`, where the brokers run. No topic or queue is replaced, and offsets go on where they were.
-// So whatever a client remembers stays true: metadata, positions, commits, sequence numbers and delivery tags.
+// `reset({ keepDefinitions: true })`, where the brokers run. No topic or queue is replaced, and offsets go on where
+// they were. So whatever a client remembers stays true: metadata, positions, commits, sequence numbers and delivery
+// tags.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, KafkaJSTimeout, SCHEMAS_TOPIC } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { topicNames } from './logs.js'
@@ -82,8 +83,9 @@ export class Emptying {
   }
 
   /**
-   * Messages move from queues into the topics of streams, and from topics into queues. So the queues come first and last.
-   * Already the first time, the server must skip the old records, or it would fill the room that it has made with them.
+   * Messages move from queues into the topics of streams, and from topics into queues. So the queues come first and
+   * last. Already the first time, the server must skip the old records, or it would fill the room that it has made with
+   * them.
    */
   async #emptyWithQueues() {
     const reason = 'the queue server has not deleted its messages'

@@ -15,7 +15,12 @@ import { resetCredentials } from './credentials.js'
  */
 
 export class ExternalListener {
-  /** Set by `listen` and `attach`. @type {Promise<OpenPorts> | null} */ #listening = null
+  /**
+   * Set by `listen` and `attach`.
+   * @type {Promise<OpenPorts> | null}
+   */
+  #listening = null
+
   /** Ends what `attach` has begun. */
   #detach = () => {}
   #workers
@@ -25,8 +30,10 @@ export class ExternalListener {
   #config
 
   /**
-   * @param {import('./workers.js').Workers} workers @param {import('../events/feed.js').Feed} feed
-   * @param {AbortSignal} closed @param {LoadQueues} loadQueues
+   * @param {import('./workers.js').Workers} workers
+   * @param {import('../events/feed.js').Feed} feed
+   * @param {AbortSignal} closed
+   * @param {LoadQueues} loadQueues
    * @param {import('../net/listeners.js').Door['config']} config
    */
   constructor(workers, feed, closed, loadQueues, config = () => ({})) {
@@ -69,7 +76,10 @@ export class ExternalListener {
     this.#detach()
   }
 
-  /** What a listener needs of this cluster. @returns {import('../net/listeners.js').Door} */
+  /**
+   * What a listener needs of this cluster.
+   * @returns {import('../net/listeners.js').Door}
+   */
   get #door() {
     if (this.#listening)
       throw new KafkaJSNonRetriableError(

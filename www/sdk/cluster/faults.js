@@ -29,7 +29,10 @@ const OLD_NAMES = new Map([
   ['GROUP_COORDINATOR_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE'],
   ['NOT_COORDINATOR_FOR_GROUP', 'NOT_COORDINATOR'],
 ])
-/** The queue server's calls, each with the options that only some faults have. @type {Map<string, string[]>} */
+/**
+ * The queue server's calls, each with the options that only some faults have.
+ * @type {Map<string, string[]>}
+ */
 const QUEUE_APIS = new Map([
   ['connect', []],
   ['publish', ['queue', 'exchange', 'loseResponse']],
@@ -40,7 +43,9 @@ const COUNT_MAX = 1_000_000
 const [CLIENT_ID_MAX, GROUP_ID_MAX] = [255, 1000]
 /** How often a wait looks at the shared memory. Its timer also keeps the process alive. */
 const LOOK_MS = 2
-/** How long a wait gives a broker to write the details of a hit that it has counted. It may have been killed in between. */
+/**
+ * How long a wait gives a broker to write the details of a hit that it has counted. It may have been killed in between.
+ */
 const DETAILS_MS = 1000
 
 const OPTIONS = {
@@ -65,13 +70,27 @@ const WAIT_OPTIONS = { count: by(whole(1, COUNT_MAX), 1), timeout: by(whole(0, D
 export class Faults {
   /** For the threads of Node. A page has no shared memory, and posts its faults to the workers. */
   buffer = storageRule.default === 'memory' ? new SharedArrayBuffer(FAULTS_BYTES) : undefined
-  /** From the first fault on. @type {FaultSlots | undefined} */ #slots
-  /** @type {Set<Follower>} */ #followers = new Set()
-  #lastId = 0
-  /** For each slot, a function that takes its last fault's hits out of it. @type {(() => void)[]} */ #release = []
 
   /**
-   * @param {unknown} given @param {number[]} brokers @param {AbortSignal} closed
+   * From the first fault on.
+   * @type {FaultSlots | undefined}
+   */
+  #slots
+
+  /** @type {Set<Follower>} */
+  #followers = new Set()
+  #lastId = 0
+
+  /**
+   * For each slot, a function that takes its last fault's hits out of it.
+   * @type {(() => void)[]}
+   */
+  #release = []
+
+  /**
+   * @param {unknown} given
+   * @param {number[]} brokers
+   * @param {AbortSignal} closed
    * @param {boolean} hasQueuesElsewhere
    */
   add(given, brokers, closed, hasQueuesElsewhere) {
@@ -82,7 +101,8 @@ export class Faults {
     this.#release[slot]?.()
     slots.write(slot, { ...fault, id: ++this.#lastId, key, code })
     this.#changed()
-    /** @type {FaultStatus | undefined} */ let final
+    /** @type {FaultStatus | undefined} */
+    let final
     this.#release[slot] = () => (final = slots.status(slot))
     const status = () => (final ? { ...final, hits: final.hits.map((hit) => ({ ...hit })) } : slots.status(slot))
     const clear = () => {
@@ -106,12 +126,18 @@ export class Faults {
     this.#changed()
   }
 
-  /** In a page, gives a worker the pending faults. @param {Follower} post */
+  /**
+   * In a page, gives a worker the pending faults.
+   * @param {Follower} post
+   */
   tell(post) {
     if (this.#slots && !this.buffer) post({ type: 'faults', pending: this.#slots.pending() })
   }
 
-  /** Does that now and after each change, until the returned function is called. @param {Follower} post */
+  /**
+   * Does that now and after each change, until the returned function is called.
+   * @param {Follower} post
+   */
   follow(post) {
     this.tell(post)
     this.#followers.add(post)
@@ -134,7 +160,10 @@ class InjectedFault {
   #fault
   #slot
 
-  /** @param {Fault} fault @param {{ status: () => FaultStatus, clear: () => unknown, closed: AbortSignal }} slot */
+  /**
+   * @param {Fault} fault
+   * @param {{ status: () => FaultStatus, clear: () => unknown, closed: AbortSignal }} slot
+   */
   constructor(fault, slot) {
     this.#fault = fault
     this.#slot = slot
@@ -183,7 +212,11 @@ class InjectedFault {
   }
 }
 
-/** @param {unknown} given @param {number[]} brokers @returns {{ key: number, code: number, fault: Fault }} */
+/**
+ * @param {unknown} given
+ * @param {number[]} brokers
+ * @returns {{ key: number, code: number, fault: Fault }}
+ */
 function checkFault(given, brokers) {
   const { count = 1, loseResponse, ...rest } = check(given, OPTIONS)
   const fault = { ...rest, loseResponse: loseResponse || undefined, count }
@@ -219,7 +252,10 @@ function checkForQueues(fault) {
   return { key: QUEUES_KEY, code: 0 }
 }
 
-/** @param {Fault} fault @param {number[]} brokers */
+/**
+ * @param {Fault} fault
+ * @param {number[]} brokers
+ */
 function checkForKafka({ api, topic, partition, groupId, broker, error, queue, exchange }, brokers) {
   const key = apiKeyNamed(api) ?? refuse('api', `must be ${OPTIONS.api.want}`)
   if (topic !== undefined) topicOf(topic)
@@ -241,7 +277,11 @@ function checkForKafka({ api, topic, partition, groupId, broker, error, queue, e
   return { key, code: Number(code) }
 }
 
-/** @param {string} option @param {string} why @returns {never} */
+/**
+ * @param {string} option
+ * @param {string} why
+ * @returns {never}
+ */
 function refuse(option, why) {
   throw new TabmqOptionError(option, why)
 }

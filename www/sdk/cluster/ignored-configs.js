@@ -23,7 +23,8 @@ const isIgnored = ([type, name]) =>
 
 /** Warns once about each name, for one cluster. */
 export class IgnoredConfigs {
-  /** @type {Set<string>} */ #known = new Set()
+  /** @type {Set<string>} */
+  #known = new Set()
 
   /** @param {Record<string, string>} config with which the brokers start */
   checkStatic(config) {
@@ -42,7 +43,10 @@ export class IgnoredConfigs {
     if (quotas.some(([type]) => type === 'ip')) this.#warn('quotas', ['those of IP addresses'])
   }
 
-  /** @param {string} kind @param {string[]} names */
+  /**
+   * @param {string} kind
+   * @param {string[]} names
+   */
   #warn(kind, names) {
     const added = [...new Set(names)].filter((name) => !this.#known.has(name))
     for (const name of added) this.#known.add(name)

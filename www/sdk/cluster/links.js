@@ -4,7 +4,8 @@ import { TabmqOptionError, wholeOf } from '../base/index.js'
 /** @typedef {{ cut: boolean, delayMs: number, lossRatio: number }} Faults of one direction */
 
 export class Links {
-  /** @type {Map<string, Faults>} By `from>to`. */ #faults = new Map()
+  /** @type {Map<string, Faults>} By `from>to`. */
+  #faults = new Map()
   #post
 
   /** @param {(broker: number, message: import('../messages.js').ToBroker) => void} post */
@@ -12,13 +13,21 @@ export class Links {
     this.#post = post
   }
 
-  /** @param {number} from @param {number} to @param {Faults} faults */
+  /**
+   * @param {number} from
+   * @param {number} to
+   * @param {Faults} faults
+   */
   set(from, to, faults) {
     this.#faults.set(`${from}>${to}`, faults)
     this.apply(from, to)
   }
 
-  /** Passes the faults to the broker that sends. @param {number} from @param {number} to */
+  /**
+   * Passes the faults to the broker that sends.
+   * @param {number} from
+   * @param {number} to
+   */
   apply(from, to) {
     const faults = this.#faults.get(`${from}>${to}`)
     if (faults) this.#post(from, { type: 'setLink', broker: to, ...faults })
@@ -30,7 +39,10 @@ export class Links {
   }
 }
 
-/** @param {Partial<Faults>} [given] @returns {Faults} */
+/**
+ * @param {Partial<Faults>} [given]
+ * @returns {Faults}
+ */
 export function checkLink(given) {
   const { cut = false, delayMs = 0, lossRatio = 0, ...unknown } = given ?? {}
   const name = Object.keys(unknown)[0]

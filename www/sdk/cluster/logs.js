@@ -1,5 +1,6 @@
-// Lists the partitions' offsets and deletes old records, for `reset` and `advanceTime`. It goes through the brokers' workers,
-// because DeleteRecords refuses a compacted topic, and would hit a new topic that has the name of a deleted one.
+// Lists the partitions' offsets and deletes old records, for `reset` and `advanceTime`. It goes through the brokers'
+// workers, because DeleteRecords refuses a compacted topic, and would hit a new topic that has the name of a deleted
+// one.
 import { JOURNAL_TOPIC } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { isFrozen } from '../broker/index.js'
@@ -26,6 +27,7 @@ export function topicNames(partitions) {
 export class Logs {
   #workers
   #feed
+
   /**
    * The starts of the last reset.
    * @type {LogStart[]}

@@ -1,5 +1,5 @@
-// Keeps the list of lost records in the catalog, where it outlives the damaged logs and brokers. src/kafka/replica/maintenance/loss.rs
-// describes the brokers' reports.
+// Keeps the list of lost records in the catalog, where it outlives the damaged logs and brokers.
+// src/kafka/replica/maintenance/loss.rs describes the brokers' reports.
 import { allAccepted, covers, lossLines, unaccepted } from '../events/index.js'
 
 /** @typedef {import('../events/losses.js').StoredLoss} StoredLoss */
@@ -9,20 +9,34 @@ const RANGES_MAX = 100
 const RETRY_MS = 5000
 
 export class Losses {
-  /** @type {StoredLoss[]} */ #list = []
-  /** Those that were announced. @type {WeakSet<StoredLoss>} */ #told = new WeakSet()
-  /** What single replicas lack, by log and broker. @type {Map<string, Map<number, StoredLoss[]>>} */
+  /** @type {StoredLoss[]} */
+  #list = []
+
+  /**
+   * Those that were announced.
+   * @type {WeakSet<StoredLoss>}
+   */
+  #told = new WeakSet()
+
+  /**
+   * What single replicas lack, by log and broker.
+   * @type {Map<string, Map<number, StoredLoss[]>>}
+   */
   #lacking = new Map()
+
   #isChanged = false
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #retry
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #retry
   #catalog
   #feed
   #closed
   #options
 
   /**
-   * @param {import('./catalog.js').Catalog} catalog @param {import('../events/feed.js').Feed} feed
-   * @param {AbortSignal} closed @param {{ dataDir?: string, temporary?: object }} options
+   * @param {import('./catalog.js').Catalog} catalog
+   * @param {import('../events/feed.js').Feed} feed
+   * @param {AbortSignal} closed
+   * @param {{ dataDir?: string, temporary?: object }} options
    */
   constructor(catalog, feed, closed, options) {
     this.#catalog = catalog
@@ -43,7 +57,10 @@ export class Losses {
     this.#announce()
   }
 
-  /** @param {number} broker @param {{ topic: string, partition: number, coded: import('../events.js').Coded }} report */
+  /**
+   * @param {number} broker
+   * @param {{ topic: string, partition: number, coded: import('../events.js').Coded }} report
+   */
   note(broker, { topic, partition, coded: { values } }) {
     const { log, from, to, copies, stays } = values
     const own = {
@@ -55,7 +72,8 @@ export class Losses {
       stays: stays === 'true',
     }
     if (copies === '1') return this.#add(own)
-    /** @type {Map<number, StoredLoss[]>} */ const replicas = this.#lacking.get(log) ?? new Map()
+    /** @type {Map<number, StoredLoss[]>} */
+    const replicas = this.#lacking.get(log) ?? new Map()
     this.#lacking.set(log, replicas.set(broker, [...(replicas.get(broker) ?? []), own]))
     if (replicas.size < Number(copies)) return
     let lost = [own]
@@ -124,10 +142,17 @@ export class Losses {
 /** @param {StoredLoss} loss */
 const endOf = ({ to }) => to ?? Infinity
 
-/** @param {StoredLoss} loss @param {number} from @param {number} end */
+/**
+ * @param {StoredLoss} loss
+ * @param {number} from
+ * @param {number} end
+ */
 const ranged = (loss, from, end) => ({ ...loss, from, to: end === Infinity ? null : end })
 
-/** @param {StoredLoss} one @param {StoredLoss} other */
+/**
+ * @param {StoredLoss} one
+ * @param {StoredLoss} other
+ */
 function overlap(one, other) {
   const [from, end] = [Math.max(one.from, other.from), Math.min(endOf(one), endOf(other))]
   return from < end ? [ranged(one.stays ? one : other, from, end)] : []

@@ -1,4 +1,5 @@
-// Starts the brokers of a cluster that opens. A broker whose storage fails is left out while a majority of the voters runs.
+// Starts the brokers of a cluster that opens. A broker whose storage fails is left out while a majority of the voters
+// runs.
 import { TabmqStartError, coded, isOfStorage } from '../base/index.js'
 import { asking, sleep } from '../platform/index.js'
 
@@ -9,10 +10,12 @@ const [FENCED_WAIT_MS, FENCED_PAUSE_MS] = [20000, 100]
 
 /**
  * Resolves when each worker has opened its storage, or has failed to. Rejects as soon as no majority is left.
- * @param {import('./workers.js').Workers} workers @param {Members} members
+ * @param {import('./workers.js').Workers} workers
+ * @param {Members} members
  */
 export async function startAll(workers, { brokers, voters }) {
-  /** @type {number[]} */ const down = []
+  /** @type {number[]} */
+  const down = []
   await Promise.all(
     brokers.map((id) =>
       workers.start(id).catch((error) => {
@@ -23,7 +26,10 @@ export async function startAll(workers, { brokers, voters }) {
   )
 }
 
-/** True when there is a controller, and all brokers whose storage works are running. Throws if one has crashed. @param {Model} model */
+/**
+ * True when there is a controller, and all brokers whose storage works are running. Throws if one has crashed.
+ * @param {Model} model
+ */
 export function isReady(model) {
   const brokers = [...model.brokers.values()]
   const waiting = brokers.filter(({ state, coded }) => state !== 'running' && !isOfStorage(coded))
@@ -40,7 +46,10 @@ export function isReady(model) {
   )
 }
 
-/** The state of each broker, for the error of a cluster that is not ready. @param {Model} model */
+/**
+ * The state of each broker, for the error of a cluster that is not ready.
+ * @param {Model} model
+ */
 export const statesOf = (model) =>
   [...model.brokers.values()]
     .map(({ id, state, reason, storageProblem: why = reason }) => `broker ${id} is ${state}${why ? ` (${why})` : ''}`)
@@ -49,7 +58,9 @@ export const statesOf = (model) =>
 /**
  * Waits until the controller has fenced the brokers that do not run, for at most `FENCED_WAIT_MS`. Before that it would
  * give them new partitions, which could never be used.
- * @param {import('../kafka/admin/admin.js').Admin} admin @param {Model} model @param {AbortSignal} closed
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {Model} model
+ * @param {AbortSignal} closed
  */
 export async function untilFenced(admin, model, closed) {
   const signal = AbortSignal.timeout(FENCED_WAIT_MS)
@@ -62,5 +73,8 @@ export async function untilFenced(admin, model, closed) {
   }
 }
 
-/** @param {number[]} down @param {number[]} voters */
+/**
+ * @param {number[]} down
+ * @param {number[]} voters
+ */
 const isMajorityWithout = (down, voters) => voters.filter((id) => !down.includes(id)).length > voters.length / 2

@@ -15,11 +15,15 @@ import {
 import { configTexts, settle } from './settings.js'
 import { startTopics } from './start-topics.js'
 
-/** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
+/**
+ * @template T
+ * @typedef {import('../base/options.js').Rule<T>} Rule
+ */
 
 /** @param {any} value */
 const isUrl = (value) => value === undefined || typeof value === 'string' || value instanceof URL
-/** @type {Rule<string | URL | undefined>} */ const url = { check: isUrl, want: 'a URL' }
+/** @type {Rule<string | URL | undefined>} */
+const url = { check: isUrl, want: 'a URL' }
 /** @type {Rule<import('../index.js').ClusterOptions['profile']>} */
 const profile = { check: (v) => [undefined, 'kafka', 'lab', 'test'].includes(v), want: "'kafka', 'lab' or 'test'" }
 /** @type {Rule<'kafka' | 'lab' | undefined>} */
@@ -35,13 +39,12 @@ const config = {
 }
 
 /**
- * @type {{ name: Rule<string>, brokers: Rule<number | undefined>, profile: typeof profile,
- *   defaults: Rule<object | undefined>,
- *   storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' | 'exclusive'>,
- *   wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
- *   hubUrl: Rule<string | URL | undefined>, dataDir: Rule<string | undefined>, topics: Rule<unknown>,
- *   memoryBytes: Rule<number | undefined>, clusterId: Rule<string | undefined>,
- *   kafkaVersion: typeof kafkaVersion, rabbitmqVersion: typeof rabbitmqVersion }}
+ * @type {{ name: Rule<string>, brokers: Rule<number | undefined>, profile: typeof profile, defaults: Rule<object |
+ *   undefined>, storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' |
+ *   'exclusive'>, wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl:
+ *   Rule<string | URL | undefined>, hubUrl: Rule<string | URL | undefined>, dataDir: Rule<string | undefined>, topics:
+ *   Rule<unknown>, memoryBytes: Rule<number | undefined>, clusterId: Rule<string | undefined>, kafkaVersion: typeof
+ *   kafkaVersion, rabbitmqVersion: typeof rabbitmqVersion }}
  */
 const CLUSTER = {
   name: {
@@ -72,7 +75,10 @@ const CLUSTER = {
 }
 
 /** @typedef {ReturnType<typeof checkOptions>} ClusterOptions a cluster's, checked; `config` as text */
-/** @param {any} given @param {Rule<'indexeddb' | 'memory'>} storage the platform's */
+/**
+ * @param {any} given
+ * @param {Rule<'indexeddb' | 'memory'>} storage the platform's
+ */
 export function checkOptions(given, storage) {
   const options = check(given, { ...CLUSTER, storage })
   if (options.dataDir && storage.default === 'indexeddb')
@@ -82,7 +88,8 @@ export function checkOptions(given, storage) {
     throw new TabmqOptionError('memoryBytes', 'is for a cluster in memory')
   const topics = startTopics(options.topics ?? [])
   warnOfIgnored(options, storage.default === 'memory')
-  /** @type {string[] | undefined} */ const namesInFiles = given[NAMES_IN_FILES]
+  /** @type {string[] | undefined} */
+  const namesInFiles = given[NAMES_IN_FILES]
   return {
     ...options,
     // The profile `test` is not stored, because earlier releases could not open such a cluster.
@@ -96,7 +103,10 @@ export function checkOptions(given, storage) {
   }
 }
 
-/** @param {import('../base/options.js').OptionsOf<typeof CLUSTER>} options @param {boolean} isNode */
+/**
+ * @param {import('../base/options.js').OptionsOf<typeof CLUSTER>} options
+ * @param {boolean} isNode
+ */
 function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubUrl }, isNode) {
   if (storage !== 'memory') return
   const ignored = { wait: wait && !dataDir, takeOver, hubUrl, ...(isNode && { tabs: tabs !== 'shared', workerUrl }) }
@@ -104,7 +114,10 @@ function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubU
   if (names.length > 0) console.warn(`tabmq: these options have no effect on this cluster: ${names.join(', ')}`)
 }
 
-/** @param {object | undefined} given @returns {import('./settings.js').Asked['defaults']} */
+/**
+ * @param {object | undefined} given
+ * @returns {import('./settings.js').Asked['defaults']}
+ */
 function checkDefaults(given) {
   if (!given) return undefined
   const checked = check(given, { profile: storedProfile, config, store: by(flag, true) })

@@ -3,7 +3,12 @@
 import { KafkaJSNonRetriableError, coded } from '../base/index.js'
 
 /**
- * @typedef {{ topic: string, partition: number, leader: number, replicas: number[] }} Held
+ * @typedef {object} Held
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} leader
+ * @property {number[]} replicas
+ *
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
  */
 
@@ -41,7 +46,8 @@ async function read(admin) {
 /**
  * As `read`, but waits until the answering broker, the controller and the page's model agree. Outdated metadata would
  * lead to a plan with replicas that no longer exist.
- * @param {Admin} admin @param {import('../events/model.js').ClusterModel} model
+ * @param {Admin} admin
+ * @param {import('../events/model.js').ClusterModel} model
  */
 async function partitionsOf(admin, model) {
   const deadline = performance.now() + AGREE_WAIT_MS
@@ -67,7 +73,9 @@ async function partitionsOf(admin, model) {
 
 /**
  * Throws if the other brokers can't take over the partitions.
- * @param {number} id @param {Held[]} partitions @param {number[]} others
+ * @param {number} id
+ * @param {Held[]} partitions
+ * @param {number[]} others
  */
 function checkRoom(id, partitions, others) {
   for (const { topic, partition, leader, replicas } of partitions) {
@@ -94,7 +102,9 @@ function checkRoom(id, partitions, others) {
 /**
  * Starts to move the replicas of broker `id`. Each goes to the broker with the fewest replicas that does not have the
  * partition yet. The new replica is last in the list, so that a replica that is in sync becomes the preferred leader.
- * @param {Admin} admin @param {import('../events/model.js').ClusterModel} model @param {number} id
+ * @param {Admin} admin
+ * @param {import('../events/model.js').ClusterModel} model
+ * @param {number} id
  * @param {number[]} others the brokers that run
  * @returns {Promise<{ topic: string, partition: number }[]>} the partitions that are on it
  */

@@ -28,10 +28,16 @@ export class Reset {
   #holdClients
   #noteDeleted
   #admin
-  /** A client for each broker, which asks only this broker. @type {Map<number, Admin>} */ #each = new Map()
 
   /**
-   * @param {import('../kafka/kafka.js').ClusterEnd} end @param {import('../events/model.js').ClusterModel} model
+   * A client for each broker, which asks only this broker.
+   * @type {Map<number, Admin>}
+   */
+  #each = new Map()
+
+  /**
+   * @param {import('../kafka/kafka.js').ClusterEnd} end
+   * @param {import('../events/model.js').ClusterModel} model
    * @param {import('../files/snapshot.js').HoldQueues} holdQueues
    * @param {import('../files/running-app.js').HoldClients} holdClients
    * @param {(topics: { name: string, partitions: number }[]) => Promise<void>} noteDeleted see `ShrunkTopics`
@@ -59,7 +65,8 @@ export class Reset {
   /**
    * Deletes all groups, the journal, and all topics but the internal ones. Resolves when no running broker has such a
    * topic, and a queue server runs again. No client is served between the deletion and the end of `fill`.
-   * @template T @param {import('../files/restore.js').Refill<T>} refill
+   * @template T
+   * @param {import('../files/restore.js').Refill<T>} refill
    */
   async run({ check, fill, hasJournal }) {
     await check?.()
@@ -93,7 +100,10 @@ export class Reset {
     })
   }
 
-  /** Removes the members of a group, and deletes it. @param {string} group */
+  /**
+   * Removes the members of a group, and deletes it.
+   * @param {string} group
+   */
   #deleteGroup(group) {
     const remove = () => this.#admin.deleteGroups([group]).catch(unless('GROUP_ID_NOT_FOUND'))
     return withoutMembers(this.#admin, group, this.#end.closed, remove)
@@ -142,7 +152,10 @@ export class Reset {
     const { BROKER, GROUP } = ConfigResourceTypes
     await this.#untilEach('deleted the dynamic configs', async (id) => {
       const admin = this.#adminOf(id)
-      /** @param {number} type @param {number} source */
+      /**
+       * @param {number} type
+       * @param {number} source
+       */
       const listed = async (type, source) =>
         (await admin.listConfigResources({ type })).map((name) => ({ type, name, source }))
       const resources = [
@@ -165,7 +178,11 @@ export class Reset {
     })
   }
 
-  /** Waits for each running broker. @param {string} what @param {(id: number) => Promise<boolean>} has */
+  /**
+   * Waits for each running broker.
+   * @param {string} what
+   * @param {(id: number) => Promise<boolean>} has
+   */
   async #untilEach(what, has) {
     const waits = this.#running.map(async (id) => {
       // The first call may have made a change, which the second confirms. Only a broker that lags is polled.

@@ -1,5 +1,5 @@
-// Which records `advanceTime` makes too old. The brokers' clock stays with that of their clients, which stamp the records. So this
-// remembers which records were there at each call: only those have aged by its step.
+// Which records `advanceTime` makes too old. The brokers' clock stays with that of their clients, which stamp the
+// records. So this remembers which records were there at each call: only those have aged by its step.
 import { isDateOff } from '../clocks/index.js'
 import { keyOf } from './logs.js'
 
@@ -26,6 +26,7 @@ export class Retention {
    * @type {Map<string, Mark[]>}
    */
   #marks = new Map()
+
   /** @type {Set<string>} */
   #warned = new Set()
 

@@ -5,22 +5,32 @@ import { TabmqOptionError, entriesOf } from '../base/index.js'
 /** @typedef {import('../index.js').ClusterSettings} Settings */
 /**
  * What the options of `createCluster` say of the settings. A config that is null goes back to its default.
- * @typedef {{ profile?: Settings['profile'], config: Record<string, string | null>,
- *   defaults?: Settings & { store: boolean } }} Asked
+ * @typedef {object} Asked
+ * @property {Settings['profile']} [profile]
+ * @property {Record<string, string | null>} config
+ * @property {Settings & { store: boolean }} [defaults]
  */
 
-/** For a tab that continues with the stored settings. @type {Asked} */
+/**
+ * For a tab that continues with the stored settings.
+ * @type {Asked}
+ */
 export const UNCHANGED = Object.freeze({ profile: undefined, config: {} })
 
 /** The most characters in the names and values of all configs. */
 const CONFIG_CHARACTERS_MAX = 1_000_000
 
-/** Names that differ only in their unit, such as log.retention.ms and log.retention.hours, are one setting. @param {string} name */
+/**
+ * Names that differ only in their unit, such as log.retention.ms and log.retention.hours, are one setting.
+ * @param {string} name
+ */
 const withoutUnit = (name) => name.replace(/\.(ms|minutes|hours)$/, '')
 
 /**
  * The settings with which the brokers start, and whether to store them.
- * @param {Settings | null} stored @param {Asked} asked @returns {{ settings: Settings, store: boolean }}
+ * @param {Settings | null} stored
+ * @param {Asked} asked
+ * @returns {{ settings: Settings, store: boolean }}
  */
 export function settle(stored, { profile, config, defaults }) {
   const base = stored ?? defaults ?? { profile: 'kafka', config: {} }
@@ -34,10 +44,11 @@ export function settle(stored, { profile, config, defaults }) {
 }
 
 /**
- * As in Kafka, config files count anew at each start: they replace all that earlier files have set. A start without files
- * keeps those configs, because it may only want to look at the data.
+ * As in Kafka, config files count anew at each start: they replace all that earlier files have set. A start without
+ * files keeps those configs, because it may only want to look at the data.
  * @param {{ settings: Settings | null, fromFiles?: Record<string, string> }} catalog
- * @param {Asked['config']} config @param {string[] | undefined} namesInFiles those of `config` that come from files
+ * @param {Asked['config']} config
+ * @param {string[] | undefined} namesInFiles those of `config` that come from files
  * @returns {{ stored: Settings | null, fromFiles?: Record<string, string> }} stored: the settings that still count
  */
 export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
@@ -55,7 +66,11 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
   }
 }
 
-/** The names of the settings that a tab has asked for, and the cluster does not have. @param {Settings | null} stored @param {Asked} asked */
+/**
+ * The names of the settings that a tab has asked for, and the cluster does not have.
+ * @param {Settings | null} stored
+ * @param {Asked} asked
+ */
 export function unmet(stored, { profile, config }) {
   const names = Object.keys(config).filter((name) => config[name] !== (stored?.config[name] ?? null))
   return profile && profile !== stored?.profile ? ['profile', ...names] : names
@@ -63,7 +78,8 @@ export function unmet(stored, { profile, config }) {
 
 /**
  * The values of the option `config`, as text.
- * @param {Record<string, unknown>} config @returns {Asked['config']}
+ * @param {Record<string, unknown>} config
+ * @returns {Asked['config']}
  */
 export function configTexts(config) {
   const entries = entriesOf(config, 'config').map(([name, value]) => [name, value === null ? null : String(value)])

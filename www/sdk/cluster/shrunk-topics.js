@@ -1,18 +1,21 @@
-// Warns when a topic that `reset` has deleted is created automatically with fewer partitions than it had. An app that stays up
-// doesn't declare its topics again, and its producer would wait for partitions that no longer exist.
+// Warns when a topic that `reset` has deleted is created automatically with fewer partitions than it had. An app that
+// stays up doesn't declare its topics again, and its producer would wait for partitions that no longer exist.
 
 export class ShrunkTopics {
   #model
+
   /**
    * The number of partitions that each deleted topic had.
    * @type {Map<string, number>}
    */
   #before = new Map()
+
   /**
    * Those of them that a broker has begun to create since the last reset.
    * @type {Set<string>}
    */
   #created = new Set()
+
   /** @type {Set<string>} */
   #warned = new Set()
 

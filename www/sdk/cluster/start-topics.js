@@ -9,7 +9,11 @@ const TRIES_MAX = 50
 const SHORT_FORM =
   /^([^:]*)(?::([1-9]\d{0,8}))?(?::([1-9]\d{0,3}))?(?::(compact|delete|compact,delete|delete,compact))?$/
 
-/** The option `topics`, in the form of `createTopics`. @param {unknown} given @returns {TopicSpec[]} */
+/**
+ * The option `topics`, in the form of `createTopics`.
+ * @param {unknown} given
+ * @returns {TopicSpec[]}
+ */
 export function startTopics(given) {
   if (!list.check(given)) throw new TabmqOptionError('topics', "must be a list, such as ['orders:3']")
   const specs = /** @type {(string | TopicSpec)[]} */ (given).map((it) => (typeof it === 'string' ? parse(it) : it))
@@ -33,7 +37,11 @@ function parse(text) {
   return { topic, numPartitions: Number(partitions), replicationFactor: Number(replicas), ...policy }
 }
 
-/** Refuses before a new cluster is stored, which would then have too few brokers. @param {TopicSpec[]} topics @param {number} brokers */
+/**
+ * Refuses before a new cluster is stored, which would then have too few brokers.
+ * @param {TopicSpec[]} topics
+ * @param {number} brokers
+ */
 export function checkReplicas(topics, brokers) {
   const found = topics.find(({ replicationFactor = 1 }) => replicationFactor > brokers)
   if (found)
@@ -42,15 +50,22 @@ export function checkReplicas(topics, brokers) {
 
 /**
  * Creates those that are missing. The others stay as they are, unless `replace` is set.
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {TopicSpec[]} topics
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {TopicSpec[]} topics
  * @param {{ signal?: AbortSignal, replace?: boolean }} how
  */
 export async function createStartTopics(cluster, topics, { signal, replace }) {
   if (topics.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
-  /** False if one of them exists. @param {TopicSpec[]} some */
+  /**
+   * False if one of them exists.
+   * @param {TopicSpec[]} some
+   */
   const create = (some) => admin.createTopics({ topics: some, signal })
-  /** A client that still runs has a deleted topic created again, with the defaults. @param {TopicSpec} spec */
+  /**
+   * A client that still runs has a deleted topic created again, with the defaults.
+   * @param {TopicSpec} spec
+   */
   async function createAgain(spec) {
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       await admin.deleteTopics({ topics: [spec.topic] })
@@ -72,7 +87,8 @@ export async function createStartTopics(cluster, topics, { signal, replace }) {
 
 /** @param {TopicSpec[]} topics */
 function inRequests(topics) {
-  /** @type {TopicSpec[][]} */ const requests = []
+  /** @type {TopicSpec[][]} */
+  const requests = []
   let room = 0
   for (const spec of topics) {
     const partitions = Math.max(1, spec.numPartitions ?? 1)

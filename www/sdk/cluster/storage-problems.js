@@ -3,19 +3,27 @@ import { isOfStorage } from '../base/index.js'
 
 /** @typedef {Pick<import('../index.js').Broker, 'id' | 'state' | 'coded' | 'storageFull' | 'storageProblem'>} Broker */
 
-/** After the end of a problem, the console says nothing about that broker for this many ms, and then only its latest state. */
+/**
+ * After the end of a problem, the console says nothing about that broker for this many ms, and then only its latest
+ * state.
+ */
 const QUIET_MS = 10000
 const EVENTS = ['workerState', 'brokerState', 'storageFull', 'storageHasRoom', 'storageFailed', 'storageRecovered']
 
 /**
  * Warns in the console when a broker's storage has a problem, and when that is over. Programs seldom listen for events.
- * @param {import('../events/feed.js').Feed} feed @param {{ name: string, dataDir?: string }} cluster
+ * @param {import('../events/feed.js').Feed} feed
+ * @param {{ name: string, dataDir?: string }} cluster
  * @param {AbortSignal} closed
  */
 export function warnOfStorage(feed, cluster, closed) {
-  /** The kind of each broker's problem, as last printed. @type {Map<number, string | undefined>} */ const printed =
-    new Map()
-  /** @type {Map<number, ReturnType<typeof setTimeout>>} */ const quiet = new Map()
+  /**
+   * The kind of each broker's problem, as last printed.
+   * @type {Map<number, string | undefined>}
+   */
+  const printed = new Map()
+  /** @type {Map<number, ReturnType<typeof setTimeout>>} */
+  const quiet = new Map()
   /** @param {number} id */
   function report(id) {
     const broker = feed.model.brokers.get(id)
@@ -47,7 +55,10 @@ function kindOf({ coded, storageFull, storageProblem }) {
   return storageFull ? 'full' : storageProblem && 'failing'
 }
 
-/** @param {Broker} broker @param {{ name: string, dataDir?: string }} cluster */
+/**
+ * @param {Broker} broker
+ * @param {{ name: string, dataDir?: string }} cluster
+ */
 function causeAndRemedy({ id, coded }, { name, dataDir }) {
   const cause = `${coded?.text.replace(/\.$/, '')}.`
   if (coded?.code === 'storageLate') return cause

@@ -44,30 +44,46 @@ export class Workers {
   links = new Links((id, message) => this.#workers.get(id)?.postMessage(message))
   /** @type {Map<number, BrokerWorker>} Workers that have announced themselves. */
   #workers = new Map()
+
   /**
    * @type {Map<number, (reason: Reason) => void>} For each worker that has not announced itself yet, the function that
    *   reports its failure.
    */
   #starting = new Map()
+
   /** @type {Map<number, Promise<void>>} The starts of workers that are under way. */
   #starts = new Map()
   /** @type {Set<number>} Brokers that were killed silently: their connections stay open. */
   #silent = new Set()
+
   /**
    * @type {Map<number, { worker: BrokerWorker, ended: Promise<void> }>} In a cluster in memory, the workers of ended
    *   brokers. They have the brokers' data, as disks do, and run them again.
    */
   #disks = new Map()
+
   /** @type {Map<number, number>} Each worker's wasm memory, in bytes. */
   #memory
   #connections = new Connections()
+
   /**
    * @type {Map<number | string, import('../messages.js').ToBroker>} What a broker must know before it accepts TCP
    *   clients: the users, and the addresses of each listener.
    */
   #forListeners = new Map()
-  /** Acceptors that wait for their broker's start. @type {Map<number, MessagePort[]>} */ #acceptors = new Map()
-  /** The tab of each reset or restore for which the clients wait. @type {string[]} */ #holders = []
+
+  /**
+   * Acceptors that wait for their broker's start.
+   * @type {Map<number, MessagePort[]>}
+   */
+  #acceptors = new Map()
+
+  /**
+   * The tab of each reset or restore for which the clients wait.
+   * @type {string[]}
+   */
+  #holders = []
+
   #pool
   #module
   #feed
@@ -124,12 +140,18 @@ export class Workers {
     this.#dataDeleted = dataDeleted
   }
 
-  /** True if the broker's worker has announced itself, and has not ended. @param {number} id */
+  /**
+   * True if the broker's worker has announced itself, and has not ended.
+   * @param {number} id
+   */
   isUp(id) {
     return this.#workers.has(id)
   }
 
-  /** True if the broker has reported an event since the cluster was opened. @param {number} id */
+  /**
+   * True if the broker has reported an event since the cluster was opened.
+   * @param {number} id
+   */
   hasRun(id) {
     return this.#memory.has(id)
   }
@@ -144,7 +166,10 @@ export class Workers {
     return { up: [...this.#workers.keys()], silent: [...this.#silent] }
   }
 
-  /** The worker of a broker. Throws unless it is up. @param {number} id */
+  /**
+   * The worker of a broker. Throws unless it is up.
+   * @param {number} id
+   */
   running(id) {
     const worker = this.#workers.get(id)
     if (!worker) throw new TabmqOptionError('id', `broker ${id} is not running`)
@@ -161,7 +186,10 @@ export class Workers {
     return start
   }
 
-  /** As `start`, if the worker is not starting already. @param {number} id */
+  /**
+   * As `start`, if the worker is not starting already.
+   * @param {number} id
+   */
   async #start(id) {
     const reason = this.unanswered.delete(id) ? STORAGE_LATE : undefined
     this.#closed.throwIfAborted()
@@ -201,7 +229,8 @@ export class Workers {
         else failed(event.message ?? coded('scriptNotLoaded', 'its script could not be loaded'))
       }
       worker.onmessage = ({ data: message }) => {
-        /** @type {import('../messages.js').FromBroker} */ const data = message
+        /** @type {import('../messages.js').FromBroker} */
+        const data = message
         if ((data.type === 'ready' || data.type === 'failed') && data.version !== MESSAGES_VERSION)
           return failed(otherScript('worker.js'))
         switch (data.type) {
@@ -270,7 +299,8 @@ export class Workers {
 
   /**
    * A worker for a broker: the one that has its data in memory, or a new one.
-   * @param {number} id @returns {Promise<BrokerWorker>}
+   * @param {number} id
+   * @returns {Promise<BrokerWorker>}
    */
   async #workerFor(id) {
     const disk = this.#disks.get(id)
@@ -283,7 +313,10 @@ export class Workers {
     return disk.worker
   }
 
-  /** @param {number} id @param {Reason} reason */
+  /**
+   * @param {number} id
+   * @param {Reason} reason
+   */
   #crashed(id, reason, isFenced = false) {
     this.end(id, 'crashed', { reason, isBroken: !isFenced })
   }
@@ -291,7 +324,8 @@ export class Workers {
   /**
    * Ends a broker. The connections of its peers and clients are closed, as an operating system would do, unless
    * `silent`.
-   * @param {number} id @param {'crashed' | 'stopped'} state
+   * @param {number} id
+   * @param {'crashed' | 'stopped'} state
    * @param {{ silent?: boolean, reason?: Reason, comesBack?: boolean, isBroken?: boolean }} [how] comesBack: keeps what
    *   the broker has stored in memory; isBroken: its wasm can't run another broker
    */
@@ -320,7 +354,10 @@ export class Workers {
     await freeze(worker, () => this.#workers.get(id) === worker)
   }
 
-  /** Ends a broker that leaves the cluster, with the data that it has in memory. @param {number} id */
+  /**
+   * Ends a broker that leaves the cluster, with the data that it has in memory.
+   * @param {number} id
+   */
   remove(id) {
     this.unanswered.delete(id)
     this.#starting.get(id)?.('the broker was removed')
@@ -329,7 +366,10 @@ export class Workers {
     this.#disks.delete(id)
   }
 
-  /** Forgets a broker that the catalog no longer has. @param {number} id */
+  /**
+   * Forgets a broker that the catalog no longer has.
+   * @param {number} id
+   */
   forget(id) {
     this.links.forget(id)
     this.#memory.delete(id)
@@ -351,7 +391,8 @@ export class Workers {
 
   /**
    * Connects a client to the broker at an address.
-   * @param {string} host @param {number} port
+   * @param {string} host
+   * @param {number} port
    * @param {{ from: string, given?: MessagePort | null, reached?: string }} client from: its host; given: as in
    *   `Connections.open`; reached: as in `connectClient`
    */
@@ -368,18 +409,26 @@ export class Workers {
 
   /**
    * Tells all brokers the address of each broker on a listener.
-   * @param {[number, number][]} ports @param {[number, string][]} hosts
+   * @param {[number, number][]} ports
+   * @param {[number, string][]} hosts
    */
   advertise(ports, hosts, listener = 0) {
     this.#tellAll(listener, { type: 'advertise', ports, hosts, listener })
   }
 
-  /** Tells all brokers who can log in with a password. @param {[name: string, password: string, mechanism?: string][]} users */
+  /**
+   * Tells all brokers who can log in with a password.
+   * @param {[name: string, password: string, mechanism?: string][]} users
+   */
   setUsers(users) {
     this.#tellAll('users', { type: 'setUsers', users, saltKey: crypto.getRandomValues(new Uint8Array(32)) })
   }
 
-  /** Also tells the brokers that start later. @param {number | string} key @param {import('../messages.js').ToBroker} message */
+  /**
+   * Also tells the brokers that start later.
+   * @param {number | string} key
+   * @param {import('../messages.js').ToBroker} message
+   */
   #tellAll(key, message) {
     this.#forListeners.set(key, message)
     for (const worker of this.#workers.values()) worker.postMessage(message)
@@ -406,7 +455,8 @@ export class Workers {
 
   /**
    * Begins or ends one hold of the clients.
-   * @param {string} tab its host @param {boolean} isHeld
+   * @param {string} tab its host
+   * @param {boolean} isHeld
    * @param {boolean} [isUnbounded] lifts `memoryBytes` during the hold
    */
   holdClients(tab, isHeld, isUnbounded) {
@@ -425,7 +475,9 @@ export class Workers {
 
   /**
    * Passes the broker's end of a connection to the broker.
-   * @param {number} id @param {MessagePort} end @param {string} host the client's
+   * @param {number} id
+   * @param {MessagePort} end
+   * @param {string} host the client's
    * @param {string} [reached] for a client that came through TCP, the address at which it has reached the broker. The
    *   broker names all brokers by this address and their ports, as Kafka does for each of its listeners
    */
@@ -448,12 +500,15 @@ export class Workers {
   }
 }
 
-/** The pool may give a worker out many times. @type {WeakSet<BrokerWorker>} */
+/**
+ * The pool may give a worker out many times.
+ * @type {WeakSet<BrokerWorker>}
+ */
 const endWithPage = new WeakSet()
 
 /**
- * Terminates a worker when its page enters the back/forward cache, even if the worker is closing its storage. If it were
- * frozen during a transaction, no other page could open that storage.
+ * Terminates a worker when its page enters the back/forward cache, even if the worker is closing its storage. If it
+ * were frozen during a transaction, no other page could open that storage.
  * @param {BrokerWorker} worker
  */
 function endingWithPage(worker) {
@@ -478,7 +533,11 @@ function endWorker(worker) {
   within(END_WAIT_MS, endBroker(worker), () => new Error('The worker does not answer')).then(end, end)
 }
 
-/** As `endBroker`, for one that is still starting. @param {BrokerWorker} worker @returns {Promise<void>} */
+/**
+ * As `endBroker`, for one that is still starting.
+ * @param {BrokerWorker} worker
+ * @returns {Promise<void>}
+ */
 function endWhenReady(worker) {
   return new Promise((resolve) => {
     worker.onerror = (event) => event.preventDefault()
@@ -490,7 +549,8 @@ function endWhenReady(worker) {
 
 /**
  * Ends the broker in a worker, but not the worker. Resolves when the broker's storage is closed.
- * @param {BrokerWorker} worker @returns {Promise<void>}
+ * @param {BrokerWorker} worker
+ * @returns {Promise<void>}
  */
 function endBroker(worker) {
   return new Promise((resolve) => {

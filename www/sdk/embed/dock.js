@@ -34,7 +34,10 @@ export function createDock(root, { lang, open, onToggle }) {
   const sheet = new CSSStyleSheet()
   sheet.replaceSync(STYLES)
   root.adoptedStyleSheets = [sheet]
-  /** @param {string} tag @param {keyof typeof LABELS.en} className */
+  /**
+   * @param {string} tag
+   * @param {keyof typeof LABELS.en} className
+   */
   const control = (tag, className) => {
     const title = LABELS[lang === 'ko' ? 'ko' : 'en'][className]
     return Object.assign(document.createElement(tag), { className, title, ariaLabel: title })
@@ -72,7 +75,10 @@ function remembered(name) {
   }
 }
 
-/** @param {'open' | 'height'} name @param {boolean | number} value */
+/**
+ * @param {'open' | 'height'} name
+ * @param {boolean | number} value
+ */
 function remember(name, value) {
   try {
     sessionStorage.setItem(`${STORAGE_PREFIX}.${name}`, String(value))
@@ -81,7 +87,11 @@ function remember(name, value) {
   }
 }
 
-/** @param {HTMLElement} panel @param {HTMLElement} space @param {HTMLElement} handle */
+/**
+ * @param {HTMLElement} panel
+ * @param {HTMLElement} space
+ * @param {HTMLElement} handle
+ */
 function makeResizable(panel, space, handle) {
   let height = Number(remembered('height')) || HEIGHT
   /** @param {number} wanted */

@@ -1,4 +1,5 @@
-// An iframe that shows the page, or the reason why it can't. The frame keeps styles, keys and element names apart from the app's.
+// An iframe that shows the page, or the reason why it can't. The frame keeps styles, keys and element names apart from
+// the app's.
 import { runPage } from './host.js'
 import { checkCluster } from './lease.js'
 import { memoryLocation } from './location.js'
@@ -10,7 +11,8 @@ const LOAD_WAIT_MS = 30000
 
 /**
  * The address of the embedded page, without a view.
- * @param {Element} element whose language the page takes by default @param {{ src?: string | null, lang?: string }} given
+ * @param {Element} element whose language the page takes by default
+ * @param {{ src?: string | null, lang?: string }} given
  */
 export function pageUrl(element, { src, lang = element.closest('[lang]')?.getAttribute('lang') ?? undefined }) {
   // The package's own page is never requested from this host.
@@ -27,10 +29,18 @@ export class PageFrame {
   #shown = new AbortController()
   #isHidden = false
   #alert = document.createElement('p')
-  /** Goes to another view of the running page, if there is one. @type {((url: URL) => void) | null} */
+
+  /**
+   * Goes to another view of the running page, if there is one.
+   * @type {((url: URL) => void) | null}
+   */
   navigate = null
 
-  /** @param {ParentNode} parent @param {import('./types.js').Parts} parts @param {'element' | 'devtools'} mode */
+  /**
+   * @param {ParentNode} parent
+   * @param {import('./types.js').Parts} parts
+   * @param {'element' | 'devtools'} mode
+   */
   constructor(parent, parts, mode) {
     this.#parent = parent
     this.#parts = parts
@@ -42,7 +52,9 @@ export class PageFrame {
 
   /**
    * Runs the package's page in an empty frame. Its code comes from the app's bundle, so no HTML file is needed.
-   * @param {URL} url only its query and hash are used @param {string} title @param {unknown} [cluster]
+   * @param {URL} url only its query and hash are used
+   * @param {string} title
+   * @param {unknown} [cluster]
    */
   run(url, title, cluster) {
     let link
@@ -86,7 +98,11 @@ export class PageFrame {
     this.#parent.append(frame)
   }
 
-  /** Shows a page that a site serves. @param {URL} url @param {string} title */
+  /**
+   * Shows a page that a site serves.
+   * @param {URL} url
+   * @param {string} title
+   */
   load(url, title) {
     const { frame, signal, loaded } = this.#create(title, url.origin + url.pathname)
     /** @param {MessageEvent} event */
@@ -112,13 +128,19 @@ export class PageFrame {
     this.#parent.append(frame)
   }
 
-  /** A hidden page stops drawing and polling, as it does in a background tab. @param {boolean} isHidden */
+  /**
+   * A hidden page stops drawing and polling, as it does in a background tab.
+   * @param {boolean} isHidden
+   */
   setHidden(isHidden) {
     this.#isHidden = isHidden
     this.#parent.querySelector('iframe')?.contentDocument?.dispatchEvent(new Event('visibilitychange'))
   }
 
-  /** Replaces the page with an error. @param {string} reason */
+  /**
+   * Replaces the page with an error.
+   * @param {string} reason
+   */
   fail(reason) {
     this.clear()
     this.#report(reason)
@@ -170,7 +192,10 @@ function windowOf(frame) {
   return /** @type {import('./types.js').PageWindow} */ (frame.contentWindow)
 }
 
-/** @param {HTMLIFrameElement} frame @param {number} height */
+/**
+ * @param {HTMLIFrameElement} frame
+ * @param {number} height
+ */
 function setHeight(frame, height) {
   frame.height = String(Math.min(height, HEIGHT_MAX))
 }

@@ -3,7 +3,10 @@ import { leaseCluster } from './lease.js'
 import { unpack } from './packed-data.js'
 import { DeferredWorker } from './worker.js'
 
-/** @param {import('./types.js').Parts} parts @param {import('./types.js').Placement} placement */
+/**
+ * @param {import('./types.js').Parts} parts
+ * @param {import('./types.js').Placement} placement
+ */
 export async function runPage(parts, placement) {
   const { window, signal, link } = placement
   const [sdk, { run, data }] = await Promise.all([parts.sdk(), parts.page()])
@@ -19,7 +22,8 @@ export async function runPage(parts, placement) {
     signal.throwIfAborted()
   }
 
-  /** @type {Map<string, string>} */ const blobs = new Map()
+  /** @type {Map<string, string>} */
+  const blobs = new Map()
   signal.addEventListener('abort', () => blobs.forEach((url) => URL.revokeObjectURL(url)))
   /** @param {string} text */
   function blobUrl(text) {
@@ -29,7 +33,8 @@ export async function runPage(parts, placement) {
     return url
   }
 
-  /** @type {Set<string>} */ const sheets = new Set()
+  /** @type {Set<string>} */
+  const sheets = new Set()
   const policy = createPolicy(window)
   /** @type {import('./types.js').Host} */
   const host = {
@@ -82,7 +87,8 @@ export async function runPage(parts, placement) {
 
 /**
  * The Trusted Types policy for lit's templates and the page's workers. Each window can use a policy's name once.
- * @param {Window} window @returns {import('./types.js').Policy | undefined}
+ * @param {Window} window
+ * @returns {import('./types.js').Policy | undefined}
  */
 function createPolicy(window) {
   return Reflect.get(window, 'trustedTypes')?.createPolicy('tabmq', { createHTML: String, createScriptURL: String })

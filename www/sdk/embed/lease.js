@@ -1,9 +1,14 @@
 // Lets the page use an app's cluster, and ends the page's listeners, clients and connections when the page is removed.
 import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError, recordTraffic } from '../base/index.js'
 
-/** @typedef {(end: () => unknown) => () => void} Own registers a clean-up, and returns a function that unregisters it */
+/**
+ * @typedef {(end: () => unknown) => () => void} Own registers a clean-up, and returns a function that unregisters it
+ */
 
-/** @param {unknown} cluster @returns {import('./types.js').ClusterLink} */
+/**
+ * @param {unknown} cluster
+ * @returns {import('./types.js').ClusterLink}
+ */
 export function checkCluster(cluster) {
   const link = Object(cluster)[DEVTOOLS_LINK]?.()
   if (!link) throw new TabmqOptionError('cluster', 'must be the result of await createCluster() or await joinCluster()')
@@ -12,8 +17,10 @@ export function checkCluster(cluster) {
 }
 
 /**
- * @param {import('./types.js').ClusterLink} link @param {import('./types.js').Parts['amqp']} loadAmqp
- * @param {AbortSignal} signal @returns {import('./types.js').Lease}
+ * @param {import('./types.js').ClusterLink} link
+ * @param {import('./types.js').Parts['amqp']} loadAmqp
+ * @param {AbortSignal} signal
+ * @returns {import('./types.js').Lease}
  */
 export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
   /** @type {Own} */
@@ -38,7 +45,10 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
       kafka(options) {
         const kafka = cluster.kafka(options)
         const [producer, admin] = [kafka.producer.bind(kafka), kafka.admin.bind(kafka)]
-        /** @template {{ disconnect(): Promise<void> }} T @param {T} client */
+        /**
+         * @template {{ disconnect(): Promise<void> }} T
+         * @param {T} client
+         */
         const track = (client) => {
           own(() => client.disconnect())
           return client
@@ -58,7 +68,11 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
   }
 }
 
-/** An error of the page must not keep an event from the app's listeners. @template T @param {(event: T) => void} listener */
+/**
+ * An error of the page must not keep an event from the app's listeners.
+ * @template T
+ * @param {(event: T) => void} listener
+ */
 const isolated = (listener) => (/** @type {T} */ event) => {
   try {
     listener(event)
@@ -67,7 +81,11 @@ const isolated = (listener) => (/** @type {T} */ event) => {
   }
 }
 
-/** The queues stay open, because the app shares them. @param {import('../amqp.js').Queues} queues @param {Own} own */
+/**
+ * The queues stay open, because the app shares them.
+ * @param {import('../amqp.js').Queues} queues
+ * @param {Own} own
+ */
 function leaseQueues(queues, own) {
   return override(queues, {
     on: (/** @type {unknown[]} */ ...args) => owned(own, Reflect.apply(queues.on, queues, args)),
@@ -87,7 +105,12 @@ function leaseQueues(queues, own) {
   })
 }
 
-/** Registers a clean-up that the page may also call earlier. @template T @param {Own} own @param {(options?: T) => void} end */
+/**
+ * Registers a clean-up that the page may also call earlier.
+ * @template T
+ * @param {Own} own
+ * @param {(options?: T) => void} end
+ */
 function owned(own, end) {
   const release = own(end)
   return (/** @type {T | undefined} */ options = undefined) => {
@@ -96,7 +119,12 @@ function owned(own, end) {
   }
 }
 
-/** Replaces some members without changing the app's object. @template {object} T @param {T} object @param {Partial<T>} members */
+/**
+ * Replaces some members without changing the app's object.
+ * @template {object} T
+ * @param {T} object
+ * @param {Partial<T>} members
+ */
 function override(object, members) {
   return new Proxy(object, {
     get(_, name) {

@@ -1,5 +1,6 @@
 // Data in a module, as a string literal: gzipped, and then written with 13 bits in every two characters.
-// That is 8% smaller than base64, which matters for the Lab's wasm. The first character says how many bytes are padding.
+// That is 8% smaller than base64, which matters for the Lab's wasm. The first character says how many bytes are
+// padding.
 
 /** The digits are the characters from `#` to `~` without the backslash, so that a literal needs no escapes. */
 const [BASE, FIRST, BACKSLASH] = [91, 35, 92]
@@ -9,7 +10,10 @@ const codeOf = (/** @type {number} */ digit) => FIRST + digit + (FIRST + digit <
 const digitOf = (/** @type {number} */ code) => code - FIRST - (code < BACKSLASH ? 0 : 1)
 const bytesIn = (/** @type {number} */ pairs) => Math.floor((pairs * PAIR_BITS) / 8)
 
-/** For the build. @param {Uint8Array} gzipped */
+/**
+ * For the build.
+ * @param {Uint8Array} gzipped
+ */
 export function toBase91(gzipped) {
   const pairs = Math.ceil((gzipped.length * 8) / PAIR_BITS)
   const codes = new Uint8Array(2 * pairs)
@@ -22,7 +26,11 @@ export function toBase91(gzipped) {
   return `${bytesIn(pairs) - gzipped.length}${new TextDecoder().decode(codes)}`
 }
 
-/** Decodes and decompresses. @param {string} text @returns {Response} */
+/**
+ * Decodes and decompresses.
+ * @param {string} text
+ * @returns {Response}
+ */
 export function unpack(text) {
   const bytes = new Uint8Array(bytesIn((text.length - 1) / 2))
   for (let from = 1, at = 0, buffer = 0, bits = 0; from < text.length; from += 2) {

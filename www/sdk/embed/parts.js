@@ -3,7 +3,10 @@
 
 const absent = () => Promise.reject(new Error("This view needs 'tabmq/elements'"))
 
-/** The devtools leave out the course and the editor, so that an app's build does too. @type {import('./types.js').Parts} */
+/**
+ * The devtools leave out the course and the editor, so that an app's build does too.
+ * @type {import('./types.js').Parts}
+ */
 export const CORE_PARTS = {
   sdk: () => import('part:index'),
   amqp: () => import('part:amqp'),

@@ -3,17 +3,32 @@ import { unpack } from './packed-data.js'
 
 /**
  * @typedef {() => Promise<import('./types.js').WorkerScript>} Load
- * @typedef {{ blobUrl: (text: string) => string, create: (url: string) => Worker, signal: AbortSignal }} Context
+ * @typedef {object} Context
+ * @property {(text: string) => string} blobUrl
+ * @property {(url: string) => Worker} create
+ * @property {AbortSignal} signal
  */
 
 export class DeferredWorker {
-  /** @type {((event: MessageEvent) => void) | null} */ onmessage = null
-  /** @type {((event: ErrorEvent) => void) | null} */ onerror = null
-  /** @type {Worker | undefined} */ #worker
-  /** Null once the script runs. @type {[unknown, Transferable[]][] | null} */ #queue = []
+  /** @type {((event: MessageEvent) => void) | null} */
+  onmessage = null
+  /** @type {((event: ErrorEvent) => void) | null} */
+  onerror = null
+  /** @type {Worker | undefined} */
+  #worker
+
+  /**
+   * Null once the script runs.
+   * @type {[unknown, Transferable[]][] | null}
+   */
+  #queue = []
+
   #ended = new AbortController()
 
-  /** @param {Load} load @param {Context} context */
+  /**
+   * @param {Load} load
+   * @param {Context} context
+   */
   constructor(load, context) {
     const { signal } = this.#ended
     if (context.signal.aborted) this.terminate()
@@ -23,7 +38,10 @@ export class DeferredWorker {
     )
   }
 
-  /** @param {unknown} message @param {Transferable[]} [transfer] */
+  /**
+   * @param {unknown} message
+   * @param {Transferable[]} [transfer]
+   */
   postMessage(message, transfer = []) {
     if (this.#queue) this.#queue.push([message, transfer])
     else this.#worker?.postMessage(message, transfer)
@@ -34,7 +52,10 @@ export class DeferredWorker {
     this.#worker?.terminate()
   }
 
-  /** @param {Load} load @param {Context} context */
+  /**
+   * @param {Load} load
+   * @param {Context} context
+   */
   async #start(load, { blobUrl, create }) {
     const { script, file, input } = await load()
     const [text, bytes] = await Promise.all([unpack(script).text(), input && unpack(input).arrayBuffer()])
@@ -50,7 +71,11 @@ export class DeferredWorker {
     this.#queue = null
   }
 
-  /** Resolves with the first message, which the build adds to each script. @param {() => Worker} create @returns {Promise<Worker>} */
+  /**
+   * Resolves with the first message, which the build adds to each script.
+   * @param {() => Worker} create
+   * @returns {Promise<Worker>}
+   */
   #attempt(create) {
     return new Promise((resolve, reject) => {
       this.#ended.signal.throwIfAborted()

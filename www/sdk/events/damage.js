@@ -6,7 +6,8 @@ const WARNINGS_MAX = 100
 
 /** A listener that warns in the console, once for each damage. */
 export function damageWarner() {
-  /** @type {Set<string>} */ const warned = new Set()
+  /** @type {Set<string>} */
+  const warned = new Set()
   return (/** @type {import('../events.js').ClusterEvent} */ event) => {
     const warning = warningOf(event)
     if (!warning || warned.has(warning) || warned.size > WARNINGS_MAX) return

@@ -36,7 +36,10 @@ const NO_PROGRESS = Object.freeze({
   compacting: null,
 })
 
-/** A group of which only offsets are known. @type {Omit<Group, 'committed' | 'shared'>} */
+/**
+ * A group of which only offsets are known.
+ * @type {Omit<Group, 'committed' | 'shared'>}
+ */
 const UNHEARD = Object.freeze({ kind: 'classic', state: 'Empty', generation: 0, members: [] })
 
 /** Reports of a broker on one of its replicas. */
@@ -227,7 +230,10 @@ export class ClusterModel {
     }
   }
 
-  /** The coordinator deletes the offsets of a deleted topic without an event. @param {string} topic */
+  /**
+   * The coordinator deletes the offsets of a deleted topic without an event.
+   * @param {string} topic
+   */
   #forgetOffsets(topic) {
     const known = this.topics.get(topic)
     const ofKnown = known && Array.from(known.keys(), (partition) => `${topic}-${partition}`)
@@ -239,7 +245,10 @@ export class ClusterModel {
     }
   }
 
-  /** Keeps a report on a deleted topic, or applies those that belong to the new topic. @param {any} event */
+  /**
+   * Keeps a report on a deleted topic, or applies those that belong to the new topic.
+   * @param {any} event
+   */
   #isLate(event) {
     const late = this.#late.get(event.topic)
     if (!late) return false
@@ -255,7 +264,10 @@ export class ClusterModel {
     return false
   }
 
-  /** The size of all logs of a broker in its last report, in bytes. @param {number} broker */
+  /**
+   * The size of all logs of a broker in its last report, in bytes.
+   * @param {number} broker
+   */
   storageBytes(broker) {
     let bytes = 0
     for (const partitions of this.topics.values()) {
@@ -271,7 +283,10 @@ export class ClusterModel {
     return group
   }
 
-  /** @param {string} topic @param {number} partition */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   */
   #at(topic, partition) {
     const partitions = this.topics.get(topic) ?? []
     this.topics.set(topic, partitions)
@@ -312,7 +327,11 @@ export class ClusterModel {
     }
   }
 
-  /** Applies a broker's report on one of its replicas. @param {any} event @param {Partial<Replica>} facts */
+  /**
+   * Applies a broker's report on one of its replicas.
+   * @param {any} event
+   * @param {Partial<Replica>} facts
+   */
   #replica({ topic, partition, broker }, facts) {
     const known = this.#at(topic, partition)
     if (known.partitionEpoch >= 0 && !known.replicas.includes(broker)) return

@@ -7,8 +7,10 @@ const OVERHEAD = { share: 0.02, batch: 1000, mostOfBroker: 8 << 20 }
 
 /**
  * False if so many bytes can't be stored even when the cluster's data has been deleted.
- * @param {string} cluster @param {{ storageFull?: boolean }[]} brokers
- * @param {{ bytes: number, batches: number, deleted: number }} restore deleted: the bytes of logs that the reset deletes
+ * @param {string} cluster
+ * @param {{ storageFull?: boolean }[]} brokers
+ * @param {{ bytes: number, batches: number, deleted: number }} restore deleted: the bytes of logs that the reset
+ *   deletes
  */
 export async function fitsQuota(cluster, brokers, { bytes, batches, deleted }) {
   /** @type {StorageEstimate & { usageDetails?: { indexedDB?: number } }} */

@@ -7,7 +7,9 @@ import { COMMON, TIMEOUT_MS, checkName, joined, withClients } from './topic-file
 
 /** Kafka's default of segment.bytes. */
 const SEGMENT_BYTES_DEFAULT = 1 << 30
-/** Beyond the end that a partition had at first, an export reads at most this many bytes plus this many times its size. */
+/**
+ * Beyond the end that a partition had at first, an export reads at most this many bytes plus this many times its size.
+ */
 const [FOLLOW_BYTES, FOLLOW_TIMES] = [256 << 20, 4]
 /** A read counts as at least this many bytes, so that small ones end too. */
 const READ_BYTES_MIN = 256 << 10
@@ -19,20 +21,27 @@ const PAUSE_MS = 100
 /**
  * Takes the files of one partition.
  * @typedef {Object} Sink
- * @property {(pieces: [path: string, bytes: Uint8Array][]) => void | Promise<void>} append a file ends when the next one begins
+ * @property {(pieces: [path: string, bytes: Uint8Array][]) => void | Promise<void>} append a file ends when the next
+ *   one begins
  * @property {() => void} discard the brokers have deleted all that was appended so far
  * @property {(offsets: { start: number, end: number }) => void | Promise<void>} end
  */
 /** @typedef {Parameters<typeof withClients>[0]} Cluster */
 
-/** @param {Cluster} cluster @param {string} topic @param {import('../index.js').ExportOptions} given */
+/**
+ * @param {Cluster} cluster
+ * @param {string} topic
+ * @param {import('../index.js').ExportOptions} given
+ */
 export async function exportTopic(cluster, topic, given) {
   const { onProgress, ...options } = check(given, COMMON)
   checkName(topic)
-  /** @type {Record<string, Uint8Array>} */ const files = {}
+  /** @type {Record<string, Uint8Array>} */
+  const files = {}
   let bytes = 0
   const { holes, isOutlasted } = await readTopic(cluster, topic, options, (partition, partitions) => {
-    /** @type {Record<string, Uint8Array[]>} */ let parts = {}
+    /** @type {Record<string, Uint8Array[]>} */
+    let parts = {}
     return {
       append(pieces) {
         for (const [path, piece] of pieces) {
@@ -51,7 +60,10 @@ export async function exportTopic(cluster, topic, given) {
   return files
 }
 
-/** Adds the cause to an error of ListOffsets. @param {string} name of a topic or partition */
+/**
+ * Adds the cause to an error of ListOffsets.
+ * @param {string} name of a topic or partition
+ */
 export const endUnknown = (name) => (/** @type {Error & { type?: string }} */ error) => {
   if (error?.type !== 'OFFSET_NOT_AVAILABLE') throw error
   const reason = coded(
@@ -62,7 +74,10 @@ export const endUnknown = (name) => (/** @type {Error & { type?: string }} */ er
   throw Object.assign(error, { message: reason.text, coded: reason })
 }
 
-/** @param {string} what has these topics @param {string[]} topics */
+/**
+ * @param {string} what has these topics
+ * @param {string[]} topics
+ */
 export function warnOfOutlasted(what, topics) {
   if (topics.length > 0)
     console.warn(
@@ -73,7 +88,8 @@ export function warnOfOutlasted(what, topics) {
 /**
  * Reads one partition after the other, and resolves with the holes in them and with
  * whether it has outlasted delete.retention.ms.
- * @param {Cluster} cluster @param {string} topic
+ * @param {Cluster} cluster
+ * @param {string} topic
  * @param {{ timeout?: number, signal?: AbortSignal, fileBytesMax?: number }} options
  * @param {(partition: number, partitions: number) => Sink} sinkOf
  */
@@ -84,7 +100,8 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
     const configs = Object.fromEntries(resources[0].configEntries.map((one) => [one.configName, one.configValue]))
     const fileBytes = Math.min(Number(configs['segment.bytes'] ?? SEGMENT_BYTES_DEFAULT), fileBytesMax)
     const isTable = topic === JOURNAL_TOPIC || Boolean(configs['cleanup.policy']?.includes('compact'))
-    /** @type {import('./holes.js').Hole[]} */ const holes = []
+    /** @type {import('./holes.js').Hole[]} */
+    const holes = []
     let followedMs = 0
     for (let partition = 0; partition < partitions.length; partition++) {
       const [source, sink] = [copier.export(topic, partition, fileBytes), sinkOf(partition, partitions.length)]
@@ -99,19 +116,25 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
 }
 
 /**
- * `followedMs` is the time from the first read to the last one that lacked offsets, by the wall clock, as tombstones age.
- * @param {import('../tabmq.js').PartitionExport} source @param {Sink} sink
- * @param {{ name: string, isTable: boolean, timeout: number, signal?: AbortSignal }} reading isTable: later records take
- *   the place of deleted ones
+ * `followedMs` is the time from the first read to the last one that lacked offsets, by the wall clock, as tombstones
+ * age.
+ * @param {import('../tabmq.js').PartitionExport} source
+ * @param {Sink} sink
+ * @param {{ name: string, isTable: boolean, timeout: number, signal?: AbortSignal }} reading isTable: later records
+ *   take the place of deleted ones
  */
 async function readPartition(source, sink, { name, isTable, timeout, signal }) {
-  /** @type {{ start: number, next: number, end: number, hadGap: boolean, holes: number[][] } | undefined} */ let at
-  /** @type {number[][]} */ const holes = []
-  /** @type {unknown} */ let outOfRange
+  /** @type {{ start: number, next: number, end: number, hadGap: boolean, holes: number[][] } | undefined} */
+  let at
+  /** @type {number[][]} */
+  const holes = []
+  /** @type {unknown} */
+  let outOfRange
   let [firstEnd, budget, began, movedAt, followedMs, starts] = [Infinity, FOLLOW_BYTES, Infinity, 0, 0, 0]
   for (;;) {
     const [askedAt, date] = [performance.now(), Date.now()]
-    /** @type {[string, Uint8Array][] | undefined} */ let pieces
+    /** @type {[string, Uint8Array][] | undefined} */
+    let pieces
     try {
       pieces = await asking(() => source.next(), signal).catch(endUnknown(name))
     } catch (error) {

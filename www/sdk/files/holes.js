@@ -1,13 +1,24 @@
 // A hole is a range of offsets that a cluster has lost to damage. Exports go on behind it, and say what they lack.
 
-/** `to` is exclusive, and null if it is unknown. @typedef {{ topic: string, partition: number, from: number, to: number | null }} Hole */
+/**
+ * `to` is exclusive, and null if it is unknown.
+ * @typedef {object} Hole
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} from
+ * @property {number | null} to
+ */
 
 /** The most holes that a warning names. */
 const NAMED_MAX = 10
 
-/** Sorts the holes, and joins those that touch. @param {Hole[]} holes */
+/**
+ * Sorts the holes, and joins those that touch.
+ * @param {Hole[]} holes
+ */
 export function merged(holes) {
-  /** @type {Hole[]} */ const all = []
+  /** @type {Hole[]} */
+  const all = []
   const sorted = [...holes].sort((a, b) =>
     a.topic === b.topic ? a.partition - b.partition || a.from - b.from : a.topic < b.topic ? -1 : 1,
   )
@@ -20,7 +31,10 @@ export function merged(holes) {
   return all
 }
 
-/** @param {string} what lacks them @param {Hole[]} holes */
+/**
+ * @param {string} what lacks them
+ * @param {Hole[]} holes
+ */
 export function lackOf(what, holes) {
   const places = holes
     .slice(0, NAMED_MAX)
@@ -31,7 +45,10 @@ export function lackOf(what, holes) {
   return `${what} lacks records that were lost to damage: ${places.join('; ')}`
 }
 
-/** @param {string} what lacks them @param {Hole[]} holes */
+/**
+ * @param {string} what lacks them
+ * @param {Hole[]} holes
+ */
 export function warnOfHoles(what, holes) {
   if (holes.length > 0) console.warn(`tabmq: ${lackOf(what, holes)}`)
 }

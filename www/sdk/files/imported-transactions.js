@@ -9,14 +9,29 @@ const NOTHING_LEFT_OUT = new Float64Array()
 /** @typedef {import('../tabmq.js').CopierHost} Copier */
 /**
  * Bytes of a file. `producer`: set for a transaction. `commits`: set for its marker.
- * @typedef {{ from: number, to: number, producer?: number, commits?: boolean }} Part
+ * @typedef {object} Part
+ * @property {number} from
+ * @property {number} to
+ * @property {number} [producer]
+ * @property {boolean} [commits]
  */
 
 export class ImportedTransactions {
   #parts
-  /** @type {ReturnType<typeof Kafka.openCopier>[]} */ #all = []
-  /** The copiers without an open transaction. @type {Copier[]} */ #idle = []
-  /** The others, by the producer id in the files. @type {Map<number, Copier>} */ #open = new Map()
+  /** @type {ReturnType<typeof Kafka.openCopier>[]} */
+  #all = []
+
+  /**
+   * The copiers without an open transaction.
+   * @type {Copier[]}
+   */
+  #idle = []
+
+  /**
+   * The others, by the producer id in the files.
+   * @type {Map<number, Copier>}
+   */
+  #open = new Map()
 
   /**
    * @param {{ kafka: Kafka, copier: Copier, topic: string, partition: number, timeout: number, signal?: AbortSignal }}
@@ -28,7 +43,8 @@ export class ImportedTransactions {
 
   /**
    * Writes the partition's next .log file. Resolves with true if each record got its old offset.
-   * @param {Uint8Array} log @param {(bytes: number) => void} wrote called after each part of the file
+   * @param {Uint8Array} log
+   * @param {(bytes: number) => void} wrote called after each part of the file
    */
   async write(log, wrote) {
     const { topic, partition, signal } = this.#parts
@@ -75,7 +91,11 @@ export class ImportedTransactions {
     return copier
   }
 
-  /** Leaves out a marker without records. @param {number} producer @param {boolean} commits */
+  /**
+   * Leaves out a marker without records.
+   * @param {number} producer
+   * @param {boolean} commits
+   */
   async #end(producer, commits) {
     const { topic, partition, signal } = this.#parts
     const copier = this.#open.get(producer)
@@ -88,7 +108,8 @@ export class ImportedTransactions {
 
 /**
  * Splits a checked .log file into markers, and rows of batches that one append can write.
- * @param {Uint8Array} log @returns {Generator<Part>}
+ * @param {Uint8Array} log
+ * @returns {Generator<Part>}
  */
 function* partsOf(log) {
   for (let parts = importSteps(log, 0); parts.length > 0; parts = importSteps(log, parts.at(-1).to)) yield* parts

@@ -5,11 +5,13 @@ const RETENTION = 'retention.ms'
 
 /**
  * A topic's own configs, and `inherited`: its retention, and what is set on the brokers.
- * @param {import('../kafka/admin/admin.js').Admin} admin @param {string} name
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {string} name
  */
 export async function configsToSave(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
-  /** @type {Record<'configs' | 'inherited', Record<string, string>>} */ const found = { configs: {}, inherited: {} }
+  /** @type {Record<'configs' | 'inherited', Record<string, string>>} */
+  const found = { configs: {}, inherited: {} }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     // The right min.insync.replicas depends on the brokers that a cluster has.
     const isSet = configSource !== ConfigSource.DEFAULT_CONFIG && configName !== 'min.insync.replicas'

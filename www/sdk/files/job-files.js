@@ -1,5 +1,5 @@
-// The files of jobs in a snapshot. A cluster on IndexedDB keeps them outside the journal (platform/job-files.js), and any
-// other cluster inside it.
+// The files of jobs in a snapshot. A cluster on IndexedDB keeps them outside the journal (platform/job-files.js), and
+// any other cluster inside it.
 import { JobsWithFiles } from '../tabmq.js'
 import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { JobFiles, LostFileError, checkFiles, jobFilesDatabase } from '../platform/index.js'
@@ -15,10 +15,11 @@ const BODY_BYTES_MAX = 16 << 20
 
 /**
  * Adds the files to a .zip, while no job is added or removed.
- * @param {string} cluster @param {(path: string, bytes: Uint8Array<ArrayBuffer>) => Promise<unknown>} add
- * @param {{ signal?: AbortSignal, zipBytes?: number, tokens: Map<string, boolean>, savesAll?: boolean,
- *   unreadable: (what: string, error: unknown) => unknown }} options
- *   zipBytes: so far, if the .zip must fit into memory. tokens: see `JobTokens.take`. savesAll: also files without a job
+ * @param {string} cluster
+ * @param {(path: string, bytes: Uint8Array<ArrayBuffer>) => Promise<unknown>} add
+ * @param {{ signal?: AbortSignal, zipBytes?: number, tokens: Map<string, boolean>, savesAll?: boolean, unreadable:
+ *   (what: string, error: unknown) => unknown }} options zipBytes: so far, if the .zip must fit into memory. tokens:
+ *   see `JobTokens.take`. savesAll: also files without a job
  */
 export async function saveJobFiles(cluster, add, { signal, zipBytes, tokens, savesAll, unreadable }) {
   const stored = new JobFiles(cluster)
@@ -30,7 +31,8 @@ export async function saveJobFiles(cluster, add, { signal, zipBytes, tokens, sav
   const places = savesAll ? all : wanted
   const blobs = (await stored.get(places).catch(failed)) ?? []
   if (zipBytes !== undefined) checkRoom(blobs.reduce((sum, blob) => sum + (blob?.size ?? 0), zipBytes))
-  /** @type {JobFile[]} */ const jobFiles = []
+  /** @type {JobFile[]} */
+  const jobFiles = []
   for (const [at, [name, id, token]] of places.entries()) {
     const checkGoesOn = () => signal?.throwIfAborted()
     checkGoesOn()
@@ -64,7 +66,8 @@ export class JobTokens {
 
   /** Returns them, each with true if its job is known to be in a queue, and clears them. */
   take() {
-    /** @type {{ token: string, bodyBytes: number }[]} */ const listed = this.#jobs.all()
+    /** @type {{ token: string, bodyBytes: number }[]} */
+    const listed = this.#jobs.all()
     this.clear()
     const queued = new Set(listed.flatMap(({ token, bodyBytes }) => (bodyBytes > 0 ? token : [])))
     return new Map(listed.map(({ token }) => [token, queued.has(token)]))
@@ -82,7 +85,8 @@ function checkRoom(bytes) {
 
 /**
  * Returns the number of jobs whose files the snapshot lacks.
- * @param {import('./restore.js').Topic} journal @param {Saved[]} all
+ * @param {import('./restore.js').Topic} journal
+ * @param {Saved[]} all
  * @param {boolean} areInJournal true if the cluster keeps them there
  */
 export function checkJobFiles(journal, all, areInJournal) {
@@ -95,12 +99,17 @@ export function checkJobFiles(journal, all, areInJournal) {
   throw new TabmqSnapshotError('large', { detail })
 }
 
-/** The journal's jobs that have their files in the snapshot. @param {import('./restore.js').Topic} journal @param {Saved[]} all */
+/**
+ * The journal's jobs that have their files in the snapshot.
+ * @param {import('./restore.js').Topic} journal
+ * @param {Saved[]} all
+ */
 function jobsIn({ files, facts }, all) {
   const [jobs, byToken] = [new JobsWithFiles(), new Map(all.map((saved) => [saved.token, saved]))]
   for (const path of facts.partitions[0].logs)
     for (const { from, to } of piecesOf(path, files[path])) jobs.read(files[path].subarray(from, to))
-  /** @type {{ message: number, token: string, bodyBytes: number }[]} */ const listed = jobs.all()
+  /** @type {{ message: number, token: string, bodyBytes: number }[]} */
+  const listed = jobs.all()
   const found = listed.flatMap((job) => {
     const saved = byToken.get(job.token)
     return saved ? { ...saved, ...job } : []
@@ -111,7 +120,11 @@ function jobsIn({ files, facts }, all) {
 
 /**
  * Stores the files, and keeps them while `work` restores their jobs.
- * @template T @param {string} cluster @param {Saved[]} all @param {() => Promise<T>} work @param {AbortSignal} [signal]
+ * @template T
+ * @param {string} cluster
+ * @param {Saved[]} all
+ * @param {() => Promise<T>} work
+ * @param {AbortSignal} [signal]
  */
 export function withJobFiles(cluster, all, work, signal) {
   const stored = new JobFiles(cluster)
@@ -132,8 +145,10 @@ export function withJobFiles(cluster, all, work, signal) {
 
 /**
  * Writes the messages of a restored journal again, with their files.
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('./restore.js').Topic} journal
- * @param {Saved[]} all @param {{ time: number, signal?: AbortSignal }} options time: of the records
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {import('./restore.js').Topic} journal
+ * @param {Saved[]} all
+ * @param {{ time: number, signal?: AbortSignal }} options time: of the records
  */
 export async function putIntoJournal(cluster, journal, all, { time, signal }) {
   const { jobs, found } = jobsIn(journal, all)

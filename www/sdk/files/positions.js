@@ -1,12 +1,21 @@
-// How far the queues with `x-kafka-topic` have read their topics. src/kafka/files/positions.rs reads and writes their records.
+// How far the queues with `x-kafka-topic` have read their topics. src/kafka/files/positions.rs reads and writes their
+// records.
 import { queuePositions } from '../tabmq.js'
 
-/** `queue`: its id in the journal. @typedef {{ queue: number, topic: string, partition: number, offset: number }} Position */
+/**
+ * `queue`: its id in the journal.
+ * @typedef {object} Position
+ * @property {number} queue
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} offset
+ */
 
 /** Collects the latest positions of a journal. Those in a topic that was deleted are left out. */
 export class Positions {
   #topics
-  /** @type {Map<string, Position>} */ #latest = new Map()
+  /** @type {Map<string, Position>} */
+  #latest = new Map()
 
   /** @param {Map<string, string>} ids of the topics, by name */
   constructor(ids) {

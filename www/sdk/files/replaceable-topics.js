@@ -1,15 +1,24 @@
 // The topics that a reset creates again: the start topics, and those of declared streams. A snapshot may replace them
-// while they are empty, or a restore could never follow a reset. After a reset, an app that still runs creates others too.
+// while they are empty, or a restore could never follow a reset. After a reset, an app that still runs creates others
+// too.
 import { ConfigResourceTypes, QUEUE_LINK } from '../base/index.js'
 import { ownConfigs } from '../kafka/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
-/** @typedef {{ vhost: string, name: string, kafka_topic?: string }} Queue */
+/**
+ * @typedef {object} Queue
+ * @property {string} vhost
+ * @property {string} name
+ * @property {string} [kafka_topic]
+ */
 
 /**
  * Those among `names`, each as it is to be created again if the restore fails.
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('../kafka/admin/admin.js').Admin} admin
- * @param {TopicSpec[]} startTopics @param {Set<string>} names @param {boolean} followsReset
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {TopicSpec[]} startTopics
+ * @param {Set<string>} names
+ * @param {boolean} followsReset
  */
 export async function replaceableTopics(cluster, admin, startTopics, names, followsReset) {
   const specs = new Map(startTopics.filter(({ topic }) => names.has(topic)).map((spec) => [spec.topic, spec]))
@@ -25,7 +34,10 @@ export async function replaceableTopics(cluster, admin, startTopics, names, foll
   return [...specs.values()]
 }
 
-/** The list of queues has every topic; the definitions tell which are declared. @param {Pick<import('../amqp.js').Queues, 'api'>} queues */
+/**
+ * The list of queues has every topic; the definitions tell which are declared.
+ * @param {Pick<import('../amqp.js').Queues, 'api'>} queues
+ */
 async function streamTopics(queues) {
   const [listed, defined] = await Promise.all([queues.api('GET', '/api/queues'), queues.api('GET', '/api/definitions')])
   if (listed.status !== 200 || defined.status !== 200) return []

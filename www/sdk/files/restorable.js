@@ -1,4 +1,5 @@
-// What would make a restore fail while it writes, as far as that can be known before a reset deletes the cluster's data.
+// What would make a restore fail while it writes, as far as that can be known before a reset deletes the cluster's
+// data.
 import { ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { checkRoom, tooLarge } from './room.js'
 
@@ -8,7 +9,9 @@ import { checkRoom, tooLarge } from './room.js'
 /** @typedef {Record<string, string>} Configs */
 
 const RESERVED = ['__cluster_metadata', '__consumer_offsets', '__transaction_state', '__share_group_state']
-/** Those of src/kafka/controller/limits.rs. The controller can't be asked, because it counts what the reset will delete. */
+/**
+ * Those of src/kafka/controller/limits.rs. The controller can't be asked, because it counts what the reset will delete.
+ */
 const LIMITS = { topics: 20_000, 'partitions of a topic': 10_000, 'replicas of partitions': 60_000 }
 
 /** @param {Cluster} cluster */
@@ -16,9 +19,10 @@ export const runningBrokers = (cluster) =>
   [...cluster.model.brokers.values()].filter(({ state }) => state === 'running').length
 
 /**
- * Rejects if the records can't fit, the brokers would refuse a name, a config or a commit, or the coordinators can't write.
- * Resolves as `checkRoom` does.
- * @param {Cluster} cluster @param {Admin} admin
+ * Rejects if the records can't fit, the brokers would refuse a name, a config or a commit, or the coordinators can't
+ * write. Resolves as `checkRoom` does.
+ * @param {Cluster} cluster
+ * @param {Admin} admin
  * @param {{ topics: Topic[], groups: import('./manifest.js').GroupEntry[], jobFiles: { bytes: number }[],
  *   signal?: AbortSignal }} snapshot
  * @param {import('./restore.js').Target} target
@@ -50,9 +54,17 @@ export async function checkRestorable(cluster, admin, snapshot, { memoryBytes, s
   return placed
 }
 
-/** @param {Topic[]} topics @param {import('../index.js').TopicSpec[]} others @param {number} brokers */
+/**
+ * @param {Topic[]} topics
+ * @param {import('../index.js').TopicSpec[]} others
+ * @param {number} brokers
+ */
 function checkCounts(topics, others, brokers) {
-  /** The least partitions and copies, by topic. @type {Map<string, [number, number]>} */ const sizes = new Map()
+  /**
+   * The least partitions and copies, by topic.
+   * @type {Map<string, [number, number]>}
+   */
+  const sizes = new Map()
   for (const { topic, numPartitions = 1, replicationFactor = 1 } of others)
     sizes.set(topic, [Math.max(1, numPartitions), Math.max(1, replicationFactor)])
   for (const { topic, facts, replicationFactor } of topics)
@@ -71,7 +83,11 @@ function checkCounts(topics, others, brokers) {
     if (counts[what] > most) throw tooLarge(`the cluster would have ${counts[what]} ${what}, and may have ${most}`)
 }
 
-/** Kafka takes `.` and `_` in a name for the same. @param {Topic[]} topics @param {{ topic: string }[]} startTopics */
+/**
+ * Kafka takes `.` and `_` in a name for the same.
+ * @param {Topic[]} topics
+ * @param {{ topic: string }[]} startTopics
+ */
 function checkNames(topics, startTopics) {
   const plain = (/** @type {string} */ name) => name.replaceAll('.', '_')
   const taken = new Map([...RESERVED, ...startTopics.map(({ topic }) => topic)].map((name) => [plain(name), name]))
@@ -83,7 +99,11 @@ function checkNames(topics, startTopics) {
   }
 }
 
-/** @param {Cluster} cluster @param {Admin} admin @param {import('./manifest.js').GroupEntry[]} groups */
+/**
+ * @param {Cluster} cluster
+ * @param {Admin} admin
+ * @param {import('./manifest.js').GroupEntry[]} groups
+ */
 async function checkCommits(cluster, admin, groups) {
   const texts = groups.flatMap(({ metadata }) => Object.values(metadata).flatMap((one) => Object.values(one)))
   const longest = texts.reduce((most, { length }) => Math.max(most, length), 0)
@@ -93,19 +113,30 @@ async function checkCommits(cluster, admin, groups) {
     throw tooLarge(`a commit's metadata needs ${config}=${longest}`)
 }
 
-/** @param {Cluster} cluster @param {Admin} admin @param {string} config */
+/**
+ * @param {Cluster} cluster
+ * @param {Admin} admin
+ * @param {string} config
+ */
 export function brokersLimit({ model }, admin, config) {
   const broker = [...model.brokers.values()].find(({ state }) => state === 'running')
   return numberOf(admin, { type: ConfigResourceTypes.BROKER, name: String(broker?.id), configNames: [config] })
 }
 
-/** @param {Admin} admin @param {{ type: number, name: string, configNames: [string] }} resource */
+/**
+ * @param {Admin} admin
+ * @param {{ type: number, name: string, configNames: [string] }} resource
+ */
 async function numberOf(admin, resource) {
   const { resources } = await admin.describeConfigs({ resources: [resource], includeSynonyms: false })
   return Number(resources[0].configEntries[0].configValue)
 }
 
-/** Their topics outlast a reset, and keep their replicas on the brokers that are down. @param {Cluster} cluster @param {Admin} admin */
+/**
+ * Their topics outlast a reset, and keep their replicas on the brokers that are down.
+ * @param {Cluster} cluster
+ * @param {Admin} admin
+ */
 async function checkCoordinators({ model }, admin) {
   const isRunning = (/** @type {number} */ id) => model.brokers.get(id)?.state === 'running'
   for (const { name, internal, partitions } of (await admin.describeTopics()).topics) {

@@ -35,7 +35,9 @@ import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js
 /** @typedef {import('./manifest.js').TopicEntry & { files: import('./topic-files.js').Files, facts: Facts }} Topic */
 
 const { TOPIC, GROUP } = ConfigResourceTypes
-/** With these a topic takes each record as it was stored, and keeps it. It gets its own configs when it has all records. */
+/**
+ * With these a topic takes each record as it was stored, and keeps it. It gets its own configs when it has all records.
+ */
 const WHILE_WRITING = {
   ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
   'compression.type': 'producer',
@@ -52,7 +54,11 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
 
 /**
  * What a reset does around its deletion. `check` may still refuse, and `fill` writes the new data.
- * @template T @typedef {{ check?: () => Promise<void>, fill: () => Promise<T>, hasJournal?: boolean }} Refill
+ * @template T
+ * @typedef {object} Refill
+ * @property {() => Promise<void>} [check]
+ * @property {() => Promise<T>} fill
+ * @property {boolean} [hasJournal]
  */
 /**
  * @typedef {Object} Target
@@ -61,7 +67,8 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
  * @property {<T>(refill: Refill<T>) => Promise<T>} reset
  * @property {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @property {import('./unfinished.js').UnfinishedRestores} unfinished
- * @property {() => Promise<number | undefined>} memoryBytes the most that a broker can store, if the cluster is in memory
+ * @property {() => Promise<number | undefined>} memoryBytes the most that a broker can store, if the cluster is in
+ *   memory
  */
 
 /**
@@ -80,7 +87,8 @@ export async function restore(cluster, file, given, target) {
 
   /**
    * Resolves with the empty topics that the snapshot replaces, and rejects if anything else is in its way.
-   * @param {Admin} admin @param {{ topics: { topic: string }[], groups: GroupEntry[] }} manifest
+   * @param {Admin} admin
+   * @param {{ topics: { topic: string }[], groups: GroupEntry[] }} manifest
    */
   async function inTheWay(admin, { topics, groups }) {
     const existing = new Set(await admin.listTopics())
@@ -123,7 +131,8 @@ export async function restore(cluster, file, given, target) {
       if (topic === JOURNAL_TOPIC) jobsWithoutFiles = checkJobFiles(topics[index], jobFiles, !storedAs)
     }
     const began = Date.now()
-    /** @type {import('./room.js').Placed[]} */ let placed = []
+    /** @type {import('./room.js').Placed[]} */
+    let placed = []
     const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
     const change = async (/** @type {() => Promise<void>} */ commit) => {
       const restoring = new Restoring(cluster, admin, followsReset, signal)
@@ -186,7 +195,8 @@ export async function restore(cluster, file, given, target) {
 /**
  * After an abort, the error inherits from the signal's reason, so that a program still recognises it. The reason itself
  * stays as it is, because other calls reject with it, too.
- * @param {unknown} cause @param {AbortSignal} [signal]
+ * @param {unknown} cause
+ * @param {AbortSignal} [signal]
  */
 function afterReset(cause, signal) {
   const error = Object.assign(new TabmqSnapshotError('afterReset', { detail: messageOf(cause) }), { cause })
@@ -196,7 +206,12 @@ function afterReset(cause, signal) {
   return Object.setPrototypeOf(Object.assign(error, { name, code }), cause)
 }
 
-/** @param {Admin} admin @param {Topic[]} topics @param {GroupEntry[]} groups @param {number} began */
+/**
+ * @param {Admin} admin
+ * @param {Topic[]} topics
+ * @param {GroupEntry[]} groups
+ * @param {number} began
+ */
 async function planOf(admin, topics, groups, began) {
   /** @type {import('./unfinished.js').Step[]} */
   const steps = topics.map(({ topic, facts }) => ({
@@ -213,7 +228,11 @@ async function planOf(admin, topics, groups, began) {
   return steps
 }
 
-/** The topics that never had a record. @param {Admin} admin @param {import('../index.js').TopicSpec[]} topics */
+/**
+ * The topics that never had a record.
+ * @param {Admin} admin
+ * @param {import('../index.js').TopicSpec[]} topics
+ */
 async function unwritten(admin, topics) {
   const offsets = await Promise.all(topics.map(({ topic }) => admin.fetchTopicOffsets(topic)))
   return topics.filter((_, at) => offsets[at].every(({ high }) => high === '0'))
@@ -222,7 +241,8 @@ async function unwritten(admin, topics) {
 /**
  * Deletes the cluster's journal if that loses nothing: its queues have no messages, and the queue server imports its
  * definitions again afterwards.
- * @param {Admin} admin @param {boolean} isEmpty
+ * @param {Admin} admin
+ * @param {boolean} isEmpty
  */
 async function makeRoomForJournal(admin, isEmpty) {
   if (!(await admin.describeTopics()).topics.some(({ name }) => name === JOURNAL_TOPIC)) return
@@ -230,7 +250,10 @@ async function makeRoomForJournal(admin, isEmpty) {
   await admin.deleteTopics({ topics: [JOURNAL_TOPIC] })
 }
 
-/** @param {Uint8Array} file @param {AbortSignal} [signal] */
+/**
+ * @param {Uint8Array} file
+ * @param {AbortSignal} [signal]
+ */
 function unzipped(file, signal) {
   return unpackInSteps('the file', file, signal).catch((error) => {
     signal?.throwIfAborted()
@@ -244,17 +267,33 @@ class Restoring {
   #admin
   #followsReset
   #signal
-  /** @type {import('../index.js').RestoreSummary} */ #summary = { topics: 0, records: 0, groups: 0, renumbered: [] }
-  /** What has changed, and how to change it back. @type {[name: string, undo: () => Promise<unknown>][]} */ #changes =
-    []
-  /** @type {Map<string, (partition: number, offset: number) => number>} */ #newOffsets = new Map()
-  /** @type {Renumbering[]} */ #renumberings = []
-  /** @type {{ topic: string, configs: Configs } | undefined} */ #configuredLast
-  /** The brokers' default. @type {number | undefined} */ #segmentBytes
+  /** @type {import('../index.js').RestoreSummary} */
+  #summary = { topics: 0, records: 0, groups: 0, renumbered: [] }
 
   /**
-   * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Admin} admin
-   * @param {boolean} followsReset the other clients are held @param {AbortSignal} [signal]
+   * What has changed, and how to change it back.
+   * @type {[name: string, undo: () => Promise<unknown>][]}
+   */
+  #changes = []
+
+  /** @type {Map<string, (partition: number, offset: number) => number>} */
+  #newOffsets = new Map()
+  /** @type {Renumbering[]} */
+  #renumberings = []
+  /** @type {{ topic: string, configs: Configs } | undefined} */
+  #configuredLast
+
+  /**
+   * The brokers' default.
+   * @type {number | undefined}
+   */
+  #segmentBytes
+
+  /**
+   * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+   * @param {Admin} admin
+   * @param {boolean} followsReset the other clients are held
+   * @param {AbortSignal} [signal]
    */
   constructor(cluster, admin, followsReset, signal) {
     this.#followsReset = followsReset
@@ -263,7 +302,10 @@ class Restoring {
     this.#signal = signal
   }
 
-  /** Deletes empty topics. @param {import('../index.js').TopicSpec[]} topics */
+  /**
+   * Deletes empty topics.
+   * @param {import('../index.js').TopicSpec[]} topics
+   */
   async makeRoom(topics) {
     for (const spec of topics) {
       await this.#admin.deleteTopics({ topics: [spec.topic] })
@@ -271,7 +313,10 @@ class Restoring {
     }
   }
 
-  /** @param {Topic} entry @param {import('./room.js').Placed[]} placed empty if the controller chooses the brokers */
+  /**
+   * @param {Topic} entry
+   * @param {import('./room.js').Placed[]} placed empty if the controller chooses the brokers
+   */
   async topic({ topic, replicationFactor, configs: own, partitions, files, facts }, placed) {
     const admin = this.#admin
     const alive = runningBrokers(this.#cluster)
@@ -298,7 +343,8 @@ class Restoring {
       await admin.deleteTopics({ topics: [topic] })
       return write()
     })
-    /** @type {Renumbering[]} */ const known = []
+    /** @type {Renumbering[]} */
+    const known = []
     const newOffset = (/** @type {number} */ partition, /** @type {number} */ offset) =>
       offsetsKept ? offset : (known[partition] ??= this.#renumber(files, facts.partitions[partition])).newOffset(offset)
     this.#newOffsets.set(topic, newOffset)
@@ -316,7 +362,10 @@ class Restoring {
     if (!offsetsKept) this.#summary.renumbered.push(topic)
   }
 
-  /** @param {Topic['files']} files @param {Facts['partitions'][number]} partition */
+  /**
+   * @param {Topic['files']} files
+   * @param {Facts['partitions'][number]} partition
+   */
   #renumber(files, { logs, leftOut }) {
     const contents = logs.map((path) => forWasm(files[path]))
     const renumbering = new Renumbering(contents, leftOut)
@@ -329,7 +378,11 @@ class Restoring {
     for (const renumbering of this.#renumberings) renumbering.free()
   }
 
-  /** Deleting the journal undoes them. @param {import('./positions.js').Position[]} positions @param {number} time of their records */
+  /**
+   * Deleting the journal undoes them.
+   * @param {import('./positions.js').Position[]} positions
+   * @param {number} time of their records
+   */
   async positions(positions, time) {
     if (positions.length === 0) return
     /** @type {Map<string, string>} */
@@ -357,7 +410,10 @@ class Restoring {
     }
   }
 
-  /** Deleting the topics undoes the offsets. @param {GroupEntry[]} groups */
+  /**
+   * Deleting the topics undoes the offsets.
+   * @param {GroupEntry[]} groups
+   */
   async groups(groups) {
     const admin = this.#admin
     const existing = new Set((await admin.listGroups()).groups.map(({ groupId }) => groupId))
@@ -425,7 +481,13 @@ class Restoring {
     if (left.size > 0) throw new TabmqSnapshotError('leftOver', { names: [...left], detail: messageOf(reason) })
   }
 
-  /** Unsets those of the names that `configs` lacks. @param {number} type @param {string} name @param {string[]} names @param {Configs} configs */
+  /**
+   * Unsets those of the names that `configs` lacks.
+   * @param {number} type
+   * @param {string} name
+   * @param {string[]} names
+   * @param {Configs} configs
+   */
   #configure(type, name, names, configs) {
     const configEntries = names.map((config) => ({ name: config, value: configs[config] ?? null }))
     return this.#admin.alterConfigs({ resources: [{ type, name, configEntries }] })

@@ -7,7 +7,14 @@ import { countBelow, piecesOf } from './segments.js'
 /** @import { ClusterTab } from '../tabs/cluster-tab.js' */
 /** @import { GroupEntry } from './manifest.js' */
 /** @import { Topic } from './restore.js' */
-/** @typedef {{ topic: string, partition: number, copies: number, bytes: number, batches: number }} Log */
+/**
+ * @typedef {object} Log
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} copies
+ * @property {number} bytes
+ * @property {number} batches
+ */
 /** @typedef {Log & { replicas: number[] }} Placed */
 
 /** What each batch takes beside itself, in bytes: see src/kafka/log/seal.rs. */
@@ -16,7 +23,8 @@ const SEAL_BYTES = 4
 const CHUNK_BYTES = 104
 
 /**
- * Rejects unless they fit. Resolves with brokers for the partitions, if the controller's random choice might overfill one.
+ * Rejects unless they fit. Resolves with brokers for the partitions, if the controller's random choice might overfill
+ * one.
  * @param {ClusterTab} cluster
  * @param {{ topics: Topic[], groups: GroupEntry[], jobFiles: { bytes: number }[], signal?: AbortSignal }} snapshot
  * @param {number | undefined} memoryBytes of each broker, if the cluster is in memory
@@ -27,7 +35,8 @@ export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, m
   const running = cluster.brokers().flatMap(({ id, state }) => (state === 'running' ? id : []))
   const jobBytes = sum(jobFiles.map(({ bytes }) => bytes))
   const pause = breaks(signal)
-  /** @type {Log[]} */ const logs = []
+  /** @type {Log[]} */
+  const logs = []
   for (const { topic, replicationFactor, files, facts } of topics)
     for (const [partition, { logs: paths, leftOut }] of facts.partitions.entries()) {
       const log = { topic, partition, copies: Math.min(replicationFactor, running.length), bytes: 0, batches: 0 }
@@ -63,7 +72,10 @@ export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, m
 
 /**
  * Only the records must fit, because the limit is lifted while they are written.
- * @param {ClusterTab} cluster @param {Log[]} plain @param {number[]} running @param {number} memoryBytes
+ * @param {ClusterTab} cluster
+ * @param {Log[]} plain
+ * @param {number[]} running
+ * @param {number} memoryBytes
  */
 function placeInMemory(cluster, plain, running, memoryBytes) {
   // A leader writes each batch alone, and a follower many at once.
@@ -79,7 +91,10 @@ function placeInMemory(cluster, plain, running, memoryBytes) {
 /** @param {string} detail */
 export const tooLarge = (detail) => new TabmqSnapshotError('large', { detail: `${detail}. Nothing was deleted` })
 
-/** @param {number} needed @param {number} room */
+/**
+ * @param {number} needed
+ * @param {number} room
+ */
 function checkTotal(needed, room) {
   if (needed > room)
     throw tooLarge(
@@ -87,14 +102,23 @@ function checkTotal(needed, room) {
     )
 }
 
-/** A function for each piece, which reads it. @param {Topic['files']} files @param {string[]} paths */
+/**
+ * A function for each piece, which reads it.
+ * @param {Topic['files']} files
+ * @param {string[]} paths
+ */
 function piecesIn(files, paths) {
   return paths.flatMap((path) =>
     piecesOf(path, files[path]).map((piece) => () => files[path].subarray(piece.from, piece.to)),
   )
 }
 
-/** Counts those that a restore writes. @param {Log} log @param {Uint8Array} piece @param {Float64Array} leftOut */
+/**
+ * Counts those that a restore writes.
+ * @param {Log} log
+ * @param {Uint8Array} piece
+ * @param {Float64Array} leftOut
+ */
 function addBatches(log, piece, leftOut) {
   const view = new DataView(piece.buffer, piece.byteOffset, piece.length)
   // Zeros may follow the last batch.
@@ -107,7 +131,11 @@ function addBatches(log, piece, leftOut) {
   }
 }
 
-/** What the coordinators' topics take of a broker. A reset keeps them. @param {ClusterTab} cluster @param {number} id */
+/**
+ * What the coordinators' topics take of a broker. A reset keeps them.
+ * @param {ClusterTab} cluster
+ * @param {number} id
+ */
 function outlastingBytes({ model }, id) {
   const names = ['__consumer_offsets', '__transaction_state', '__share_group_state']
   return sum(names.flatMap((name) => model.topics.get(name) ?? []).map((one) => one?.progress[id]?.bytes ?? 0))
@@ -115,7 +143,8 @@ function outlastingBytes({ model }, id) {
 
 /**
  * Undefined if a broker gets too much.
- * @param {Log[]} logs @param {Map<number, number>} rooms in bytes, by broker
+ * @param {Log[]} logs
+ * @param {Map<number, number>} rooms in bytes, by broker
  * @param {boolean} bySize true gives the largest logs to the emptiest brokers, and false lets the brokers take turns
  */
 function place(logs, rooms, bySize) {
@@ -134,7 +163,8 @@ function place(logs, rooms, bySize) {
 /**
  * The share of the logs' bytes that a browser's compression leaves at most. That is Snappy, which scripts can't call.
  * It leaves up to three times as much as deflate, and never less than a twentieth.
- * @param {Topic[]} topics @param {() => unknown} pause
+ * @param {Topic[]} topics
+ * @param {() => unknown} pause
  */
 async function packedShare(topics, pause) {
   let plain = 0

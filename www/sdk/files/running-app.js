@@ -15,7 +15,9 @@ const HAS_MEMBERS = ['NON_EMPTY_GROUP', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGR
 
 /**
  * Removes the members of a group, and makes a change that needs it to be empty. The members join again by themselves.
- * @param {import('../kafka/admin/admin.js').Admin} admin @param {string} group @param {AbortSignal} closed
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {string} group
+ * @param {AbortSignal} closed
  * @param {() => Promise<unknown>} change
  */
 export async function withoutMembers(admin, group, closed, change) {

@@ -21,11 +21,16 @@ export class SavedPartition {
   #pause
   /** Counts the committed records, and refuses what `restore` would refuse while the cluster still exists. */
   #reader = new FilesReader(true)
-  /** @type {string[]} */ #written = []
+  /** @type {string[]} */
+  #written = []
   #logBytes = 0
-  /** @type {{ path: string, pieces: Uint8Array[] } | undefined} */ #file
+  /** @type {{ path: string, pieces: Uint8Array[] } | undefined} */
+  #file
 
-  /** @param {Required<import('./manifest.js').TopicEntry>} entry gets the partition @param {Output} output */
+  /**
+   * @param {Required<import('./manifest.js').TopicEntry>} entry gets the partition
+   * @param {Output} output
+   */
   constructor(entry, output) {
     this.#entry = entry
     this.#output = output
@@ -79,7 +84,10 @@ export class SavedPartition {
     await this.#output.add(folderOf(this.#entry.topic) + path, bytes)
   }
 
-  /** @template T @param {() => T} read */
+  /**
+   * @template T
+   * @param {() => T} read
+   */
   #checked(read) {
     try {
       return read()

@@ -7,20 +7,33 @@ export const CHECKPOINT = 'leader-epoch-checkpoint'
 /** About the bytes of a .log file that are written at once. */
 const PIECE_BYTES = 4 << 20
 
-/** For the calls of log_files.rs, which use only `length` and `subarray` of a .log file. @param {Readable} log */
+/**
+ * For the calls of log_files.rs, which use only `length` and `subarray` of a .log file.
+ * @param {Readable} log
+ */
 export const forWasm = (log) => /** @type {Uint8Array} */ (log)
 
-/** The offset in the name of a .log file. @param {string} path */
+/**
+ * The offset in the name of a .log file.
+ * @param {string} path
+ */
 const baseOf = (path) => Number(path.slice(-24, -4))
-/** With its slash. @param {string} path */
+/**
+ * With its slash.
+ * @param {string} path
+ */
 export const directoryOf = (path) => path.slice(0, path.lastIndexOf('/') + 1)
 
-/** Cuts an unchecked file between batches, into parts that are quick to check. @param {Readable} log */
+/**
+ * Cuts an unchecked file between batches, into parts that are quick to check.
+ * @param {Readable} log
+ */
 export const partsOf = (log) => [...logPartEnds(forWasm(log))].map((to, index, ends) => [ends[index - 1] ?? 0, to])
 
 /**
  * Cuts a checked file between batches, into pieces to write. No batch of a piece is below its `base`.
- * @param {string} path @param {Readable} log
+ * @param {string} path
+ * @param {Readable} log
  */
 export function piecesOf(path, log) {
   const pieces = [{ from: 0, to: log.length, base: baseOf(path) }]
@@ -38,12 +51,18 @@ export function piecesOf(path, log) {
 /**
  * `end`: the offset after the last batch; `firstEnd`: after the first. `bytes`: of all batches. `newest`: the largest
  * timestamp.
- * @typedef {{ end: number, firstEnd: number, bytes: number, newest: number }} Extent
+ * @typedef {object} Extent
+ * @property {number} end
+ * @property {number} firstEnd
+ * @property {number} bytes
+ * @property {number} newest
  */
 /**
  * Throws `{ file, at, coded }` if a segment is missing.
- * @param {Record<string, Readable>} files that the wasm has checked @param {string[]} logs the partition's, in order
- * @param {boolean} [isDense] true if the topic is not compacted, as far as its configs tell @returns {Extent}
+ * @param {Record<string, Readable>} files that the wasm has checked
+ * @param {string[]} logs the partition's, in order
+ * @param {boolean} [isDense] true if the topic is not compacted, as far as its configs tell
+ * @returns {Extent}
  */
 export function extentOf(files, logs, isDense = false) {
   const checkpoint = directoryOf(logs[0]) + CHECKPOINT
@@ -52,7 +71,11 @@ export function extentOf(files, logs, isDense = false) {
   return logExtent(logs, contents, checkpoint, epochs?.subarray(0, epochs.length), isDense)
 }
 
-/** How many items are below a number. @param {ArrayLike<number>} ascending @param {number} number */
+/**
+ * How many items are below a number.
+ * @param {ArrayLike<number>} ascending
+ * @param {number} number
+ */
 export function countBelow(ascending, number) {
   let [low, high] = [0, ascending.length]
   while (low < high) {

@@ -43,18 +43,26 @@ const [MARKERS_MS, LOOK_MS] = [30000, 2]
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
 /** @typedef {import('./saved-partition.js').Output} Output */
-/** @typedef {{ partition: number, offset: string, metadata?: string | null }} Commit */
+/**
+ * @typedef {object} Commit
+ * @property {number} partition
+ * @property {string} offset
+ * @property {string | null} [metadata]
+ */
 /**
  * Runs `work` while the queue server is held, in whichever tab it runs. Resolves when the server runs again. `isEmpty`:
  * see `HoldResult`.
- * @typedef {<T>(mode: import('../amqp/messages.js').HoldMode, work: (isEmpty: boolean) => Promise<T>) => Promise<T>} HoldQueues
+ * @typedef {<T>(mode: import('../amqp/messages.js').HoldMode, work: (isEmpty: boolean) => Promise<T>) => Promise<T>}
+ *   HoldQueues
  */
 
 /**
  * Runs `work` with an admin, and tells the caller about each topic.
- * @template T @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given
- * @param {(tools: { admin: Admin, signal?: AbortSignal, tell: (phase: 'exporting' | 'checking' | 'writing', topic: string,
- *   done: number, of: number) => void }) => Promise<T>} work
+ * @template T
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {any} given
+ * @param {(tools: { admin: Admin, signal?: AbortSignal, tell: (phase: 'exporting' | 'checking' | 'writing', topic:
+ *   string, done: number, of: number) => void }) => Promise<T>} work
  */
 export async function withAdmin(cluster, given, work) {
   const { signal, onProgress } = check(given, OPTIONS)
@@ -75,15 +83,21 @@ export async function withAdmin(cluster, given, work) {
 }
 
 /**
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('../index.js').SnapshotOptions} given
- * @param {HoldQueues} holdQueues @param {import('./unfinished.js').UnfinishedRestores} restores
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {import('../index.js').SnapshotOptions} given
+ * @param {HoldQueues} holdQueues
+ * @param {import('./unfinished.js').UnfinishedRestores} restores
  */
 export function takeSnapshot(cluster, given, holdQueues, restores) {
   const { signal } = check(given, OPTIONS)
   return restores.undisturbed((own) => saveCluster(cluster, { ...given, signal: own }, holdQueues), signal)
 }
 
-/** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given @param {HoldQueues} holdQueues */
+/**
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {any} given
+ * @param {HoldQueues} holdQueues
+ */
 function saveCluster(cluster, given, holdQueues) {
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
@@ -96,14 +110,19 @@ function saveCluster(cluster, given, holdQueues) {
       await committed()
       return found
     })
-    /** @type {Uint8Array[]} */ const parts = []
+    /** @type {Uint8Array[]} */
+    const parts = []
     const isStreamed = WRITE in given
     const zip = new ZipWriter(given[WRITE] ?? ((bytes) => parts.push(bytes)))
     const checkLimits = () => withinLimits(() => (isStreamed ? checkCount : checkSize)(NAME, zip.size, zip.count))
     /** @type {Output['add']} */
     const add = (path, bytes) => zip.add(path, bytes).then(checkLimits)
-    /** @type {Promise<unknown>} */ let lastLarge = Promise.resolve()
-    /** @param {string} topic @param {Output['readers']} [readers] */
+    /** @type {Promise<unknown>} */
+    let lastLarge = Promise.resolve()
+    /**
+     * @param {string} topic
+     * @param {Output['readers']} [readers]
+     */
     const save = (topic, readers = []) => {
       let size = 0
       /** @type {Output['grow']} */
@@ -120,7 +139,8 @@ function saveCluster(cluster, given, holdQueues) {
     // The journal has positions in topics, as groups do. The server waits, because it can trim its journal faster than
     // an export follows.
     const positions = new Positions(ids)
-    /** @type {import('./manifest.js').JobFile[]} */ let jobFiles = []
+    /** @type {import('./manifest.js').JobFile[]} */
+    let jobFiles = []
     const saveQueues = async () => {
       const { storedAs } = cluster[QUEUE_LINK]
       if (!storedAs) return save(JOURNAL_TOPIC, [positions])
@@ -180,10 +200,11 @@ function saveCluster(cluster, given, holdQueues) {
 }
 
 /**
- * Writes a topic's files, and resolves with its entry in the manifest. It has an admin of its own, because an admin keeps
- * asking for the metadata of all topics that it has used.
+ * Writes a topic's files, and resolves with its entry in the manifest. It has an admin of its own, because an admin
+ * keeps asking for the metadata of all topics that it has used.
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
- * @param {{ topic: string, id: string | undefined, fileBytesMax: number }} which id: the topic's when the snapshot began
+ * @param {{ topic: string, id: string | undefined, fileBytesMax: number }} which id: the topic's when the snapshot
+ *   began
  * @param {Output} output
  */
 function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
@@ -206,13 +227,19 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
   })
 }
 
-/** @param {string} what @param {unknown} error */
+/**
+ * @param {string} what
+ * @param {unknown} error
+ */
 function unreadable(what, error) {
   const cause = `${messageOf(error)}. Try again, cancel the job, or use salvage`
   throw new KafkaJSError(coded('storedUnreadable', "{name} can't be read: {cause}", { name: what, cause }))
 }
 
-/** A part of a restore must not be saved as a whole. @param {string[]} names of the topics */
+/**
+ * A part of a restore must not be saved as a whole.
+ * @param {string[]} names of the topics
+ */
 function checkNoRestore(names) {
   if (names.includes(RESTORE_TOPIC))
     throw new KafkaJSError(
@@ -223,7 +250,10 @@ function checkNoRestore(names) {
     )
 }
 
-/** @template T @param {() => T} work with the .zip */
+/**
+ * @template T
+ * @param {() => T} work with the .zip
+ */
 function withinLimits(work) {
   try {
     return work()
@@ -234,7 +264,8 @@ function withinLimits(work) {
 
 /**
  * Waits for the markers of the transactions that are committed by now. Without a marker, records count as open.
- * @param {Admin} admin @param {AbortSignal} signal
+ * @param {Admin} admin
+ * @param {AbortSignal} signal
  */
 export async function markersWritten(admin, signal) {
   const until = performance.now() + MARKERS_MS
@@ -250,9 +281,11 @@ export async function markersWritten(admin, signal) {
 }
 
 /**
- * A broker lists only the groups and transactions that it coordinates, so `list` would miss those of a partition that has
- * no leader or gets another one.
- * @template T @param {Admin} admin @param {() => Promise<T>} list
+ * A broker lists only the groups and transactions that it coordinates, so `list` would miss those of a partition that
+ * has no leader or gets another one.
+ * @template T
+ * @param {Admin} admin
+ * @param {() => Promise<T>} list
  */
 async function fromAllCoordinators(admin, list) {
   const leaders = async () => {
@@ -267,7 +300,10 @@ async function fromAllCoordinators(admin, list) {
   }
 }
 
-/** Also the groups that have only configs. @param {Admin} admin */
+/**
+ * Also the groups that have only configs.
+ * @param {Admin} admin
+ */
 async function groupsOf(admin) {
   /** @type {GroupEntry[]} */
   const groups = []
@@ -298,7 +334,9 @@ async function groupsOf(admin) {
 
 /**
  * One part of each commit that has it, by topic and partition.
- * @template T @param {{ topic: string, partitions: Commit[] }[]} commits @param {(commit: Commit) => T | undefined} partOf
+ * @template T
+ * @param {{ topic: string, partitions: Commit[] }[]} commits
+ * @param {(commit: Commit) => T | undefined} partOf
  * @returns {Record<string, Record<string, T>>}
  */
 function byPlace(commits, partOf) {

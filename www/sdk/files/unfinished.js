@@ -1,5 +1,5 @@
-// Undoes a restore whose process or tab has ended. Before it changes anything, a restore lists its topics and groups in the
-// topic `__tabmq_restore`, one JSON record each. At its end it adds `{ "done": true }`, and deletes that topic.
+// Undoes a restore whose process or tab has ended. Before it changes anything, a restore lists its topics and groups in
+// the topic `__tabmq_restore`, one JSON record each. At its end it adds `{ "done": true }`, and deletes that topic.
 import { ConfigResourceTypes, JOURNAL_TOPIC, KafkaJSError, TabmqSnapshotError, messageOf } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Admin, KEEP, askUntil, decodeBatches } from '../kafka/index.js'
@@ -18,8 +18,8 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
 
 /**
  * `newest`: no restored record of the topic has a later timestamp. `configs`: the group's values before the restore.
- * @typedef {{ topic: string, newest: number } | { group: string, isNew: boolean, configs: Record<string, string | null> } |
- *   { done: true }} Step
+ * @typedef {{ topic: string, newest: number } | { group: string, isNew: boolean, configs: Record<string, string | null>
+ *   } | { done: true }} Step
  */
 
 export class UnfinishedRestores {
@@ -28,12 +28,15 @@ export class UnfinishedRestores {
   #holdQueues
   #isRecorded
   #isShared
-  /** @type {Promise<unknown>} */ #last = Promise.resolve()
+  /** @type {Promise<unknown>} */
+  #last = Promise.resolve()
   #isRunning = false
-  /** @type {Set<AbortController>} */ #snapshots = new Set()
+  /** @type {Set<AbortController>} */
+  #snapshots = new Set()
 
   /**
-   * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('../events/feed.js').Feed} feed
+   * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+   * @param {import('../events/feed.js').Feed} feed
    * @param {import('./snapshot.js').HoldQueues} holdQueues
    * @param {{ isRecorded: boolean, isShared: boolean }} kind `isRecorded`: the data outlives this tab or process.
    *   `isShared`: other tabs may have the cluster open
@@ -46,7 +49,10 @@ export class UnfinishedRestores {
     this.#isShared = isShared
   }
 
-  /** The topics that exist only while a restore writes. @returns {import('../index.js').TopicSpec[]} */
+  /**
+   * The topics that exist only while a restore writes.
+   * @returns {import('../index.js').TopicSpec[]}
+   */
   get ownTopics() {
     return this.#isRecorded ? [{ topic: RESTORE_TOPIC, replicationFactor: 3 }] : []
   }
@@ -77,7 +83,8 @@ export class UnfinishedRestores {
 
   /**
    * Runs a restore or reset when no other one is under way or left over.
-   * @template T @param {() => Promise<T>} restore
+   * @template T
+   * @param {() => Promise<T>} restore
    * @param {{ signal?: AbortSignal, resets: boolean }} how `resets`: it deletes what is left over by itself
    */
   alone(restore, { signal, resets }) {
@@ -95,7 +102,9 @@ export class UnfinishedRestores {
 
   /**
    * Runs a snapshot with a signal that a restore or reset of this tab aborts, too.
-   * @template T @param {(signal: AbortSignal) => Promise<T>} snapshot @param {AbortSignal} [signal]
+   * @template T
+   * @param {(signal: AbortSignal) => Promise<T>} snapshot
+   * @param {AbortSignal} [signal]
    */
   async undisturbed(snapshot, signal) {
     signal?.throwIfAborted()
@@ -117,7 +126,9 @@ export class UnfinishedRestores {
 
   /**
    * Runs `work` with its plan on record. If `work` fails, it has undone its changes, or its error is `leftOver`.
-   * @template T @param {Admin} admin @param {() => Promise<Step[]>} plan
+   * @template T
+   * @param {Admin} admin
+   * @param {() => Promise<Step[]>} plan
    * @param {(commit: () => Promise<void>) => Promise<T>} work calls `commit` as its last step
    */
   async recorded(admin, plan, work) {
@@ -150,7 +161,11 @@ export class UnfinishedRestores {
     }
   }
 
-  /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
+  /**
+   * @template T
+   * @param {() => Promise<T>} work
+   * @returns {Promise<T>}
+   */
   #inTurn(work, signal = this.#cluster.closed) {
     if (this.#isShared) return navigator.locks.request(this.#lock, { signal }, work)
     const turn = this.#last.then(work)
@@ -161,7 +176,11 @@ export class UnfinishedRestores {
     return turn
   }
 
-  /** Never rejects. @param {boolean} isRecent see `#undo` @param {() => void} [begins] */
+  /**
+   * Never rejects.
+   * @param {boolean} isRecent see `#undo`
+   * @param {() => void} [begins]
+   */
   async #undoInTurn(isRecent, begins) {
     const name = `tabmq: a restore into the cluster '${this.#cluster.name}' was interrupted`
     try {
@@ -200,7 +219,11 @@ export class UnfinishedRestores {
     }
   }
 
-  /** The steps to undo. Null if the topic is a program's own. @param {Admin} admin @returns {Promise<Step[] | null>} */
+  /**
+   * The steps to undo. Null if the topic is a program's own.
+   * @param {Admin} admin
+   * @returns {Promise<Step[] | null>}
+   */
   async #read(admin) {
     // Unlike a fetch, this waits until a new leader knows its high watermark.
     await admin.fetchTopicOffsets(RESTORE_TOPIC)
@@ -209,11 +232,16 @@ export class UnfinishedRestores {
     )
     const records = logs.flatMap(([, bytes]) => decodeBatches(bytes)).flatMap(({ messages }) => messages)
     if (records.some(({ key }) => key?.text() !== KEY)) return null
-    /** @type {Step[]} */ const steps = records.map(({ value }) => JSON.parse(String(value?.text())))
+    /** @type {Step[]} */
+    const steps = records.map(({ value }) => JSON.parse(String(value?.text())))
     return steps.some((step) => 'done' in step) ? [] : steps
   }
 
-  /** Resolves when the running brokers know of it. @param {Admin} admin @param {string[]} topics */
+  /**
+   * Resolves when the running brokers know of it.
+   * @param {Admin} admin
+   * @param {string[]} topics
+   */
   async #delete(admin, topics) {
     if (topics.length === 0) return
     await admin.deleteTopics({ topics })
@@ -232,7 +260,12 @@ export class UnfinishedRestores {
 
 const disturbed = () => new KafkaJSError('A restore is under way, or a reset. Take the snapshot when it has ended.')
 
-/** True if the topic has a record with a later timestamp. @param {Admin} admin @param {string} topic @param {number} timestamp */
+/**
+ * True if the topic has a record with a later timestamp.
+ * @param {Admin} admin
+ * @param {string} topic
+ * @param {number} timestamp
+ */
 async function hasLater(admin, topic, timestamp) {
   // In this order, because the last records of the restore may still be on their way.
   const ends = new Map((await admin.fetchTopicOffsets(topic)).map(({ partition, high }) => [partition, Number(high)]))
@@ -240,7 +273,12 @@ async function hasLater(admin, topic, timestamp) {
   return found.some(({ partition, offset }) => Number(offset) < Number(ends.get(partition)))
 }
 
-/** A group stays if it has members, or offsets in other topics. @param {Admin} admin @param {Step[]} steps @param {Set<string>} deleted topics */
+/**
+ * A group stays if it has members, or offsets in other topics.
+ * @param {Admin} admin
+ * @param {Step[]} steps
+ * @param {Set<string>} deleted topics
+ */
 async function undoGroups(admin, steps, deleted) {
   const groups = steps.flatMap((step) => ('group' in step ? step : []))
   if (groups.length === 0) return

@@ -17,22 +17,48 @@ const SIGNAL = {
 }
 
 export class Attempt {
-  /** Of its delivery. 0 once the job is lost, because the next server may give that tag to another job. */ tag
+  /** Of its delivery. 0 once the job is lost, because the next server may give that tag to another job. */
+  tag
   isCancelled = false
-  /** Its outcome is being reported. */ isOver = false
-  /** Resolves when the next server has answered whether the worker may keep the job. @type {Promise<void> | undefined} */
+  /** Its outcome is being reported. */
+  isOver = false
+
+  /**
+   * Resolves when the next server has answered whether the worker may keep the job.
+   * @type {Promise<void> | undefined}
+   */
   claim
-  /** Ends it, if its handler ignores an abort. @type {ReturnType<typeof setTimeout> | undefined} */ overrun
-  /** @type {(() => void) | undefined} */ #progressed
+
+  /**
+   * Ends it, if its handler ignores an abort.
+   * @type {ReturnType<typeof setTimeout> | undefined}
+   */
+  overrun
+
+  /** @type {(() => void) | undefined} */
+  #progressed
   #stopTimers = () => {}
-  /** Made on demand, because that costs as much as all the rest. @type {AbortController | undefined} */ #controller
-  /** @type {Error | undefined} */ #reason
+
+  /**
+   * Made on demand, because that costs as much as all the rest.
+   * @type {AbortController | undefined}
+   */
+  #controller
+
+  /** @type {Error | undefined} */
+  #reason
   #report
   #reportedAt = -Infinity
-  /** @type {number | undefined} */ #unreported
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {number | undefined} */
+  #unreported
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
 
-  /** @param {import('./frames.js').Delivery} delivery @param {number | undefined} resets at its start @param {(progress: number) => void} report */
+  /**
+   * @param {import('./frames.js').Delivery} delivery
+   * @param {number | undefined} resets at its start
+   * @param {(progress: number) => void} report
+   */
   constructor({ id, added, tag }, resets, report) {
     this.id = id
     this.added = added
@@ -86,11 +112,15 @@ export class Attempt {
 
   /**
    * Rejects if the handler takes too long, in all or between two reports of progress.
-   * @template T @param {Promise<T>} handling @param {{ timeout?: number, stallTimeout?: number }} limits @returns {Promise<T>}
+   * @template T
+   * @param {Promise<T>} handling
+   * @param {{ timeout?: number, stallTimeout?: number }} limits
+   * @returns {Promise<T>}
    */
   inTime(handling, { timeout, stallTimeout }) {
     if (!timeout && !stallTimeout) return handling
-    /** @type {(ReturnType<typeof setTimeout> | undefined)[]} */ let [whole, stall] = []
+    /** @type {(ReturnType<typeof setTimeout> | undefined)[]} */
+    let [whole, stall] = []
     this.#stopTimers = () => {
       clearTimeout(whole)
       clearTimeout(stall)

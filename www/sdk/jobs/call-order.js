@@ -1,9 +1,16 @@
 // Calls keep their order, although storing files takes time. Only those for the same job wait for a video.
 
 export class CallOrder {
-  /** Resolves when the earlier calls are with the connection. @type {Promise<unknown>} */
+  /**
+   * Resolves when the earlier calls are with the connection.
+   * @type {Promise<unknown>}
+   */
   #sent = Promise.resolve()
-  /** The same for each job whose calls are overtaken. @type {Map<string | undefined, Promise<unknown>>} */
+
+  /**
+   * The same for each job whose calls are overtaken.
+   * @type {Map<string | undefined, Promise<unknown>>}
+   */
   #slow = new Map()
 
   /**
@@ -30,7 +37,8 @@ export class CallOrder {
   async hold(id, isSlow, work) {
     const earlier = Promise.all([this.#sent, this.#slow.get(id)])
     let letNextGo = () => {}
-    /** @type {Promise<void>} */ const sent = new Promise((resolve) => (letNextGo = resolve))
+    /** @type {Promise<void>} */
+    const sent = new Promise((resolve) => (letNextGo = resolve))
     if (isSlow || this.#slow.has(id)) this.#slow.set(id, sent)
     else this.#sent = sent
     try {

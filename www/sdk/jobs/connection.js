@@ -19,11 +19,31 @@ const OTHER_VERSION = 'another tab has a different version of tabmq'
 
 /** @typedef {import('./frames.js').Request} Request */
 /** @typedef {import('./frames.js').Delivery} Delivery */
-/** What comes before the reply. @typedef {{ jobs: Delivery[], rows: import('./frames.js').Row[], total: number, ids: string[] }} Parts */
-/** `isRepeat`: an earlier connection may have carried it out. @typedef {{ ok: boolean, parts: Parts, isRepeat?: boolean }} Reply */
 /**
- * @typedef {{ request: Request, body?: import('./data.js').Body, sentBytes: number, parts: Parts, isRepeat?: boolean,
- *   isObsolete?: () => boolean, resolve: (reply: Reply) => void, reject: (error: Error) => void }} Call
+ * What comes before the reply.
+ * @typedef {object} Parts
+ * @property {Delivery[]} jobs
+ * @property {import('./frames.js').Row[]} rows
+ * @property {number} total
+ * @property {string[]} ids
+ */
+/**
+ * `isRepeat`: an earlier connection may have carried it out.
+ * @typedef {object} Reply
+ * @property {boolean} ok
+ * @property {Parts} parts
+ * @property {boolean} [isRepeat]
+ */
+/**
+ * @typedef {object} Call
+ * @property {Request} request
+ * @property {import('./data.js').Body} [body]
+ * @property {number} sentBytes
+ * @property {Parts} parts
+ * @property {boolean} [isRepeat]
+ * @property {() => boolean} [isObsolete]
+ * @property {(reply: Reply) => void} resolve
+ * @property {(error: Error) => void} reject
  */
 
 /** @type {Parts} */
@@ -33,26 +53,53 @@ export class Connection {
   #link
   #hello
   #on
-  /** @type {PortStream | undefined} */ #stream
+  /** @type {PortStream | undefined} */
+  #stream
   #isOpen = false
-  /** Why it has ended. @type {string | undefined} */ #ending
-  /** In the order of their numbers. @type {Map<number, Call>} */ #calls = new Map()
+
+  /**
+   * Why it has ended.
+   * @type {string | undefined}
+   */
+  #ending
+
+  /**
+   * In the order of their numbers.
+   * @type {Map<number, Call>}
+   */
+  #calls = new Map()
+
   #lastCall = 0
   #handoverCall = 0
   #lastSent = 0
   #sentBytes = 0
-  /** The stream for which a file is being read. @type {PortStream | undefined} */ #readingFor
+
+  /**
+   * The stream for which a file is being read.
+   * @type {PortStream | undefined}
+   */
+  #readingFor
+
   #silentSeconds = 0
-  /** @type {ReturnType<typeof setInterval> | undefined} */ #watchdog
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #reconnection
-  /** @type {(() => void) | undefined} */ #drained
-  /** The last one heard of, for the next server. @type {{ pause: import('./frames.js').Pause, until: number, resets?: number } | undefined} */
+  /** @type {ReturnType<typeof setInterval> | undefined} */
+  #watchdog
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #reconnection
+  /** @type {(() => void) | undefined} */
+  #drained
+
+  /**
+   * The last one heard of, for the next server.
+   * @type {{ pause: import('./frames.js').Pause, until: number, resets?: number } | undefined}
+   */
   #paused
+
   /**
    * The link's count of resets at the last attempt to connect.
    * @type {number | undefined}
    */
   #resets
+
   #unwatchResets
   #linkClosed = () => this.#end(messageOf(this.#link.closed.reason))
 
@@ -78,8 +125,10 @@ export class Connection {
   }
 
   /**
-   * @param {Request} request @param {import('./data.js').Body} [body]
-   * @param {() => boolean} [isObsolete] asked before each attempt to send it @returns {Promise<Reply>}
+   * @param {Request} request
+   * @param {import('./data.js').Body} [body]
+   * @param {() => boolean} [isObsolete] asked before each attempt to send it
+   * @returns {Promise<Reply>}
    */
   call(request, body, isObsolete) {
     return new Promise((resolve, reject) => {
@@ -96,7 +145,10 @@ export class Connection {
     if (this.#ending) throw this.error(request, this.#ending)
   }
 
-  /** Sends a request that has no reply, if there is a connection. @param {Request} request */
+  /**
+   * Sends a request that has no reply, if there is a connection.
+   * @param {Request} request
+   */
   post(request) {
     if (!this.#isOpen) return
     this.#stream?.write(headOf(request, 0))
@@ -104,7 +156,10 @@ export class Connection {
     if (request.op === 'progress') this.#stream?.flush()
   }
 
-  /** @param {Request} request @param {string} reason */
+  /**
+   * @param {Request} request
+   * @param {string} reason
+   */
   error({ op }, reason) {
     const action = ['add', 'retry', 'remove', 'cancel'].includes(op) ? `${op} a job of` : 'use the jobs'
     const message = `Could not ${action} '${this.#hello().name}': ${reason}`
@@ -127,8 +182,8 @@ export class Connection {
   }
 
   /**
-   * The host keeps the new connection waiting until its server is back. Connecting before the reset is known would tell that
-   * server of the last test's pause.
+   * The host keeps the new connection waiting until its server is back. Connecting before the reset is known would tell
+   * that server of the last test's pause.
    */
   #connectAfterReset() {
     if (this.#stream || this.#ending || this.#resets === this.#link.resets?.()) return
@@ -193,7 +248,10 @@ export class Connection {
     }
   }
 
-  /** @param {Call} call @param {(Uint8Array | Blob)[]} parts */
+  /**
+   * @param {Call} call
+   * @param {(Uint8Array | Blob)[]} parts
+   */
   async #readAndWrite(call, parts) {
     const stream = (this.#readingFor = this.#stream)
     const read = await Promise.all(parts.map(bytesOf)).catch(messageOf)
@@ -204,7 +262,10 @@ export class Connection {
     this.#send()
   }
 
-  /** @param {Call} call @param {Uint8Array[]} parts */
+  /**
+   * @param {Call} call
+   * @param {Uint8Array[]} parts
+   */
   #write(call, parts) {
     const { request, body } = call
     call.sentBytes = CALL_BYTES + (request.note?.length ?? 0) + (body?.size ?? 0)
@@ -213,7 +274,10 @@ export class Connection {
     for (const part of parts) this.#stream?.write(part)
   }
 
-  /** @param {Call} call @param {boolean | string} result or the reason of a failure */
+  /**
+   * @param {Call} call
+   * @param {boolean | string} result or the reason of a failure
+   */
   #settle({ request, sentBytes, parts, isRepeat, resolve, reject }, result) {
     this.#calls.delete(Number(request.call))
     this.#sentBytes -= sentBytes
@@ -273,7 +337,10 @@ export class Connection {
   }
 }
 
-/** @param {Uint8Array | Blob} part @returns {part is Uint8Array} */
+/**
+ * @param {Uint8Array | Blob} part
+ * @returns {part is Uint8Array}
+ */
 const isBytes = (part) => ArrayBuffer.isView(part)
 
 /** @param {Uint8Array | Blob} part */

@@ -1,5 +1,6 @@
 // A job's data as the body of a message. Plain JSON stays JSON. Otherwise the body has a line of JSON with `null` for
-// each attachment, a line that lists the attachments, and their bytes. Files come last, and may be stored apart (files.js).
+// each attachment, a line that lists the attachments, and their bytes. Files come last, and may be stored apart
+// (files.js).
 import { TabmqOptionError, asBytes, tagOf } from '../base/index.js'
 
 const WITH_ATTACHMENTS = 'application/vnd.tabmq.job'
@@ -11,16 +12,35 @@ const DEPTH_MAX = 100
 const NEWLINE = 10
 const VIEW = /^((Big)?(Int|Uint|Float)\d+(Clamped)?Array|DataView)$/
 
-/** @typedef {{ path: string[], kind: string, size: number, type?: string, name?: string, lastModified?: number }} Attachment */
-/** @typedef {{ parts: (Uint8Array | Blob)[], size: number }} Body */
-/** The files, and the body without them. @typedef {{ body: Body, blobs: Blob[] }} Apart */
+/**
+ * @typedef {object} Attachment
+ * @property {string[]} path
+ * @property {string} kind
+ * @property {number} size
+ * @property {string} [type]
+ * @property {string} [name]
+ * @property {number} [lastModified]
+ */
+/**
+ * @typedef {object} Body
+ * @property {(Uint8Array | Blob)[]} parts
+ * @property {number} size
+ */
+/**
+ * The files, and the body without them.
+ * @typedef {object} Apart
+ * @property {Body} body
+ * @property {Blob[]} blobs
+ */
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /**
  * Copies bytes, because the caller may change them. Blobs are read later.
- * @param {unknown} data @param {boolean} storesFiles @returns {Body & { contentType: string, apart?: Apart }}
+ * @param {unknown} data
+ * @param {boolean} storesFiles
+ * @returns {Body & { contentType: string, apart?: Apart }}
  */
 export function encode(data, storesFiles) {
   if (data === undefined) throw new TabmqOptionError('data', 'is missing')
@@ -45,14 +65,24 @@ export function encode(data, storesFiles) {
   }
 }
 
-/** The JSON of a value, and its attachments. @param {unknown} root @param {string} name of it, for errors */
+/**
+ * The JSON of a value, and its attachments.
+ * @param {unknown} root
+ * @param {string} name of it, for errors
+ */
 export function split(root, name) {
-  /** @type {[Attachment, Uint8Array][]} */ const views = []
-  /** @type {[Attachment, Blob][]} */ const files = []
-  /** @type {string[]} */ const path = []
+  /** @type {[Attachment, Uint8Array][]} */
+  const views = []
+  /** @type {[Attachment, Blob][]} */
+  const files = []
+  /** @type {string[]} */
+  const path = []
   const refuse = (/** @type {string} */ why) => new TabmqOptionError([name, ...path.slice(0, 10)].join('.'), why)
 
-  /** @param {unknown} value @returns {unknown} */
+  /**
+   * @param {unknown} value
+   * @returns {unknown}
+   */
   function plain(value) {
     if (value == null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value
     const [kind, bytes] = [tagOf(value), asBytes(value)]
@@ -75,7 +105,10 @@ export function split(root, name) {
     )
   }
 
-  /** @param {string} key @param {unknown} value */
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   */
   function below(key, value) {
     path.push(key)
     const result = plain(value)
@@ -88,7 +121,10 @@ export function split(root, name) {
 
 /**
  * Throws if the message is no job.
- * @param {string} contentType @param {Uint8Array} body @param {Blob} [files] if they are stored apart @returns {unknown}
+ * @param {string} contentType
+ * @param {Uint8Array} body
+ * @param {Blob} [files] if they are stored apart
+ * @returns {unknown}
  */
 export function decode(contentType, body, files) {
   if (contentType !== WITH_ATTACHMENTS) return JSON.parse(decoder.decode(body))
@@ -114,7 +150,10 @@ export function decode(contentType, body, files) {
   return root.data
 }
 
-/** @param {Attachment} attachment @param {Uint8Array | Blob} bytes */
+/**
+ * @param {Attachment} attachment
+ * @param {Uint8Array | Blob} bytes
+ */
 function revived({ kind, type, name = '', lastModified }, bytes) {
   const parts = [/** @type {BlobPart} */ (bytes)]
   // In Bun, a File has the tag of a Blob.

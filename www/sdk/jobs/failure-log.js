@@ -7,7 +7,8 @@ export class FailureLog {
   #name
   #count = 0
   #lastMessage = ''
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
 
   /** @param {string} name of the jobs */
   constructor(name) {

@@ -6,10 +6,22 @@ import { fieldsOf } from './frames.js'
 const TEXT_LENGTH_MAX = 4000
 const CAUSES_MAX = 3
 
-/** `waitMs`: what the server has asked for. @typedef {{ error: unknown, isAnswer?: boolean, status?: number, waitMs?: number }} Failure */
+/**
+ * `waitMs`: what the server has asked for.
+ * @typedef {object} Failure
+ * @property {unknown} error
+ * @property {boolean} [isAnswer]
+ * @property {number} [status]
+ * @property {number} [waitMs]
+ */
 /** @typedef {Failure | { result: unknown }} Outcome */
 
-/** By the outbox's rules. @param {() => unknown} run @param {AbortSignal} signal @returns {Promise<Outcome>} */
+/**
+ * By the outbox's rules.
+ * @param {() => unknown} run
+ * @param {AbortSignal} signal
+ * @returns {Promise<Outcome>}
+ */
 export async function strictOutcome(run, signal) {
   let result
   const failure = await failureOf(async () => (result = await run()), signal, 'The handler').catch(thrown)
@@ -20,7 +32,11 @@ export async function strictOutcome(run, signal) {
   return isOwn ? { ...failure, error: new Error(messageOf(error)) } : failure
 }
 
-/** Only a Response with an error status fails. @param {() => unknown} run @returns {Promise<Outcome>} */
+/**
+ * Only a Response with an error status fails.
+ * @param {() => unknown} run
+ * @returns {Promise<Outcome>}
+ */
 export async function plainOutcome(run) {
   try {
     const result = await run()
@@ -41,7 +57,11 @@ function thrown(error) {
   return { error: readable, isAnswer: response.status > 0, status: response.status || undefined, waitMs }
 }
 
-/** A failure for a result that is a response with one of these statuses. @param {Outcome} outcome @param {number[]} statuses */
+/**
+ * A failure for a result that is a response with one of these statuses.
+ * @param {Outcome} outcome
+ * @param {number[]} statuses
+ */
 export function refusedIf(outcome, statuses) {
   if (statuses.length === 0 || 'error' in outcome) return outcome
   const status = safely(() => HttpResponse.of(outcome.result)?.status)
@@ -51,13 +71,20 @@ export function refusedIf(outcome, statuses) {
 /** @param {unknown} error */
 export const isFinal = (error) => Boolean(safely(() => isRejection(error)))
 
-/** @param {Failure} failure @param {number} attempts */
+/**
+ * @param {Failure} failure
+ * @param {number} attempts
+ */
 export function failureNote({ error, status }, attempts) {
   const stack = textOf(error, 'stack').slice(0, TEXT_LENGTH_MAX)
   return { attempts, stack, status, ...described(error, CAUSES_MAX) }
 }
 
-/** @param {unknown} error @param {number} causes @returns {{ name: string, message: string, cause?: object }} */
+/**
+ * @param {unknown} error
+ * @param {number} causes
+ * @returns {{ name: string, message: string, cause?: object }}
+ */
 function described(error, causes) {
   const [name, message] = [textOf(error, 'name') || 'Error', messageOf(error)].map((it) => it.slice(0, TEXT_LENGTH_MAX))
   const cause = causes > 0 ? safely(() => Object(error).cause) : undefined
@@ -70,19 +97,33 @@ export const attemptsIn = (note) => Number(note && fieldsOf(note).attempts) || 0
 /** @param {string | null} note */
 export const errorIn = (note) => revived(fieldsOf(note), CAUSES_MAX)
 
-/** @param {Record<string, unknown>} fields @param {number} causes @returns {Error} */
+/**
+ * @param {Record<string, unknown>} fields
+ * @param {number} causes
+ * @returns {Error}
+ */
 function revived({ name = 'Error', message = 'The job has become a dead letter', stack, status, cause }, causes) {
   const error = new Error(messageOf(message), cause && causes > 0 ? { cause: revived(Object(cause), causes - 1) } : {})
   return Object.assign(error, { name, stack: stack || `${messageOf(name)}: ${error.message}` }, status && { status })
 }
 
-/** @param {unknown} error @param {string} key */
+/**
+ * @param {unknown} error
+ * @param {string} key
+ */
 const textOf = (error, key) => safely(() => String(Object(error)[key] ?? '')) ?? ''
 
-/** @param {unknown} error @param {Function} Class */
+/**
+ * @param {unknown} error
+ * @param {Function} Class
+ */
 const isInstance = (error, Class) => safely(() => error instanceof Class)
 
-/** A handler may throw anything, even a value whose getters throw. @template T @param {() => T} look */
+/**
+ * A handler may throw anything, even a value whose getters throw.
+ * @template T
+ * @param {() => T} look
+ */
 function safely(look) {
   try {
     return look()

@@ -15,11 +15,23 @@ export class Files {
   #stored
   #name
   #connection
-  /** @type {Map<string, Promise<unknown>>} */ #lanes = new Map()
-  /** The keys that the next collection looks at begin with these. @type {string[][]} */ #due = []
-  /** Resolves when no collection is due or under way. */ collected = Promise.resolve()
+  /** @type {Map<string, Promise<unknown>>} */
+  #lanes = new Map()
 
-  /** @param {import('../messages.js').JobsLink} link on IndexedDB @param {string} name of the jobs @param {Connection} connection */
+  /**
+   * The keys that the next collection looks at begin with these.
+   * @type {string[][]}
+   */
+  #due = []
+
+  /** Resolves when no collection is due or under way. */
+  collected = Promise.resolve()
+
+  /**
+   * @param {import('../messages.js').JobsLink} link on IndexedDB
+   * @param {string} name of the jobs
+   * @param {Connection} connection
+   */
   constructor(link, name, connection) {
     this.#link = link
     this.#stored = new JobFiles(String(link.storedAs))
@@ -28,8 +40,10 @@ export class Files {
   }
 
   /**
-   * Begins to read new files for their token, so that this overlaps with storing earlier ones. Large files wait for their turn.
-   * @param {Blob} files @param {() => void} checkOpen
+   * Begins to read new files for their token, so that this overlaps with storing earlier ones. Large files wait for
+   * their turn.
+   * @param {Blob} files
+   * @param {() => void} checkOpen
    */
   prepare(files, checkOpen) {
     const read = () => tokenOf(randomText(), files, checkOpen)
@@ -39,7 +53,8 @@ export class Files {
 
   /**
    * Stores a new job's files, and then lets `add` send it. If they can't be stored, `add` gets the error instead.
-   * @param {string} id @param {ReturnType<Files['prepare']>} prepared
+   * @param {string} id
+   * @param {ReturnType<Files['prepare']>} prepared
    * @param {(stored: { token: string } | { error: Error }) => Promise<import('./connection.js').Reply>} add
    */
   add(id, { files, checkOpen, token: readToken }, add) {
@@ -65,7 +80,12 @@ export class Files {
     })
   }
 
-  /** One at a time, so that a read of another job waits behind few pieces. @template T @param {string} lane @param {() => Promise<T>} work */
+  /**
+   * One at a time, so that a read of another job waits behind few pieces.
+   * @template T
+   * @param {string} lane
+   * @param {() => Promise<T>} work
+   */
   #inLane(lane, work) {
     const working = Promise.resolve(this.#lanes.get(lane)).then(work)
     this.#lanes.set(
@@ -77,24 +97,34 @@ export class Files {
 
   /**
    * The files of a job that is to run. An upload of a lost file would only report a network error.
-   * @param {import('./frames.js').Delivery} job @param {() => void} checkGoesOn
+   * @param {import('./frames.js').Delivery} job
+   * @param {() => void} checkGoesOn
    */
   async checked(job, checkGoesOn) {
     const [blob] = await this.get([job])
     return lasting(await checkFiles(blob, String(job.files), checkGoesOn))
   }
 
-  /** False if no job with this id can have files. @param {string} id */
+  /**
+   * False if no job with this id can have files.
+   * @param {string} id
+   */
   async has(id) {
     return (await this.#stored.keys([[this.#name, id]]).catch(() => [])).length > 0
   }
 
-  /** The files of each job, unread, as one Blob. @param {import('./frames.js').Delivery[]} jobs */
+  /**
+   * The files of each job, unread, as one Blob.
+   * @param {import('./frames.js').Delivery[]} jobs
+   */
   async get(jobs) {
     return jobs.length > 0 ? this.#stored.get(jobs.map(({ id, files }) => [this.#name, id, String(files)])) : []
   }
 
-  /** The ids that no job has. @param {string[]} ids */
+  /**
+   * The ids that no job has.
+   * @param {string[]} ids
+   */
   async unused(ids) {
     const unused = new Set()
     for (let at = 0; at < ids.length; at += PAGE_COUNT) {
@@ -104,7 +134,10 @@ export class Files {
     return unused
   }
 
-  /** Deletes the files of this job if it has ended, or of all that have. What fails is left to the next connection. @param {string} [id] */
+  /**
+   * Deletes the files of this job if it has ended, or of all that have. What fails is left to the next connection.
+   * @param {string} [id]
+   */
   collect(id) {
     if (this.#due.push(id === undefined ? [this.#name] : [this.#name, id]) > 1) return this.collected
     const collect = async () => {
@@ -116,7 +149,10 @@ export class Files {
   }
 }
 
-/** A program may keep a file after its job. Only Chromium can read a Blob whose row is deleted, so others get a copy. @param {Blob} blob */
+/**
+ * A program may keep a file after its job. Only Chromium can read a Blob whose row is deleted, so others get a copy.
+ * @param {Blob} blob
+ */
 export async function lasting(blob) {
   return isChromium || blob.size > BYTES_MAX
     ? blob

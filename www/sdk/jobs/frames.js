@@ -3,13 +3,49 @@
 const LENGTHS_BYTES = 8
 
 /**
- * @typedef {{ op: string, call?: number, version?: number, name?: string, id?: string, ids?: string[], tag?: number,
- *   added?: number, state?: number, known?: number[], count?: number, delay?: number, note?: string, contentType?: string,
- *   files?: string, hasPieces?: boolean, isRepeat?: boolean, listens?: boolean, isQuiet?: boolean, status?: number,
- *   backoff?: number, pause?: Pause }} Request
- * @typedef {{ revision: number, isManual: boolean, status: number | null, leftMs: number }} Pause
- * @typedef {{ type: 'job', call: number, id: string, tag: number, added: number, contentType: string, files?: string,
- *   options: string | null, failure: string | null, interruptions: number, body: Uint8Array }} Delivery
+ * @typedef {object} Request
+ * @property {string} op
+ * @property {number} [call]
+ * @property {number} [version]
+ * @property {string} [name]
+ * @property {string} [id]
+ * @property {string[]} [ids]
+ * @property {number} [tag]
+ * @property {number} [added]
+ * @property {number} [state]
+ * @property {number[]} [known]
+ * @property {number} [count]
+ * @property {number} [delay]
+ * @property {string} [note]
+ * @property {string} [contentType]
+ * @property {string} [files]
+ * @property {boolean} [hasPieces]
+ * @property {boolean} [isRepeat]
+ * @property {boolean} [listens]
+ * @property {boolean} [isQuiet]
+ * @property {number} [status]
+ * @property {number} [backoff]
+ * @property {Pause} [pause]
+ *
+ * @typedef {object} Pause
+ * @property {number} revision
+ * @property {boolean} isManual
+ * @property {number | null} status
+ * @property {number} leftMs
+ *
+ * @typedef {object} Delivery
+ * @property {'job'} type
+ * @property {number} call
+ * @property {string} id
+ * @property {number} tag
+ * @property {number} added
+ * @property {string} contentType
+ * @property {string} [files]
+ * @property {string | null} options
+ * @property {string | null} failure
+ * @property {number} interruptions
+ * @property {Uint8Array} body
+ *
  * @typedef {[added: number, message: number, state: number, progress: string]} Row
  * @typedef {Delivery | { type: 'counts', counts: number[] } | { type: 'cancelled', tag: number }
  *   | { type: 'claimed', added: number, tag: number } | { type: 'kept', id: string } | ({ type: 'pause' } & Pause)
@@ -24,7 +60,11 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 let scratch = new Uint8Array(1024)
 
-/** A frame without its body. The next call overwrites it. @param {Request} request @param {number} bodyBytes */
+/**
+ * A frame without its body. The next call overwrites it.
+ * @param {Request} request
+ * @param {number} bodyBytes
+ */
 export function headOf(request, bodyBytes) {
   const json = JSON.stringify(request)
   if (scratch.length < LENGTHS_BYTES + 3 * json.length) scratch = new Uint8Array(LENGTHS_BYTES + 3 * json.length)
@@ -35,9 +75,14 @@ export function headOf(request, bodyBytes) {
   return scratch.subarray(0, LENGTHS_BYTES + written)
 }
 
-/** Cuts a stream of bytes into frames. @param {(response: Response) => void} take @returns {(chunk: ArrayBuffer) => void} */
+/**
+ * Cuts a stream of bytes into frames.
+ * @param {(response: Response) => void} take
+ * @returns {(chunk: ArrayBuffer) => void}
+ */
 export function frameReader(take) {
-  /** @type {Uint8Array[]} */ let chunks = []
+  /** @type {Uint8Array[]} */
+  let chunks = []
   let [size, needed] = [0, LENGTHS_BYTES]
   return (chunk) => {
     chunks.push(new Uint8Array(chunk))
@@ -59,7 +104,11 @@ export function frameReader(take) {
   }
 }
 
-/** The fields of a header that should be JSON, but may be from any client. @param {string | null} note @returns {Record<string, unknown>} */
+/**
+ * The fields of a header that should be JSON, but may be from any client.
+ * @param {string | null} note
+ * @returns {Record<string, unknown>}
+ */
 export function fieldsOf(note) {
   try {
     return Object(JSON.parse(note ?? '{}'))

@@ -1,5 +1,5 @@
-// When the queue server moves to another tab, the next one must learn of pauses and running jobs before a worker takes a job.
-// Whoever has something to tell it holds a Web Lock until then.
+// When the queue server moves to another tab, the next one must learn of pauses and running jobs before a worker takes
+// a job. Whoever has something to tell it holds a Web Lock until then.
 
 /** The longest wait, in ms. The lock's holder may be frozen. */
 const WAIT_MS = 5000

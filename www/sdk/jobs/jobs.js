@@ -18,7 +18,10 @@ const PAGE_COUNT = 200
 const EVENTS = ['done', 'failed', 'progress']
 const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
-/** What each call takes and gives is declared there. @typedef {import('../jobs.js').Jobs} Api */
+/**
+ * What each call takes and gives is declared there.
+ * @typedef {import('../jobs.js').Jobs} Api
+ */
 /** @typedef {import('../messages.js').JobsLink} Link */
 /** @typedef {import('./frames.js').Request} Request */
 /** @typedef {ReturnType<Api['getSnapshot']>} Counts */
@@ -30,15 +33,29 @@ export class Jobs {
   #connection
   #files
   #counts = new Store(/** @type {Counts} */ ({ ...NONE }))
-  /** @type {Set<JobWorker>} */ #workers = new Set()
-  /** Those that have listeners. @type {Set<LiveList>} */ #lists = new Set()
-  /** @type {Set<{ name: string, listener: Function }>} */ #listeners = new Set()
+  /** @type {Set<JobWorker>} */
+  #workers = new Set()
+
+  /**
+   * Those that have listeners.
+   * @type {Set<LiveList>}
+   */
+  #lists = new Set()
+
+  /** @type {Set<{ name: string, listener: Function }>} */
+  #listeners = new Set()
   #order = new CallOrder()
-  /** The last `add` under way for each id that the program has chosen. @type {Map<string, Request>} */ #adding =
-    new Map()
+
+  /**
+   * The last `add` under way for each id that the program has chosen.
+   * @type {Map<string, Request>}
+   */
+  #adding = new Map()
+
   #idPrefix = randomText()
   #lastId = 0
-  /** @type {Promise<void> | undefined} */ #closing
+  /** @type {Promise<void> | undefined} */
+  #closing
   #unlisten
   getSnapshot = this.#counts.getSnapshot
   /** @param {(counts: Counts) => void} listener */
@@ -48,7 +65,9 @@ export class Jobs {
   }
 
   /**
-   * @param {unknown} source @param {unknown} name @param {unknown} given
+   * @param {unknown} source
+   * @param {unknown} name
+   * @param {unknown} given
    * @param {(cluster: unknown) => Promise<unknown>} openQueues
    */
   static async open(source, name, given, openQueues) {
@@ -73,7 +92,11 @@ export class Jobs {
     return jobs
   }
 
-  /** @param {Link} link @param {string} name @param {import('./options.js').Defaults & { signal?: AbortSignal }} options */
+  /**
+   * @param {Link} link
+   * @param {string} name
+   * @param {import('./options.js').Defaults & { signal?: AbortSignal }} options
+   */
   constructor(link, name, { signal, ...defaults }) {
     this.name = name
     this.#link = link
@@ -113,7 +136,10 @@ export class Jobs {
     return id
   }
 
-  /** @param {Parameters<Api['work']>[0]} handler @param {unknown} [given] */
+  /**
+   * @param {Parameters<Api['work']>[0]} handler
+   * @param {unknown} [given]
+   */
   work(handler, given = {}) {
     const options = checked(this.#link, () => {
       if (typeof handler !== 'function') throw new TabmqOptionError('handler', 'must be a function')
@@ -151,7 +177,10 @@ export class Jobs {
     return list
   }
 
-  /** @param {string} name @param {(event: never) => void} listener */
+  /**
+   * @param {string} name
+   * @param {(event: never) => void} listener
+   */
   on(name, listener) {
     checked(this.#link, () => {
       if (!EVENTS.includes(name)) throw new TabmqOptionError('name', "must be 'failed', 'done' or 'progress'")
@@ -242,7 +271,12 @@ export class Jobs {
     return this.#lists.size + this.#listeners.size > 0
   }
 
-  /** @template T @param {Set<T>} set @param {T} item @param {boolean} isIn */
+  /**
+   * @template T
+   * @param {Set<T>} set
+   * @param {T} item
+   * @param {boolean} isIn
+   */
   #toggle(set, item, isIn) {
     if (isIn) this.#warnIfClosed()
     set[isIn ? 'add' : 'delete'](item)
@@ -279,24 +313,38 @@ export class Jobs {
     for (const list of this.#lists) list.refresh()
   }
 
-  /** @param {typeof NONE} counts @param {Counts['paused']} [paused] */
+  /**
+   * @param {typeof NONE} counts
+   * @param {Counts['paused']} [paused]
+   */
   #setCounts({ waiting, delayed, active, failed }, paused) {
     const counts = { waiting, delayed, active, failed, ...(paused && { paused }) }
     if (JSON.stringify(counts) !== JSON.stringify(this.getSnapshot())) this.#counts.replace(counts)
   }
 
-  /** An error of one listener stops neither the others nor the connection. @param {string} name @param {object} event */
+  /**
+   * An error of one listener stops neither the others nor the connection.
+   * @param {string} name
+   * @param {object} event
+   */
   #emit(name, event) {
     for (const one of this.#listeners)
       if (one.name === name) queueMicrotask(() => this.#listeners.has(one) && one.listener(event))
   }
 
-  /** @param {Request} request @param {import('./data.js').Body} [body] */
+  /**
+   * @param {Request} request
+   * @param {import('./data.js').Body} [body]
+   */
   #call(request, body) {
     return this.#order.next(request.id, () => this.#connection.call(request, body))
   }
 
-  /** @param {Request & { id: string }} request @param {import('./data.js').Body} whole @param {import('./data.js').Apart} apart */
+  /**
+   * @param {Request & { id: string }} request
+   * @param {import('./data.js').Body} whole
+   * @param {import('./data.js').Apart} apart
+   */
   async #addWithFiles(request, whole, { body, blobs }) {
     const [{ id }, connection] = [request, this.#connection]
     const files = /** @type {Files} */ (this.#files)
@@ -323,7 +371,10 @@ export class Jobs {
     })
   }
 
-  /** @param {'retry' | 'remove' | 'cancel'} op @param {string} id */
+  /**
+   * @param {'retry' | 'remove' | 'cancel'} op
+   * @param {string} id
+   */
   async #change(op, id) {
     checked(this.#link, () => {
       if (id === undefined || !ID.check(id)) throw new TabmqOptionError('id', "must be a job's id")
@@ -338,7 +389,10 @@ export class Jobs {
   }
 }
 
-/** @param {import('./frames.js').Pause} pause @returns {Counts['paused']} */
+/**
+ * @param {import('./frames.js').Pause} pause
+ * @returns {Counts['paused']}
+ */
 function pausedBy({ isManual, status, leftMs }) {
   if (isManual) return { reason: 'manual' }
   return status === null ? undefined : { reason: 'status', status, until: Date.now() + leftMs }

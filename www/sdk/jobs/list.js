@@ -15,14 +15,27 @@ const PAUSE_MS = 50
 /** @typedef {import('../jobs.js').ListedJob} ListedJob */
 /** @typedef {import('./frames.js').Delivery} Delivery */
 /** @typedef {import('./files.js').Files | undefined} Files */
-/** @typedef {{ state?: ListedJob['state'], limit?: number }} Which */
+/**
+ * @typedef {object} Which
+ * @property {ListedJob['state']} [state]
+ * @property {number} [limit]
+ */
 /** @typedef {(request: import('./frames.js').Request) => Promise<import('./connection.js').Reply>} Call */
-/** @typedef {{ data: unknown, lost?: Error }} Content */
-/** `added` stays the same when a job moves, and `message` does not. @typedef {Content & { added: number, message: number, job: ListedJob }} Row */
+/**
+ * @typedef {object} Content
+ * @property {unknown} data
+ * @property {Error} [lost]
+ */
+/**
+ * `added` stays the same when a job moves, and `message` does not.
+ * @typedef {Content & { added: number, message: number, job: ListedJob }} Row
+ */
 
 /**
  * The data of these jobs, without reading their files. Those that have ended meanwhile are left out.
- * @param {Delivery[]} jobs @param {Files} files @param {boolean} [mustLast] the files outlast their jobs
+ * @param {Delivery[]} jobs
+ * @param {Files} files
+ * @param {boolean} [mustLast] the files outlast their jobs
  * @returns {Promise<Map<Delivery, Content>>}
  */
 export async function contentsOf(jobs, files, mustLast = false) {
@@ -31,7 +44,10 @@ export async function contentsOf(jobs, files, mustLast = false) {
   if (mustLast) for (const [at, blob] of found.entries()) found[at] = blob && (await lasting(blob))
   const blobs = new Map(filed.map((job, at) => [job, found[at]]))
   const ended = await files?.unused(filed.filter((job) => !blobs.get(job)).map(({ id }) => id))
-  /** @param {Delivery} job @returns {Content} */
+  /**
+   * @param {Delivery} job
+   * @returns {Content}
+   */
   const contentOf = (job) => {
     const isLost = Boolean(job.files) && !blobs.get(job)
     try {
@@ -46,11 +62,15 @@ export async function contentsOf(jobs, files, mustLast = false) {
 
 /**
  * The server sends only the jobs that `earlier` lacks. What has not changed stays the same object.
- * @param {Call} call @param {Files} files @param {Which} which @param {Row[]} earlier
+ * @param {Call} call
+ * @param {Files} files
+ * @param {Which} which
+ * @param {Row[]} earlier
  */
 export async function loadRows(call, files, { state, limit = Infinity }, earlier = []) {
   const byAdded = new Map(earlier.map((row) => [row.added, row]))
-  /** @type {Row[]} */ const all = []
+  /** @type {Row[]} */
+  const all = []
   // Jobs may be added faster than they are listed.
   for (let [after, left] = [0, limit]; left > 0;) {
     const count = Math.min(left, PAGE_COUNT)
@@ -82,11 +102,19 @@ export async function loadRows(call, files, { state, limit = Infinity }, earlier
   return all
 }
 
-/** @param {Row} row @param {Pick<ListedJob, 'state' | 'progress'>} facts */
+/**
+ * @param {Row} row
+ * @param {Pick<ListedJob, 'state' | 'progress'>} facts
+ */
 const updated = (row, facts) =>
   row.job.state === facts.state && row.job.progress === facts.progress ? row : { ...row, job: { ...row.job, ...facts } }
 
-/** @param {Delivery} delivery @param {Content} content @param {Pick<ListedJob, 'state' | 'progress'>} facts @returns {ListedJob} */
+/**
+ * @param {Delivery} delivery
+ * @param {Content} content
+ * @param {Pick<ListedJob, 'state' | 'progress'>} facts
+ * @returns {ListedJob}
+ */
 function jobOf({ id, failure }, { data, lost }, { state, progress }) {
   const error = lost ?? (failure || state === 'failed' ? errorIn(failure) : undefined)
   return { id, state, data, attempts: attemptsIn(failure), progress, ...(error && { error }) }
@@ -95,7 +123,8 @@ function jobOf({ id, failure }, { data, lost }, { state, progress }) {
 /** It loads only while it has listeners. */
 export class LiveList {
   #store = new Store(/** @type {ListedJob[]} */ ([]))
-  /** @type {Row[]} */ #rows = []
+  /** @type {Row[]} */
+  #rows = []
   #load
   #toggled
   #listeners = 0
@@ -103,7 +132,10 @@ export class LiveList {
   #isLoading = false
   getSnapshot = this.#store.getSnapshot
 
-  /** @param {(earlier: Row[]) => Promise<Row[] | undefined>} load @param {(isWatched: boolean) => void} toggled */
+  /**
+   * @param {(earlier: Row[]) => Promise<Row[] | undefined>} load
+   * @param {(isWatched: boolean) => void} toggled
+   */
   constructor(load, toggled) {
     this.#load = load
     this.#toggled = toggled

@@ -33,7 +33,10 @@ export const jobRules = (defaults) => ({
 /** @type {{ note: string | null, options: Defaults }} */
 let last = { note: null, options: DEFAULTS }
 
-/** Throws if they are invalid. Most jobs have those of the one before. @param {string | null} note */
+/**
+ * Throws if they are invalid. Most jobs have those of the one before.
+ * @param {string | null} note
+ */
 export function storedOptions(note) {
   if (note !== last.note) last = { note, options: check(fieldsOf(note), jobRules(DEFAULTS)) }
   return last.options
@@ -68,7 +71,9 @@ export const WORK_RULES = {
 
 /**
  * This bundle has copies of the error classes. A program checks for those of 'tabmq'.
- * @template T @param {import('../messages.js').JobsLink} link @param {() => T} work
+ * @template T
+ * @param {import('../messages.js').JobsLink} link
+ * @param {() => T} work
  */
 export function checked(link, work) {
   try {

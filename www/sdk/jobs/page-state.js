@@ -9,19 +9,28 @@ const LINGER_MS = 1000
 const UNDECIDED_S = 5
 
 export class PageState {
-  /** The page is closing, frozen, or in the back/forward cache. */ isLeaving = false
+  /** The page is closing, frozen, or in the back/forward cache. */
+  isLeaving = false
+
   /**
    * Browsers fail a page's requests before its `pagehide`. `beforeunload` comes earlier, but also if the page stays, as
-   * for a download. So it decides nothing, and only lets a failure wait for this. @type {Promise<void> | undefined}
+   * for a download. So it decides nothing, and only lets a failure wait for this.
+   * @type {Promise<void> | undefined}
    */
   undecided
+
   #lock
   #isBusy = false
-  /** @type {((value?: unknown) => void) | undefined} */ #release
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {((value?: unknown) => void) | undefined} */
+  #release
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
   #listener
 
-  /** @param {string | undefined} cluster its name, if tabs may share it @param {() => void} changed */
+  /**
+   * @param {string | undefined} cluster its name, if tabs may share it
+   * @param {() => void} changed
+   */
   constructor(cluster, changed) {
     this.#lock = cluster && globalThis.document ? busyLockOf(cluster) : undefined
     this.#listener = (/** @type {Event} */ { type }) => {
@@ -33,7 +42,10 @@ export class PageState {
     this.#listen('addEventListener')
   }
 
-  /** While a handler runs, other tabs take this one's silence for computing, and wait longer. @param {boolean} isBusy */
+  /**
+   * While a handler runs, other tabs take this one's silence for computing, and wait longer.
+   * @param {boolean} isBusy
+   */
   setBusy(isBusy) {
     this.#isBusy = isBusy
     if (isBusy) this.#follow()

@@ -18,7 +18,8 @@ const decoder = new TextDecoder()
 /**
  * A handler may return anything, so a result that can't be sent does not fail its job. The note says why it can't.
  * @param {unknown} result
- * @returns {{ body?: Body, note?: string, status?: number, reading?: Promise<Body | undefined> }} `reading`: of a response
+ * @returns {{ body?: Body, note?: string, status?: number, reading?: Promise<Body | undefined> }} `reading`: of a
+ *   response
  */
 export function encodeResult(result) {
   try {
@@ -53,7 +54,10 @@ function encoded(result) {
   throw new Error(`result: has ${bytes.length} bytes, but can have at most ${BYTES_MAX} (1 MiB)`)
 }
 
-/** A parsed body may have a `status`, too. @param {unknown} value */
+/**
+ * A parsed body may have a `status`, too.
+ * @param {unknown} value
+ */
 function responseIn(value) {
   const { headers, getResponseHeader, request } = Object(value)
   return headers?.get || getResponseHeader || request ? HttpResponse.of(value) : null
@@ -73,7 +77,10 @@ async function jsonOf(given, response) {
   return body.length <= BYTES_MAX ? JSON.parse(body) : undefined
 }
 
-/** '' if it is too long or too slow. @param {Response} response */
+/**
+ * '' if it is too long or too slow.
+ * @param {Response} response
+ */
 async function textOf({ body }) {
   const reader = /** @type {ReadableStream<Uint8Array<ArrayBuffer>>} */ (body).getReader()
   const chunks = new TextDecoder()

@@ -34,21 +34,39 @@ export class JobWorker {
   #connection
   #files
   #page
-  /** False until the handover to this server has settled. */ #mayTake = false
-  /** @type {Set<Attempt>} */ #running = new Set()
-  /** The `done` events that wait for a body. @type {Set<Promise<unknown>>} */ #announcing = new Set()
-  /** @type {(() => void) | undefined} */ #idle
-  /** Those that count towards the concurrency, but not towards the server's limit. @type {Set<Attempt>} */
+  /** False until the handover to this server has settled. */
+  #mayTake = false
+  /** @type {Set<Attempt>} */
+  #running = new Set()
+
+  /**
+   * The `done` events that wait for a body.
+   * @type {Set<Promise<unknown>>}
+   */
+  #announcing = new Set()
+
+  /** @type {(() => void) | undefined} */
+  #idle
+
+  /**
+   * Those that count towards the concurrency, but not towards the server's limit.
+   * @type {Set<Attempt>}
+   */
   #strays = new Set()
-  /** @type {Promise<void> | undefined} */ #closing
-  /** @type {Set<string>} */ #warnings = new Set()
+
+  /** @type {Promise<void> | undefined} */
+  #closing
+  /** @type {Set<string>} */
+  #warnings = new Set()
   #unlisten
 
   /**
-   * @param {import('../messages.js').JobsLink} link @param {string} name
+   * @param {import('../messages.js').JobsLink} link
+   * @param {string} name
    * @param {(job: import('../jobs.js').Job) => unknown} handler
    * @param {{ concurrency: number, timeout?: number, stallTimeout?: number, pauseOnStatus: number[],
-   *   waitWhileOffline: boolean, strictResponses: boolean, signal?: AbortSignal }} options @param {() => void} closed
+   *   waitWhileOffline: boolean, strictResponses: boolean, signal?: AbortSignal }} options
+   * @param {() => void} closed
    */
   constructor(link, name, handler, options, closed) {
     this.#link = link
@@ -165,7 +183,10 @@ export class JobWorker {
     this.#abort(attempt, new DOMException('The job was cancelled', 'AbortError'))
   }
 
-  /** @param {Attempt} attempt @param {Error} reason */
+  /**
+   * @param {Attempt} attempt
+   * @param {Error} reason
+   */
   #abort(attempt, reason) {
     if (!this.#running.has(attempt)) return
     attempt.overrun ??= setTimeout(() => {
@@ -179,7 +200,10 @@ export class JobWorker {
     attempt.abort(reason)
   }
 
-  /** Frees its place. @param {Attempt} attempt */
+  /**
+   * Frees its place.
+   * @param {Attempt} attempt
+   */
   #end(attempt) {
     clearTimeout(attempt.overrun)
     this.#running.delete(attempt)
@@ -190,7 +214,9 @@ export class JobWorker {
 
   /**
    * If the server never hears it, the job runs again.
-   * @param {import('./frames.js').Request} request @param {import('./data.js').Body} [body] @param {() => boolean} [isObsolete]
+   * @param {import('./frames.js').Request} request
+   * @param {import('./data.js').Body} [body]
+   * @param {() => boolean} [isObsolete]
    */
   #tell(request, body, isObsolete) {
     return this.#connection.call(request, body, isObsolete).catch(() => null)
@@ -221,7 +247,11 @@ export class JobWorker {
     this.#page.setBusy(true)
   }
 
-  /** A job that has caused a pause also goes behind those that were added during it. @param {Delivery} delivery @param {Attempt} attempt */
+  /**
+   * A job that has caused a pause also goes behind those that were added during it.
+   * @param {Delivery} delivery
+   * @param {Attempt} attempt
+   */
   async #yields({ id, failure }, attempt) {
     const { hasPaused, ...note } = fieldsOf(failure)
     if (!hasPaused) return false
@@ -230,7 +260,10 @@ export class JobWorker {
     return (attempt.isOver = Boolean(reply?.ok))
   }
 
-  /** @param {Delivery} delivery @param {Attempt} attempt */
+  /**
+   * @param {Delivery} delivery
+   * @param {Attempt} attempt
+   */
   async #run(delivery, attempt) {
     const { id, interruptions } = delivery
     const number = 1 + attemptsIn(delivery.failure)
@@ -262,14 +295,21 @@ export class JobWorker {
     await handling
   }
 
-  /** @param {Attempt} attempt @param {import('../jobs.js').Job} job */
+  /**
+   * @param {Attempt} attempt
+   * @param {import('../jobs.js').Job} job
+   */
   #handle(attempt, job) {
     const handler = this.#handler
     const run = () => handler(job)
     return this.#options.strictResponses ? strictOutcome(run, attempt.signal) : plainOutcome(run)
   }
 
-  /** @param {Promise<Outcome>} handling @param {Attempt} attempt @returns {Promise<Outcome>} */
+  /**
+   * @param {Promise<Outcome>} handling
+   * @param {Attempt} attempt
+   * @returns {Promise<Outcome>}
+   */
   #inTime(handling, attempt) {
     return attempt.inTime(handling, this.#options).catch((error) => {
       if (this.#running.has(attempt)) this.#strays.add(attempt)
@@ -279,7 +319,11 @@ export class JobWorker {
     })
   }
 
-  /** @param {Delivery} delivery @param {Attempt} attempt @param {unknown} result */
+  /**
+   * @param {Delivery} delivery
+   * @param {Attempt} attempt
+   * @param {unknown} result
+   */
   async #finish({ id, added, files }, attempt, result) {
     if (!this.#options.strictResponses && tagOf(result) === 'Response' && !this.#warnings.has('doubt'))
       doubtAbout(result).then((doubt) => {
@@ -307,7 +351,8 @@ export class JobWorker {
   }
 
   /**
-   * @param {Attempt} attempt @param {number} attempts
+   * @param {Attempt} attempt
+   * @param {number} attempts
    * @param {import('./failure.js').Failure} failure
    * @param {import('./options.js').Defaults} [options] without them, no other attempt can help
    */
@@ -331,14 +376,21 @@ export class JobWorker {
     else if (delay === undefined) this.#failures.add(note.message)
   }
 
-  /** Gives up a delivery. If its job still exists, it runs again, which costs no attempt. @param {Attempt} attempt @param {number} ms */
+  /**
+   * Gives up a delivery. If its job still exists, it runs again, which costs no attempt.
+   * @param {Attempt} attempt
+   * @param {number} ms
+   */
   async #release(attempt, ms) {
     for (let left = ms; left > 0 && !this.#isPaused && !attempt.isLost && !attempt.isCancelled; left -= PAUSE_MS)
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
     if (!attempt.isLost) this.#tell({ op: 'release', tag: attempt.tag })
   }
 
-  /** @param {string} kind @param {string} text */
+  /**
+   * @param {string} kind
+   * @param {string} text
+   */
   #warnOnce(kind, text) {
     if (!this.#warnings.has(kind)) console.warn(`tabmq: the worker of '${this.#name}' ${text}`)
     this.#warnings.add(kind)

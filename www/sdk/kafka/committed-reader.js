@@ -4,13 +4,17 @@ import { CompressionTypes, INT_MAX } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { unpack } from './common/index.js'
 
-/** @param {{ copier: import('../tabmq.js').CopierHost, close: () => Promise<void> }} opened @param {string} topic */
+/**
+ * @param {{ copier: import('../tabmq.js').CopierHost, close: () => Promise<void> }} opened
+ * @param {string} topic
+ */
 export const committedReader = ({ copier, close }, topic) => ({
   /** @returns {Promise<number>} */
   lastStable: () => asking(() => copier.listOffset(topic, 0, 'lastStable')),
   /**
    * Fetches once. `next` is the offset at which to read on.
-   * @param {number} from @param {number} end at most the last stable offset
+   * @param {number} from
+   * @param {number} end at most the last stable offset
    * @returns {Promise<{ records: { key: Uint8Array | null, value: Uint8Array | null }[], next: number }>}
    */
   async read(from, end) {

@@ -8,11 +8,18 @@ import { requestHead, responseId } from '../tabmq.js'
 const REQUEST_BYTES = 12
 const RESPONSE_BYTES = 8
 
-/** Cuts a stream of bytes into frames, of which it keeps only the first bytes. @param {number} kept */
+/**
+ * Cuts a stream of bytes into frames, of which it keeps only the first bytes.
+ * @param {number} kept
+ */
 function headers(kept) {
-  /** @type {number[]} */ let head = []
+  /** @type {number[]} */
+  let head = []
   let left = 0
-  /** @param {ArrayBuffer | Uint8Array} data @param {(head: Uint8Array, size: number) => void} found */
+  /**
+   * @param {ArrayBuffer | Uint8Array} data
+   * @param {(head: Uint8Array, size: number) => void} found
+   */
   return (data, found) => {
     const bytes = new Uint8Array(data)
     for (let at = 0; at < bytes.length;) {
@@ -34,17 +41,24 @@ function headers(kept) {
 
 /**
  * A `connect` whose connections log their frames.
- * @param {(host: string, port: number) => MessagePort} connect @param {import('./common/logger.js').Logger} log
+ * @param {(host: string, port: number) => MessagePort} connect
+ * @param {import('./common/logger.js').Logger} log
  * @returns {(host: string, port: number) => MessagePort}
  */
 export const logging = (connect, log) => (host, port) => {
   const broker = `${host}:${port}`
   const inner = connect(host, port)
   const { port1: outer, port2: tap } = new MessageChannel()
-  /** Requests without a response, by correlation id. @type {Map<number, string>} */
+  /**
+   * Requests without a response, by correlation id.
+   * @type {Map<number, string>}
+   */
   const asked = new Map()
   const [requests, responses] = [headers(REQUEST_BYTES), headers(RESPONSE_BYTES)]
-  /** @param {any} data @param {MessagePort} to */
+  /**
+   * @param {any} data
+   * @param {MessagePort} to
+   */
   const pass = (data, to) => to.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
   tap.onmessage = ({ data }) => {
     if (data instanceof ArrayBuffer)

@@ -13,13 +13,19 @@ import { closingForMany, nextTask, sleep, within } from '../platform/index.js'
 import { Admin, topicIdOf } from './admin/index.js'
 import { Consumer, decoder } from './consumer/index.js'
 
-/** The longest pause between two looks at the consumer's positions, in ms. No event reports that it has passed a marker. */
+/**
+ * The longest pause between two looks at the consumer's positions, in ms. No event reports that it has passed a marker.
+ */
 const LOOK_MS = 5
-/** The pause between two checks of the topic's id, in ms. Workers and external clusters have no events that report it. */
+/**
+ * The pause between two checks of the topic's id, in ms. Workers and external clusters have no events that report it.
+ */
 const CHECK_MS = 1000
 /** The number of checks after an event. A broker learns of a change later than the controller that reports it. */
 const CHECKS = 10
-/** A notification copies all rows. If it takes longer than this, in ms, the next one waits `REST_FACTOR` times as long. */
+/**
+ * A notification copies all rows. If it takes longer than this, in ms, the next one waits `REST_FACTOR` times as long.
+ */
 const SLOW_NOTIFICATION_MS = 5
 const REST_FACTOR = 4
 
@@ -44,21 +50,34 @@ export class Table {
   #topic
   #decode
   #admin
-  /** @type {Reader | undefined} */ #reader
+  /** @type {Reader | undefined} */
+  #reader
   #log
   #ending = closingForMany()
   #unlisten
-  /** @type {Map<string, unknown>} */ #rows = new Map()
-  /** @type {Set<{ listener: (snapshot: Snapshot) => void }>} */ #subscriptions = new Set()
-  /** Null after a change: the rows are copied only when they are read. @type {Snapshot | null} */ #snapshot = null
-  /** @type {Error | null} */ #error = null
+  /** @type {Map<string, unknown>} */
+  #rows = new Map()
+  /** @type {Set<{ listener: (snapshot: Snapshot) => void }>} */
+  #subscriptions = new Set()
+
+  /**
+   * Null after a change: the rows are copied only when they are read.
+   * @type {Snapshot | null}
+   */
+  #snapshot = null
+
+  /** @type {Error | null} */
+  #error = null
   #isReady = false
   #isDue = false
   /** When the listeners may be called again, by `performance.now()`. */
   #notifyAt = 0
   #checksLeft = 0
 
-  /** @param {import('./kafka.js').Shared} shared @param {any} given */
+  /**
+   * @param {import('./kafka.js').Shared} shared
+   * @param {any} given
+   */
   constructor(shared, given) {
     const { topic, decode, signal } = check(given ?? {}, { topic: anything, decode: decoder, signal: abortSignal })
     this.#log = shared.log.namespace('Table')
@@ -178,7 +197,8 @@ export class Table {
       allowAutoTopicCreation: false,
       signal: ending.signal,
     })
-    /** @type {Reader} */ const reader = { topicId, consumer, ending, rows: new Map() }
+    /** @type {Reader} */
+    const reader = { topicId, consumer, ending, rows: new Map() }
     consumer.on(consumer.events.FETCH_START, () => {
       reader.nextPoll?.abort()
       reader.nextPoll = undefined
@@ -208,7 +228,11 @@ export class Table {
     this.#changed()
   }
 
-  /** @param {Reader} reader @param {{ partition: number, offset: string }[]} ends @param {AbortSignal} [waiting] */
+  /**
+   * @param {Reader} reader
+   * @param {{ partition: number, offset: string }[]} ends
+   * @param {AbortSignal} [waiting]
+   */
   async #reach(reader, ends, waiting) {
     const { consumer } = reader
     const { signal } = reader.ending
@@ -224,7 +248,10 @@ export class Table {
     signal.throwIfAborted()
   }
 
-  /** @param {Reader['rows']} rows @param {import('../index.js').KafkaMessage} message */
+  /**
+   * @param {Reader['rows']} rows
+   * @param {import('../index.js').KafkaMessage} message
+   */
   #apply(rows, { key, value }) {
     if (key === null) return
     if (value === null) rows.delete(key.text())

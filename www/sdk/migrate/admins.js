@@ -5,7 +5,12 @@ const AT_ONCE = 32
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 
-/** @template T @param {import('./step.js').Kafka} kafka @param {AbortSignal | undefined} signal @param {(admin: Admin) => Promise<T>} work */
+/**
+ * @template T
+ * @param {import('./step.js').Kafka} kafka
+ * @param {AbortSignal | undefined} signal
+ * @param {(admin: Admin) => Promise<T>} work
+ */
 export async function withAdmin(kafka, signal, work) {
   const admin = kafka.admin({ signal })
   try {
@@ -19,10 +24,12 @@ export async function withAdmin(kafka, signal, work) {
  * Maps the items, some at a time. After a failure, nothing is still running.
  * @template Item, Result
  * @param {{ source: import('./step.js').Source, target: import('./step.js').Kafka, signal: AbortSignal }} context
- * @param {Item[]} items @param {(item: Item, admins: { source: Admin, target: Admin }) => Promise<Result>} work
+ * @param {Item[]} items
+ * @param {(item: Item, admins: { source: Admin, target: Admin }) => Promise<Result>} work
  */
 export async function mapWithAdmins({ source: { kafka }, target: other, signal }, items, work) {
-  /** @type {Result[]} */ const results = []
+  /** @type {Result[]} */
+  const results = []
   for (let first = 0; first < items.length; first += AT_ONCE)
     await withAdmin(kafka, signal, (source) =>
       withAdmin(other, signal, async (target) => {

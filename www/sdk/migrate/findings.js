@@ -1,11 +1,18 @@
 // What a plan has found. Each topic and group has its own findings, so their order does not depend on timing.
 
-/** @typedef {Pick<import('./step.js').Step, 'items' | 'conflicts' | 'missingPermissions' | 'leftOut' | 'warnings'>} Findings */
+/**
+ * @typedef {Pick<import('./step.js').Step, 'items' | 'conflicts' | 'missingPermissions' | 'leftOut' | 'warnings'>}
+ *   Findings
+ */
 
 /** @returns {Findings} */
 export const noFindings = () => ({ items: [], conflicts: [], missingPermissions: [], leftOut: [], warnings: [] })
 
-/** Joins findings, and lists each permission and warning once. @param {Findings[]} parts @returns {Findings} */
+/**
+ * Joins findings, and lists each permission and warning once.
+ * @param {Findings[]} parts
+ * @returns {Findings}
+ */
 export function joined(parts) {
   const permissions = parts.flatMap(({ missingPermissions }) => missingPermissions)
   const keyed = permissions.map(

@@ -1,5 +1,5 @@
-// Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each. docs/operate/migrate.md
-// says what it promises.
+// Drives a migration: opens the source, makes the plans of all steps, and only then runs and verifies each.
+// docs/operate/migrate.md says what it promises.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, SCHEMAS_TOPIC, TabmqOptionError } from '../base/index.js'
 import { asking, closingForMany, planRabbitmq } from '../platform/index.js'
 import { withAdmin } from './admins.js'
@@ -36,8 +36,15 @@ class Migration {
   #ending = closingForMany()
   #isRunning = false
   #needsAnotherRun = false
-  /** In the order in which they run. @type {Map<'topics' | 'queues' | 'groups', Step>} */ #steps = new Map()
-  /** What belongs to no step. */ #own = noFindings()
+
+  /**
+   * In the order in which they run.
+   * @type {Map<'topics' | 'queues' | 'groups', Step>}
+   */
+  #steps = new Map()
+
+  /** What belongs to no step. */
+  #own = noFindings()
   /** @type {import('../kafka/common/logger.js').Logger} */
   #log = {
     warn: (message) => {
@@ -61,7 +68,8 @@ class Migration {
     const { signal } = this.#ending
     const end = () => this.#ending.abort(given?.reason)
     given?.addEventListener('abort', end)
-    /** @type {Source | undefined} */ let source
+    /** @type {Source | undefined} */
+    let source
     try {
       source = await openSource(from, {
         signal,
@@ -83,7 +91,10 @@ class Migration {
     }
   }
 
-  /** @param {Source} source @returns {Promise<import('../index.js').MigrationReport>} */
+  /**
+   * @param {Source} source
+   * @returns {Promise<import('../index.js').MigrationReport>}
+   */
   async #move(source) {
     const { dryRun, allowLoss, onPlan } = this.#options
     this.#options.onProgress?.({ phase: 'opening', step: 'source', name: 'making the plan', done: 0, of: 0 })
@@ -112,7 +123,10 @@ class Migration {
     return { ...current(), copied, needsAnotherRun: this.#needsAnotherRun }
   }
 
-  /** Resolves with what each step has written. @param {() => Plan} current */
+  /**
+   * Resolves with what each step has written.
+   * @param {() => Plan} current
+   */
   async #runSteps(current) {
     const { onProgress, allowLoss } = this.#options
     const { signal } = this.#ending
@@ -121,7 +135,10 @@ class Migration {
     signal.throwIfAborted()
     for (const step of this.#steps.values()) await step.begin?.()
     for (const [name, step] of this.#steps) {
-      /** @param {'copying' | 'verifying'} phase @returns {import('./step.js').Watching} */
+      /**
+       * @param {'copying' | 'verifying'} phase
+       * @returns {import('./step.js').Watching}
+       */
       const watching = (phase) => ({ onProgress: (progress) => onProgress?.({ phase, step: name, ...progress }) })
       signal.throwIfAborted()
       written.push((await step.run(watching('copying'))) ?? {})
@@ -133,7 +150,10 @@ class Migration {
     return written
   }
 
-  /** Resolves with the replication factor of new topics. @param {Source} source */
+  /**
+   * Resolves with the replication factor of new topics.
+   * @param {Source} source
+   */
   async #plan(source) {
     const options = this.#options
     const { kafka: target } = options
@@ -157,7 +177,8 @@ class Migration {
       translate: async () => [],
       hasCopied: () => false,
     }
-    /** @type {Step | undefined} */ let groups
+    /** @type {Step | undefined} */
+    let groups
     if (target) {
       await checkAnotherCluster(source, target, signal)
       const step = await planTopics({ ...context, target }, names, hasJournal)
@@ -198,10 +219,14 @@ class Migration {
     return target && topics.replicationFactor
   }
 
-  /** One loss for each selected partition with holes. @param {Source} source */
+  /**
+   * One loss for each selected partition with holes.
+   * @param {Source} source
+   */
   #damageOf({ holes }) {
     const { topics, queues, groups, kafka } = this.#options
-    /** @type {Map<string, typeof holes>} */ const byPartition = new Map()
+    /** @type {Map<string, typeof holes>} */
+    const byPartition = new Map()
     for (const hole of holes) {
       const { topic, partition } = hole
       const moves = GROUP_TOPICS.includes(topic) ? kafka && groups?.length !== 0 : (topics?.includes(topic) ?? true)
@@ -221,7 +246,11 @@ class Migration {
     })
   }
 
-  /** @param {string} kind @param {string} name @param {string} text */
+  /**
+   * @param {string} kind
+   * @param {string} name
+   * @param {string} text
+   */
   #leaveOut(kind, name, text, losesMessages = false) {
     this.#own.leftOut.push({ kind, name, text, losesMessages })
   }
@@ -229,7 +258,9 @@ class Migration {
 
 /**
  * Two clusters may have been given the same id, so the addresses count, too.
- * @param {Source} source @param {import('./step.js').Kafka} target @param {AbortSignal} signal
+ * @param {Source} source
+ * @param {import('./step.js').Kafka} target
+ * @param {AbortSignal} signal
  */
 async function checkAnotherCluster(source, target, signal) {
   if (!source.isLive) return
@@ -242,7 +273,10 @@ async function checkAnotherCluster(source, target, signal) {
   if (one === other) throw new TabmqOptionError('to', 'must be another cluster than the source')
 }
 
-/** @param {import('./findings.js').Findings} findings @param {boolean} allowLoss */
+/**
+ * @param {import('./findings.js').Findings} findings
+ * @param {boolean} allowLoss
+ */
 const reasonsAgainst = ({ conflicts, missingPermissions, leftOut }, allowLoss) => [
   ...[...conflicts, ...leftOut.filter(({ losesMessages }) => losesMessages && !allowLoss)].map(
     ({ kind, name, text }) => `${kind} '${name}': ${text}`,
@@ -252,7 +286,10 @@ const reasonsAgainst = ({ conflicts, missingPermissions, leftOut }, allowLoss) =
   ),
 ]
 
-/** @param {string[]} reasons @param {Plan} plan */
+/**
+ * @param {string[]} reasons
+ * @param {Plan} plan
+ */
 function refusal(reasons, plan) {
   const more =
     reasons.length > REASONS_SHOWN ? [`and ${reasons.length - REASONS_SHOWN} more, see the error's plan`] : []

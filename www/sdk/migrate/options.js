@@ -61,22 +61,34 @@ export function optionsOf(given) {
   return { ...options, kafka, rabbitmq, topics, groups, queues }
 }
 
-/** @param {unknown} given @param {string} option @param {(name: unknown, option: string) => string} nameOf */
+/**
+ * @param {unknown} given
+ * @param {string} option
+ * @param {(name: unknown, option: string) => string} nameOf
+ */
 const namesOf = (given, option, nameOf) =>
   given === undefined
     ? undefined
     : [...new Set(listOf(/** @type {unknown[]} */ (given), option).map((name) => nameOf(name, option)))]
 
-/** @param {unknown} name @param {string} option */
+/**
+ * @param {unknown} name
+ * @param {string} option
+ */
 function groupOf(name, option) {
   if (typeof name === 'string' && name) return name
   throw new TabmqOptionError(option, 'must be a list of group ids')
 }
 
-/** The errors don't repeat the value, because a URL may have a password. @param {unknown} to */
+/**
+ * The errors don't repeat the value, because a URL may have a password.
+ * @param {unknown} to
+ */
 function targetsOf(to) {
-  /** @type {Kafka[]} */ const clusters = []
-  /** @type {string[]} */ const urls = []
+  /** @type {Kafka[]} */
+  const clusters = []
+  /** @type {string[]} */
+  const urls = []
   for (const target of [to].flat()) {
     const cluster = Object(target)
     const kafka = typeof cluster.kafka === 'function' ? cluster.kafka({ clientId: 'tabmq-migrate' }) : target

@@ -5,8 +5,13 @@
  * @typedef {import('../index.js').MigrationConflict} Conflict
  * @typedef {import('../index.js').MissingPermission} MissingPermission
  * @typedef {import('../index.js').MigrationOmission} Omission
- * @typedef {{ topic: string, partition: number, from?: number }} Hole
- * @typedef {{ id: string, isOwn: boolean, topics: string[] }} EarlierRun `id`: its `progressId`. `isOwn`: it had this source
+ * @typedef {object} Hole
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} [from]
+ *
+ * @typedef {{ id: string, isOwn: boolean, topics: string[] }} EarlierRun `id`: its `progressId`. `isOwn`: it had this
+ *   source
  * @typedef {import('../kafka/kafka.js').Kafka} Kafka
  */
 

@@ -2,8 +2,8 @@
 
 /**
  * A port for a client. To pass data to the client, call its `onmessage`, but never before `posted` has returned.
- * @param {(data: any) => void} posted gets at once what the client posts, even while the page is being closed: bytes, the
- *   number of bytes that it has read since its last report, or `null` when it closes the connection
+ * @param {(data: any) => void} posted gets at once what the client posts, even while the page is being closed: bytes,
+ *   the number of bytes that it has read since its last report, or `null` when it closes the connection
  * @returns {MessagePort}
  */
 export function clientPort(posted) {

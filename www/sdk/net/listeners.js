@@ -34,7 +34,12 @@ const PORT_WAIT_MS = 2000
 
 /** @typedef {(client: string, reached: string) => MessagePort} Connect as in Gate */
 
-/** What a broker tells clients in place of its own host and port. @typedef {{ host?: string, port?: number }} Advertised */
+/**
+ * What a broker tells clients in place of its own host and port.
+ * @typedef {object} Advertised
+ * @property {string} [host]
+ * @property {number} [port]
+ */
 
 /**
  * Where a listener has its ports.
@@ -53,13 +58,28 @@ export class Listening {
   #plan
   #newGate
   #end = () => {}
-  /** By broker. @type {Map<number, BrokerGate>} */ #gates = new Map()
-  /** Ports that are being opened, by broker. @type {Map<number, Promise<void>>} */ #opening = new Map()
-
-  /** Of the queue server's ports. @type {import('../node/ports/queues/queue-ports.js').QueuePorts['urls']} */ urls = {}
 
   /**
-   * @param {Door} door @param {Plan} plan
+   * By broker.
+   * @type {Map<number, BrokerGate>}
+   */
+  #gates = new Map()
+
+  /**
+   * Ports that are being opened, by broker.
+   * @type {Map<number, Promise<void>>}
+   */
+  #opening = new Map()
+
+  /**
+   * Of the queue server's ports.
+   * @type {import('../node/ports/queues/queue-ports.js').QueuePorts['urls']}
+   */
+  urls = {}
+
+  /**
+   * @param {Door} door
+   * @param {Plan} plan
    * @param {(id: number, connect: Connect) => BrokerGate} newGate makes the gate of broker `id`
    */
   constructor(door, plan, newGate) {
@@ -111,7 +131,10 @@ export class Listening {
     return [...this.#gates].map(([id, { port }]) => [id, port])
   }
 
-  /** True if a broker has this port, even while it is down. @param {number} port */
+  /**
+   * True if a broker has this port, even while it is down.
+   * @param {number} port
+   */
   has(port) {
     return this.byBroker().some(([, own]) => own === port)
   }
@@ -132,7 +155,10 @@ export class Listening {
     else if (type === 'workerState' && isDown(facts.state)) this.#close(broker)
   }
 
-  /** A broker is starting, for the first time or again. @param {number} id */
+  /**
+   * A broker is starting, for the first time or again.
+   * @param {number} id
+   */
   #start(id) {
     const gate = this.#gates.get(id)
     if (gate?.isOpen) return
@@ -153,7 +179,10 @@ export class Listening {
     }
   }
 
-  /** Gives a broker its port, or a free one if another listener or program has that. @param {number} id */
+  /**
+   * Gives a broker its port, or a free one if another listener or program has that.
+   * @param {number} id
+   */
   async #openAny(id) {
     const port = this.#plan.portOf(id)
     const gate = this.#add(id)
@@ -167,14 +196,19 @@ export class Listening {
     return gate
   }
 
-  /** Closes the port of a broker that is down, unless it was killed silently. @param {number} id */
+  /**
+   * Closes the port of a broker that is down, unless it was killed silently.
+   * @param {number} id
+   */
   #close(id) {
     if (!this.#door.isSilent(id)) this.#gates.get(id)?.shut()
   }
 
   #advertise() {
-    /** @type {[number, number][]} */ const ports = []
-    /** @type {[number, string][]} */ const hosts = []
+    /** @type {[number, number][]} */
+    const ports = []
+    /** @type {[number, string][]} */
+    const hosts = []
     for (const [id, gate] of this.#gates) {
       // The port of an added broker is still being opened.
       if (!gate.port) continue

@@ -7,15 +7,24 @@ import { relay } from './tunnel.js'
 
 /**
  * What the ports need of a queue server.
- * @typedef {{ method: string, path: string, body: string, login?: { user: string, password: string } }} ApiRequest
+ * @typedef {object} ApiRequest
+ * @property {string} method
+ * @property {string} path
+ * @property {string} body
+ * @property {{ user: string, password: string }} [login]
+ *
  * @typedef {import('../amqp.js').Protocol} Protocol
  * @typedef {Object} QueueServer
- * @property {(name: string, protocol: Protocol) => import('../node/ports/splice.js').PortLike} connect name: the addresses of
- *   both ends
+ * @property {(name: string, protocol: Protocol) => import('../node/ports/splice.js').PortLike} connect name: the
+ *   addresses of both ends
  * @property {(request: ApiRequest) => Promise<{ status: number, body: string }>} request
  */
 
-/** The command's end. @param {import('./tunnel.js').Tunnel} tunnel @returns {QueueServer} */
+/**
+ * The command's end.
+ * @param {import('./tunnel.js').Tunnel} tunnel
+ * @returns {QueueServer}
+ */
 export function queuesOver(tunnel) {
   return {
     connect(name, protocol) {
@@ -35,7 +44,8 @@ export function queuesOver(tunnel) {
 
 /**
  * The page's end. Returns the function that takes the command's messages of the two types.
- * @param {import('./tunnel.js').Tunnel} tunnel @param {QueueServer} queues
+ * @param {import('./tunnel.js').Tunnel} tunnel
+ * @param {QueueServer} queues
  * @returns {(message: { type: string, id: number, name: string, protocol: Protocol, length: number }) => Promise<void>}
  */
 export function serveAttached(tunnel, queues) {
@@ -56,7 +66,8 @@ const encoded = (value) => new TextEncoder().encode(JSON.stringify(value)).buffe
 
 /**
  * The text of a connection, up to its end or to `length` bytes. Rejects if it ends without a byte.
- * @param {import('./tunnel.js').Line} line @returns {Promise<string>}
+ * @param {import('./tunnel.js').Line} line
+ * @returns {Promise<string>}
  */
 function textOf(line, length = Infinity) {
   const decoder = new TextDecoder()

@@ -9,8 +9,8 @@
 //
 // Texts are JSON, for everything else that the two ends tell each other.
 //
-// The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one in
-// use in its first text, the hello. An end that names none speaks version 1.
+// The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one
+// in use in its first text, the hello. An end that names none speaks version 1.
 import { KafkaJSConnectionError, TabmqOptionError, coded, codedOf } from '../base/index.js'
 import { webSocket } from '../platform/index.js'
 
@@ -36,14 +36,23 @@ export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page
 const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
 
 /**
- * @typedef {{ onmessage: ((event: { data: any }) => void) | null, postMessage: (data: any) => void, close: () => void }} Line
+ * @typedef {object} Line
+ * @property {((event: { data: any }) => void) | null} onmessage
+ * @property {(data: any) => void} postMessage
+ * @property {() => void} close
  */
 
 export class Tunnel {
   #socket
   #heard
   #refusal
-  /** By number. @type {Map<number, Line>} */ #lines = new Map()
+
+  /**
+   * By number.
+   * @type {Map<number, Line>}
+   */
+  #lines = new Map()
+
   #last = 0
   /** The reason that was given to `close`. */
   closedFor = ''
@@ -93,7 +102,11 @@ export class Tunnel {
     return { id, line: this.line(id) }
   }
 
-  /** This end of a connection that the other end has opened. @param {number} id @returns {Line} */
+  /**
+   * This end of a connection that the other end has opened.
+   * @param {number} id
+   * @returns {Line}
+   */
   line(id) {
     if (this.#lines.has(id)) throw new Error(`connection ${id} is open already`)
     /** @type {Line} */
@@ -117,7 +130,11 @@ export class Tunnel {
     return line
   }
 
-  /** @param {number} id @param {number} kind @param {Uint8Array} [body] */
+  /**
+   * @param {number} id
+   * @param {number} kind
+   * @param {Uint8Array} [body]
+   */
   #send(id, kind, body = new Uint8Array()) {
     const message = new Uint8Array(HEAD_BYTES + body.length)
     new DataView(message.buffer).setUint32(0, id)
@@ -140,7 +157,10 @@ export class Tunnel {
     })
   }
 
-  /** Closes the WebSocket. @param {string} reason */
+  /**
+   * Closes the WebSocket.
+   * @param {string} reason
+   */
   close(reason) {
     this.closedFor ||= reason
     this.#socket.close(this.#refusal, shortened(reason))
@@ -156,7 +176,8 @@ export class Tunnel {
 
 /**
  * Passes everything between a connection and a MessagePort, until one of them is closed.
- * @param {Line} line @param {MessagePort} port
+ * @param {Line} line
+ * @param {MessagePort} port
  */
 export function relay(line, port) {
   line.onmessage = ({ data }) => {
@@ -177,7 +198,10 @@ function numbered(number) {
   return bytes
 }
 
-/** A WebSocket takes reasons of up to 123 bytes. @param {string} reason */
+/**
+ * A WebSocket takes reasons of up to 123 bytes.
+ * @param {string} reason
+ */
 export function shortened(reason) {
   const bytes = new TextEncoder().encode(reason)
   return bytes.length <= 123 ? reason : new TextDecoder().decode(bytes.subarray(0, 117)).replace(/\ufffd$/, '') + '…'
@@ -188,7 +212,8 @@ const COMMANDS = { attach: 'npx tabmq attach', pipe: 'npx tabmq pipe', ui: 'npx 
 
 /**
  * Connects to a command. Resolves with what it says first.
- * @param {keyof typeof COMMANDS} command @param {any} url that the command has printed
+ * @param {keyof typeof COMMANDS} command
+ * @param {any} url that the command has printed
  * @param {(message: any) => void} heard is called with each later message
  * @param {(reason: string | import('../events.js').Coded) => void} gone is called when the connection has ended
  * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: unknown) => void }>}
@@ -198,7 +223,10 @@ export async function dial(command, url, heard, gone) {
   const Socket = await webSocket()
   return new Promise((resolve, reject) => {
     let isOpen = false
-    /** Why this end has hung up. @type {import('../events.js').Coded | undefined} */
+    /**
+     * Why this end has hung up.
+     * @type {import('../events.js').Coded | undefined}
+     */
     let own
     const socket = socketOf(Socket, command, url)
     const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
@@ -234,7 +262,9 @@ export async function dial(command, url, heard, gone) {
 
 /**
  * A browser throws here if a page from https wants ws: to another machine.
- * @param {typeof WebSocket} Socket @param {keyof typeof COMMANDS} command @param {string} url
+ * @param {typeof WebSocket} Socket
+ * @param {keyof typeof COMMANDS} command
+ * @param {string} url
  */
 function socketOf(Socket, command, url) {
   try {
@@ -244,7 +274,10 @@ function socketOf(Socket, command, url) {
   }
 }
 
-/** @param {keyof typeof COMMANDS} command @param {any} url */
+/**
+ * @param {keyof typeof COMMANDS} command
+ * @param {any} url
+ */
 function checkUrl(command, url) {
   const parsed = URL.canParse(url) ? new URL(url) : null
   const [, found] = /^\/(attach|pipe|ui)\/./.exec(parsed?.pathname ?? '') ?? []

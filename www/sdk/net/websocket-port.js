@@ -10,22 +10,32 @@ const CONNECTIONS_MAX = 10000
 export class FarPort {
   #tunnel
   #hangUp
-  /** @type {((event: { data: any, ports: any[] }) => void) | null} */ onmessage = null
+  /** @type {((event: { data: any, ports: any[] }) => void) | null} */
+  onmessage = null
 
-  /** @param {import('./tunnel.js').Tunnel} tunnel @param {() => void} hangUp closes the WebSocket */
+  /**
+   * @param {import('./tunnel.js').Tunnel} tunnel
+   * @param {() => void} hangUp closes the WebSocket
+   */
   constructor(tunnel, hangUp) {
     this.#tunnel = tunnel
     this.#hangUp = hangUp
   }
 
-  /** @param {any} message @param {any[]} [ports] one at most */
+  /**
+   * @param {any} message
+   * @param {any[]} [ports] one at most
+   */
   postMessage(message, [port] = []) {
     const { id, line } = port ? this.#tunnel.open() : {}
     this.#tunnel.say({ id, message: serialize(message) })
     if (line) relay(line, port)
   }
 
-  /** Call this with what the other end's `postMessage` has said. @param {{ id?: number, message: any }} said */
+  /**
+   * Call this with what the other end's `postMessage` has said.
+   * @param {{ id?: number, message: any }} said
+   */
   heard({ id, message }) {
     const ports = []
     if (id !== undefined) {

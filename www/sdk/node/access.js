@@ -32,7 +32,11 @@ const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
  * @property {string} [warning] why the port is closed, or open with less than the file asks for
  */
 
-/** @param {Asked} asked @param {Reach} reach @returns {Access} */
+/**
+ * @param {Asked} asked
+ * @param {Reach} reach
+ * @returns {Access}
+ */
 export function accessTo({ name, login = false, tls = false, addresses = [''], unmet = [] }, { host, insecure }) {
   const local = isLoopback(host) ? host : THIS_MACHINE
   const isOffered = addresses.some((address) => ['', host, ...EVERYWHERE].includes(address))
@@ -52,15 +56,17 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
 }
 
 /**
- * The missing files that close a service's ports. Any of them may hold a login, so only a service that shows no login or
- * TLS can do without them, and only for this machine.
- * @param {string[]} gaps a clause for each missing file @param {{ isSecured: boolean, isExposed?: boolean }} service
+ * The missing files that close a service's ports. Any of them may hold a login, so only a service that shows no login
+ * or TLS can do without them, and only for this machine.
+ * @param {string[]} gaps a clause for each missing file
+ * @param {{ isSecured: boolean, isExposed?: boolean }} service
  */
 export const closingGaps = (gaps, { isSecured, isExposed }) => (isSecured || isExposed ? gaps : [])
 
 /**
  * True if guest must come through loopback. RabbitMQ would have none, but released programs rely on it.
- * @param {{ text: string }[]} definitions of the flag or the option @param {Flags} flags
+ * @param {{ text: string }[]} definitions of the flag or the option
+ * @param {Flags} flags
  */
 export const keepsGuestLocal = (definitions, { host, users }) =>
   !isLoopback(host) && !users && replacesGuest(definitions)
@@ -80,21 +86,27 @@ export const keepsGuestLocal = (definitions, { host, users }) =>
 /**
  * True if Kafka's ports and the queue server's must not reach each other's data. That is so as soon as a service has a
  * login, unless `--user` takes its place on both sides.
- * @param {Plan | undefined} plan @param {Flags} flags @param {boolean} hasListeners of `--listener`
+ * @param {Plan | undefined} plan
+ * @param {Flags} flags
+ * @param {boolean} hasListeners of `--listener`
  */
 export function separatesKafka(plan, { users }, hasListeners) {
   if (plan?.kafkaHasLogin) return !users || plan.queueServices.length > 0
   return Boolean(plan?.queueServices.some(({ login }) => login)) && (!users || hasListeners)
 }
 
-/** If a Kafka listener of the file needs a certificate, the flag is meant for that one. @param {Plan | undefined} plan */
+/**
+ * If a Kafka listener of the file needs a certificate, the flag is meant for that one.
+ * @param {Plan | undefined} plan
+ */
 const isAllTls = (plan) => !plan?.brokers.some(({ protocols }) => protocols.join().includes('SSL'))
 
 /**
- * All queue services are one server, so one of them guards it: the first with a login. The ports of flags get that login
- * too, and the services with another login, or none, stay closed. But beside RabbitMQ, ActiveMQ without a login gets a
- * virtual host of its own.
- * @param {Plan | undefined} plan @param {Flags & Pick<Ports, 'stompDialect'>} flags
+ * All queue services are one server, so one of them guards it: the first with a login. The ports of flags get that
+ * login too, and the services with another login, or none, stay closed. But beside RabbitMQ, ActiveMQ without a login
+ * gets a virtual host of its own.
+ * @param {Plan | undefined} plan
+ * @param {Flags & Pick<Ports, 'stompDialect'>} flags
  * @param {boolean} [isJmsShared] the stored data does not allow that virtual host
  */
 export function queueAccess(plan, flags, isJmsShared = false) {
@@ -109,7 +121,10 @@ export function queueAccess(plan, flags, isJmsShared = false) {
     ofJms.every(({ login }) => !login) &&
     !(flags.users || flags.insecure || flags.stompDialect)
 
-  /** @param {QueueService} service @returns {Unmet[]} */
+  /**
+   * @param {QueueService} service
+   * @returns {Unmet[]}
+   */
   function unmetOf({ isJms, login, doubts }) {
     if (isJms && hasOpenJms && !isJmsShared) return []
     const stored = isJms && hasOpenJms ? ', and the stored data does not keep theirs apart' : ''
@@ -161,7 +176,8 @@ export function queueAccess(plan, flags, isJmsShared = false) {
 /**
  * The schema registry reaches only its own topic. A port that the file publishes gets what the file asks for, and any
  * other must not be a way around Kafka's login.
- * @param {Plan | undefined} plan @param {Flags} flags
+ * @param {Plan | undefined} plan
+ * @param {Flags} flags
  * @param {Omit<Realm, 'name'> & { isGuarded: boolean }} kafka isGuarded: all of its ports have the file's login
  */
 export function registryAccess(plan, flags, kafka) {
@@ -174,7 +190,8 @@ export function registryAccess(plan, flags, kafka) {
   const lacks = (/** @type {Unmet['need']} */ what) => asked.some(({ need }) => need === what)
   const users = !isPublished || plan?.queuesTakeUsers || usesKafkaUsers || lacks('login') ? flags.users : undefined
   const tls = !isPublished || isAllTls(plan) || service?.tls || lacks('tls') ? (flags.tls ?? service?.tls) : undefined
-  /** @type {Omit<Realm, 'name'> | undefined} */ const realm = users ? { users } : usesKafkaUsers ? kafka : undefined
+  /** @type {Omit<Realm, 'name'> | undefined} */
+  const realm = users ? { users } : usesKafkaUsers ? kafka : undefined
   const access = accessTo(
     {
       name: service?.label ?? 'the schema registry',
@@ -189,7 +206,8 @@ export function registryAccess(plan, flags, kafka) {
 
 /**
  * The control port reaches all data, so a login there must be one of every service that asks for any.
- * @param {Realm[]} ofFile @param {Flags} flags
+ * @param {Realm[]} ofFile
+ * @param {Flags} flags
  * @returns {{ realms: Realm[], openRoutes: string[], advice: string, warning?: string }}
  */
 export function controlAccess(ofFile, { users, insecure }) {

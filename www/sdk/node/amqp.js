@@ -7,11 +7,17 @@ export { serveAttached } from '../net/index.js'
 export { openQueuePorts } from './ports/queues/queue-ports.js'
 export { openQueuePortsInThread } from './ports/queues/queue-ports-thread.js'
 
-/** @param {unknown} cluster or the options, with `journal` @param {unknown} [options] */
+/**
+ * @param {unknown} cluster or the options, with `journal`
+ * @param {unknown} [options]
+ */
 export function openQueues(cluster, options) {
   const isJournal = !linkOf(cluster) && 'journal' in Object(cluster)
   return isJournal ? openOnJournal(cluster, restored) : openOnCluster(cluster, options)
 }
 
-/** @param {unknown} source @param {unknown} [options] */
+/**
+ * @param {unknown} source
+ * @param {unknown} [options]
+ */
 export const webSocketFactory = (source, options = {}) => stompSockets(source, options, openQueues)

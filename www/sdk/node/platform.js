@@ -45,7 +45,8 @@ export async function compile(given) {
 
 /**
  * Starts a broker's thread. `workerUrl` is for browsers only.
- * @param {unknown} _given @param {string} name
+ * @param {unknown} _given
+ * @param {string} name
  * @returns {Promise<import('../cluster/workers.js').BrokerWorker>}
  */
 export async function startWorker(_given, name) {
@@ -97,7 +98,8 @@ export async function serveUi(...args) {
 }
 
 let holds = 0
-/** @type {NodeJS.Timeout | undefined} */ let timer
+/** @type {NodeJS.Timeout | undefined} */
+let timer
 
 export function stayAlive() {
   timer ??= setInterval(() => {}, 2 ** 30)

@@ -14,7 +14,10 @@ import { site } from './ports/page/site.js'
  *   to the next run with the same; compatibility: the schema registry's default level
  */
 export async function serveUi(admit, closed, { host, port, command, compatibility }) {
-  /** @param {number} port @param {Pick<ConstructorParameters<typeof Entrance>[0], 'onPage' | 'answer'>} handlers */
+  /**
+   * @param {number} port
+   * @param {Pick<ConstructorParameters<typeof Entrance>[0], 'onPage' | 'answer'>} handlers
+   */
   async function listen(port, handlers) {
     const entrance = new Entrance({ command: 'ui', host, origins: [], onRefused: () => {}, ...handlers })
     await entrance.open(port)

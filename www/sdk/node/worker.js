@@ -6,7 +6,8 @@ import { openFilesMax } from './folder/file-limit.js'
 import { OverlayFiles } from './folder/overlay-files.js'
 import { defaultMemoryBytes } from './memory.js'
 
-/** @type {BrokerFiles | undefined} */ let files
+/** @type {BrokerFiles | undefined} */
+let files
 
 // Adds Node's storages to the config, before worker.js gets it.
 beforeMessage((data) => {

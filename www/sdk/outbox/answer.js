@@ -1,13 +1,13 @@
-// Decides whether the server has accepted records, by what the program's `send` resolves with or throws. In doubt it has
-// not: a record that is sent twice has an id, and one that is deleted is gone. docs/browser/outbox.md has the rules.
-// Jobs with `strictResponses` follow them too.
+// Decides whether the server has accepted records, by what the program's `send` resolves with or throws. In doubt it
+// has not: a record that is sent twice has an id, and one that is deleted is gone. docs/browser/outbox.md has the
+// rules. Jobs with `strictResponses` follow them too.
 import { KafkaJSError, RejectError, isRejection, messageOf } from '../base/index.js'
 import { BEGINNING, HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'
 
 /**
- * The 4xx that say nothing against the records: Unauthorized, Proxy Authentication Required, Request Timeout, Misdirected
- * Request, Too Early, Too Many Requests.
+ * The 4xx that say nothing against the records: Unauthorized, Proxy Authentication Required, Request Timeout,
+ * Misdirected Request, Too Early, Too Many Requests.
  */
 const TEMPORARY = [401, 407, 408, 421, 425, 429]
 /** The 2xx with which captive portals, bot checks and the fallbacks of single-page apps serve their pages. */
@@ -29,7 +29,9 @@ const SHORT_BYTES = 32
 
 /**
  * Resolves with null if the server has accepted the records.
- * @param {() => unknown} send @param {AbortSignal} signal @param {string} [name] of `send`, for errors
+ * @param {() => unknown} send
+ * @param {AbortSignal} signal
+ * @param {string} [name] of `send`, for errors
  * @returns {Promise<Failure | null>}
  */
 export async function failureOf(send, signal, name = 'send') {
@@ -40,7 +42,10 @@ export async function failureOf(send, signal, name = 'send') {
   }
 }
 
-/** Why a response that looks like a success is none. It leaves the body to the program. @param {unknown} answer */
+/**
+ * Why a response that looks like a success is none. It leaves the body to the program.
+ * @param {unknown} answer
+ */
 export async function doubtAbout(answer) {
   const response = HttpResponse.of(answer)
   if (!response || !(response.isRedirected || WITH_PAGE.includes(response.status))) return undefined
@@ -48,10 +53,18 @@ export async function doubtAbout(answer) {
   return (await judgeResponse(response, signal).catch(() => null))?.error.message
 }
 
-/** The longest wait counts, and a refusal only if nothing else has failed. @param {Failure} failure */
+/**
+ * The longest wait counts, and a refusal only if nothing else has failed.
+ * @param {Failure} failure
+ */
 const weight = ({ error, waitMs = 0 }) => (isRejection(error) ? -1 : waitMs)
 
-/** @param {unknown} answer @param {AbortSignal} signal @param {string} name @returns {Promise<Failure | null>} */
+/**
+ * @param {unknown} answer
+ * @param {AbortSignal} signal
+ * @param {string} name
+ * @returns {Promise<Failure | null>}
+ */
 async function judge(answer, signal, name) {
   if (isError(answer)) return thrown(answer)
   if (Array.isArray(answer) || answer instanceof Set || answer instanceof Map) {
@@ -74,7 +87,11 @@ async function judge(answer, signal, name) {
   return { error: new KafkaJSError(`${name} resolved with ${answer === false ? 'false' : 'ok: false'}`) }
 }
 
-/** @param {HttpResponse} response @param {AbortSignal} signal @returns {Promise<Failure | null>} */
+/**
+ * @param {HttpResponse} response
+ * @param {AbortSignal} signal
+ * @returns {Promise<Failure | null>}
+ */
 async function judgeResponse(response, signal) {
   const { status } = response
   if (status === 0)
@@ -89,7 +106,8 @@ async function judgeResponse(response, signal) {
     waitMs,
   })
   const answered = wordsOf(response)
-  // After 301, 302 and 303 the request is a GET without the records, and a response does not tell which redirect it was.
+  // After 301, 302 and 303 the request is a GET without the records, and a response does not tell which redirect it
+  // was.
   if (response.isRedirected)
     return failure(`The request was redirected, perhaps to a login, so the status ${status} is no acceptance`)
   if (status === MULTI_STATUS) return failure(`${answered}: let send read which records it has accepted`)
@@ -101,7 +119,10 @@ async function judgeResponse(response, signal) {
   return failure(answered, isFinal ? RejectError : KafkaJSError)
 }
 
-/** @param {HttpResponse} response @param {AbortSignal} signal */
+/**
+ * @param {HttpResponse} response
+ * @param {AbortSignal} signal
+ */
 async function isPage(response, signal) {
   const isHtml = /^\s*(text\/html|application\/xhtml\+xml)/i.test(response.header('content-type'))
   if (!isHtml || !WITH_PAGE.includes(response.status)) return false
@@ -110,7 +131,11 @@ async function isPage(response, signal) {
   return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
 }
 
-/** Whatever status it has, what is thrown is tried again, unless it is a RejectError. @param {unknown} value @returns {Failure} */
+/**
+ * Whatever status it has, what is thrown is tried again, unless it is a RejectError.
+ * @param {unknown} value
+ * @returns {Failure}
+ */
 function thrown(value) {
   const response = HttpResponse.of(value)
   response?.release()
@@ -127,7 +152,10 @@ export const waitIn = (response) => waitOf(response.header('retry-after'), respo
 /** @param {HttpResponse} response */
 const wordsOf = ({ status, statusText }) => `The server answered ${status} ${statusText}`.trim()
 
-/** False for an error that the outbox could not report. @param {Error} error */
+/**
+ * False for an error that the outbox could not report.
+ * @param {Error} error
+ */
 function hasText(error) {
   try {
     return typeof error.message === 'string'
@@ -136,6 +164,10 @@ function hasText(error) {
   }
 }
 
-/** Also of another realm. @param {unknown} value @returns {value is Error} */
+/**
+ * Also of another realm.
+ * @param {unknown} value
+ * @returns {value is Error}
+ */
 const isError = (value) =>
   value instanceof Error || /^\[object (Error|DOMException)]$/.test(Object.prototype.toString.call(value))

@@ -1,19 +1,40 @@
-// The offsets of the records that a consumer will get from a partition. A difference of two offsets would also count the
-// markers of transactions, records of aborted ones, and records that compaction has removed.
+// The offsets of the records that a consumer will get from a partition. A difference of two offsets would also count
+// the markers of transactions, records of aborted ones, and records that compaction has removed.
 
 /**
  * Offsets without a gap. `isCommitted` is false in a transaction that is open or aborted.
- * @typedef {{ first: number, end: number, isCommitted: boolean }} Run
- * @typedef {{ lastOffset: number, control: boolean, transactional: boolean, producerId: number,
- *   messages: { offset: string, key: Uint8Array | null }[] }} Batch
+ * @typedef {object} Run
+ * @property {number} first
+ * @property {number} end
+ * @property {boolean} isCommitted
+ *
+ * @typedef {object} Batch
+ * @property {number} lastOffset
+ * @property {boolean} control
+ * @property {boolean} transactional
+ * @property {number} producerId
+ * @property {{ offset: string, key: Uint8Array | null }[]} messages
  */
 
 export class Backlog {
-  /** In the order of their offsets. @type {Run[]} */ #runs = []
-  /** The runs of each producer's open transaction. @type {Map<number, Run[]>} */ #open = new Map()
-  /** The number of records in committed runs. */ #count = 0
-  /** Records below it are forgotten. */ start = 0
-  /** The offset of the next batch to add. */ end = 0
+  /**
+   * In the order of their offsets.
+   * @type {Run[]}
+   */
+  #runs = []
+
+  /**
+   * The runs of each producer's open transaction.
+   * @type {Map<number, Run[]>}
+   */
+  #open = new Map()
+
+  /** The number of records in committed runs. */
+  #count = 0
+  /** Records below it are forgotten. */
+  start = 0
+  /** The offset of the next batch to add. */
+  end = 0
 
   /** @param {Batch} batch the one at `end`, which may begin below it */
   add({ lastOffset, control, transactional, producerId, messages }) {
@@ -42,7 +63,10 @@ export class Backlog {
     this.#count += run.end - run.first
   }
 
-  /** The number of records from this offset on. @param {number} offset */
+  /**
+   * The number of records from this offset on.
+   * @param {number} offset
+   */
   countFrom(offset) {
     let count = this.#count
     for (const { first, end, isCommitted } of this.#runs) {
@@ -52,7 +76,10 @@ export class Backlog {
     return count
   }
 
-  /** Forgets the records below this offset. @param {number} offset */
+  /**
+   * Forgets the records below this offset.
+   * @param {number} offset
+   */
   forget(offset) {
     this.#count = this.countFrom(offset)
     let gone = 0
@@ -69,7 +96,8 @@ export class Backlog {
 
 /** @param {number[]} offsets in order */
 function runsOf(offsets) {
-  /** @type {Run[]} */ const runs = []
+  /** @type {Run[]} */
+  const runs = []
   for (const offset of offsets) {
     const last = runs.at(-1)
     if (last?.end === offset) last.end++

@@ -1,5 +1,5 @@
-// Counts the records that the server does not have yet, in every tab: those that the group's commits name, and those after
-// them in the log. A tab reads each record once at most for that.
+// Counts the records that the server does not have yet, in every tab: those that the group's commits name, and those
+// after them in the log. A tab reads each record once at most for that.
 import { sleep } from '../platform/index.js'
 import { BatchReader, decodeBatches, topicIdOf } from '../kafka/index.js'
 import { Backlog } from './backlog.js'
@@ -29,7 +29,11 @@ export class Counter {
   #topicId = ''
   #isEstimate = false
   #due = new AbortController()
-  /** By partition. @type {Map<number, { stored: Progress, logStart: number, end: number, backlog: Backlog }>} */
+
+  /**
+   * By partition.
+   * @type {Map<number, { stored: Progress, logStart: number, end: number, backlog: Backlog }>}
+   */
   #partitions = new Map()
 
   /** @param {Parts} parts */
@@ -48,8 +52,8 @@ export class Counter {
   }
 
   /**
-   * @param {Map<number, import('./undelivered.js').Undelivered>} own the partitions that this tab sends, which are ahead of
-   *   their commits
+   * @param {Map<number, import('./undelivered.js').Undelivered>} own the partitions that this tab sends, which are
+   *   ahead of their commits
    */
   count(own) {
     let [waiting, failing] = [0, 0]
@@ -98,7 +102,10 @@ export class Counter {
     reader.close()
   }
 
-  /** @param {BatchReader} reader @param {() => void} estimated */
+  /**
+   * @param {BatchReader} reader
+   * @param {() => void} estimated
+   */
   async #look(reader, estimated) {
     const { admin, topic, signal, counted } = this.#parts
     const topicId = await topicIdOf(admin, topic)

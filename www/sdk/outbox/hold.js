@@ -2,28 +2,40 @@
 import { after } from './timer.js'
 
 /**
- * As it is stored. `until`: its end by this machine's clock, in ms since the Unix epoch. `ms`: its length, which bounds the
- * wait after the clock was set back.
- * @typedef {{ until: number, ms: number }} Held
+ * As it is stored. `until`: its end by this machine's clock, in ms since the Unix epoch. `ms`: its length, which bounds
+ * the wait after the clock was set back.
+ * @typedef {object} Held
+ * @property {number} until
+ * @property {number} ms
  */
 
 export class Hold {
   #changed
   #ended
   #cancel = () => {}
-  /** The end by `performance.now()`. */ #deadline = -Infinity
-  /** The `until` that `restore` has met last. */ #restored = 0
-  /** When the program last asked to try now, in ms since the Unix epoch. */ #liftedAt = 0
-  /** @type {Held | null} */ current = null
+  /** The end by `performance.now()`. */
+  #deadline = -Infinity
+  /** The `until` that `restore` has met last. */
+  #restored = 0
+  /** When the program last asked to try now, in ms since the Unix epoch. */
+  #liftedAt = 0
+  /** @type {Held | null} */
+  current = null
 
-  /** @param {() => void} changed @param {AbortSignal} ended after that, a hold is only noted for the next tab */
+  /**
+   * @param {() => void} changed
+   * @param {AbortSignal} ended after that, a hold is only noted for the next tab
+   */
   constructor(changed, ended) {
     this.#changed = changed
     this.#ended = ended
     ended.addEventListener('abort', () => this.#cancel())
   }
 
-  /** Holds for `ms` from now, unless it holds longer already. @param {number} ms */
+  /**
+   * Holds for `ms` from now, unless it holds longer already.
+   * @param {number} ms
+   */
   extend(ms, held = { until: Date.now() + ms, ms }) {
     const deadline = performance.now() + ms
     // After sleep, less is left of the hold than its deadline says.
@@ -36,7 +48,10 @@ export class Hold {
     this.#changed()
   }
 
-  /** Takes over what the partitions' commits say. @param {(Held | null | undefined)[]} stored */
+  /**
+   * Takes over what the partitions' commits say.
+   * @param {(Held | null | undefined)[]} stored
+   */
   restore(stored) {
     const [held] = stored.flatMap((one) => one ?? []).sort((a, b) => b.until - a.until)
     if (!held || held.until === this.#restored) return

@@ -1,4 +1,5 @@
-// Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created again.
+// Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created
+// again.
 import { ConfigResourceTypes } from '../base/index.js'
 import { KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 
@@ -12,19 +13,30 @@ const FOR_LETTERS = [
 
 export class Keeping {
   #admin
-  /** The id that each topic had when this tab set its configs. @type {Map<string, string>} */ #ids = new Map()
+
+  /**
+   * The id that each topic had when this tab set its configs.
+   * @type {Map<string, string>}
+   */
+  #ids = new Map()
 
   /** @param {import('../kafka/admin/admin.js').Admin} admin */
   constructor(admin) {
     this.#admin = admin
   }
 
-  /** Resolves with the topic's id. @param {string} topic */
+  /**
+   * Resolves with the topic's id.
+   * @param {string} topic
+   */
   records(topic) {
     return this.#keep(topic, async () => KEEP)
   }
 
-  /** What the program has set on this topic itself stays. @param {string} topic */
+  /**
+   * What the program has set on this topic itself stays.
+   * @param {string} topic
+   */
   letters(topic) {
     return this.#keep(topic, async () => {
       const own = await ownConfigs(this.#admin, ConfigResourceTypes.TOPIC, topic).catch(unlessUnknown)
@@ -32,7 +44,10 @@ export class Keeping {
     })
   }
 
-  /** @param {string} topic @param {() => Promise<typeof KEEP>} configs */
+  /**
+   * @param {string} topic
+   * @param {() => Promise<typeof KEEP>} configs
+   */
   async #keep(topic, configs) {
     const known = this.#ids.get(topic)
     if (known && known === (await topicIdOf(this.#admin, topic).catch(unlessUnknown))) return known

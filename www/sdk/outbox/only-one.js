@@ -1,5 +1,5 @@
-// An assigner that gives all partitions to one member of the group: the one that runs longest. The others wait to take its
-// place. So a member that joins takes nothing from the one that works.
+// An assigner that gives all partitions to one member of the group: the one that runs longest. The others wait to take
+// its place. So a member that joins takes nothing from the one that works.
 import { AssignerProtocol } from '../kafka/index.js'
 
 const NAME = 'tabmq-only-one'

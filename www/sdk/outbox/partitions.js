@@ -12,7 +12,10 @@ const PAUSE_MS = 1000
 const EARLIEST = '-2'
 
 /**
- * @typedef {{ topicId: string, commits: Map<number, import('./progress.js').Committed> }} Stored
+ * @typedef {object} Stored
+ * @property {string} topicId
+ * @property {Map<number, import('./progress.js').Committed>} commits
+ *
  * @typedef {Object} Parts
  * @property {import('../kafka/admin/admin.js').Admin} admin
  * @property {import('../kafka/consumer/consumer.js').Consumer} consumer
@@ -28,16 +31,38 @@ const EARLIEST = '-2'
 
 /** The errors of a member whose group has moved on. */
 const OUTDATED = ['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']
-/** True if a broker would refuse the request again. @param {{ type?: string, retriable?: boolean }} error */
+/**
+ * True if a broker would refuse the request again.
+ * @param {{ type?: string, retriable?: boolean }} error
+ */
 const isRefusal = ({ type, retriable }) => type !== undefined && !retriable && !OUTDATED.includes(type)
 
 export class Partitions {
   #parts
-  /** The partitions that this tab has; null at the end. @type {Map<number, Promise<Undelivered | null>>} */ #all =
-    new Map()
-  /** Those of them that are open. @type {Map<number, Undelivered>} */ own = new Map()
-  /** Those that may be sent. Empty while the group rebalances. @type {Set<Undelivered>} */ ready = new Set()
-  /** Partitions whose state is being committed. @type {Map<Undelivered, Promise<void>>} */ #saving = new Map()
+
+  /**
+   * The partitions that this tab has; null at the end.
+   * @type {Map<number, Promise<Undelivered | null>>}
+   */
+  #all = new Map()
+
+  /**
+   * Those of them that are open.
+   * @type {Map<number, Undelivered>}
+   */
+  own = new Map()
+
+  /**
+   * Those that may be sent. Empty while the group rebalances.
+   * @type {Set<Undelivered>}
+   */
+  ready = new Set()
+
+  /**
+   * Partitions whose state is being committed.
+   * @type {Map<Undelivered, Promise<void>>}
+   */
+  #saving = new Map()
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -81,7 +106,11 @@ export class Partitions {
     })
   }
 
-  /** @param {number} partition @param {Promise<Stored | null> | null} stored @param {Promise<Undelivered | null>} [earlier] */
+  /**
+   * @param {number} partition
+   * @param {Promise<Stored | null> | null} stored
+   * @param {Promise<Undelivered | null>} [earlier]
+   */
   async #open(partition, stored, earlier) {
     const found = await stored
     if (!found) return null
@@ -108,7 +137,9 @@ export class Partitions {
 
   /**
    * Null if the commit is not about this log. By such a commit, new records would count as accepted.
-   * @param {number} partition @param {import('./progress.js').Committed} committed @param {string} topicId
+   * @param {number} partition
+   * @param {import('./progress.js').Committed} committed
+   * @param {string} topicId
    */
   async #progress(partition, committed, topicId) {
     const { topic } = this.#parts
@@ -141,7 +172,10 @@ export class Partitions {
     return !left.aborted
   }
 
-  /** Begins to send, unless another generation has begun meanwhile. @param {Undelivered} undelivered */
+  /**
+   * Begins to send, unless another generation has begun meanwhile.
+   * @param {Undelivered} undelivered
+   */
   async #begin(undelivered) {
     if ((await this.#all.get(undelivered.partition)) !== undelivered) return
     this.own.set(undelivered.partition, undelivered)
@@ -150,7 +184,10 @@ export class Partitions {
     this.#parts.changed()
   }
 
-  /** Records that are not resolved are read again. @param {import('../index.js').EachBatchPayload} payload */
+  /**
+   * Records that are not resolved are read again.
+   * @param {import('../index.js').EachBatchPayload} payload
+   */
   async read({ batch: { partition, messages }, resolveOffset, isStale, pause }) {
     const undelivered = await this.#all.get(partition)
     try {
@@ -231,7 +268,11 @@ export class Partitions {
     this.#resume()
   }
 
-  /** Resolves with null if the outbox ends first. @template T @param {() => Promise<T>} ask */
+  /**
+   * Resolves with null if the outbox ends first.
+   * @template T
+   * @param {() => Promise<T>} ask
+   */
   async #patiently(ask) {
     while (!this.#parts.signal.aborted) {
       try {

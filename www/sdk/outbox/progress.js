@@ -1,8 +1,8 @@
 // How far the outbox is in a partition, and how that is stored.
 //
 // A record that fails waits, together with those of the same key after it. All others are sent on. So the accepted
-// records have gaps, which one committed offset can't describe. The outbox commits the offset of the first record that is
-// not accepted, and describes the rest in the commit's metadata:
+// records have gaps, which one committed offset can't describe. The outbox commits the offset of the first record that
+// is not accepted, and describes the rest in the commit's metadata:
 //
 //   {"version":1,"topicId":"…","upTo":40,"tries":{"0":3,"7":1},"hold":{"until":1798150839087,"ms":60000}}
 //
@@ -10,8 +10,8 @@
 //   upTo, tries  relative to the committed offset: below 40, all records but 0 and 7 are accepted
 //   hold         only while the server's Retry-After lasts: see hold.js
 //
-// Metadata without a version has only `upTo` and `tries`, or is empty. Its readers take these two fields from any version,
-// so they must keep their meaning or get other names.
+// Metadata without a version has only `upTo` and `tries`, or is empty. Its readers take these two fields from any
+// version, so they must keep their meaning or get other names.
 import { fieldsOf } from '../base/index.js'
 
 const VERSION = 1
@@ -24,18 +24,26 @@ const VERSION = 1
  * @property {import('./hold.js').Held | null} hold
  */
 
-/** @type {Committed} */ export const NOTHING_COMMITTED = { offset: '-1', metadata: null }
+/** @type {Committed} */
+export const NOTHING_COMMITTED = { offset: '-1', metadata: null }
 
-/** @returns {Progress} */ export const noProgress = () => ({ upTo: 0, tries: new Map(), hold: null })
+/** @returns {Progress} */
+export const noProgress = () => ({ upTo: 0, tries: new Map(), hold: null })
 
-/** @param {string} topic */ export const groupFor = (topic) => `upstream.${topic}`
+/** @param {string} topic */
+export const groupFor = (topic) => `upstream.${topic}`
 
-/** @param {unknown} value @returns {value is number} */
+/**
+ * @param {unknown} value
+ * @returns {value is number}
+ */
 const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
 
 /**
  * The commits of the outbox, by partition. Throws if one has an unknown version.
- * @param {import('../kafka/admin/admin.js').Admin} admin @param {string} topic @returns {Promise<Map<number, Committed>>}
+ * @param {import('../kafka/admin/admin.js').Admin} admin
+ * @param {string} topic
+ * @returns {Promise<Map<number, Committed>>}
  */
 export async function commitsOf(admin, topic) {
   const groupId = groupFor(topic)
@@ -45,9 +53,11 @@ export async function commitsOf(admin, topic) {
 }
 
 /**
- * Null if the commit is for another topic of this name. Where the metadata is damaged, no record from the committed offset
- * on counts as accepted.
- * @param {Committed} committed @param {{ topic: string, topicId: string }} place @returns {Progress | null}
+ * Null if the commit is for another topic of this name. Where the metadata is damaged, no record from the committed
+ * offset on counts as accepted.
+ * @param {Committed} committed
+ * @param {{ topic: string, topicId: string }} place
+ * @returns {Progress | null}
  */
 export function progressOf({ offset, metadata }, { topic, topicId }) {
   const base = Number(offset)
@@ -65,7 +75,11 @@ export function progressOf({ offset, metadata }, { topic, topicId }) {
   }
 }
 
-/** @param {Progress} progress @param {string} topicId @returns {Committed} */
+/**
+ * @param {Progress} progress
+ * @param {string} topicId
+ * @returns {Committed}
+ */
 export function commitOf({ upTo, tries, hold }, topicId) {
   const base = tries.keys().next().value ?? upTo
   const relative = Object.fromEntries([...tries].map(([offset, count]) => [offset - base, count]))

@@ -33,7 +33,10 @@ class ExactValue extends Value {
 /** @param {Uint8Array | null | undefined} bytes */
 const copy = (bytes) => (bytes ? new ExactValue(bytes) : null)
 
-/** A record that shares no memory with the original or its batch. @param {KafkaMessage} message */
+/**
+ * A record that shares no memory with the original or its batch.
+ * @param {KafkaMessage} message
+ */
 export function copyOf(message) {
   const headers = Object.entries(message.headers).map(([name, value]) => [
     name,

@@ -1,5 +1,5 @@
-// One shape for the HTTP responses of fetch, XMLHttpRequest, node:http, and the libraries on top of them. They are known by
-// their fields, because they may come from another realm or a polyfill.
+// One shape for the HTTP responses of fetch, XMLHttpRequest, node:http, and the libraries on top of them. They are
+// known by their fields, because they may come from another realm or a polyfill.
 
 /** How much of a body is looked at, in characters. */
 export const BEGINNING = 1024
@@ -49,7 +49,10 @@ export class HttpResponse {
     this.statusText = String(given.statusText ?? given.statusMessage ?? '')
   }
 
-  /** '' if it is missing. @param {string} name in lower case */
+  /**
+   * '' if it is missing.
+   * @param {string} name in lower case
+   */
   header(name) {
     const { headers } = this.#given
     if (typeof headers?.get === 'function') return String(headers.get(name) ?? '')
@@ -68,7 +71,8 @@ export class HttpResponse {
 
   /**
    * The beginning of the body; null if the program has read it.
-   * @param {AbortSignal} signal @returns {Promise<string | null>}
+   * @param {AbortSignal} signal
+   * @returns {Promise<string | null>}
    */
   async beginning(signal) {
     const given = this.#given
@@ -103,7 +107,10 @@ export class HttpResponse {
     timer.unref?.()
   }
 
-  /** A stream of the web or of Node, or neither. @returns {ReadableStream & import('node:stream').Readable} */
+  /**
+   * A stream of the web or of Node, or neither.
+   * @returns {ReadableStream & import('node:stream').Readable}
+   */
   get #stream() {
     return Object(this.#given.body ?? this.#given)
   }
@@ -113,8 +120,8 @@ export class HttpResponse {
 const statusOf = ({ status, statusCode }) => (typeof status === 'number' ? status : statusCode)
 
 /**
- * The parsed body of a response may have a `status`, too, and 0 often means success there. So a bare number counts only if
- * it is one of HTTP's errors, as in the problem details of RFC 9457.
+ * The parsed body of a response may have a `status`, too, and 0 often means success there. So a bare number counts only
+ * if it is one of HTTP's errors, as in the problem details of RFC 9457.
  * @param {Given} given
  */
 function isResponse(given) {
@@ -133,7 +140,8 @@ const isParsed = (body) =>
 
 /**
  * True if axios has asked for this address. A slash at the end counts: servers add one by a 301, which makes a GET.
- * @param {string} address @param {{ url?: unknown, baseURL?: unknown }} config
+ * @param {string} address
+ * @param {{ url?: unknown, baseURL?: unknown }} config
  */
 function isAddressOf(address, config) {
   const [url, base] = [String(config.url), String(config.baseURL ?? '')]

@@ -12,7 +12,8 @@ const DATES = [
 
 /**
  * The time to wait in ms; undefined if the header is missing or invalid.
- * @param {string} retryAfter @param {string} date the header Date: with it, this machine's clock may be wrong
+ * @param {string} retryAfter
+ * @param {string} date the header Date: with it, this machine's clock may be wrong
  */
 export function waitOf(retryAfter, date) {
   // A header that a proxy has repeated arrives as a list.
@@ -23,7 +24,10 @@ export function waitOf(retryAfter, date) {
   return Number.isNaN(ms) ? undefined : Math.min(Math.max(0, Math.ceil(ms)), WAIT_MAX_MS)
 }
 
-/** In ms since the Unix epoch; NaN if the text is no date. @param {string} text */
+/**
+ * In ms since the Unix epoch; NaN if the text is no date.
+ * @param {string} text
+ */
 function timeOf(text) {
   const found = DATES.map((form) => form.exec(text.trim())?.groups).find(Boolean)
   if (!found || !MONTHS.includes(found.month)) return NaN

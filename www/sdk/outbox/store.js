@@ -1,17 +1,21 @@
-// A value that a user interface can subscribe to. It has the shape that React's useSyncExternalStore and Svelte's stores
-// expect.
+// A value that a user interface can subscribe to. It has the shape that React's useSyncExternalStore and Svelte's
+// stores expect.
 
 /** @template T */
 export class Store {
   #value
-  /** @type {Set<(value: T) => void>} */ #listeners = new Set()
+  /** @type {Set<(value: T) => void>} */
+  #listeners = new Set()
 
   /** @param {T} value */
   constructor(value) {
     this.#value = value
   }
 
-  /** Changes these fields. The snapshot becomes another object, and listeners get it soon. @param {Partial<T>} changes */
+  /**
+   * Changes these fields. The snapshot becomes another object, and listeners get it soon.
+   * @param {Partial<T>} changes
+   */
   set(changes) {
     this.replace({ ...this.#value, ...changes })
   }
@@ -32,7 +36,8 @@ export class Store {
 
   /**
    * Calls the listener now and after each change.
-   * @param {(value: T) => void} listener @returns {() => boolean} removes the listener
+   * @param {(value: T) => void} listener
+   * @returns {() => boolean} removes the listener
    */
   subscribe = (listener) => {
     // A function of its own, so that a listener can subscribe twice.

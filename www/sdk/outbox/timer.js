@@ -5,10 +5,13 @@ const LOOK_MS = 5000
 
 /**
  * As `setTimeout`, for any time. It counts the time of sleep, and a clock that is set back does not delay it.
- * @param {number} ms @param {() => void} done @returns {() => void} cancels it
+ * @param {number} ms
+ * @param {() => void} done
+ * @returns {() => void} cancels it
  */
 export function after(ms, done) {
-  /** @type {ReturnType<typeof setTimeout>} */ let timer
+  /** @type {ReturnType<typeof setTimeout>} */
+  let timer
   const date = Date.now() + ms
   const looking = setInterval(() => Date.now() >= date && end(), LOOK_MS)
   const cancel = () => {

@@ -5,7 +5,8 @@ import { copyOf, sizeOf } from './records.js'
 import { after } from './timer.js'
 
 /**
- * Kafka accepts 4096 bytes of metadata. A record has at most 16 of them, unless it is more than ten million records behind.
+ * Kafka accepts 4096 bytes of metadata. A record has at most 16 of them, unless it is more than ten million records
+ * behind.
  */
 const WAITING_MAX = 200
 
@@ -21,8 +22,14 @@ export const nextTurn = () => ++turns
 
 /** The waiting records of one key, in their order. */
 export class Line {
-  /** Null unless the line pauses. @type {(() => void) | null} */ #cancel = null
-  /** @type {KafkaMessage[]} */ records = []
+  /**
+   * Null unless the line pauses.
+   * @type {(() => void) | null}
+   */
+  #cancel = null
+
+  /** @type {KafkaMessage[]} */
+  records = []
   isBusy = false
   /** The line that is due for longest has the lowest turn, and comes first. */
   turn = nextTurn()
@@ -35,7 +42,10 @@ export class Line {
     return !this.isBusy && !this.#cancel
   }
 
-  /** @param {number} ms @param {() => void} due */
+  /**
+   * @param {number} ms
+   * @param {() => void} due
+   */
   pause(ms, due) {
     this.#cancel = after(ms, () => {
       this.wake()
@@ -53,18 +63,34 @@ export class Line {
 }
 
 export class Undelivered {
-  /** Offsets that an earlier tab had not delivered, and which this tab has not read yet. @type {number[]} */ #unread
-  /** No record from here on was sent yet, so a commit need not name them. */ #sentTo
-  /** By key; records without a key are in line, too. @type {Map<string | null, Line>} */ #lines = new Map()
+  /**
+   * Offsets that an earlier tab had not delivered, and which this tab has not read yet.
+   * @type {number[]}
+   */
+  #unread
+
+  /** No record from here on was sent yet, so a commit need not name them. */
+  #sentTo
+
+  /**
+   * By key; records without a key are in line, too.
+   * @type {Map<string | null, Line>}
+   */
+  #lines = new Map()
+
   /**
    * Fetched records for which the lines have no room yet.
    * @type {KafkaMessage[]}
    */
   #ahead = []
+
   #left = new AbortController()
-  /** The tries of each record that is not accepted, by offset, in order. */ tries
-  /** Every record below it was read, by this tab or an earlier one. */ upTo
-  /** What the group has committed for the partition. */ committed
+  /** The tries of each record that is not accepted, by offset, in order. */
+  tries
+  /** Every record below it was read, by this tab or an earlier one. */
+  upTo
+  /** What the group has committed for the partition. */
+  committed
   /** Records below it were deleted. */
   deletedTo = 0
   /** The memory that its records take. */
@@ -75,7 +101,9 @@ export class Undelivered {
   turn = 0
 
   /**
-   * @param {number} partition @param {string} topicId @param {Committed} committed
+   * @param {number} partition
+   * @param {string} topicId
+   * @param {Committed} committed
    * @param {import('./progress.js').Progress} progress
    */
   constructor(partition, topicId, committed, { upTo, tries }) {
@@ -102,7 +130,10 @@ export class Undelivered {
     for (const line of this.#lines.values()) line.wake()
   }
 
-  /** True if the group's commit is this object's own: nobody else had the partition since. @param {Committed} committed */
+  /**
+   * True if the group's commit is this object's own: nobody else had the partition since.
+   * @param {Committed} committed
+   */
   isAt(committed) {
     return textOf(this.committed) === textOf(committed)
   }
@@ -178,12 +209,18 @@ export class Undelivered {
     return true
   }
 
-  /** How often a record was sent without success. @param {KafkaMessage} message */
+  /**
+   * How often a record was sent without success.
+   * @param {KafkaMessage} message
+   */
   triesOf({ offset }) {
     return this.tries.get(Number(offset)) ?? 0
   }
 
-  /** Counts one more failure of these records. @param {KafkaMessage[]} records */
+  /**
+   * Counts one more failure of these records.
+   * @param {KafkaMessage[]} records
+   */
   failed(records) {
     for (const record of records) this.tries.set(Number(record.offset), this.triesOf(record) + 1)
     this.#sent(records)
@@ -194,13 +231,21 @@ export class Undelivered {
     this.#sentTo = Math.max(this.#sentTo, Number(records.at(-1)?.offset) + 1)
   }
 
-  /** The next records of a line to send together: one that has failed goes alone. @param {Line} line @param {number} max */
+  /**
+   * The next records of a line to send together: one that has failed goes alone.
+   * @param {Line} line
+   * @param {number} max
+   */
   next({ records }, max) {
     const failed = records.findIndex((record) => this.triesOf(record) > 0)
     return records.slice(0, failed < 0 ? max : Math.max(1, Math.min(max, failed)))
   }
 
-  /** The first records of a line are done. @param {Line} line @param {number} count */
+  /**
+   * The first records of a line are done.
+   * @param {Line} line
+   * @param {number} count
+   */
   finish(line, count) {
     const key = line.records[0].key?.toString('latin1') ?? null
     const done = line.records.splice(0, count)
@@ -216,7 +261,10 @@ export class Undelivered {
     this.#fill()
   }
 
-  /** What to commit; null if the group has that already. @param {import('./hold.js').Held | null} hold */
+  /**
+   * What to commit; null if the group has that already.
+   * @param {import('./hold.js').Held | null} hold
+   */
   unsaved(hold) {
     if (this.#sentTo === 0) return null
     const tries = new Map([...this.tries].filter(([offset]) => offset < this.#sentTo))

@@ -1,9 +1,9 @@
-// An outbox: takes the records of a topic to a server, by a function of the program. docs/browser/outbox.md says what it
-// promises.
+// An outbox: takes the records of a topic to a server, by a function of the program. docs/browser/outbox.md says what
+// it promises.
 //
-// All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions (outbox/only-one.js).
-// It reads the records into one `Undelivered` a partition, sends them line by line, and commits after each result.
-// Accepted records are deleted from the topic.
+// All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions
+// (outbox/only-one.js). It reads the records into one `Undelivered` a partition, sends them line by line, and commits
+// after each result. Accepted records are deleted from the topic.
 import {
   DAY_MS,
   KafkaJSError,
@@ -79,14 +79,22 @@ export class Upstream {
   #isStored
   #clusterId = ''
   #memberId = ''
-  /** Unlike the snapshot's error, it stays when another key succeeds. @type {Error | undefined} */ #lastError
+
+  /**
+   * Unlike the snapshot's error, it stays when another key succeeds.
+   * @type {Error | undefined}
+   */
+  #lastError
+
   #partitions
   #scheduler
   #isDispatchDue = false
-  /** @type {Set<Promise<void>>} */ #sending = new Set()
+  /** @type {Set<Promise<void>>} */
+  #sending = new Set()
   #stopping = new AbortController()
   #hold = new Hold(() => this.#holdChanged(), this.#stopping.signal)
-  /** How often the pauses were ended early. */ #wakes = 0
+  /** How often the pauses were ended early. */
+  #wakes = 0
   #unwake = () => {}
   #askOthers = () => {}
   #store = new Store(
@@ -218,7 +226,11 @@ export class Upstream {
     this.#notePersisted(isPersisted)
   }
 
-  /** Logs a failure that may pass. The state of a newer tabmq ends the outbox. @param {string} what @param {Error} error */
+  /**
+   * Logs a failure that may pass. The state of a newer tabmq ends the outbox.
+   * @param {string} what
+   * @param {Error} error
+   */
   #troubled(what, error) {
     if (!(error instanceof NewerStateError)) return this.#log.info(`${what}: ${error.message}`, { error })
     this.#log.error(error.message, { error })
@@ -288,7 +300,11 @@ export class Upstream {
       this.#store.set({ waiting, failing, retryAt })
   }
 
-  /** Sends the next records of a line. @param {Undelivered} undelivered @param {Line} line */
+  /**
+   * Sends the next records of a line.
+   * @param {Undelivered} undelivered
+   * @param {Line} line
+   */
   async #deliver(undelivered, line) {
     const records = undelivered.next(line, this.#options.maxRecords)
     const [wakes, wasOffline] = [this.#wakes, isOffline()]
@@ -317,7 +333,10 @@ export class Upstream {
 
   /**
    * Reports a failure, and gives a record up if it must. Resolves with true if the line is to pause.
-   * @param {Undelivered} undelivered @param {Line} line @param {KafkaMessage[]} records @param {Error} error
+   * @param {Undelivered} undelivered
+   * @param {Line} line
+   * @param {KafkaMessage[]} records
+   * @param {Error} error
    */
   async #failed(undelivered, line, records, error) {
     const { partition } = undelivered
@@ -342,7 +361,8 @@ export class Upstream {
 
   /**
    * Calls the program's function. Resolves with null if the server has accepted the records.
-   * @param {Undelivered} undelivered @param {KafkaMessage[]} records
+   * @param {Undelivered} undelivered
+   * @param {KafkaMessage[]} records
    * @returns {Promise<import('./answer.js').Failure | null>}
    */
   async #send(undelivered, records) {
@@ -372,7 +392,10 @@ export class Upstream {
     }
   }
 
-  /** The pause after so many tries, in ms. @param {number} tries */
+  /**
+   * The pause after so many tries, in ms.
+   * @param {number} tries
+   */
   #pause(tries) {
     const { initialRetryTime, maxRetryTime, multiplier, factor } = this.#retry
     const pause = Math.min(initialRetryTime * multiplier ** (tries - 1), maxRetryTime)
@@ -381,7 +404,8 @@ export class Upstream {
 
   /**
    * Writes a dead letter. Returns false if the brokers did not take it; then the record is sent again later.
-   * @param {{ partition: number, tries: number, error: Error }} facts @param {KafkaMessage} record
+   * @param {{ partition: number, tries: number, error: Error }} facts
+   * @param {KafkaMessage} record
    */
   async #bury({ partition, tries, error }, record) {
     const { offset } = record

@@ -1,11 +1,14 @@
 // When a page may reach its server again. Without such events (in Node), the outbox only has its own pauses.
 
-/** True if the browser believes that it has no network. Behind a VPN, or for a server on this machine, that is wrong. */
+/**
+ * True if the browser believes that it has no network. Behind a VPN, or for a server on this machine, that is wrong.
+ */
 export const isOffline = () => globalThis.navigator?.onLine === false
 
 /**
  * Calls `wake` when the network is back, and when the user returns to the page.
- * @param {() => void} wake @returns {() => void} removes the listeners
+ * @param {() => void} wake
+ * @returns {() => void} removes the listeners
  */
 export function onWake(wake) {
   const onVisible = () => document.visibilityState === 'visible' && wake()
@@ -20,8 +23,10 @@ export function onWake(wake) {
 
 /**
  * Connects the outboxes of one topic in all tabs. The version of what they say is in the channel's name.
- * @param {string} name of the cluster and the topic @param {() => void} tryNow is called when another one asks for it
- * @param {AbortSignal} ended @returns {() => void} asks the others
+ * @param {string} name of the cluster and the topic
+ * @param {() => void} tryNow is called when another one asks for it
+ * @param {AbortSignal} ended
+ * @returns {() => void} asks the others
  */
 export function shareTryNow(name, tryNow, ended) {
   // jsdom has none, and no other tabs.

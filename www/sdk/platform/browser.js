@@ -5,10 +5,16 @@ import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } fr
 export { compile } from './compile.js'
 export { startWorker } from './workers.js'
 
-/** The error of all calls after `close`. @param {string} name of the cluster */
+/**
+ * The error of all calls after `close`.
+ * @param {string} name of the cluster
+ */
 export const closedHere = (name) => coded('closedHere', "The cluster '{name}' is closed in this tab", { name })
 
-/** For the option `storage`. @type {import('../base/options.js').Rule<'indexeddb' | 'memory'>} */
+/**
+ * For the option `storage`.
+ * @type {import('../base/options.js').Rule<'indexeddb' | 'memory'>}
+ */
 export const storageRule = {
   default: 'indexeddb',
   check: (v) => v === 'indexeddb' || v === 'memory',
@@ -53,7 +59,10 @@ export async function checkPlatform(storage) {
   })
 }
 
-/** The default of `memoryBytes`: see src/hosts/web/host/store.rs. @type {(brokers: number) => number} */
+/**
+ * The default of `memoryBytes`: see src/hosts/web/host/store.rs.
+ * @type {(brokers: number) => number}
+ */
 export const defaultMemoryBytes = () => 3 * 2 ** 30
 
 /** The storage that this origin uses, and the browser's quota for it, in bytes. */
@@ -66,17 +75,23 @@ export async function storageEstimate() {
 /** True if the browser does not clear this origin's storage by itself. It rejects in a frame without storage. */
 export const isPersisted = async () => (await navigator.storage?.persisted?.().catch(() => false)) ?? false
 
-/** Asks the browser not to clear this origin's storage by itself. A worker can't ask, and learns what a page has got. */
+/**
+ * Asks the browser not to clear this origin's storage by itself. A worker can't ask, and learns what a page has got.
+ */
 export const persist = async () => (await navigator.storage?.persist?.().catch(() => false)) ?? isPersisted()
 
-/** @type {(() => void)[]} */ const due = []
+/** @type {(() => void)[]} */
+const due = []
 /**
  * A channel instead of a timer, because a timer waits for at least a millisecond.
  * @type {MessageChannel | undefined}
  */
 let channel
 
-/** Calls `work` in the next task. @param {() => void} work */
+/**
+ * Calls `work` in the next task.
+ * @param {() => void} work
+ */
 export function nextTask(work) {
   if (!channel) {
     channel = new MessageChannel()
@@ -118,7 +133,8 @@ export function whileOpen(hidden) {
 /**
  * Reports that the page enters the browser's back/forward cache, and that it is restored, until the returned function
  * is called. WebKit caches a page even if it has locks and workers: it releases the locks, and freezes the workers.
- * @param {() => void} cached @param {() => void} [restored]
+ * @param {() => void} cached
+ * @param {() => void} [restored]
  */
 export function onPageCache(cached, restored) {
   const changed = (/** @type {PageTransitionEvent} */ { type, persisted }) => {
@@ -147,55 +163,88 @@ export function onFreeze(changed) {
 /** An AbortController whose signal gets a listener for each client, of which Node warns. */
 export const closingForMany = () => new AbortController()
 
-/** Prepares the port of a client's connection, as Node's need it. @param {MessagePort} port */
+/**
+ * Prepares the port of a client's connection, as Node's need it.
+ * @param {MessagePort} port
+ */
 export const prepared = (port) => port
 
-/** Lets the user of a port believe that the other end has closed the connection. @param {MessagePort} port */
+/**
+ * Lets the user of a port believe that the other end has closed the connection.
+ * @param {MessagePort} port
+ */
 export function hangUp(port) {
   port.dispatchEvent(new MessageEvent('message', { data: null }))
 }
 
 /**
- * Listens on TCP ports, in Node. @param {import('../net/listeners.js').Door} _door @param {any} _options
+ * Listens on TCP ports, in Node.
+ * @param {import('../net/listeners.js').Door} _door
+ * @param {any} _options
  * @returns {Promise<import('../net/listeners.js').Listening>}
  */
 export async function listen(_door, _options) {
   throw new KafkaJSNonRetriableError('A page cannot listen on a TCP port: listen works in Node only')
 }
 
-/** The configs for the brokers. Node also takes those of a compose file. @param {Record<string, string | null>} config */
+/**
+ * The configs for the brokers. Node also takes those of a compose file.
+ * @param {Record<string, string | null>} config
+ */
 export const sortConfigs = (config) => ({ forBrokers: config, all: config })
 
-/** Opens a data folder, in Node. @type {typeof import('../node/folder/data-folder.js').openFolder | undefined} */
+/**
+ * Opens a data folder, in Node.
+ * @type {typeof import('../node/folder/data-folder.js').openFolder | undefined}
+ */
 export const openFolder = undefined
 
-/** Reads a data folder, in Node. @type {typeof import('../node/folder/read-folder.js').readFolder | undefined} */
+/**
+ * Reads a data folder, in Node.
+ * @type {typeof import('../node/folder/read-folder.js').readFolder | undefined}
+ */
 export const readFolder = undefined
 
-/** Opens the source of a migration, in Node. @type {typeof import('../node/migrate/open-path.js').openPath | undefined} */
+/**
+ * Opens the source of a migration, in Node.
+ * @type {typeof import('../node/migrate/open-path.js').openPath | undefined}
+ */
 export const openPath = undefined
 
-/** In Node. @type {typeof import('../node/migrate/temporary-folder.js').temporaryFolder | undefined} */
+/**
+ * In Node.
+ * @type {typeof import('../node/migrate/temporary-folder.js').temporaryFolder | undefined}
+ */
 export const temporaryFolder = undefined
 
-/** In Node. @type {typeof import('../node/migrate/source-queues.js').listSourceQueues} */
+/**
+ * In Node.
+ * @type {typeof import('../node/migrate/source-queues.js').listSourceQueues}
+ */
 export async function listSourceQueues() {
   throw new TabmqOptionError('sourceManagementUrl', 'works only in Node')
 }
 
-/** Plans a migration to RabbitMQ, in Node. @type {typeof import('../node/migrate/rabbitmq/index.js').planRabbitmq} */
+/**
+ * Plans a migration to RabbitMQ, in Node.
+ * @type {typeof import('../node/migrate/rabbitmq/index.js').planRabbitmq}
+ */
 export async function planRabbitmq() {
   throw new TabmqOptionError('to', 'can be RabbitMQ only in Node, because a page has no TCP. Migrate a snapshot there')
 }
 
-/** Serves the page of tabmq, in Node. @type {typeof import('../node/ui.js').serveUi} */
+/**
+ * Serves the page of tabmq, in Node.
+ * @type {typeof import('../node/ui.js').serveUi}
+ */
 export async function serveUi() {
   throw new KafkaJSNonRetriableError('A page cannot serve another one: ui works in Node only')
 }
 
 /**
  * How clients reach brokers over TCP, in Node.
- * @param {any} _brokers @param {any} _tls
+ * @param {any} _brokers
+ * @param {any} _tls
  * @returns {import('../remote/remote-kafka.js').Route}
  */
 export function tcp(_brokers, _tls) {

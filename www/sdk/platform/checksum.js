@@ -1,5 +1,5 @@
-// Reads and checks the files of jobs, a part at a time. A token ends with the XXH64 of its files, unless it is older than
-// checksums. SHA-256 would take longer than storing them.
+// Reads and checks the files of jobs, a part at a time. A token ends with the XXH64 of its files, unless it is older
+// than checksums. SHA-256 would take longer than storing them.
 import { isChromium } from '../base/index.js'
 import { newHash } from './xxh64.js'
 
@@ -19,7 +19,8 @@ let canUseScratch
  */
 function inTime(reading) {
   if (!isChromium) return reading
-  /** @type {ReturnType<typeof setInterval>} */ let timer
+  /** @type {ReturnType<typeof setInterval>} */
+  let timer
   let seconds = 0
   return new Promise((resolve, reject) => {
     // Counting ticks leaves out the time in which a handler holds up the thread.

@@ -31,10 +31,16 @@ export async function compile(given) {
   }
 }
 
-/** @param {string | URL} url @param {unknown} cause */
+/**
+ * @param {string | URL} url
+ * @param {unknown} cause
+ */
 const notLoaded = (url, cause) => coded('notLoaded', `{url} could not be loaded: {cause}. ${HELP}`, { url, cause })
 
-/** @param {string | URL} url @param {unknown} cause */
+/**
+ * @param {string | URL} url
+ * @param {unknown} cause
+ */
 const downloadError = (url, cause) =>
   new TabmqStartError(coded('notLoaded', '{url} could not be loaded: {cause}', { url, cause }), { cause })
 

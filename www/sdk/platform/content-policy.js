@@ -1,7 +1,8 @@
 // What is known of the page's Content-Security-Policy without a violation, which the browser logs and reports. A script
 // can't read its page's headers, but a site that has a policy mostly sends it with the wasm, too.
 
-/** @type {string[]} */ let sent = []
+/** @type {string[]} */
+let sent = []
 
 /** @param {Response} response */
 export function notePolicy({ url, headers }) {

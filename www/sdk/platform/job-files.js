@@ -1,11 +1,11 @@
-// The files of jobs, as Blobs in a database of their own. A browser stores a Blob without passing it through memory, and
-// gives it back without reading it.
+// The files of jobs, as Blobs in a database of their own. A browser stores a Blob without passing it through memory,
+// and gives it back without reading it.
 //
 // A row is stored before its job, and deleted after it. Until its job is stored, its writer holds the Web Lock that the
 // key names. So a row can be deleted if its lock was free, and after that no job has its id.
 //
-// A write locks the store, so larger files are stored in pieces, between which other jobs get their turns. Their row is stored
-// last, and has `Pieces` in place of a Blob.
+// A write locks the store, so larger files are stored in pieces, between which other jobs get their turns. Their row is
+// stored last, and has `Pieces` in place of a Blob.
 import { isChromium } from '../base/index.js'
 import { readWhole } from './checksum.js'
 import { needsOriginals } from './private-window.js'
@@ -19,9 +19,16 @@ const PIECE = ''
 /** A write gets one more ms for so many bytes. */
 const BYTES_PER_MS = 2000
 
-/** `token` tells the files of two jobs with one id apart. @typedef {[name: string, id: string, token: string]} Place */
+/**
+ * `token` tells the files of two jobs with one id apart.
+ * @typedef {[name: string, id: string, token: string]} Place
+ */
 /** @typedef {[...Place, lock: string, ...piece: number[]]} Key */
-/** @typedef {{ lock: string, count: number }} Pieces */
+/**
+ * @typedef {object} Pieces
+ * @property {string} lock
+ * @property {number} count
+ */
 /**
  * @typedef {Object} Writer
  * @property {(place: Place, blob: Blob) => Promise<void>} put stores files from a snapshot
@@ -36,10 +43,16 @@ export const jobFilesDatabase = (cluster) => `tabmq/${cluster}/job-files`
 export const randomText = () =>
   Array.from(crypto.getRandomValues(new Uint32Array(3)), (n) => n.toString(36).padStart(7, '0')).join('')
 
-/** The keys that begin with these parts. An array sorts after all texts. @param {string[]} parts */
+/**
+ * The keys that begin with these parts. An array sorts after all texts.
+ * @param {string[]} parts
+ */
 const rangeOf = (parts) => IDBKeyRange.bound(parts, [...parts, []])
 
-/** @param {unknown} row @returns {row is Pieces} */
+/**
+ * @param {unknown} row
+ * @returns {row is Pieces}
+ */
 const isPieces = (row) => 'lock' in Object(row)
 
 export class JobFiles {
@@ -52,17 +65,27 @@ export class JobFiles {
 
   /**
    * Keeps the rows that `work` puts until it has ended, by when it must have stored their jobs.
-   * @template T @param {(writer: Writer) => Promise<T>} work @returns {Promise<T>}
+   * @template T
+   * @param {(writer: Writer) => Promise<T>} work
+   * @returns {Promise<T>}
    */
   async writing(work) {
     const lock = randomText()
-    /** @type {Key[]} */ const keys = []
-    /** @param {Key} key @param {Blob | Pieces} value */
+    /** @type {Key[]} */
+    const keys = []
+    /**
+     * @param {Key} key
+     * @param {Blob | Pieces} value
+     */
     const store = async (key, value) => {
       keys.push(key)
       await this.#transact((rows) => [rows.put(value, key)], 'readwrite', 'size' in value ? value.size : 1)
     }
-    /** @param {Key} key @param {Blob} file @returns {Promise<Blob | undefined>} */
+    /**
+     * @param {Key} key
+     * @param {Blob} file
+     * @returns {Promise<Blob | undefined>}
+     */
     const tryOut = async (key, file) => {
       await store(key, file)
       const [stored] = await this.#transact((rows) => [rows.get(key), rows.delete(key)], 'readwrite')
@@ -91,14 +114,21 @@ export class JobFiles {
     return navigator.locks.request(`${this.#database}/${lock}`, () => work(writer))
   }
 
-  /** Undefined for those that are missing. @param {Place[]} places @returns {Promise<(Blob | undefined)[]>} */
+  /**
+   * Undefined for those that are missing.
+   * @param {Place[]} places
+   * @returns {Promise<(Blob | undefined)[]>}
+   */
   async get(places) {
     /** @type {(Blob | Pieces | undefined)[]} */
     const found = await this.#transact((rows) => places.map((place) => rows.get(rangeOf(place))))
     return Promise.all(found.map((row, at) => (isPieces(row) ? this.#joined(places[at], row) : row)))
   }
 
-  /** @param {Place} place @param {Pieces} pieces */
+  /**
+   * @param {Place} place
+   * @param {Pieces} pieces
+   */
   async #joined([name, id], { lock, count }) {
     const range = IDBKeyRange.bound([name, id, PIECE, lock, 0], [name, id, PIECE, lock, count])
     /** @type {Blob[][]} */
@@ -106,19 +136,29 @@ export class JobFiles {
     return pieces?.length === count ? new Blob(pieces) : undefined
   }
 
-  /** Of all files that are whole, once each: a restore may have stored the same ones again. @returns {Promise<Place[]>} */
+  /**
+   * Of all files that are whole, once each: a restore may have stored the same ones again.
+   * @returns {Promise<Place[]>}
+   */
   async places() {
     const keys = (await this.keys([[]])).filter(([, , token]) => token !== PIECE)
     return [...new Map(keys.map(([name, id, token]) => [token, /** @type {Place} */ ([name, id, token])])).values()]
   }
 
-  /** @param {string[][]} beginnings @returns {Promise<Key[]>} */
+  /**
+   * @param {string[][]} beginnings
+   * @returns {Promise<Key[]>}
+   */
   async keys(beginnings) {
     const found = await this.#transact((rows) => beginnings.map((parts) => rows.getAllKeys(rangeOf(parts))))
     return /** @type {Key[]} */ (found.flat())
   }
 
-  /** The keys whose writers have ended. `later` gets each other key when its writer has. @param {string[][]} beginnings @param {(key: Key) => void} [later] */
+  /**
+   * The keys whose writers have ended. `later` gets each other key when its writer has.
+   * @param {string[][]} beginnings
+   * @param {(key: Key) => void} [later]
+   */
   async settledKeys(beginnings, later) {
     const keys = await this.keys(beginnings)
     const { held = [] } = keys.length > 0 ? await navigator.locks.query() : {}
@@ -143,7 +183,9 @@ export class JobFiles {
 
   /**
    * No connection stays open, because that of a frozen tab would block the cluster's deletion.
-   * @template T @param {(rows: IDBObjectStore) => IDBRequest<T>[]} ask @param {IDBTransactionMode} mode
+   * @template T
+   * @param {(rows: IDBObjectStore) => IDBRequest<T>[]} ask
+   * @param {IDBTransactionMode} mode
    * @param {number} [bytes] that it stores. Without them, a missing database stays missing, and there are no results
    * @returns {Promise<T[]>}
    */
@@ -172,7 +214,11 @@ export class JobFiles {
   }
 }
 
-/** @param {string} name @param {boolean} creates @returns {Promise<IDBDatabase | null>} */
+/**
+ * @param {string} name
+ * @param {boolean} creates
+ * @returns {Promise<IDBDatabase | null>}
+ */
 function open(name, creates) {
   return new Promise((resolve, reject) => {
     const request = indexedDB.open(name, 1)

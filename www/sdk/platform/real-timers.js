@@ -1,5 +1,5 @@
-// A page's own timers. Tests replace them with fake ones, which must not stop tabmq. The bundles for browsers use these in place
-// of the globals of the same names (scripts/bundle-sdk.mjs).
+// A page's own timers. Tests replace them with fake ones, which must not stop tabmq. The bundles for browsers use these
+// in place of the globals of the same names (scripts/bundle-sdk.mjs).
 import { unfaked } from '../clocks/index.js'
 
 /**

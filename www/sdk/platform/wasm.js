@@ -4,16 +4,25 @@ import { realDateClass } from '../clocks/index.js'
 import { KafkaJSNonRetriableError, TabmqStartError, coded } from '../base/index.js'
 import { compile } from './browser.js'
 
-/** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
+/**
+ * By URL; '' for the one in the package.
+ * @type {Map<string, Promise<WebAssembly.Module>>}
+ */
 const compiled = new Map()
 let isThere = false
-/** The absolute `wasmUrl` of each module that a program has given one for. @type {WeakMap<WebAssembly.Module, string>} */
+/**
+ * The absolute `wasmUrl` of each module that a program has given one for.
+ * @type {WeakMap<WebAssembly.Module, string>}
+ */
 const urls = new WeakMap()
 
 /** @param {WebAssembly.Module} module */
 export const wasmUrlOf = (module) => urls.get(module)
 
-/** Compiles the module at the first call, and passes it to the glue code. @param {string | URL} [wasmUrl] */
+/**
+ * Compiles the module at the first call, and passes it to the glue code.
+ * @param {string | URL} [wasmUrl]
+ */
 export async function openModule(wasmUrl) {
   const key = String(wasmUrl ?? '')
   const module = compiled.get(key) ?? compile(wasmUrl)
@@ -30,7 +39,10 @@ export async function openModule(wasmUrl) {
   }
 }
 
-/** Passes a module that another thread compiled to the glue code. @param {WebAssembly.Module} module */
+/**
+ * Passes a module that another thread compiled to the glue code.
+ * @param {WebAssembly.Module} module
+ */
 export async function useModule(module) {
   await init({ module_or_path: module }).catch((error) => {
     if (!(error instanceof WebAssembly.LinkError)) throw error

@@ -1,5 +1,5 @@
-// Browsers download a worker's file again for each new worker, which fails offline and after a site update. So a page that
-// can't start workers from a blob starts them in advance, and reuses them. Elsewhere the pool stays empty.
+// Browsers download a worker's file again for each new worker, which fails offline and after a site update. So a page
+// that can't start workers from a blob starts them in advance, and reuses them. Elsewhere the pool stays empty.
 import { startWorker, storageRule } from './browser.js'
 import { within } from './waiting.js'
 import { startsOffline } from './workers.js'
@@ -13,9 +13,19 @@ export class WorkerPool {
   #url
   #trust
   #refuses
-  /** Those that are not terminated, idle or not. @type {Set<PoolWorker>} */ #living = new Set()
-  /** Those that have run come first: a later download may be of another build. @type {Promise<PoolWorker>[]} */
+
+  /**
+   * Those that are not terminated, idle or not.
+   * @type {Set<PoolWorker>}
+   */
+  #living = new Set()
+
+  /**
+   * Those that have run come first: a later download may be of another build.
+   * @type {Promise<PoolWorker>[]}
+   */
   #idle = []
+
   #loading = 0
   #size = 0
   #filled = Promise.resolve()
@@ -23,7 +33,8 @@ export class WorkerPool {
   #refill = () => (this.#filled = this.#filled.then(() => this.#fill()).catch(() => {}))
 
   /**
-   * @param {string | URL | undefined} url @param {typeof import('./workers.js').trusted} [trust]
+   * @param {string | URL | undefined} url
+   * @param {typeof import('./workers.js').trusted} [trust]
    * @param {() => boolean} [refuses] see `startWorker`
    */
   constructor(url, trust, refuses) {
@@ -37,7 +48,10 @@ export class WorkerPool {
     return !isNode && !this.#isClosed && !startsOffline(this.#url)
   }
 
-  /** Starts so many workers in all, and one to replace a crashed one. Only `take` reports failures. @param {number} count */
+  /**
+   * Starts so many workers in all, and one to replace a crashed one. Only `take` reports failures.
+   * @param {number} count
+   */
   async reserve(count) {
     if (!this.keepsWorkers) return
     this.#size = count + 1
@@ -45,7 +59,10 @@ export class WorkerPool {
     await this.#refill()
   }
 
-  /** @param {string} name of a new worker @returns {Promise<PoolWorker>} */
+  /**
+   * @param {string} name of a new worker
+   * @returns {Promise<PoolWorker>}
+   */
   async take(name) {
     for (let next; (next = this.#idle.shift());) {
       const worker = await next
@@ -56,7 +73,11 @@ export class WorkerPool {
     return this.#start(name)
   }
 
-  /** Keeps a worker for reuse, or terminates it. @param {PoolWorker} worker @param {() => Promise<void>} [makeIdle] */
+  /**
+   * Keeps a worker for reuse, or terminates it.
+   * @param {PoolWorker} worker
+   * @param {() => Promise<void>} [makeIdle]
+   */
   release(worker, makeIdle = async () => {}) {
     if (!this.keepsWorkers) return void worker.terminate()
     const idle = within(IDLE_WAIT_MS, makeIdle(), Error).catch(() => worker.terminate())
@@ -81,7 +102,10 @@ export class WorkerPool {
     await Promise.all(Array.from({ length: missing() }, add))
   }
 
-  /** @param {string} name @returns {Promise<PoolWorker>} */
+  /**
+   * @param {string} name
+   * @returns {Promise<PoolWorker>}
+   */
   async #start(name) {
     this.#loading++
     const worker = await startWorker(this.#url, name, this.#trust, this.#refuses).finally(() => this.#loading--)

@@ -19,7 +19,10 @@ const POLICY = 'tabmq'
 /** @typedef {{ createScriptURL: (url: string) => any }} Policy */
 /** @type {Policy | undefined} */
 let policy
-/** The blob of a broker's script; false when this page's CSP refused one. @type {string | false | undefined} */
+/**
+ * The blob of a broker's script; false when this page's CSP refused one.
+ * @type {string | false | undefined}
+ */
 let workerBlob
 let hasBlobRun = false
 /** @type {string | undefined} */
@@ -27,7 +30,10 @@ let hubBlob
 let hubRefused = false
 let hasWarnedOfHub = false
 
-/** True if `startWorker` is known to need no file. @param {string | URL | undefined} given */
+/**
+ * True if `startWorker` is known to need no file.
+ * @param {string | URL | undefined} given
+ */
 export const startsOffline = (given) => !given && hasBlobRun
 
 /** True if a worker from a blob has been refused, or is likely to be. */
@@ -35,7 +41,8 @@ export const refusesBlobs = () => !hasBlobRun && (workerBlob === false || forbid
 
 /**
  * Starts a broker's worker. Resolves when its script runs.
- * @param {string | URL | undefined} given @param {string} name
+ * @param {string | URL | undefined} given
+ * @param {string} name
  * @param {typeof trusted} [trust] that of another bundle: a page may allow only one policy of a name
  * @param {typeof refusesBlobs} [refuses] that of another bundle, which knows more
  * @returns {Promise<Worker>}
@@ -76,7 +83,13 @@ export async function startWorker(given, name, trust = trusted, refuses = refuse
   )
 }
 
-/** @param {string | URL} url @param {string} name @param {number} ms @param {typeof trusted} trust @returns {Promise<Worker>} */
+/**
+ * @param {string | URL} url
+ * @param {string} name
+ * @param {number} ms
+ * @param {typeof trusted} trust
+ * @returns {Promise<Worker>}
+ */
 function loaded(url, name, ms, trust) {
   return new Promise((resolve, reject) => {
     // In a sandboxed frame a module can't be a blob.
@@ -118,11 +131,14 @@ export function hubFor(given) {
 }
 
 /**
- * Connects to a hub. @param {string} url @param {() => void} refused called if the browser does not start the hub
+ * Connects to a hub.
+ * @param {string} url
+ * @param {() => void} refused called if the browser does not start the hub
  * @returns {MessagePort}
  */
 export function connectHub(url, refused) {
-  /** @type {SharedWorker} */ let hub
+  /** @type {SharedWorker} */
+  let hub
   try {
     hub = new SharedWorker(trusted(url), { type: 'module' })
   } catch (error) {
@@ -156,7 +172,11 @@ function absolute(url) {
   return new URL(url, globalThis.document?.baseURI ?? location.href).href
 }
 
-/** A page with Trusted Types takes a worker's URL only from a policy. @param {string | URL} url @returns {any} */
+/**
+ * A page with Trusted Types takes a worker's URL only from a policy.
+ * @param {string | URL} url
+ * @returns {any}
+ */
 export function trusted(url) {
   const { trustedTypes } =
     /** @type {typeof globalThis & { trustedTypes?: { createPolicy: (name: string, rules: Policy) => Policy } }} */ (

@@ -15,7 +15,11 @@ const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 /**
  * @typedef {import('./types.js').SchemaRef} SchemaRef
  * @typedef {import('./types.js').SchemaEntry} SchemaEntry
- * @typedef {{ loading: Promise<Schema>, result?: Schema | Error, expiresAt: number, weight: number }} Cached
+ * @typedef {object} Cached
+ * @property {Promise<Schema>} loading
+ * @property {Schema | Error} [result]
+ * @property {number} expiresAt
+ * @property {number} weight
  */
 
 /** @param {import('./types.js').SchemaSource} [registry] */
@@ -25,10 +29,19 @@ export class Codec {
   #parser
   #registry
   #generation
-  /** By path, oldest first. @type {Map<string, Cached>} */ #cache = new Map()
+
+  /**
+   * By path, oldest first.
+   * @type {Map<string, Cached>}
+   */
+  #cache = new Map()
+
   #weight = 0
 
-  /** @param {Parser} parser @param {import('./types.js').SchemaSource} [registry] */
+  /**
+   * @param {Parser} parser
+   * @param {import('./types.js').SchemaSource} [registry]
+   */
   constructor(parser, registry) {
     this.#parser = parser
     this.#registry = registry
@@ -37,7 +50,8 @@ export class Codec {
 
   /**
    * The schema that a key or value names.
-   * @param {Uint8Array} bytes @param {Uint8Array | null} [header] `__key_schema_id` or `__value_schema_id`
+   * @param {Uint8Array} bytes
+   * @param {Uint8Array | null} [header] `__key_schema_id` or `__value_schema_id`
    * @returns {{ id: number } | { guid: string } | null}
    */
   refOf(bytes, header) {
@@ -46,24 +60,35 @@ export class Codec {
     return typeof id === 'number' ? { id } : { guid: id }
   }
 
-  /** What can be read without a schema, as JSON. @param {Uint8Array} bytes @param {Uint8Array | null} [header] */
+  /**
+   * What can be read without a schema, as JSON.
+   * @param {Uint8Array} bytes
+   * @param {Uint8Array | null} [header]
+   */
   readable(bytes, header) {
     return this.#parser.use([], (_, wasm) => wasm.readable(bytes, header))
   }
 
-  /** The result of the last `load` of an id or a GUID. @param {SchemaRef} ref */
+  /**
+   * The result of the last `load` of an id or a GUID.
+   * @param {SchemaRef} ref
+   */
   cached(ref) {
     return this.#lookUp(pathOf(ref))?.result
   }
 
-  /** @param {SchemaRef} ref @returns {Promise<Schema>} */
+  /**
+   * @param {SchemaRef} ref
+   * @returns {Promise<Schema>}
+   */
   load(ref) {
     const path = pathOf(ref)
     const known = this.#lookUp(path)
     if (known && performance.now() < known.expiresAt) return known.loading
     if ('subject' in ref) return this.#get(path).then((entry) => this.#resolve(entry))
     const loading = this.#get(path).then((entry) => this.#resolve({ ...entry, ...ref }))
-    /** @type {Cached} */ const pending = { loading, expiresAt: Infinity, weight: BASE_WEIGHT }
+    /** @type {Cached} */
+    const pending = { loading, expiresAt: Infinity, weight: BASE_WEIGHT }
     const settle = (/** @type {Partial<Cached>} */ facts) => {
       if (this.#lookUp(path) === pending) this.#store(path, { ...pending, ...facts })
     }
@@ -75,7 +100,11 @@ export class Codec {
     return loading
   }
 
-  /** @param {string} subject @param {SchemaEntry} entry @param {(sentence: string) => void} [warn] */
+  /**
+   * @param {string} subject
+   * @param {SchemaEntry} entry
+   * @param {(sentence: string) => void} [warn]
+   */
   async register(subject, entry, warn) {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`
     const { id, warnings } = await this.#ask('POST', path, JSON.stringify(entry))
@@ -87,7 +116,8 @@ export class Codec {
 
   /**
    * The schema of the first file. The others are its imports.
-   * @param {{ name: string, text: string }[]} files @param {import('./types.js').SchemaType} [type]
+   * @param {{ name: string, text: string }[]} files
+   * @param {import('./types.js').SchemaType} [type]
    */
   fromFiles([main, ...others], type = typeOf(main.name)) {
     const imports = others.flatMap(({ name, text }) => [name, text])
@@ -107,7 +137,10 @@ export class Codec {
     return this.#cache.get(path)
   }
 
-  /** @param {string} path @param {Cached} cached */
+  /**
+   * @param {string} path
+   * @param {Cached} cached
+   */
   #store(path, cached) {
     this.#remove(path)
     this.#weight += cached.weight
@@ -124,9 +157,13 @@ export class Codec {
     this.#cache.delete(path)
   }
 
-  /** Loads the references. @param {SchemaEntry} entry */
+  /**
+   * Loads the references.
+   * @param {SchemaEntry} entry
+   */
   async #resolve(entry) {
-    /** @type {string[]} */ const imports = []
+    /** @type {string[]} */
+    const imports = []
     const names = new Set()
     let characters = 0
     const visit = async (/** @type {SchemaEntry} */ { schema, references }) => {
@@ -152,7 +189,12 @@ export class Codec {
     return { ...entry, schema: entry.schema }
   }
 
-  /** @param {string} method @param {string} path @param {string} [body] @returns {Promise<Partial<SchemaEntry> & { warnings?: string[] }>} */
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {string} [body]
+   * @returns {Promise<Partial<SchemaEntry> & { warnings?: string[] }>}
+   */
   async #ask(method, path, body) {
     if (!this.#registry) throw new Error('There is no schema registry.')
     const headers = { accept: MEDIA_TYPE, 'content-type': MEDIA_TYPE }
@@ -171,10 +213,16 @@ function pathOf(ref) {
   return 'id' in ref ? `/schemas/ids/${ref.id}` : `/schemas/guids/${encodeURIComponent(ref.guid)}`
 }
 
-/** @param {string} name of a file @returns {import('./types.js').SchemaType} */
+/**
+ * @param {string} name of a file
+ * @returns {import('./types.js').SchemaType}
+ */
 const typeOf = (name) => (/\.proto$/i.test(name) ? 'PROTOBUF' : /\.avsc$/i.test(name) ? 'AVRO' : 'JSON')
 
-/** A proxy may answer with HTML. @param {string} text */
+/**
+ * A proxy may answer with HTML.
+ * @param {string} text
+ */
 function fieldsOf(text) {
   try {
     return Object(JSON.parse(text))

@@ -1,5 +1,5 @@
-// Checks a value against the common keywords of a JSON Schema. The result is only a warning, so it names the keywords that
-// it has passed over instead of guessing.
+// Checks a value against the common keywords of a JSON Schema. The result is only a warning, so it names the keywords
+// that it has passed over instead of guessing.
 
 const NOT_CHECKED =
   /^(pattern|patternProperties|format|multipleOf|uniqueItems|prefixItems|contains|propertyNames|not|if|(dependen|unevaluated).*|\$(dynamic|recursive)Ref)$/
@@ -18,7 +18,11 @@ const [DEPTH_MAX, STEPS_MAX] = [200, 1_000_000]
 /** @param {Json} value */
 const typeOf = (value) => (value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value)
 
-/** The keywords that limit a value, with its size for each. @param {Json} value @returns {Record<string, number>} */
+/**
+ * The keywords that limit a value, with its size for each.
+ * @param {Json} value
+ * @returns {Record<string, number>}
+ */
 function sizesOf(value) {
   if (typeof value === 'number')
     return { minimum: value, maximum: value, exclusiveMinimum: value, exclusiveMaximum: value }
@@ -28,16 +32,27 @@ function sizesOf(value) {
   return { [`min${unit}`]: length, [`max${unit}`]: length }
 }
 
-/** @param {Node} root a valid schema @param {Json} json @returns {{ problem?: string, unchecked: string[] }} */
+/**
+ * @param {Node} root a valid schema
+ * @param {Json} json
+ * @returns {{ problem?: string, unchecked: string[] }}
+ */
 export function checkJson(root, json) {
-  /** @type {Set<string>} */ const unchecked = new Set()
+  /** @type {Set<string>} */
+  const unchecked = new Set()
   let steps = 0
   // Up to draft 7, a reference replaces the keywords beside it.
   const isOldDraft = /draft-0\d/.test(Object(root).$schema)
   /** @param {string} keyword */
   const pass = (keyword) => void unchecked.add(keyword)
 
-  /** @param {Node} node @param {Json} value @param {string} path @param {number} depth @returns {string | undefined} */
+  /**
+   * @param {Node} node
+   * @param {Json} value
+   * @param {string} path
+   * @param {number} depth
+   * @returns {string | undefined}
+   */
   function check(node, value, path, depth) {
     if (typeof node === 'boolean') return node ? undefined : `${path} is not allowed`
     if (depth > DEPTH_MAX || ++steps > STEPS_MAX) return pass('…')

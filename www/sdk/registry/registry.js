@@ -27,13 +27,20 @@ const FRESH_MS = 1000
 const [STORE_ERROR, TIMED_OUT] = [50001, 50002]
 const NO_BODY = new Uint8Array()
 
-/** @typedef {import('./types.js').InnerRegistry} Api @typedef {import('./store.js').Call} Call */
+/**
+ * @typedef {import('./types.js').InnerRegistry} Api
+ * @typedef {import('./store.js').Call} Call
+ */
 
-/** @param {unknown} cluster @param {import('./types.js').InnerOptions} [given] */
+/**
+ * @param {unknown} cluster
+ * @param {import('./types.js').InnerOptions} [given]
+ */
 export async function openRegistry(cluster, given) {
   /** @type {import('../index.js').Kafka} */
   const kafka = Object(cluster).kafka?.(CLIENT) ?? Object(cluster).withOptions?.(CLIENT)
-  /** @type {import('./types.js').RegistryLink | undefined} */ const link = Object(kafka)[REGISTRY_LINK]
+  /** @type {import('./types.js').RegistryLink | undefined} */
+  const link = Object(kafka)[REGISTRY_LINK]
   if (!link)
     throw new TabmqOptionError(
       'cluster',
@@ -60,12 +67,15 @@ class Registry {
   #options
   #changes
   #unlisten
-  /** @type {Set<AbortController>} */ #pending = new Set()
-  /** @type {Error | undefined} */ #closedBy
+  /** @type {Set<AbortController>} */
+  #pending = new Set()
+  /** @type {Error | undefined} */
+  #closedBy
   #freshUntil = 0
 
   /**
-   * @param {Store} store @param {import('./types.js').RegistryLink} link
+   * @param {Store} store
+   * @param {import('./types.js').RegistryLink} link
    * @param {{ timeout: number, changes?: () => number }} options
    */
   constructor(store, { closed, watch }, options) {
@@ -123,7 +133,10 @@ class Registry {
     return this.#store.generation
   }
 
-  /** Not every client gets events, and a failover can lose them. While the brokers are down, memory must do. @param {Call} call */
+  /**
+   * Not every client gets events, and a failover can lose them. While the brokers are down, memory must do.
+   * @param {Call} call
+   */
   async #refresh(call) {
     await within(FRESH_MS, this.#store.read(), Error).catch(() => {})
     this.#freshUntil = performance.now() + FRESH_MS

@@ -1,13 +1,20 @@
-// The registry's state: the committed records of one topic, applied in order. A topic that is created again gets a new replica.
+// The registry's state: the committed records of one topic, applied in order. A topic that is created again gets a new
+// replica.
 
-/** @typedef {{ host: string, port: number }} Broker */
+/**
+ * @typedef {object} Broker
+ * @property {string} host
+ * @property {number} port
+ */
 
 export class Replica {
   #state
   #newState
   #openReader
-  /** @type {Broker | undefined} */ #leader
-  /** @type {ReturnType<import('./types.js').RegistryLink['openReader']> | undefined} */ #reader
+  /** @type {Broker | undefined} */
+  #leader
+  /** @type {ReturnType<import('./types.js').RegistryLink['openReader']> | undefined} */
+  #reader
   leaderEpoch = -1
   /** The offset of the next record. */
   position = 0
@@ -17,7 +24,8 @@ export class Replica {
   isBroken = false
 
   /**
-   * @param {string | null} topicId null if there is no topic @param {() => import('../schemas.js').Registry} newState
+   * @param {string | null} topicId null if there is no topic
+   * @param {() => import('../schemas.js').Registry} newState
    * @param {(leader?: Broker) => ReturnType<import('./types.js').RegistryLink['openReader']>} openReader
    */
   constructor(topicId, newState, openReader) {
@@ -41,12 +49,18 @@ export class Replica {
     return (this.isLoaded = true)
   }
 
-  /** True if the record at this offset, which is below `position`, was committed. @param {number} offset */
+  /**
+   * True if the record at this offset, which is below `position`, was committed.
+   * @param {number} offset
+   */
   async has(offset) {
     return (await (this.#reader ??= this.#openReader(this.#leader)).read(offset, offset + 1)).records.length > 0
   }
 
-  /** The answer, and the records that must be stored first. @param {import('./store.js').Call} call */
+  /**
+   * The answer, and the records that must be stored first.
+   * @param {import('./store.js').Call} call
+   */
   decide({ method, target, body }) {
     const [status, text, ...records] = this.#guard(() => this.#state.handle(method, target, body))
     return { answer: { status: Number(status), body: text }, records }
@@ -72,7 +86,10 @@ export class Replica {
     return { topicId: base.topicId, position: base.position, answers, records }
   }
 
-  /** @param {Broker} leader @param {number} epoch */
+  /**
+   * @param {Broker} leader
+   * @param {number} epoch
+   */
   follow(leader, epoch) {
     this.#leader = leader
     this.leaderEpoch = epoch
@@ -85,7 +102,10 @@ export class Replica {
     this.#reader = undefined
   }
 
-  /** @template T @param {() => T} call */
+  /**
+   * @template T
+   * @param {() => T} call
+   */
   #guard(call) {
     if (this.isBroken) throw Object.assign(new Error('The registry is restarting.'), { retriable: true })
     try {

@@ -6,18 +6,26 @@ const PARSED_WEIGHT_MAX = 8 << 20
 /** What a schema weighs besides its characters. */
 export const BASE_WEIGHT = 2048
 
-/** @typedef {import('./wasm.js').Wasm} Wasm @typedef {import('../schemas.js').Schema} Parsed */
+/**
+ * @typedef {import('./wasm.js').Wasm} Wasm
+ * @typedef {import('../schemas.js').Schema} Parsed
+ */
 
 export class Parser {
   #instantiate
-  /** @type {{ wasm: Wasm, parsed: WeakMap<Schema, Parsed>, weight: number } | undefined} */ #instance
+  /** @type {{ wasm: Wasm, parsed: WeakMap<Schema, Parsed>, weight: number } | undefined} */
+  #instance
 
   /** @param {() => Wasm} instantiate */
   constructor(instantiate) {
     this.#instantiate = instantiate
   }
 
-  /** @template T @param {Schema[]} schemas @param {(parsed: Parsed[], wasm: Wasm) => T} call */
+  /**
+   * @template T
+   * @param {Schema[]} schemas
+   * @param {(parsed: Parsed[], wasm: Wasm) => T} call
+   */
   use(schemas, call) {
     if (!this.#instance || this.#instance.weight > PARSED_WEIGHT_MAX)
       this.#instance = { wasm: this.#instantiate(), parsed: new WeakMap(), weight: 0 }
@@ -44,11 +52,13 @@ export class Parser {
 
 export class Schema {
   #parser
-  /** @type {import('./json-check.js').Node | undefined} */ #json
+  /** @type {import('./json-check.js').Node | undefined} */
+  #json
 
   /**
    * Throws if the schema is invalid.
-   * @param {Parser} parser @param {import('./types.js').SchemaEntry} entry
+   * @param {Parser} parser
+   * @param {import('./types.js').SchemaEntry} entry
    * @param {string[]} imports the name and the text of each, before those that need it
    */
   constructor(parser, { schema, schemaType, id, guid, subject, version }, imports) {
@@ -66,9 +76,10 @@ export class Schema {
 
   /**
    * One line of JSON for a whole key or value.
-   * @param {Uint8Array} bytes @param {{ header?: Uint8Array | null, message?: string, framed?: boolean,
-   *   keepsNames?: boolean }} [how] `framed`: the bytes or the header name a schema. `message`: Protobuf's, for bytes that
-   *   are not framed. `keepsNames`: the fields of a framed Protobuf message are named as in its file
+   * @param {Uint8Array} bytes
+   * @param {{ header?: Uint8Array | null, message?: string, framed?: boolean, keepsNames?: boolean }} [how] `framed`:
+   *   the bytes or the header name a schema. `message`: Protobuf's, for bytes that are not framed. `keepsNames`: the
+   *   fields of a framed Protobuf message are named as in its file
    * @returns {string}
    */
   decode(bytes, { header, message, keepsNames, framed = (this.id ?? this.guid) !== undefined } = {}) {
@@ -79,13 +90,18 @@ export class Schema {
 
   /**
    * The full name of the Protobuf message that a key or value names.
-   * @param {Uint8Array} bytes @param {{ header?: Uint8Array | null }} [how] @returns {string | undefined}
+   * @param {Uint8Array} bytes
+   * @param {{ header?: Uint8Array | null }} [how]
+   * @returns {string | undefined}
    */
   messageOf(bytes, { header } = {}) {
     return this.type === 'PROTOBUF' ? this.#parser.use([this], ([own]) => own.messageOf(bytes, header)) : undefined
   }
 
-  /** `encode` takes any JSON for a JSON Schema. This says what is wrong with it. @param {string} json that `encode` accepts */
+  /**
+   * `encode` takes any JSON for a JSON Schema. This says what is wrong with it.
+   * @param {string} json that `encode` accepts
+   */
   check(json) {
     if (this.type !== 'JSON') return { problem: undefined, unchecked: [] }
     return checkJson((this.#json ??= JSON.parse(this.text)), JSON.parse(json))
@@ -93,13 +109,18 @@ export class Schema {
 
   /**
    * The bytes begin with the id, if there is one.
-   * @param {string} json @param {{ message?: string, id?: number | null }} [how] @returns {Uint8Array}
+   * @param {string} json
+   * @param {{ message?: string, id?: number | null }} [how]
+   * @returns {Uint8Array}
    */
   encode(json, { message, id = this.id } = {}) {
     return this.#parser.use([this], ([own]) => own.encode(json, id, message))
   }
 
-  /** @param {string} [message] @returns {string} */
+  /**
+   * @param {string} [message]
+   * @returns {string}
+   */
   example(message) {
     return this.#parser.use([this], ([own]) => own.example(message))
   }
@@ -111,7 +132,8 @@ export class Schema {
 
   /**
    * Why this schema can't read the writer's records.
-   * @param {Schema} writer @returns {{ code: string, path: string, message: string }[]}
+   * @param {Schema} writer
+   * @returns {{ code: string, path: string, message: string }[]}
    */
   problems(writer) {
     return JSON.parse(this.#parser.use([this, writer], ([own, other]) => own.problems(other)))

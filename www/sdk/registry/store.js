@@ -1,7 +1,8 @@
 // Answers requests from the log. Nothing runs between requests: each one first reads up to the last stable offset.
 //
-// A change is committed only if its records directly follow those on which it was decided, so no id is given twice. It is
-// answered only when the last stable offset has passed it, so every later request sees it, and no reader waits for a writer.
+// A change is committed only if its records directly follow those on which it was decided, so no id is given twice. It
+// is answered only when the last stable offset has passed it, so every later request sees it, and no reader waits for a
+// writer.
 import { SCHEMAS_TOPIC } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Replica } from './replica.js'
@@ -14,17 +15,27 @@ export const CALL_MS = 5000
 const [PAUSE_MS, PAUSE_MS_MAX] = [10, 1000]
 /** The most requests of one transaction, and the bytes of their bodies at which it takes no more. */
 const [BATCH_MAX, BATCH_BYTES] = [1024, 4 << 20]
-/** Loading a draft takes about as long as `DRAFT_COST` transactions, and one more for each `OFFSETS_PER_COST` of the log. */
+/**
+ * Loading a draft takes about as long as `DRAFT_COST` transactions, and one more for each `OFFSETS_PER_COST` of the
+ * log.
+ */
 const [DRAFT_COST, OFFSETS_PER_COST] = [4, 200]
 /** The errors that a new producer does not get. */
 const FENCED =
   /^(PRODUCER_FENCED|INVALID_(PRODUCER_|TXN_STATE)|TRANSACTION_ABORTABLE|OUT_OF_ORDER|UNKNOWN_(PRODUCER|TOPIC))/
 
 /**
- * @typedef {{ method: string, target: string, body: Uint8Array }} Call
+ * @typedef {object} Call
+ * @property {string} method
+ * @property {string} target
+ * @property {Uint8Array} body
+ *
  * @typedef {import('./types.js').Answer} Answer
  * @typedef {{ signal: AbortSignal, restartTimer(): void, lastError?: Error }} Attempts
- * @typedef {{ call: Call, attempts: Attempts, answer?: Answer }} Change
+ * @typedef {object} Change
+ * @property {Call} call
+ * @property {Attempts} attempts
+ * @property {Answer} [answer]
  */
 
 export class Store {
@@ -32,12 +43,28 @@ export class Store {
   #link
   #newState
   #admin
-  /** @type {Replica | undefined} */ #replica
-  /** @type {Writer | undefined} */ #writer
-  /** The read that has not begun yet, which all new requests share. @type {Promise<Replica> | undefined} */ #nextRead
-  /** @type {Promise<unknown>} */ #reads = Promise.resolve()
-  /** @type {Promise<unknown>} */ #writes = Promise.resolve()
-  /** Oldest first. @type {Set<Change>} */ #changes = new Set()
+  /** @type {Replica | undefined} */
+  #replica
+  /** @type {Writer | undefined} */
+  #writer
+
+  /**
+   * The read that has not begun yet, which all new requests share.
+   * @type {Promise<Replica> | undefined}
+   */
+  #nextRead
+
+  /** @type {Promise<unknown>} */
+  #reads = Promise.resolve()
+  /** @type {Promise<unknown>} */
+  #writes = Promise.resolve()
+
+  /**
+   * Oldest first.
+   * @type {Set<Change>}
+   */
+  #changes = new Set()
+
   #batchMax = BATCH_MAX
   /** Counts the times that this store has interrupted its own calls. */
   #interruptions = 0
@@ -46,7 +73,8 @@ export class Store {
   generation = 0
 
   /**
-   * @param {import('../index.js').Kafka} kafka @param {import('./types.js').RegistryLink} link
+   * @param {import('../index.js').Kafka} kafka
+   * @param {import('./types.js').RegistryLink} link
    * @param {() => import('../schemas.js').Registry} newState
    */
   constructor(kafka, link, newState) {
@@ -56,19 +84,27 @@ export class Store {
     this.#admin = kafka.admin({ timeout: CALL_MS })
   }
 
-  /** The answer without a look at the log, if it is a success. @param {Call} call */
+  /**
+   * The answer without a look at the log, if it is a success.
+   * @param {Call} call
+   */
   fromMemory(call) {
     if (!this.#replica?.isLoaded || this.#replica.isBroken) return undefined
     const { answer } = this.#replica.decide(call)
     return answer.status === 200 ? answer : undefined
   }
 
-  /** @param {Call} call @param {Attempts} attempts @returns {Promise<Answer>} */
+  /**
+   * @param {Call} call
+   * @param {Attempts} attempts
+   * @returns {Promise<Answer>}
+   */
   async answer(call, attempts) {
     if (call.method === 'GET' && call.target === '/v1/metadata/id') return this.#retry(attempts, () => this.#identify())
     const { answer, records } = await this.#retry(attempts, async () => (await this.read()).decide(call))
     if (records.length === 0) return answer
-    /** @type {Change} */ const change = { call, attempts }
+    /** @type {Change} */
+    const change = { call, attempts }
     this.#changes.add(change)
     const written = this.#writes
       .then(() => change.answer ?? this.#retry(attempts, () => this.#write(change)))
@@ -143,7 +179,10 @@ export class Store {
     ))
   }
 
-  /** One attempt for the oldest change, which resolves with undefined if it has stored nothing. @param {Change} change */
+  /**
+   * One attempt for the oldest change, which resolves with undefined if it has stored nothing.
+   * @param {Change} change
+   */
   async #write(change) {
     const writer = this.#writer ?? (await this.#openWriter(change.attempts.signal))
     const replica = await this.read()
@@ -174,7 +213,9 @@ export class Store {
 
   /**
    * Resolves with true if the records are stored.
-   * @param {Writer} writer @param {Awaited<ReturnType<Replica['decideAll']>>} decision @param {Change[]} batch
+   * @param {Writer} writer
+   * @param {Awaited<ReturnType<Replica['decideAll']>>} decision
+   * @param {Change[]} batch
    */
   async #commit(writer, { topicId, position, records }, batch) {
     let [isCommitting, isCertain] = [false, true]
@@ -198,7 +239,10 @@ export class Store {
     })
   }
 
-  /** Resolves with undefined if the topic had to be created. @param {AbortSignal} signal */
+  /**
+   * Resolves with undefined if the topic had to be created.
+   * @param {AbortSignal} signal
+   */
   async #openWriter(signal) {
     if (!(await this.read()).topicId) return void (await createTopic(this.#admin))
     await checkCompacted(this.#admin)
@@ -215,7 +259,10 @@ export class Store {
 
   /**
    * Repeats a step until it has a result.
-   * @template T @param {Attempts} attempts @param {() => Promise<T | undefined>} step @returns {Promise<T>}
+   * @template T
+   * @param {Attempts} attempts
+   * @param {() => Promise<T | undefined>} step
+   * @returns {Promise<T>}
    */
   async #retry(attempts, step) {
     for (let pause = 0; ; pause = Math.min(2 * pause || PAUSE_MS, PAUSE_MS_MAX)) {

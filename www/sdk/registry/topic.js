@@ -7,7 +7,8 @@ const CONFIGS = [{ name: 'cleanup.policy', value: 'compact' }]
 
 /**
  * The topic's id, which is null if there is no topic, and its leader.
- * @param {Admin} admin @param {boolean} isExpected the admin waits half a second for a missing topic that it is asked for by name
+ * @param {Admin} admin
+ * @param {boolean} isExpected the admin waits half a second for a missing topic that it is asked for by name
  */
 export async function findTopic(admin, isExpected) {
   try {
@@ -23,7 +24,11 @@ export async function findTopic(admin, isExpected) {
   }
 }
 
-/** @param {Admin} admin @param {number} [replicationFactor] @returns {Promise<unknown>} */
+/**
+ * @param {Admin} admin
+ * @param {number} [replicationFactor]
+ * @returns {Promise<unknown>}
+ */
 export function createTopic(admin, replicationFactor = 3) {
   const topics = [{ topic: SCHEMAS_TOPIC, numPartitions: 1, replicationFactor, configEntries: CONFIGS }]
   return admin.createTopics({ topics, waitForLeaders: false }).catch((error) => {

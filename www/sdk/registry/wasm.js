@@ -5,7 +5,10 @@ import { newGlue } from './glue.js'
 
 /** @typedef {ReturnType<typeof newGlue>} Wasm */
 
-/** Resolves with a function that makes an instance. @param {string | URL} [url] */
+/**
+ * Resolves with a function that makes an instance.
+ * @param {string | URL} [url]
+ */
 export async function loadWasm(url) {
   const module = await moduleAt(url)
   return () => {

@@ -1,5 +1,5 @@
-// Appends to the topic of schemas. All writers have one transactional id, so a new one aborts the transaction of a tab that
-// has died or frozen.
+// Appends to the topic of schemas. All writers have one transactional id, so a new one aborts the transaction of a tab
+// that has died or frozen.
 import { SCHEMAS_TOPIC } from '../base/index.js'
 
 const TRANSACTIONAL_ID = 'tabmq-registry'

@@ -1,5 +1,5 @@
-// What happens on the first connections to a cluster. If it can't be used, that tells a slow link from a broker that wants
-// TLS or a password, and from a server that is no broker.
+// What happens on the first connections to a cluster. If it can't be used, that tells a slow link from a broker that
+// wants TLS or a password, and from a server that is no broker.
 import { SaslLoginHost } from '../tabmq.js'
 import { clientPort } from '../net/index.js'
 import { loggingIn } from '../sasl/index.js'
@@ -10,7 +10,12 @@ export const USE_TLS = 'set ssl: true, or start npx tabmq pipe with --tls'
 export const USE_SASL = 'set sasl, or start npx tabmq pipe with --user'
 
 export class FirstContact {
-  /** The first byte of the last connection that has got any. @type {number | undefined} */ #firstByte
+  /**
+   * The first byte of the last connection that has got any.
+   * @type {number | undefined}
+   */
+  #firstByte
+
   #wasClosed = false
 
   /** True if a broker has begun to answer, and has not hung up. */
@@ -20,7 +25,8 @@ export class FirstContact {
 
   /**
    * Returns a port to use in the place of this one.
-   * @param {MessagePort} port @param {() => void} hungUp is called if a broker answers, and then closes the connection
+   * @param {MessagePort} port
+   * @param {() => void} hungUp is called if a broker answers, and then closes the connection
    * @param {() => void} wantsTls is called if the server answers with a TLS alert
    */
   watch(port, hungUp, wantsTls) {
@@ -38,7 +44,12 @@ export class FirstContact {
     return watched
   }
 
-  /** Why the servers were of no use. @param {string} servers their addresses @param {boolean} usesTls @param {boolean} logsIn */
+  /**
+   * Why the servers were of no use.
+   * @param {string} servers their addresses
+   * @param {boolean} usesTls
+   * @param {boolean} logsIn
+   */
   reason(servers, usesTls, logsIn) {
     if (this.#firstByte === TLS_ALERT) return `${servers} wants TLS: ${USE_TLS}`
     if (this.#firstByte) return `what answers at ${servers} is no Kafka broker`
@@ -52,7 +63,8 @@ export class FirstContact {
 /**
  * Asks a broker for a mechanism that does not exist. One that wants a login then names its own. Returns a function that
  * closes the connection.
- * @param {MessagePort} port @param {(mechanisms: string[]) => void} offers
+ * @param {MessagePort} port
+ * @param {(mechanisms: string[]) => void} offers
  */
 export function askMechanisms(port, offers) {
   const asking = loggingIn(SaslLoginHost, port, null, (_, offered) => offered && offers(offered))

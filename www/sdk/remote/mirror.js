@@ -1,4 +1,5 @@
-// Copies topics from one cluster to another. docs/brokers/external.md says what it promises; mirrored-topic.js does the work.
+// Copies topics from one cluster to another. docs/brokers/external.md says what it promises; mirrored-topic.js does the
+// work.
 import {
   JOURNAL_TOPIC,
   TabmqOptionError,
@@ -60,14 +61,21 @@ export async function mirror(given) {
   })
 }
 
-/** @param {any} end @param {string} option @returns {Kafka} */
+/**
+ * @param {any} end
+ * @param {string} option
+ * @returns {Kafka}
+ */
 function kafkaOf(end, option) {
   const kafka = typeof end?.kafka === 'function' ? end.kafka({ clientId: 'tabmq-mirror' }) : end
   if (kafka instanceof Kafka) return kafka
   throw new TabmqOptionError(option, 'must be a cluster of tabmq, or what connectKafka returns')
 }
 
-/** @param {Kafka} kafka @param {AbortSignal | undefined} signal */
+/**
+ * @param {Kafka} kafka
+ * @param {AbortSignal | undefined} signal
+ */
 async function clusterId(kafka, signal) {
   const admin = kafka.admin({ signal })
   try {

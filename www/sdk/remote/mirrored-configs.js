@@ -37,19 +37,31 @@ const FOR_OLD_RECORDS = {
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
  * @typedef {import('./topic-policy.js').Configs} Configs
- * @typedef {{ all: Configs, copied: Configs, set: string[], own: string[] }} Effective
- * @typedef {{ source: Admin, target: Admin, topic: string, numPartitions: number,
- *   log: import('../kafka/common/logger.js').Logger }} Copy
+ * @typedef {object} Effective
+ * @property {Configs} all
+ * @property {Configs} copied
+ * @property {string[]} set
+ * @property {string[]} own
+ *
+ * @typedef {object} Copy
+ * @property {Admin} source
+ * @property {Admin} target
+ * @property {string} topic
+ * @property {number} numPartitions
+ * @property {import('../kafka/common/logger.js').Logger} log
  */
 
 /**
- * The configs that are in effect for a topic: `all` of them, those that a copy gets, and the names that somebody has `set`.
- * `own` has those that are set on the topic itself.
- * @param {Admin} admin @param {string} name @returns {Promise<Effective>}
+ * The configs that are in effect for a topic: `all` of them, those that a copy gets, and the names that somebody has
+ * `set`. `own` has those that are set on the topic itself.
+ * @param {Admin} admin
+ * @param {string} name
+ * @returns {Promise<Effective>}
  */
 export async function effectiveConfigs(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
-  /** @type {Effective} */ const found = { all: {}, copied: {}, set: [], own: [] }
+  /** @type {Effective} */
+  const found = { all: {}, copied: {}, set: [], own: [] }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     if (configValue === null) continue
     found.all[configName] = configValue
@@ -62,7 +74,10 @@ export async function effectiveConfigs(admin, name) {
   return found
 }
 
-/** Resolves with false if the target has the topic. Its configs then stay as they are. @param {Copy} copy */
+/**
+ * Resolves with false if the target has the topic. Its configs then stay as they are.
+ * @param {Copy} copy
+ */
 export async function createCopy(copy) {
   const { source, target, topic, numPartitions } = copy
   const configs = { ...(await effectiveConfigs(source, topic)).copied, ...FOR_OLD_RECORDS }
@@ -81,7 +96,10 @@ export async function createCopy(copy) {
   return isNew
 }
 
-/** @param {Copy} copy @param {import('./topic-policy.js').Accepted} accepted */
+/**
+ * @param {Copy} copy
+ * @param {import('./topic-policy.js').Accepted} accepted
+ */
 async function createAccepted({ target, topic, log }, { spec, refused }) {
   for (const { name, value, reason } of refused) {
     const refusal = `The target refuses ${name}=${value} for topic '${topic}' (${reason})`
@@ -94,7 +112,10 @@ async function createAccepted({ target, topic, log }, { spec, refused }) {
   return target.createTopics({ topics: [topicSpecOf(spec)] })
 }
 
-/** @param {Copy} copy @param {Configs} wanted */
+/**
+ * @param {Copy} copy
+ * @param {Configs} wanted
+ */
 async function warnOfDifferences({ target, topic, log }, wanted) {
   const { all } = await effectiveConfigs(target, topic)
   const differences = ESSENTIAL.filter((name) => name in all && name in wanted && all[name] !== wanted[name]).map(

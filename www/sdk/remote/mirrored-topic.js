@@ -41,7 +41,10 @@ const LEAVE_MS = 5000
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
 
 /**
- * @typedef {{ partition: number, chunk: import('./copier/chunks.js').Chunk }} Read
+ * @typedef {object} Read
+ * @property {number} partition
+ * @property {import('./copier/chunks.js').Chunk} chunk
+ *
  * @typedef {Object} Parts
  * @property {Kafka} source
  * @property {Kafka} target
@@ -59,14 +62,28 @@ export class MirroredTopic {
   #reader
   #writer
   #log
-  /** @type {import('./copier/chunks.js').Packing} */ #packing = { batchBytesMax: 0 }
+  /** @type {import('./copier/chunks.js').Packing} */
+  #packing = { batchBytesMax: 0 }
   #topicIds = { source: '', target: '' }
-  /** The next offset to copy, by partition. @type {number[]} */ #next = []
-  /** The offset to reach, by partition. @type {number[]} */ #ends = []
-  /** The partition that is read first for the next transaction, so that none has to wait for ever. */ #first = 0
+
+  /**
+   * The next offset to copy, by partition.
+   * @type {number[]}
+   */
+  #next = []
+
+  /**
+   * The offset to reach, by partition.
+   * @type {number[]}
+   */
+  #ends = []
+
+  /** The partition that is read first for the next transaction, so that none has to wait for ever. */
+  #first = 0
   #records = 0
   #renewedAt = -Infinity
-  /** The last transaction. */ #committing = Promise.resolve()
+  /** The last transaction. */
+  #committing = Promise.resolve()
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -236,7 +253,11 @@ export class MirroredTopic {
     return []
   }
 
-  /** @param {number} partition @param {number} end @returns {Promise<Read>} */
+  /**
+   * @param {number} partition
+   * @param {number} end
+   * @returns {Promise<Read>}
+   */
   async #readChunk(partition, end) {
     const [place, start] = [
       { topic: this.#parts.topic, partition },
@@ -245,7 +266,10 @@ export class MirroredTopic {
     return { partition, chunk: await readChunk(this.#reader.copier, place, start, end, this.#packing) }
   }
 
-  /** Writes chunks and the offsets after them. @param {Read[]} reads */
+  /**
+   * Writes chunks and the offsets after them.
+   * @param {Read[]} reads
+   */
   async #commit(reads) {
     const [{ topic }, { copier }] = [this.#parts, this.#writer]
     const next = new Map(this.#mustRenew ? this.#next.entries() : [])
@@ -266,7 +290,10 @@ export class MirroredTopic {
     }
   }
 
-  /** Rejects if the topic is not the one with which the copy began. @param {'source' | 'target'} end */
+  /**
+   * Rejects if the topic is not the one with which the copy began.
+   * @param {'source' | 'target'} end
+   */
   async #checkTopic(end) {
     const { topic } = this.#parts
     const id = await topicIdOf(end === 'source' ? this.#source : this.#target, topic).catch((error) => {
@@ -277,5 +304,8 @@ export class MirroredTopic {
   }
 }
 
-/** Resolves when the work has ended or failed, or takes too long. @param {Promise<void>} work */
+/**
+ * Resolves when the work has ended or failed, or takes too long.
+ * @param {Promise<void>} work
+ */
 const inTime = (work) => within(LEAVE_MS, work, () => new KafkaJSTimeout('The target does not answer')).catch(() => {})

@@ -1,5 +1,5 @@
-// A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/cli/pipe.js) for each
-// connection that a client of this page wants, and all of them share one WebSocket.
+// A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/cli/pipe.js) for
+// each connection that a client of this page wants, and all of them share one WebSocket.
 import { KafkaJSConnectionError, KafkaJSSASLAuthenticationError, coded } from '../base/index.js'
 import { clientPort, dial } from '../net/index.js'
 
@@ -11,21 +11,35 @@ const RETRY_MS = 1000
 export class Pipe {
   #url
   #login
-  /** Null while there is no WebSocket. The next connection opens one. @type {Promise<Dialed> | null} */ #dialed = null
-  /** By connection. @type {Map<number, (reason: string | null) => void>} */ #told = new Map()
+
+  /**
+   * Null while there is no WebSocket. The next connection opens one.
+   * @type {Promise<Dialed> | null}
+   */
+  #dialed = null
+
+  /**
+   * By connection.
+   * @type {Map<number, (reason: string | null) => void>}
+   */
+  #told = new Map()
+
   #isClosed = false
 
   /**
    * @param {string} url that the command has printed
-   * @param {{ isOwn: boolean, refused: (error: Error) => void }} login isOwn: the page logs in, so the command must not;
-   *   refused: is called if a broker refuses the command's login
+   * @param {{ isOwn: boolean, refused: (error: Error) => void }} login isOwn: the page logs in, so the command must
+   *   not; refused: is called if a broker refuses the command's login
    */
   constructor(url, login) {
     this.#login = login
     this.#url = url
   }
 
-  /** Resolves with the addresses of the brokers that the command was given. @returns {Promise<string[]>} */
+  /**
+   * Resolves with the addresses of the brokers that the command was given.
+   * @returns {Promise<string[]>}
+   */
   async servers() {
     return (await this.#dial()).hello.brokers
   }
@@ -52,10 +66,15 @@ export class Pipe {
 
   /** @type {import('./remote-kafka.js').Route['connect']} */
   connect(host, port, told) {
-    /** Bytes for the broker. @type {Uint8Array[]} */ const waiting = []
+    /**
+     * Bytes for the broker.
+     * @type {Uint8Array[]}
+     */
+    const waiting = []
     /** How many of them the command takes now. */
     let room = 0
-    /** @type {ReturnType<import('../net/tunnel.js').Tunnel['open']> | null} */ let opened = null
+    /** @type {ReturnType<import('../net/tunnel.js').Tunnel['open']> | null} */
+    let opened = null
     let isClosed = false
     const send = () => {
       while (opened && room > 0 && waiting.length > 0) {

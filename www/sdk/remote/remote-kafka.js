@@ -1,5 +1,5 @@
-// Clients of a Kafka cluster that tabmq does not run. Node connects to it over TCP (node/ports/tcp.js). A page can't, so it
-// needs `npx tabmq pipe` (pipe.js).
+// Clients of a Kafka cluster that tabmq does not run. Node connects to it over TCP (node/ports/tcp.js). A page can't,
+// so it needs `npx tabmq pipe` (pipe.js).
 import { SaslLoginHost } from '../tabmq.js'
 import {
   DAY_MS,
@@ -24,14 +24,16 @@ const ANSWER_WAIT_MS = 10000
 /**
  * A way to the brokers. `connect` returns a client's port, and calls `told` with null when the broker is connected, and
  * with the reason when it can't be.
- * @typedef {{ connect: (host: string, port: number, told: (reason: string | null) => void) => MessagePort,
- *   close: () => void }} Route
+ * @typedef {object} Route
+ * @property {(host: string, port: number, told: (reason: string | null) => void) => MessagePort} connect
+ * @property {() => void} close
+ *
  * @typedef {import('../kafka/kafka.js').ClusterEnd} ClusterEnd
  */
 
 /**
- * @param {import('../index.js').ConnectOptions & { route?: Route }} given route: not public; the page's way to the brokers
- *   of its Lab. They may all be down, so none has to answer.
+ * @param {import('../index.js').ConnectOptions & { route?: Route }} given route: not public; the page's way to the
+ *   brokers of its Lab. They may all be down, so none has to answer.
  */
 export async function connectKafka(given) {
   const { brokers, url, ssl = false, sasl, wasmUrl, signal, route: own, ...options } = given ?? {}
@@ -42,7 +44,10 @@ export async function connectKafka(given) {
   } else if (brokers !== undefined) checkBrokers(brokers)
   const credentials = sasl ? credentialsOf(sasl) : undefined
   const closing = closingForMany()
-  /** Another attempt would be refused, too, so all clients end with this error. @param {Error} error */
+  /**
+   * Another attempt would be refused, too, so all clients end with this error.
+   * @param {Error} error
+   */
   const refused = (error) => {
     closing.abort(error)
     route.close()
@@ -84,11 +89,18 @@ function checkBrokers(brokers) {
 
 /**
  * Resolves with the clients' factory when a broker has answered.
- * @param {Route} route @param {string[]} servers @param {AbortSignal} closed @param {any} options
+ * @param {Route} route
+ * @param {string[]} servers
+ * @param {AbortSignal} closed
+ * @param {any} options
  * @param {{ mustAnswer: boolean, usesTls: boolean, logIn?: (port: MessagePort) => MessagePort }} how
  */
 async function reach(route, servers, closed, options, { mustAnswer, usesTls, logIn }) {
-  /** Why addresses can't be reached, as logged. @type {Map<string, string>} */ const troubles = new Map()
+  /**
+   * Why addresses can't be reached, as logged.
+   * @type {Map<string, string>}
+   */
+  const troubles = new Map()
   let isReached = false
   const givingUp = new AbortController()
   const trouble = () => [...troubles].map(([address, reason]) => `${address}: ${reason}`).join('; ')
@@ -113,9 +125,14 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
   const kafka = new Kafka(end, options)
   if (!mustAnswer) return { kafka, end }
   const contact = new FirstContact()
-  /** @type {(() => void) | undefined} */ let stopAsking
-  /** @type {string[] | undefined} */ let mechanisms
-  /** A broker that wants a login hangs up on a client without one. @param {[string, number]} place */
+  /** @type {(() => void) | undefined} */
+  let stopAsking
+  /** @type {string[] | undefined} */
+  let mechanisms
+  /**
+   * A broker that wants a login hangs up on a client without one.
+   * @param {[string, number]} place
+   */
   const askForLogin = (...place) => {
     if (logIn) return
     stopAsking ??= askMechanisms(connect(...place), (offered) => {
@@ -123,8 +140,12 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
       givingUp.abort(new KafkaJSConnectionError(`${addressOf(...place)} wants a login (${offered.join(', ')})`))
     })
   }
-  /** @type {Set<string>} */ const withTls = new Set()
-  /** Another attempt would get the same answer. @param {[string, number]} place */
+  /** @type {Set<string>} */
+  const withTls = new Set()
+  /**
+   * Another attempt would get the same answer.
+   * @param {[string, number]} place
+   */
   const wantsTls = (...place) => {
     withTls.add(addressOf(...place))
     if (servers.every((server) => withTls.has(server))) givingUp.abort(new KafkaJSConnectionError('TLS is required'))
@@ -171,28 +192,36 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
 
 /**
  * The calls of a cluster that need only Kafka's protocol.
- * @param {ClusterEnd} end @param {WebAssembly.Module} module @param {object} options of the clients
+ * @param {ClusterEnd} end
+ * @param {WebAssembly.Module} module
+ * @param {object} options of the clients
  */
 function clusterCalls(end, module, options) {
   const kafka = (others = {}) => new Kafka(end, { ...options, ...others })
-  /** @type {BatchReader | undefined} */ let reader
+  /** @type {BatchReader | undefined} */
+  let reader
   return {
     withOptions: kafka,
     lend: () => lendThrough(end, module),
     fetchBatches: async (given = {}) => (reader ??= new BatchReader(kafka())).fetch(given),
     /** @param {string} topic */
     exportTopic: (topic, given = {}) => exportTopic({ kafka }, topic, given),
-    /** @param {string} topic @param {Record<string, Uint8Array>} files */
+    /**
+     * @param {string} topic
+     * @param {Record<string, Uint8Array>} files
+     */
     importTopic: (topic, files, given = {}) => importTopic({ kafka }, topic, files, given),
   }
 }
 
 /**
  * Lends a client to a worker. This thread has the sockets, so it passes the worker's bytes on.
- * @param {ClusterEnd} end @param {WebAssembly.Module} module
+ * @param {ClusterEnd} end
+ * @param {WebAssembly.Module} module
  */
 function lendThrough(end, module) {
-  /** @type {Set<() => void>} */ const closers = new Set()
+  /** @type {Set<() => void>} */
+  const closers = new Set()
   return lend({
     end,
     module,

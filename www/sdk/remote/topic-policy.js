@@ -7,18 +7,36 @@ export const REFUSALS = ['INVALID_CONFIG', 'POLICY_VIOLATION', 'INVALID_REQUEST'
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
  * @typedef {Record<string, string>} Configs
- * @typedef {{ topic: string, numPartitions: number, replicationFactor: number, configs: Configs }} Spec
- * @typedef {{ name: string, value: string, reason: string }} Refusal
- * @typedef {{ spec: Spec, refused: Refusal[] }} Accepted
+ * @typedef {object} Spec
+ * @property {string} topic
+ * @property {number} numPartitions
+ * @property {number} replicationFactor
+ * @property {Configs} configs
+ *
+ * @typedef {object} Refusal
+ * @property {string} name
+ * @property {string} value
+ * @property {string} reason
+ *
+ * @typedef {object} Accepted
+ * @property {Spec} spec
+ * @property {Refusal[]} refused
  */
 
 /** @param {Configs} configs */
 export const entriesOf = (configs) => Object.entries(configs).map(([name, value]) => ({ name, value }))
 
-/** @param {Spec} spec @returns {import('../index.js').TopicSpec} */
+/**
+ * @param {Spec} spec
+ * @returns {import('../index.js').TopicSpec}
+ */
 export const topicSpecOf = ({ configs, ...rest }) => ({ ...rest, configEntries: entriesOf(configs) })
 
-/** The cluster's error if it would refuse the topic. Other errors are thrown. @param {Admin} admin @param {Spec} spec */
+/**
+ * The cluster's error if it would refuse the topic. Other errors are thrown.
+ * @param {Admin} admin
+ * @param {Spec} spec
+ */
 export function refusalOf(admin, spec) {
   return admin.createTopics({ topics: [topicSpecOf(spec)], validateOnly: true }).then(
     () => undefined,
@@ -31,7 +49,8 @@ export function refusalOf(admin, spec) {
 
 /**
  * The topic with as many of its configs as the cluster accepts. Rejects with the cluster's error if it accepts no form.
- * @param {Admin} admin @param {Spec} wanted
+ * @param {Admin} admin
+ * @param {Spec} wanted
  * @param {{ keepsReplicas?: boolean }} [options] keepsReplicas: no other replication factor will do
  * @returns {Promise<Accepted>}
  */
@@ -51,13 +70,17 @@ export async function acceptedForm(admin, wanted, { keepsReplicas = false } = {}
 
 /**
  * Validates the negotiation's attempts, and frees it. The result has no `spec` if the cluster accepts no form.
- * @param {Admin} admin @param {TopicNegotiation} negotiation @param {Spec} wanted
+ * @param {Admin} admin
+ * @param {TopicNegotiation} negotiation
+ * @param {Spec} wanted
  */
 export async function negotiate(admin, negotiation, wanted) {
-  /** @type {{ configs: Configs, error: import('../base/errors.js').KafkaJSProtocolError }[]} */ const refusals = []
+  /** @type {{ configs: Configs, error: import('../base/errors.js').KafkaJSProtocolError }[]} */
+  const refusals = []
   try {
     for (;;) {
-      /** @type {Spec} */ const spec = { ...wanted, ...negotiation.attempt() }
+      /** @type {Spec} */
+      const spec = { ...wanted, ...negotiation.attempt() }
       const error = await refusalOf(admin, spec)
       if (error) {
         refusals.push({ configs: spec.configs, error })

@@ -5,7 +5,13 @@ import { within } from '../platform/index.js'
 import { joined } from '../files/index.js'
 
 /** @typedef {import('./salvage.js').Stored} Stored */
-/** The rows of one value: several for a chunk in pieces. @typedef {{ database: IDBDatabase, store: string, keys: IDBValidKey[] }} Value */
+/**
+ * The rows of one value: several for a chunk in pieces.
+ * @typedef {object} Value
+ * @property {IDBDatabase} database
+ * @property {string} store
+ * @property {IDBValidKey[]} keys
+ */
 
 /** With the newest entries of the write-ahead log last. */
 const STORES = ['segments', 'chunks', 'journal', 'meta']
@@ -16,7 +22,10 @@ const IDS_TRIED = 64
 
 /**
  * Holds the owner's lock meanwhile, so that no tab opens the cluster.
- * @template T @param {string} name @param {(stored: Stored) => Promise<T>} work @returns {Promise<T>}
+ * @template T
+ * @param {string} name
+ * @param {(stored: Stored) => Promise<T>} work
+ * @returns {Promise<T>}
  */
 export async function readDatabases(name, work) {
   if (!navigator.locks) return withDatabases(name, work)
@@ -33,12 +42,20 @@ export async function readDatabases(name, work) {
   })
 }
 
-/** @template T @param {string} name @param {(stored: Stored) => Promise<T>} work */
+/**
+ * @template T
+ * @param {string} name
+ * @param {(stored: Stored) => Promise<T>} work
+ */
 async function withDatabases(name, work) {
-  /** @type {IDBDatabase[]} */ const databases = []
-  /** @type {Value[]} */ const values = []
-  /** @type {Stored['brokers']} */ const brokers = []
-  /** @type {Stored['failures']} */ const failures = new Map()
+  /** @type {IDBDatabase[]} */
+  const databases = []
+  /** @type {Value[]} */
+  const values = []
+  /** @type {Stored['brokers']} */
+  const brokers = []
+  /** @type {Stored['failures']} */
+  const failures = new Map()
   /** @param {number} blob */
   async function read(blob) {
     const { database, store, keys } = values[blob]
@@ -89,7 +106,10 @@ async function brokersOf(name) {
   return ids.filter((id) => /^\d{1,9}$/.test(id)).map(Number)
 }
 
-/** Null if there is no such database. @param {string} name */
+/**
+ * Null if there is no such database.
+ * @param {string} name
+ */
 function openExisting(name) {
   const request = indexedDB.open(name)
   let isNew = false
@@ -105,9 +125,15 @@ function openExisting(name) {
   })
 }
 
-/** Adds the value of each row to `values`. @param {IDBDatabase} database @param {Value[]} values @param {(error: unknown) => undefined} failed */
+/**
+ * Adds the value of each row to `values`.
+ * @param {IDBDatabase} database
+ * @param {Value[]} values
+ * @param {(error: unknown) => undefined} failed
+ */
 async function rowsOf(database, values, failed) {
-  /** @type {NonNullable<import('./salvage.js').StoredBroker['rows']>} */ const rows = []
+  /** @type {NonNullable<import('./salvage.js').StoredBroker['rows']>} */
+  const rows = []
   for (const store of STORES.filter((store) => database.objectStoreNames.contains(store))) {
     const keys = await inTime(resultOf(database.transaction(store).objectStore(store).getAllKeys())).catch(failed)
     for (const key of keys ?? []) {
@@ -127,7 +153,11 @@ async function rowsOf(database, values, failed) {
   return rows
 }
 
-/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
+/**
+ * @template T
+ * @param {IDBRequest<T>} request
+ * @returns {Promise<T>}
+ */
 const resultOf = (request) =>
   new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result)
@@ -138,7 +168,11 @@ const resultOf = (request) =>
     }
   })
 
-/** A frozen tab may keep a database locked. @template T @param {Promise<T>} request */
+/**
+ * A frozen tab may keep a database locked.
+ * @template T
+ * @param {Promise<T>} request
+ */
 const inTime = (request) =>
   within(REQUEST_WAIT_MS, request, () => {
     const seconds = REQUEST_WAIT_MS / 1000

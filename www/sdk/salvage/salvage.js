@@ -10,8 +10,11 @@ import { readDatabases } from './databases.js'
 
 /**
  * A broker has either `rows`, or `files` and maybe an `index`. A blob is a number for `Stored.read`.
- * @typedef {{ id: number, index?: number, files?: { number?: number, size: number, blob: number }[],
- *   rows?: { store: string, name: string, base: number, blob: number }[] }} StoredBroker
+ * @typedef {object} StoredBroker
+ * @property {number} id
+ * @property {number} [index]
+ * @property {{ number?: number, size: number, blob: number }[]} [files]
+ * @property {{ store: string, name: string, base: number, blob: number }[]} [rows]
  */
 /**
  * @typedef {Object} Stored
@@ -23,8 +26,8 @@ import { readDatabases } from './databases.js'
  */
 /** @typedef {import('../index.js').SalvageOptions} Options */
 /**
- * @typedef {Pick<import('../files/manifest.js').Manifest, 'topics' | 'groups' | 'positions'> & { missing: { topic: string,
- *   partition: number, from: number, to?: number }[], warnings: import('../events.js').Coded[] }} Found
+ * @typedef {Pick<import('../files/manifest.js').Manifest, 'topics' | 'groups' | 'positions'> & { missing: { topic:
+ *   string, partition: number, from: number, to?: number }[], warnings: import('../events.js').Coded[] }} Found
  */
 
 const OPTIONS = {
@@ -36,28 +39,41 @@ const OPTIONS = {
   onProgress: func,
 }
 
-/** @param {Options} [given] @returns {Promise<import('../index.js').SalvageReport>} */
+/**
+ * @param {Options} [given]
+ * @returns {Promise<import('../index.js').SalvageReport>}
+ */
 export async function salvage(given = {}) {
   const { write, signal, onProgress, ...which } = check(given, OPTIONS)
   const { name, dataDir, wasmUrl } = checkOptions(which, storageRule)
   if (readFolder && !dataDir) throw new TabmqOptionError('dataDir', 'is required in Node')
   signal?.throwIfAborted()
   await openModule(wasmUrl)
-  /** @type {Uint8Array[]} */ const parts = []
+  /** @type {Uint8Array[]} */
+  const parts = []
   const zip = new ZipWriter(write ?? ((bytes) => parts.push(bytes)))
   const save = (/** @type {Stored} */ stored) => saveInto(zip, stored, name, { signal, onProgress })
   const report = await (readFolder && dataDir ? readFolder(dataDir, save) : readDatabases(name, save))
   return write ? report : { ...report, file: joined(parts) }
 }
 
-/** @param {ZipWriter} zip @param {Stored} stored @param {string} name @param {Options} options */
+/**
+ * @param {ZipWriter} zip
+ * @param {Stored} stored
+ * @param {string} name
+ * @param {Options} options
+ */
 async function saveInto(zip, stored, name, { signal, onProgress }) {
   const pause = breaks(signal)
   const jobs = readFolder ? undefined : new JobTokens()
   const io = {
     /** @type {Stored['read']} */
     read: (blob, from, to) => pause().then(() => stored.read(blob, from, to)),
-    /** @param {string} topic @param {string} path @param {Uint8Array<ArrayBuffer>} bytes */
+    /**
+     * @param {string} topic
+     * @param {string} path
+     * @param {Uint8Array<ArrayBuffer>} bytes
+     */
     async write(topic, path, bytes) {
       if (topic === JOURNAL_TOPIC && path.endsWith('.log')) jobs?.read(bytes)
       await zip.add(folderOf(topic) + path, bytes)
@@ -138,7 +154,10 @@ function manifestOf(contents, holes) {
   }
 }
 
-/** The logs may have been trimmed past these since. @param {Stored['catalog']} catalog */
+/**
+ * The logs may have been trimmed past these since.
+ * @param {Stored['catalog']} catalog
+ */
 function lossesIn(catalog = '{}') {
   try {
     return unaccepted(JSON.parse(catalog).losses ?? [])

@@ -9,11 +9,17 @@ const SALTS_MAX = 64
 /**
  * Only the functions have the password, so no object shows it when it is printed.
  * @typedef {typeof import('../tabmq.js').SaslLoginHost} LoginClass
- * @typedef {{ mechanism: string, begin: (Login: LoginClass, seed: Uint8Array) => InstanceType<LoginClass>,
- *   saltedPassword: (salt: Uint8Array, iterations: number) => Promise<Uint8Array> }} Credentials
+ * @typedef {object} Credentials
+ * @property {string} mechanism
+ * @property {(Login: LoginClass, seed: Uint8Array) => InstanceType<LoginClass>} begin
+ * @property {(salt: Uint8Array, iterations: number) => Promise<Uint8Array>} saltedPassword
  */
 
-/** Checks kafkajs's option `sasl`. @param {unknown} given @returns {Credentials} */
+/**
+ * Checks kafkajs's option `sasl`.
+ * @param {unknown} given
+ * @returns {Credentials}
+ */
 export function credentialsOf(given) {
   if (typeof given !== 'object') throw new TabmqOptionError('sasl', 'must be { mechanism, username, password }')
   const table = { mechanism: anything, username: anything, password: anything, authorizationIdentity: anything }
@@ -44,10 +50,16 @@ export function credentialsOf(given) {
 /**
  * WebCrypto runs PBKDF2 on another thread, so a high iteration count does not freeze a page. All connections share the
  * result. As in Kafka, the password is used as its UTF-8, without SASLprep.
- * @param {string} hash @param {string} password @returns {Credentials['saltedPassword']}
+ * @param {string} hash
+ * @param {string} password
+ * @returns {Credentials['saltedPassword']}
  */
 function salting(hash, password) {
-  /** By iterations and salt. @type {Map<string, Promise<Uint8Array>>} */ const cache = new Map()
+  /**
+   * By iterations and salt.
+   * @type {Map<string, Promise<Uint8Array>>}
+   */
+  const cache = new Map()
   /** @type {Credentials['saltedPassword']} */
   const derive = async (salt, iterations) => {
     const { subtle } = crypto

@@ -1,5 +1,5 @@
-// Moves the bytes of a connection through its login, which is src/kafka/sasl/client/. When a login has succeeded and the
-// session has no limit, the bytes bypass the wasm.
+// Moves the bytes of a connection through its login, which is src/kafka/sasl/client/. When a login has succeeded and
+// the session has no limit, the bytes bypass the wasm.
 import { KafkaJSSASLAuthenticationError } from '../base/index.js'
 import { clientPort } from '../net/index.js'
 
@@ -78,7 +78,10 @@ export function loggingIn(Login, broker, credentials, refused, finished) {
     )
   }
 
-  /** @param {string} [refusal] @param {string[]} [offered] */
+  /**
+   * @param {string} [refusal]
+   * @param {string[]} [offered]
+   */
   function hangUp(refusal, offered) {
     if (refusal !== undefined && !isClosed) {
       const message = `SASL ${credentials?.mechanism ?? ''} authentication failed: ${refusal}`

@@ -11,16 +11,19 @@ export class AbandonedTransactions {
   #cluster
   #presence
   #endedWorkers
+
   /**
    * The hosts that the brokers have reported, and that may be alive.
    * @type {Set<string>}
    */
   #watched = new Set()
+
   /**
    * The reported hosts that have ended.
    * @type {Set<string>}
    */
   #ended = new Set()
+
   #closing = new AbortController()
 
   /**

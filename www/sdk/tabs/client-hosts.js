@@ -9,8 +9,14 @@ const PREFIX = '/tab-'
 /** @param {string} tab its id, as in presence.js */
 export const hostOf = (tab) => PREFIX + tab
 
-/** @param {string} host a tab's @param {number} number of the worker */
+/**
+ * @param {string} host a tab's
+ * @param {number} number of the worker
+ */
 export const workerOn = (host, number) => `${host}/worker-${number}`
 
-/** The id of the tab that a host is or belongs to; null for other hosts. @param {string} host */
+/**
+ * The id of the tab that a host is or belongs to; null for other hosts.
+ * @param {string} host
+ */
 export const tabOf = (host) => (host.startsWith(PREFIX) ? host.slice(PREFIX.length).split('/')[0] : null)

@@ -10,8 +10,8 @@ const DESTROY_RETRY_MS = 20
  * What a deletion needs of ownership.js. The state can change at each `await`.
  * @typedef {object} Tab
  * @property {AbortSignal} closed
- * @property {() => { owning: import('./owned-cluster.js').Owning | null, joined: import('./joined-cluster.js').Joined | null,
- *   starting: Promise<void> | null, released: Promise<void> | undefined, reason: string }} state
+ * @property {() => { owning: import('./owned-cluster.js').Owning | null, joined: import('./joined-cluster.js').Joined |
+ *   null, starting: Promise<void> | null, released: Promise<void> | undefined, reason: string }} state
  * @property {() => Error} nobody
  * @property {(reason: string) => void} close
  */
@@ -21,12 +21,21 @@ export class Deletion {
   #presence
   #lock
   #tab
-  /** The result of `run`, until it settles. @type {Promise<void> | null} */ pending = null
-  /** True once this tab has begun to delete the data itself. */ hasBegun = false
 
   /**
-   * @param {string} name of the cluster @param {import('./presence.js').Presence} presence
-   * @param {import('./owner-lock.js').OwnerLock} lock @param {Tab} tab
+   * The result of `run`, until it settles.
+   * @type {Promise<void> | null}
+   */
+  pending = null
+
+  /** True once this tab has begun to delete the data itself. */
+  hasBegun = false
+
+  /**
+   * @param {string} name of the cluster
+   * @param {import('./presence.js').Presence} presence
+   * @param {import('./owner-lock.js').OwnerLock} lock
+   * @param {Tab} tab
    */
   constructor(name, presence, lock, tab) {
     this.#name = name
@@ -42,7 +51,10 @@ export class Deletion {
     return this.pending
   }
 
-  /** Deletes the data, or asks the owner to. If the owner is changing, it waits for the next one. @returns {Promise<void>} */
+  /**
+   * Deletes the data, or asks the owner to. If the owner is changing, it waits for the next one.
+   * @returns {Promise<void>}
+   */
   async #destroyOpen() {
     const { closed, state, nobody } = this.#tab
     const deadline = performance.now() + READY_WAIT_MS

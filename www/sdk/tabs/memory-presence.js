@@ -5,14 +5,24 @@ import { randomText } from '../platform/index.js'
 export class Visitors {
   /** The id of the page or process that runs the brokers. */
   id
-  /** Resolves when the page is gone. @type {Map<string, Promise<void>>} */ #here = new Map()
 
-  /** @param {boolean} isStored true for a data folder, whose members and producers of earlier runs must count as gone */
+  /**
+   * Resolves when the page is gone.
+   * @type {Map<string, Promise<void>>}
+   */
+  #here = new Map()
+
+  /**
+   * @param {boolean} isStored true for a data folder, whose members and producers of earlier runs must count as gone
+   */
   constructor(isStored) {
     this.id = /** @type {import('./presence.js').Presence['id']} */ (isStored ? randomText() : 'own')
   }
 
-  /** @param {string} tab @param {Promise<void>} gone */
+  /**
+   * @param {string} tab
+   * @param {Promise<void>} gone
+   */
   enter(tab, gone) {
     this.#here.set(
       tab,
@@ -24,11 +34,17 @@ export class Visitors {
     return new Set([this.id, ...this.#here.keys()])
   }
 
-  /** Resolves when a page is gone. @param {string} tab */
+  /**
+   * Resolves when a page is gone.
+   * @param {string} tab
+   */
   async gone(tab) {
     return this.#here.get(tab)
   }
 
-  /** Those who joined hear of everything through their ports. @param {any} _message */
+  /**
+   * Those who joined hear of everything through their ports.
+   * @param {any} _message
+   */
   say(_message) {}
 }

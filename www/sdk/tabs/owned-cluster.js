@@ -15,8 +15,10 @@ const IDLE_POLL_MS = 100
 
 export class Owning {
   #tab
-  /** @type {Cluster | null} */ cluster = null
-  /** @type {Guests | null} */ guests = null
+  /** @type {Cluster | null} */
+  cluster = null
+  /** @type {Guests | null} */
+  guests = null
   /** @type {Departed | null} */
   #departed = null
   /** @type {AbandonedTransactions | null} */
@@ -73,7 +75,9 @@ export class Owning {
 
   /**
    * Lets other tabs join, unless the cluster is exclusive. A cluster in memory is joined only through `ui`.
-   * @param {Cluster} cluster @param {number} epoch @param {() => Promise<void>} destroy
+   * @param {Cluster} cluster
+   * @param {number} epoch
+   * @param {() => Promise<void>} destroy
    */
   invite(cluster, epoch, destroy) {
     const { options, feed, presence } = this.#tab
@@ -130,8 +134,8 @@ export class Owning {
   }
 
   /**
-   * Resolves after the pause, as soon as a broker or the queue server has another count of turns. A worker times the pause, because a
-   * page's timers may be faked or slowed down.
+   * Resolves after the pause, as soon as a broker or the queue server has another count of turns. A worker times the
+   * pause, because a page's timers may be faked or slowed down.
    * @param {import('../waits/progress.js').Turns | null} turns null to wait only for the pause
    * @param {number} pauseMs
    */
@@ -156,7 +160,10 @@ export class Owning {
     this.#tab.undoAdvanceTime()
   }
 
-  /** Answers a tab that looks for the owner. @param {{ tab: string, version?: string, meeting: string, hub: string }} message */
+  /**
+   * Answers a tab that looks for the owner.
+   * @param {{ tab: string, version?: string, meeting: string, hub: string }} message
+   */
   answerSeek(message) {
     const { options, presence } = this.#tab
     if (this.guests && message.version !== TAB_VERSION)
@@ -172,7 +179,10 @@ export class Owning {
     }
   }
 
-  /** Keeps the lock. @param {string} reason */
+  /**
+   * Keeps the lock.
+   * @param {string} reason
+   */
   end(reason) {
     this.router.end()
     this.guests?.end(reason)

@@ -8,7 +8,11 @@ const FROZEN_AFTER = { beatMs: 250, beats: 5 }
 export class Pulse extends Heartbeat {
   #channel
 
-  /** @param {string} name @param {() => void} askPage @param {() => void} frozen */
+  /**
+   * @param {string} name
+   * @param {() => void} askPage
+   * @param {() => void} frozen
+   */
   constructor(name, askPage, frozen) {
     const channel = new BroadcastChannel(name)
     super((unanswered) => (unanswered === 0 ? askPage() : channel.postMessage('ping')), frozen, FROZEN_AFTER)

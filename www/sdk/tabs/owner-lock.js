@@ -10,7 +10,10 @@ const TURN_WAIT_MS = 15000
 
 /** @typedef {import('./presence.js').Hold} Hold */
 
-/** Keeps the lock for the tab that has asked for it, so that no queued tab gets it first. @param {Hold} hold */
+/**
+ * Keeps the lock for the tab that has asked for it, so that no queued tab gets it first.
+ * @param {Hold} hold
+ */
 export async function releaseWhenTaken(hold) {
   await Promise.race([hold.stolen, new Promise((resolve) => setTimeout(resolve, HAND_OVER_WAIT_MS))])
   hold.release()
@@ -19,27 +22,41 @@ export async function releaseWhenTaken(hold) {
 export class OwnerLock {
   #name
   #presence
-  /** Aborts this tab's wait for the lock. @type {AbortController | null} */
+
+  /**
+   * Aborts this tab's wait for the lock.
+   * @type {AbortController | null}
+   */
   #queued = null
+
   /** True while this tab takes over. Then it neither waits for the lock nor searches for an owner. */
   isTaking = false
   /** Ends the wait for the owner to hand over. */
   stopAsking = () => {}
 
-  /** @param {string} name of the cluster @param {import('./presence.js').Presence} presence */
+  /**
+   * @param {string} name of the cluster
+   * @param {import('./presence.js').Presence} presence
+   */
   constructor(name, presence) {
     this.#name = name
     this.#presence = presence
   }
 
-  /** Waits for the lock until the signal is aborted. @param {string | undefined} why for the error that follows */
+  /**
+   * Waits for the lock until the signal is aborted.
+   * @param {string | undefined} why for the error that follows
+   */
   claimSoon(why, signal = AbortSignal.timeout(LOCK_WAIT_MS)) {
     return this.#presence.claim({ signal }).catch((error) => {
       throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
     })
   }
 
-  /** Queues for the lock, unless this tab is queued already. @param {(hold: Hold) => Promise<void>} granted */
+  /**
+   * Queues for the lock, unless this tab is queued already.
+   * @param {(hold: Hold) => Promise<void>} granted
+   */
   queue(granted) {
     if (this.#queued) return
     const queued = (this.#queued = new AbortController())

@@ -15,5 +15,8 @@ const REASONS = [
   coded('ownerStorageDeleted', 'storage deleted'),
 ]
 
-/** The fields of an event for one of the words. @param {string} word */
+/**
+ * The fields of an event for one of the words.
+ * @param {string} word
+ */
 export const ownerReason = (word) => because(REASONS.find(({ text }) => text === word) ?? word)

@@ -67,48 +67,101 @@ export class Ownership {
   #feed
   #name
   #pool
-  /** @type {WebAssembly.Module} */ #module
+  /** @type {WebAssembly.Module} */
+  #module
   // A cluster in memory has none of these three.
-  /** @type {Presence} */ #presence
-  /** @type {OwnerLock} */ #lock
-  /** @type {Deletion} */ #deletion
-  /** Pages that have joined a cluster in memory. */ #visitors
-  /** @type {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} */ #role = 'opening'
-  /** @type {Owning | null} */ #owning = null
-  /** @type {Joined | null} */ #joined = null
-  /** @type {Search | null} */ #search = null
+  /** @type {Presence} */
+  #presence
+  /** @type {OwnerLock} */
+  #lock
+  /** @type {Deletion} */
+  #deletion
+  /** Pages that have joined a cluster in memory. */
+  #visitors
+  /** @type {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} */
+  #role = 'opening'
+  /** @type {Owning | null} */
+  #owning = null
+  /** @type {Joined | null} */
+  #joined = null
+  /** @type {Search | null} */
+  #search = null
   /** True while the page is in the back/forward cache. Then it has no locks, and waits for none. */
   #isCached = false
+
   /**
    * Settles the promise that `createCluster` awaits.
    * @type {{ resolve: (value?: any) => void, reject: (error: any) => void } | null}
    */
   #opening = null
+
   /** The number of the latest ownership that this tab knows. */
   #epoch = 0
-  /** Set once this tab has had the cluster. A stored cluster with another id is a later one. @type {string | undefined} */
+
+  /**
+   * Set once this tab has had the cluster. A stored cluster with another id is a later one.
+   * @type {string | undefined}
+   */
   #clusterId
-  /** True if this tab has failed to start a cluster that had nothing stored. */ isNew = false
+
+  /** True if this tab has failed to start a cluster that had nothing stored. */
+  isNew = false
   /** The reason why the last owner stopped. */
   #reason = 'closed'
-  /** The `JOBS_VERSION` of the last owner that this tab has joined. */ #ownerJobsVersion = 0
-  /** True if this tab has used jobs under an owner of its own version. */ #hasHadJobs = false
+  /** The `JOBS_VERSION` of the last owner that this tab has joined. */
+  #ownerJobsVersion = 0
+  /** True if this tab has used jobs under an owner of its own version. */
+  #hasHadJobs = false
   #isRetaking = false
   #isDeleted = false
   #closing = closingForMany()
-  /** Set while this tab starts the brokers, which writes to the catalog. It never rejects. @type {Promise<void> | null} */
+
+  /**
+   * Set while this tab starts the brokers, which writes to the catalog. It never rejects.
+   * @type {Promise<void> | null}
+   */
   #starting = null
-  /** Resolves when the closed cluster has released its locks. @type {Promise<void> | undefined} */ #released
-  /** This tab's host, as brokers see it: see client-hosts.js. */ #host
-  /** Hosts of workers that have ended. Later owners need them, too. @type {string[]} */ #departed = []
-  /** The cluster's stored settings, as its last owner had them. @type {import('../cluster/settings.js').Settings | null} */
+
+  /**
+   * Resolves when the closed cluster has released its locks.
+   * @type {Promise<void> | undefined}
+   */
+  #released
+
+  /** This tab's host, as brokers see it: see client-hosts.js. */
+  #host
+
+  /**
+   * Hosts of workers that have ended. Later owners need them, too.
+   * @type {string[]}
+   */
+  #departed = []
+
+  /**
+   * The cluster's stored settings, as its last owner had them.
+   * @type {import('../cluster/settings.js').Settings | null}
+   */
   settings = null
-  /** Set by the tab's `ClusterTab`. @type {import('../amqp/messages.js').Link | undefined} */ queueLink
-  /** The same. @type {import('../cluster/external-listener.js').LoadQueues} */ loadQueues
+
+  /**
+   * Set by the tab's `ClusterTab`.
+   * @type {import('../amqp/messages.js').Link | undefined}
+   */
+  queueLink
+
+  /**
+   * The same.
+   * @type {import('../cluster/external-listener.js').LoadQueues}
+   */
+  loadQueues
+
   /** @type {import('./queue-router.js').Deliver} */
   #fromQueues = (message, port) => this.queueLink?.receive?.(message, port)
 
-  /** @param {any} options checked @param {import('../events/feed.js').Feed} feed */
+  /**
+   * @param {any} options checked
+   * @param {import('../events/feed.js').Feed} feed
+   */
   constructor(options, feed) {
     this.#options = options
     this.#feed = feed
@@ -131,7 +184,10 @@ export class Ownership {
     return this.#host
   }
 
-  /** The cluster's name, if it is on IndexedDB. @returns {string | undefined} */
+  /**
+   * The cluster's name, if it is on IndexedDB.
+   * @returns {string | undefined}
+   */
   get storedAs() {
     return this.#options.storage === 'indexeddb' ? this.#name : undefined
   }
@@ -150,7 +206,10 @@ export class Ownership {
     return this.#options.folder
   }
 
-  /** Becomes the owner, or joins the owner. @param {() => Promise<void>} turn resolves when the storage may be opened */
+  /**
+   * Becomes the owner, or joins the owner.
+   * @param {() => Promise<void>} turn resolves when the storage may be opened
+   */
   async open(turn) {
     await this.#open(turn)
     if (this.#pool.keepsWorkers) await this.#prepareForOffline()
@@ -158,7 +217,8 @@ export class Ownership {
 
   /** Starts the scripts that this tab needs for a later role, while their files are there. */
   async #prepareForOffline() {
-    // A hub runs as long as a page that has connected to it, and then needs no file. A joined tab has connected already.
+    // A hub runs as long as a page that has connected to it, and then needs no file. A joined tab has connected
+    // already.
     if (this.#owning?.hold && this.#options.tabs === 'shared' && !whyUnshared())
       try {
         connectHub(hubFor(this.#options.hubUrl), () => {}).close()
@@ -209,7 +269,8 @@ export class Ownership {
     const alone = tabs === 'exclusive' ? undefined : whyUnshared()
     if (alone !== null) return this.#ownSoon(alone)
     const asked = { ...this.#options }
-    /** @type {ReturnType<typeof setTimeout> | undefined} */ let timer
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let timer
     await new Promise((resolve, reject) => {
       this.#opening = { resolve, reject }
       timer = setTimeout(
@@ -235,7 +296,10 @@ export class Ownership {
     )
   }
 
-  /** Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment. @param {string} [why] */
+  /**
+   * Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment.
+   * @param {string} [why]
+   */
   async #ownSoon(why) {
     const hold = await this.#lock.claimSoon(why, this.#options.wait ? this.closed : undefined)
     if (!(await this.#own(hold))) throw new TabmqClusterInUseError(this.#name)
@@ -322,14 +386,19 @@ export class Ownership {
 
   /**
    * Lets a page join that is not in this browser. Only for clusters in memory.
-   * @param {string} page its id @param {MessagePort} port @param {Promise<void>} gone resolves when the page is gone
+   * @param {string} page its id
+   * @param {MessagePort} port
+   * @param {Promise<void>} gone resolves when the page is gone
    */
   admit(page, port, gone) {
     this.#visitors.enter(page, gone)
     this.#owning?.guests?.admit(page, port)
   }
 
-  /** Stops the brokers and the links with joined tabs. Keeps the lock. @param {string} reason */
+  /**
+   * Stops the brokers and the links with joined tabs. Keeps the lock.
+   * @param {string} reason
+   */
   #resign(reason) {
     const owning = this.#owning
     if (!owning) return
@@ -339,7 +408,11 @@ export class Ownership {
     if (this.#role === 'owner') this.#role = this.#opening ? 'opening' : 'waiting'
   }
 
-  /** Stops being the owner, because another tab has taken over. @param {Owning} owning @param {string} reason */
+  /**
+   * Stops being the owner, because another tab has taken over.
+   * @param {Owning} owning
+   * @param {string} reason
+   */
   #dethroned(owning, reason) {
     if (this.#owning !== owning) return
     this.#resign(reason)
@@ -355,8 +428,8 @@ export class Ownership {
   }
 
   /**
-   * Only the owner watches the data, because the connection of a frozen tab would block its deletion. The others look when the
-   * owner changes. Resolves with true if the data is gone.
+   * Only the owner watches the data, because the connection of a frozen tab would block its deletion. The others look
+   * when the owner changes. Resolves with true if the data is gone.
    */
   async #closeIfDeleted() {
     if (!this.#clusterId || !(await isDeleted(this.#name, this.#clusterId))) return false
@@ -365,9 +438,10 @@ export class Ownership {
   }
 
   /**
-   * Makes way for a later owner. When a site's data is cleared, Chromium leaves its open pages their old locks, which new pages
-   * don't see. Two such pages would take the cluster from each other for ever.
-   * @param {Owning} owning @param {{ tab: string, epoch: number }} later
+   * Makes way for a later owner. When a site's data is cleared, Chromium leaves its open pages their old locks, which
+   * new pages don't see. Two such pages would take the cluster from each other for ever.
+   * @param {Owning} owning
+   * @param {{ tab: string, epoch: number }} later
    */
   async #succeeded(owning, { tab, epoch }) {
     const mayBeApart = this.#role === 'owner' && epoch > this.#epoch
@@ -379,7 +453,10 @@ export class Ownership {
     this.#close('taken over', error)
   }
 
-  /** Stops the brokers for a tab that will take the lock. @param {string} to */
+  /**
+   * Stops the brokers for a tab that will take the lock.
+   * @param {string} to
+   */
   #handOver(to) {
     if (!this.#owning?.hold || this.#deletion.hasBegun) return
     const { hold } = this.#owning
@@ -445,7 +522,10 @@ export class Ownership {
     })
   }
 
-  /** Becomes the owner with a lock that this tab has waited for. @param {Hold} hold */
+  /**
+   * Becomes the owner with a lock that this tab has waited for.
+   * @param {Hold} hold
+   */
   async #inherit(hold) {
     try {
       if (await this.#own(hold)) this.#opening?.resolve()
@@ -458,7 +538,10 @@ export class Ownership {
     }
   }
 
-  /** Joins the owner at the other end of this port. @param {MessagePort} port */
+  /**
+   * Joins the owner at the other end of this port.
+   * @param {MessagePort} port
+   */
   #join(port) {
     const asked = this.#options.brokers
     const joined = (this.#joined = new Joined({
@@ -494,7 +577,11 @@ export class Ownership {
     }))
   }
 
-  /** Handles the end of the link with the owner. @param {Joined} joined @param {string} reason */
+  /**
+   * Handles the end of the link with the owner.
+   * @param {Joined} joined
+   * @param {string} reason
+   */
   #parted(joined, reason) {
     if (this.#joined !== joined) return
     this.#joined = null
@@ -519,7 +606,10 @@ export class Ownership {
     this.#wait()
   }
 
-  /** Fails, because the owner does not let this tab join. @param {string | import('../events.js').Coded} why */
+  /**
+   * Fails, because the owner does not let this tab join.
+   * @param {string | import('../events.js').Coded} why
+   */
   #turnedAway(why) {
     const error = new TabmqClusterInUseError(this.#name, why)
     if (this.#opening) return this.#opening.reject(error)
@@ -527,7 +617,10 @@ export class Ownership {
     this.#close()
   }
 
-  /** Takes the cluster from an owner that does not respond. @param {string | null} owner */
+  /**
+   * Takes the cluster from an owner that does not respond.
+   * @param {string | null} owner
+   */
   async #replace(owner) {
     const owners = await this.#presence.owners()
     // The lock is free, so this tab or another one will get it.
@@ -538,7 +631,10 @@ export class Ownership {
     else this.#wait()
   }
 
-  /** Takes the lock, unless this tab becomes the owner or closes meanwhile. @param {string} [from] a silent owner */
+  /**
+   * Takes the lock, unless this tab becomes the owner or closes meanwhile.
+   * @param {string} [from] a silent owner
+   */
   #take(from) {
     return this.#lock.take(from, {
       isNeedless: () => this.closed.aborted || this.#owning !== null,
@@ -548,7 +644,10 @@ export class Ownership {
     })
   }
 
-  /** Handles a message of another tab. See presence.js. @param {any} message */
+  /**
+   * Handles a message of another tab. See presence.js.
+   * @param {any} message
+   */
   #heard(message) {
     switch (message.type) {
       case 'seek':
@@ -620,8 +719,8 @@ export class Ownership {
 
   /**
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
-   * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
-   *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'progress' | 'faults' | 'resetUsers' | 'acceptLoss' | 'hideQueueTopics' |
+   * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' | 'pause' |
+   *   'resume' | 'detach' | 'holdQueues' | 'progress' | 'faults' | 'resetUsers' | 'acceptLoss' | 'hideQueueTopics' |
    *   'holdClients' | 'memoryBytes' | 'endFaults' | 'noteDeletedTopics' | 'empty' | 'nextTurn'} name
    * @param {...any} args
    */
@@ -651,7 +750,8 @@ export class Ownership {
 
   /**
    * Sends a message to the router of the queues, if a tab is the owner.
-   * @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port]
+   * @param {import('../amqp/messages.js').Outgoing} message
+   * @param {MessagePort} [port]
    */
   toQueues(message, port) {
     const owning = this.#owning
@@ -669,7 +769,10 @@ export class Ownership {
     owning.router.take(this.#host, deliver, message, port)
   }
 
-  /** Takes the cluster back from an older tab that has merely inherited it, whose queue server would refuse this tab's jobs. */
+  /**
+   * Takes the cluster back from an older tab that has merely inherited it, whose queue server would refuse this tab's
+   * jobs.
+   */
   #retakesForJobs() {
     if (this.#owning || this.#ownerJobsVersion === JOBS_VERSION) this.#hasHadJobs = true
     if (!this.#joined || this.#ownerJobsVersion >= JOBS_VERSION) return false
@@ -687,7 +790,10 @@ export class Ownership {
 
   /**
    * Connects to a broker, as `Cluster.connect` does.
-   * @param {string} host @param {number} port @param {string} [from] @param {MessagePort} [given]
+   * @param {string} host
+   * @param {number} port
+   * @param {string} [from]
+   * @param {MessagePort} [given]
    * @returns {MessagePort}
    */
   connect(host, port, from = this.#host, given = undefined) {
@@ -698,7 +804,8 @@ export class Ownership {
 
   /**
    * Handles the end of a worker that had a client of this tab.
-   * @param {string} worker its host @param {boolean} leavesGroups
+   * @param {string} worker its host
+   * @param {boolean} leavesGroups
    */
   workerEnded(worker, leavesGroups) {
     const end = this.#owning?.cluster ?? this.#joined
@@ -735,7 +842,10 @@ export class Ownership {
     this.#lock?.stopAsking()
   }
 
-  /** A late write of an interrupted start would fence the next owner. @param {Hold | null | undefined} hold */
+  /**
+   * A late write of an interrupted start would fence the next owner.
+   * @param {Hold | null | undefined} hold
+   */
   async #release(hold) {
     if (hold && this.#starting) await this.#starting
     hold?.release()

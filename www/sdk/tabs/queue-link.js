@@ -4,7 +4,8 @@ import { refusesBlobs, trusted } from '../platform/index.js'
 import { workerOn } from './client-hosts.js'
 
 /**
- * @param {import('./cluster-tab.js').ClusterTab} cluster @param {import('../events/feed.js').Feed} feed
+ * @param {import('./cluster-tab.js').ClusterTab} cluster
+ * @param {import('../events/feed.js').Feed} feed
  * @param {import('./ownership.js').Ownership | import('./websocket-join.js').Visit} ownership
  * @returns {import('../amqp/messages.js').Link}
  */
@@ -14,7 +15,8 @@ export function queueLink(cluster, feed, ownership) {
   const worker = workerOn(tab, 0)
   let resets = 0
   let servers = cluster.bootstrapServers()
-  // A new owner may name this tab as the host before it knows its brokers, and a server without any would load for ever.
+  // A new owner may name this tab as the host before it knows its brokers, and a server without any would load for
+  // ever.
   const noteServers = () => cluster.model.brokers.size > 0 && (servers = cluster.bootstrapServers())
   feed.watch(({ type }) => type === 'ownerGone' && noteServers())
   /** @param {() => void} listener */

@@ -2,8 +2,9 @@
 // others (amqp/messages.d.ts). The host is the first of the tabs that have opened the queues. The owner may be none of
 // them, and then loads no other code of the queues.
 //
-// A server refuses jobs of another version. So the tabs with the owner's version come first, once one of them uses jobs or the
-// owner has asked to take over. Until then the server stays where it is, because moving it closes all connections.
+// A server refuses jobs of another version. So the tabs with the owner's version come first, once one of them uses jobs
+// or the owner has asked to take over. Until then the server stays where it is, because moving it closes all
+// connections.
 import { JOBS_VERSION, KafkaJSNonRetriableError } from '../base/index.js'
 import { within } from '../platform/index.js'
 import { Heartbeat } from './heartbeat.js'
@@ -20,15 +21,39 @@ const POLL_WAIT_MS = 2000
 export const opensJobs = (message) => message.type === 'connect' && message.protocol === 'jobs'
 
 export class QueueRouter {
-  /** By name, in the order in which they have joined. @type {Map<string, Deliver>} */ #tabs = new Map()
-  /** Those with the owner's version of jobs. @type {Set<string>} */ #alike = new Set()
-  /** True once one of those has used jobs. */ #hasJobs = false
-  /** @type {string | undefined} */ #host
-  /** @type {Heartbeat | undefined} */ #beats
-  /** @type {{ tab: string, mode: import('../amqp/messages.js').HoldMode | undefined } | undefined} */ #hold
-  /** Holds that wait for the end of that one. @type {[tab: string, wake: (_?: unknown) => void][]} */ #next = []
-  /** Takes the host's answer to the route with the number `#step`. @type {((result: HoldResult) => void) | undefined} */
+  /**
+   * By name, in the order in which they have joined.
+   * @type {Map<string, Deliver>}
+   */
+  #tabs = new Map()
+
+  /**
+   * Those with the owner's version of jobs.
+   * @type {Set<string>}
+   */
+  #alike = new Set()
+
+  /** True once one of those has used jobs. */
+  #hasJobs = false
+  /** @type {string | undefined} */
+  #host
+  /** @type {Heartbeat | undefined} */
+  #beats
+  /** @type {{ tab: string, mode: import('../amqp/messages.js').HoldMode | undefined } | undefined} */
+  #hold
+
+  /**
+   * Holds that wait for the end of that one.
+   * @type {[tab: string, wake: (_?: unknown) => void][]}
+   */
+  #next = []
+
+  /**
+   * Takes the host's answer to the route with the number `#step`.
+   * @type {((result: HoldResult) => void) | undefined}
+   */
   #done
+
   #step = 0
   /** @type {Map<number, (response: import('../amqp/messages.js').ApiResponse) => void>} */
   #ownRequests = new Map()
@@ -41,7 +66,8 @@ export class QueueRouter {
 
   /**
    * @param {string} own the owner's name
-   * @param {(() => Promise<unknown>) | undefined} open opens the queues in the owner. If it is given, no other tab hosts
+   * @param {(() => Promise<unknown>) | undefined} open opens the queues in the owner. If it is given, no other tab
+   *   hosts
    * @param {(tab: string) => Promise<boolean>} [isBusy] true if it is running jobs
    * @param {() => boolean} [takesOver] true if the owner has asked to take the cluster over
    */
@@ -63,8 +89,11 @@ export class QueueRouter {
   }
 
   /**
-   * Handles a message of a tab. @param {string} from @param {Deliver} deliver sends a message to that tab
-   * @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port]
+   * Handles a message of a tab.
+   * @param {string} from
+   * @param {Deliver} deliver sends a message to that tab
+   * @param {import('../amqp/messages.js').Outgoing} message
+   * @param {MessagePort} [port]
    */
   take(from, deliver, message, port) {
     if (from === this.#host) this.#beats?.answered()
@@ -89,7 +118,10 @@ export class QueueRouter {
     }
   }
 
-  /** A tab has ended, or has closed the cluster. @param {string} tab */
+  /**
+   * A tab has ended, or has closed the cluster.
+   * @param {string} tab
+   */
   gone(tab) {
     this.#leave(tab)
     this.#next = this.#next.filter(([waiter]) => waiter !== tab)
@@ -98,7 +130,9 @@ export class QueueRouter {
 
   /**
    * Holds the server after all earlier holds, or without a mode lets it go on. Resolves when the host has done so.
-   * @param {string} tab @param {import('../amqp/messages.js').HoldMode} [mode] @returns {Promise<HoldResult>}
+   * @param {string} tab
+   * @param {import('../amqp/messages.js').HoldMode} [mode]
+   * @returns {Promise<HoldResult>}
    */
   async hold(tab, mode) {
     if (mode) while (this.#hold) await new Promise((resolve) => this.#next.push([tab, resolve]))

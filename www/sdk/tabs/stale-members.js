@@ -11,16 +11,37 @@ const REQUEST_TIMEOUT_MS = 30000
 /** The epoch of a static member that has sent its last heartbeat. */
 const AWAY = -2
 
-/** @typedef {{ id: string, host: string, isStatic: boolean }} Member */
+/**
+ * @typedef {object} Member
+ * @property {string} id
+ * @property {string} host
+ * @property {boolean} isStatic
+ */
 
 export class Departed {
   #feed
   #cluster
   #living
-  /** Opened when it is needed. @type {AdminHost | null} */ #admin = null
+
+  /**
+   * Opened when it is needed.
+   * @type {AdminHost | null}
+   */
+  #admin = null
+
   #unwatch
-  /** Hosts that have ended. The tab of an ended worker may still be open. @type {Set<string>} */ #hosts
-  /** Members that are being removed. @type {Set<string>} */ #leaving = new Set()
+
+  /**
+   * Hosts that have ended. The tab of an ended worker may still be open.
+   * @type {Set<string>}
+   */
+  #hosts
+
+  /**
+   * Members that are being removed.
+   * @type {Set<string>}
+   */
+  #leaving = new Set()
 
   /**
    * @param {{ feed: import('../events/feed.js').Feed, cluster: import('../cluster/cluster.js').Cluster,
@@ -38,13 +59,19 @@ export class Departed {
     })
   }
 
-  /** Adds a tab or worker that has ended. @param {string} host */
+  /**
+   * Adds a tab or worker that has ended.
+   * @param {string} host
+   */
   add(host) {
     this.#hosts.add(host)
     this.#check([...this.#feed.model.groups.keys()])
   }
 
-  /** Forgets the end of a tab whose page is back from the back/forward cache. @param {string} host */
+  /**
+   * Forgets the end of a tab whose page is back from the back/forward cache.
+   * @param {string} host
+   */
   delete(host) {
     this.#hosts.delete(host)
   }
@@ -66,15 +93,18 @@ export class Departed {
       )
   }
 
-  /** @param {string} host @param {Set<string>} living */
+  /**
+   * @param {string} host
+   * @param {Set<string>} living
+   */
   #isGone(host, living) {
     const tab = tabOf(host)
     return tab !== null && (this.#hosts.has(host) || this.#hosts.has(hostOf(tab)) || !living.has(tab))
   }
 
   /**
-   * Frees the instance ids of members that are gone. It asks the coordinator, because no event reports that a member has
-   * taken another one's place.
+   * Frees the instance ids of members that are gone. It asks the coordinator, because no event reports that a member
+   * has taken another one's place.
    * @param {string} group
    */
   async #release(group) {
@@ -98,14 +128,18 @@ export class Departed {
 
   /**
    * Members in tabs or workers that may have ended, without those that are being removed.
-   * @param {string} group @returns {Member[]}
+   * @param {string} group
+   * @returns {Member[]}
    */
   #candidates(group) {
     const members = this.#feed.model.groups.get(group)?.members ?? []
     return members.filter(({ id, host, isStatic }) => !isStatic && tabOf(host) !== null && !this.#leaving.has(id))
   }
 
-  /** @param {string} group @param {Member[]} members */
+  /**
+   * @param {string} group
+   * @param {Member[]} members
+   */
   async #remove(group, members) {
     const ids = members.map(({ id }) => id).filter((id) => !this.#leaving.has(id))
     if (ids.length === 0) return

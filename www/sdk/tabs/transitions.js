@@ -1,17 +1,25 @@
-// The calls of this page that are opening, closing or destroying a stored cluster. A new `createCluster` waits for them.
-// Otherwise the second run of an effect would join a cluster that the first run is about to end, or find it in use.
+// The calls of this page that are opening, closing or destroying a stored cluster. A new `createCluster` waits for
+// them. Otherwise the second run of an effect would join a cluster that the first run is about to end, or find it in
+// use.
 import { nextTask } from '../platform/index.js'
 
-/** The pending calls, each with its cluster's key. @typedef {Map<Promise<unknown>, string>} Calls */
+/**
+ * The pending calls, each with its cluster's key.
+ * @typedef {Map<Promise<unknown>, string>} Calls
+ */
 /** @type {Record<'open' | 'end', Calls>} */
 const pending = { open: new Map(), end: new Map() }
 
-/** @param {Calls} calls @param {string | undefined} key */
+/**
+ * @param {Calls} calls
+ * @param {string | undefined} key
+ */
 const callsOn = (calls, key) => [...calls.keys()].filter((call) => calls.get(call) === key)
 
 /**
  * Registers a call until it has settled.
- * @template T @param {keyof typeof pending} kind
+ * @template T
+ * @param {keyof typeof pending} kind
  * @param {string | undefined} key the cluster's name or data folder; undefined if no other call can open it
  * @param {Promise<T>} call
  */

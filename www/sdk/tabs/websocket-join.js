@@ -12,14 +12,32 @@ const WELCOME_WAIT_MS = 10000
 
 export class Visit {
   #feed
-  /** Not there before the other side has answered. @type {Joined} */ #joined
+
+  /**
+   * Not there before the other side has answered.
+   * @type {Joined}
+   */
+  #joined
+
   #why = coded('commandGone', 'npx tabmq has ended, or has disconnected this page, which did not answer')
   #closing = closingForMany()
-  /** @type {WebAssembly.Module} */ module
+  /** @type {WebAssembly.Module} */
+  module
   host = ''
-  /** With it, tabmq's page finds the command's next run. */ restartKey = ''
-  /** The default level of the command's schema registry. @type {string | undefined} */ compatibility
-  /** Set by the tab's `ClusterTab`. @type {import('../amqp/messages.js').Link | undefined} */ queueLink
+  /** With it, tabmq's page finds the command's next run. */
+  restartKey = ''
+
+  /**
+   * The default level of the command's schema registry.
+   * @type {string | undefined}
+   */
+  compatibility
+
+  /**
+   * Set by the tab's `ClusterTab`.
+   * @type {import('../amqp/messages.js').Link | undefined}
+   */
+  queueLink
 
   /** @param {import('../events/feed.js').Feed} feed */
   constructor(feed) {
@@ -42,7 +60,8 @@ export class Visit {
   /** @param {string} url */
   async open(url) {
     this.module = await openModule()
-    /** @type {FarPort} */ let port
+    /** @type {FarPort} */
+    let port
     const { tunnel, hello, hangUp } = await dial(
       'ui',
       url,
@@ -94,25 +113,39 @@ export class Visit {
     this.#feed.emit({ type: 'ownerGone', broker: null, ...because(reason) })
   }
 
-  /** @param {string} name @param {...any} args */
+  /**
+   * @param {string} name
+   * @param {...any} args
+   */
   command(name, ...args) {
     this.closed.throwIfAborted()
     return this.#joined.call(name, args)
   }
 
-  /** @param {string} host @param {number} port @param {string} [from] @param {MessagePort} [given] */
+  /**
+   * @param {string} host
+   * @param {number} port
+   * @param {string} [from]
+   * @param {MessagePort} [given]
+   */
   connect(host, port, from = this.host, given = undefined) {
     this.closed.throwIfAborted()
     return this.#joined.connect(host, port, from, given)
   }
 
-  /** @param {string} worker its host @param {boolean} leavesGroups */
+  /**
+   * @param {string} worker its host
+   * @param {boolean} leavesGroups
+   */
   workerEnded(worker, leavesGroups) {
     this.#joined.disconnectHost(worker)
     if (leavesGroups) this.#joined.departed([worker])
   }
 
-  /** @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port] */
+  /**
+   * @param {import('../amqp/messages.js').Outgoing} message
+   * @param {MessagePort} [port]
+   */
   toQueues(message, port) {
     this.#joined.toQueues(message, port)
   }

@@ -180,8 +180,11 @@ export interface Admin extends AsyncDisposable {
   }): Promise<{ partition: number; offset: string }[]>
   /** Not in kafkajs. The size of each replica on a broker. */
   describeLogDirs(broker: number): Promise<{ replicas: { topic: string; partition: number; bytes: number }[] }>
-  /** Deletes the records below each offset (`-1`: all committed records), on every replica. Fails with OFFSET_OUT_OF_RANGE,
-   *  or POLICY_VIOLATION for a topic whose cleanup.policy has no `delete`. */
+  /**
+   * Deletes the records below each offset (`-1`: all committed records), on every replica. Fails with
+   * OFFSET_OUT_OF_RANGE,
+   *  or POLICY_VIOLATION for a topic whose cleanup.policy has no `delete`.
+   */
   deleteTopicRecords(args: {
     topic: string
     partitions: { partition: number; offset: string | number }[]

@@ -38,13 +38,13 @@ export interface ClusterOptions {
    * 'kafka' (default): Kafka's defaults. 'lab': short timeouts, so that people can watch sessions end and leaders
    * change. Without it, an existing cluster keeps its profile.
    *
-   * 'test': Kafka's timeouts, but clients with their default settings join, rebalance and stop sooner. It is not stored,
-   * so pass it at each start, and in every tab. See docs/node/test-profile.md.
+   * 'test': Kafka's timeouts, but clients with their default settings join, rebalance and stop sooner. It is not
+   * stored, so pass it at each start, and in every tab. See docs/node/test-profile.md.
    */
   profile?: 'lab' | 'kafka' | 'test'
   /**
-   * The version of Kafka whose defaults the brokers have, such as '3' or '3.9.1'; default '4'. It is not stored, so pass
-   * it at each start, and in every tab. See docs/node/versions.md.
+   * The version of Kafka whose defaults the brokers have, such as '3' or '3.9.1'; default '4'. It is not stored, so
+   * pass it at each start, and in every tab. See docs/node/versions.md.
    */
   kafkaVersion?: string | number
   /** The same for the version of RabbitMQ that the queue server follows, such as '3' or '3.13.7'; default '4'. */
@@ -70,7 +70,10 @@ export interface ClusterOptions {
    * 'users:3:compact'. A topic that exists stays as it is.
    */
   topics?: (string | TopicSpec)[]
-  /** The id of a new cluster, 1 to 64 ASCII characters without spaces; by default a random one. A stored cluster keeps its own, with a warning. */
+  /**
+   * The id of a new cluster, 1 to 64 ASCII characters without spaces; by default a random one. A stored cluster keeps
+   * its own, with a warning.
+   */
   clusterId?: string
   /** Node only: keeps the data in this folder, which one process can have open. See docs/operate/data.md. */
   dataDir?: string
@@ -78,8 +81,8 @@ export interface ClusterOptions {
   memoryBytes?: number
   /**
    * For a program that opens the clusters of other programs: a profile and configs that count only if the cluster has
-   * no stored settings, because it is new or its release stored none. With `store: false` they count until it is closed,
-   * or until a tab with its own `profile` or `config` opens it, which then becomes the owner.
+   * no stored settings, because it is new or its release stored none. With `store: false` they count until it is
+   * closed, or until a tab with its own `profile` or `config` opens it, which then becomes the owner.
    */
   defaults?: Pick<ClusterOptions, 'config'> & { profile?: ClusterSettings['profile']; store?: boolean }
   /**
@@ -97,8 +100,9 @@ export interface ClusterOptions {
    */
   tabs?: 'shared' | 'exclusive'
   /**
-   * For a tab that does not share (`tabs: 'exclusive'`, or no SharedWorker). True: `createCluster` waits until the other
-   * tab has closed the cluster, or until `signal` ends the wait. Default false: it rejects with TabmqClusterInUseError.
+   * For a tab that does not share (`tabs: 'exclusive'`, or no SharedWorker). True: `createCluster` waits until the
+   * other tab has closed the cluster, or until `signal` ends the wait. Default false: it rejects with
+   * TabmqClusterInUseError.
    */
   wait?: boolean
   /** True: this tab becomes the owner, as with `cluster.takeOver()`. Default false. */
@@ -106,7 +110,8 @@ export interface ClusterOptions {
   /** Closes the cluster, while it opens or later. `AbortSignal.timeout()` limits only the time for opening. */
   signal?: AbortSignal
   /**
-   * The URL of tabmq_bg.wasm, in Node also its path. Needed only if the bundler did not copy the file: see docs/browser/frameworks.md.
+   * The URL of tabmq_bg.wasm, in Node also its path. Needed only if the bundler did not copy the file: see
+   * docs/browser/frameworks.md.
    */
   wasmUrl?: string | URL
   /** The URL of worker.js, for pages whose Content-Security-Policy forbids `blob:` workers. */
@@ -176,7 +181,8 @@ export interface WaitOptions {
 export interface ResetOptions extends WaitOptions {
   /**
    * Deletes only records and messages, for an app that stays up between tests. Topics, configs, schemas, exchanges,
-   * queues, bindings, policies, users, connections and consumers stay, and offsets continue from the old end. Default false.
+   * queues, bindings, policies, users, connections and consumers stay, and offsets continue from the old end. Default
+   * false.
    */
   keepDefinitions?: boolean
 }
@@ -227,8 +233,8 @@ export interface Cluster extends AsyncDisposable {
   /** Lets a paused broker go on, with all that it had in memory. */
   resume(id: number): Promise<void>
   /**
-   * Shuts a broker down after the controller has moved its leaderships. That needs a majority of the voters: without one
-   * it rejects after 30 s, and the broker stops when there is one again. To end it at once, use `kill`.
+   * Shuts a broker down after the controller has moved its leaderships. That needs a majority of the voters: without
+   * one it rejects after 30 s, and the broker stops when there is one again. To end it at once, use `kill`.
    */
   stop(id: number, options?: WaitOptions): Promise<void>
   /**
@@ -289,15 +295,16 @@ export interface Cluster extends AsyncDisposable {
   /** Removes all injected faults. */
   clearFaults(): void
   /**
-   * Makes it later, by up to ten years, for a cluster in memory. Resolves when the TTLs, delays, schedules, backoffs and
-   * retention that were due have happened. Clients keep their connections and their own clock. `reset` undoes it.
+   * Makes it later, by up to ten years, for a cluster in memory. Resolves when the TTLs, delays, schedules, backoffs
+   * and retention that were due have happened. Clients keep their connections and their own clock. `reset` undoes it.
    */
   advanceTime(ms: number, options?: AdvanceOptions): Promise<void>
   /**
    * Adds a listener, and returns a function that removes it. {@link ClusterEventFacts} has the fields of each event.
    * The first listener also gets earlier discrete events, at most 1000, such as those from opening the cluster.
    *
-   * Brokers send their events every 16 ms. One with more than 32 busy replicas can delay frequent events by up to a second.
+   * Brokers send their events every 16 ms. One with more than 32 busy replicas can delay frequent events by up to a
+   * second.
    */
   on(name: 'event', listener: (event: ClusterEvent) => void): () => void
   /** The brokers' addresses for `socketFactory` and `connect`. For TCP ports, use `listen`. */
@@ -414,13 +421,13 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Creates a topic from log files, exported by tabmq or copied from the `log.dirs` of a Kafka broker. All files are
    * checked before anything is created: TabmqFileError names the file and the position of the first error. Keys,
-   * values, headers, timestamps and compression are kept; leader epochs and producer ids are new. Offsets are kept
-   * if the files of each partition begin at 0 and have no gaps, which compaction causes; `offsetsKept` says whether they
+   * values, headers, timestamps and compression are kept; leader epochs and producer ids are new. Offsets are kept if
+   * the files of each partition begin at 0 and have no gaps, which compaction causes; `offsetsKept` says whether they
    * were. Rejects with KafkaJSProtocolError (for example TOPIC_ALREADY_EXISTS) or with the errors of exportTopic. An
    * incomplete topic is then deleted. Deleted records that the first batch still has can be read again.
    *
-   * A missing segment is refused where the files show it: by `leader-epoch-checkpoint`, or by a gap after a record without
-   * a key, which compaction does not leave. To import only some segments, leave out the checkpoint.
+   * A missing segment is refused where the files show it: by `leader-epoch-checkpoint`, or by a gap after a record
+   * without a key, which compaction does not leave. To import only some segments, leave out the checkpoint.
    *
    * Each transaction is committed or aborted again, partition by partition; one that is open in the files is aborted.
    * This has costs, which `committedOnly` avoids:
@@ -432,8 +439,8 @@ export interface Cluster extends AsyncDisposable {
   importTopic(topic: string, files: TopicFiles, options?: ImportOptions): Promise<ImportSummary>
   /**
    * Saves the cluster in one .zip file, the same that the page exports: all topics with their configs and committed
-   * records, and all groups with their configs and how far they have read, with the metadata of their
-   * commits; and what is durable of tabmq/amqp's queues. Not in it: broker configs that no topic inherits, open transactions, and which
+   * records, and all groups with their configs and how far they have read, with the metadata of their commits; and what
+   * is durable of tabmq/amqp's queues. Not in it: broker configs that no topic inherits, open transactions, and which
    * records a share group has finished after its first unfinished one; the group gets them again.
    *
    * While clients write, the file is not of one moment, and may have only a part of a transaction. Offsets are saved

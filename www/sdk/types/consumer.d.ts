@@ -30,9 +30,9 @@ export interface ConsumerOptions<T = Value> {
   /** The consumer group. Leave it out to read `topic` without a group. */
   groupId?: string
   /**
-   * Makes the consumer a static member (`group.instance.id`, KIP-345). After it stops, or its page is reloaded, the group
-   * keeps its partitions until its session ends. The next consumer with this id gets them without a rebalance. 1 to 249
-   * letters, digits, dots, dashes or underscores. Not in kafkajs.
+   * Makes the consumer a static member (`group.instance.id`, KIP-345). After it stops, or its page is reloaded, the
+   * group keeps its partitions until its session ends. The next consumer with this id gets them without a rebalance. 1
+   * to 249 letters, digits, dots, dashes or underscores. Not in kafkajs.
    */
   groupInstanceId?: string
   /**
@@ -89,7 +89,9 @@ export interface ConsumerOptions<T = Value> {
   /** In ms. Default: 1000, or a third of a `sessionTimeout` that is no longer than that. */
   heartbeatInterval?: number
   minBytes?: number
-  /** Maximum size of a fetch; default 10 MiB. All partitions share a buffer of 16 MiB, or of this size if it is larger. */
+  /**
+   * Maximum size of a fetch; default 10 MiB. All partitions share a buffer of 16 MiB, or of this size if it is larger.
+   */
   maxBytes?: number
   maxBytesPerPartition?: number
   maxWaitTimeInMs?: number

@@ -18,8 +18,8 @@ export class KafkaJSError extends Error {
    * For a failed `send` or `sendBatch`: what has become of each message, in the order of the call and through all its
    * topics. In a transaction, stored records still count only after a commit.
    *
-   * It is missing if the call was refused at once, which stores nothing. It is also missing after an abort, and may be after
-   * `disconnect({ force: true })`, where any of the records may be stored.
+   * It is missing if the call was refused at once, which stores nothing. It is also missing after an abort, and may be
+   * after `disconnect({ force: true })`, where any of the records may be stored.
    */
   readonly outcomes?: SendOutcome[]
 }
@@ -110,8 +110,8 @@ export class TabmqListenError extends KafkaJSNonRetriableError {
   readonly code: string | undefined
 }
 /**
- * The browser deleted the cluster's data while it was open, because the site data was cleared or a script asked it to. The cluster is then
- * closed, and this error is the reason of `closed`. Later calls fail with it, or with its message.
+ * The browser deleted the cluster's data while it was open, because the site data was cleared or a script asked it to.
+ * The cluster is then closed, and this error is the reason of `closed`. Later calls fail with it, or with its message.
  */
 export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {}
 /** Converts an error to a plain object, which `postMessage` passes on with all its fields. */

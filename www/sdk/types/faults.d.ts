@@ -20,9 +20,14 @@ export interface Fault {
   broker?: number
   /** How many requests, over all brokers: 1 (default) to 1,000,000. */
   count?: number | 'always'
-  /** The request is not carried out, and all that it names gets this error, such as 'NOT_ENOUGH_REPLICAS'. For the queue server: 'REJECTED'. */
+  /**
+   * The request is not carried out, and all that it names gets this error, such as 'NOT_ENOUGH_REPLICAS'. For the queue
+   * server: 'REJECTED'.
+   */
   error?: string
-  /** The request is carried out, and its response comes this much later. An ack outside a transaction counts only then. */
+  /**
+   * The request is carried out, and its response comes this much later. An ack outside a transaction counts only then.
+   */
   delayMs?: number
   /** The request is carried out, and the connection closes in place of the response. */
   loseResponse?: boolean

@@ -49,8 +49,8 @@ export interface RestoreOptions extends SnapshotOptions {
   /**
    * Checks the file, and then resets the cluster and restores the snapshot in one step, during which the requests of
    * clients wait. A failure after the reset has begun is a TabmqSnapshotError whose `why` is 'afterReset'.
-   * An abort at that time leaves the cluster empty. Its error has that `why`, too, but the name and class of the signal's
-   * reason, which is its `cause`. Default: false.
+   * An abort at that time leaves the cluster empty. Its error has that `why`, too, but the name and class of the
+   * signal's reason, which is its `cause`. Default: false.
    */
   reset?: boolean
 }
@@ -62,7 +62,10 @@ export interface RestoreSummary {
   renumbered: string[]
   /** Only if the saved cluster had lost records to damage: their old offsets. `to` is exclusive, or null if unknown. */
   missing?: { topic: string; partition: number; from: number; to: number | null }[]
-  /** Only if saving compacted topics outlasted their `delete.retention.ms`. They may have deleted keys or aborted records. */
+  /**
+   * Only if saving compacted topics outlasted their `delete.retention.ms`. They may have deleted keys or aborted
+   * records.
+   */
   outlasted?: string[]
   /** Only if the snapshot lacks the files of some jobs, as one from `salvage` may. These jobs will fail. */
   jobsWithoutFiles?: number

@@ -55,7 +55,10 @@ export interface Kafka {
   consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>
   shareConsumer<T = any>(options: ShareConsumerOptions<T> & { decode: 'json' }): ShareConsumer<T>
   shareConsumer<T = Value>(options: ShareConsumerOptions<T>): ShareConsumer<T>
-  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See docs/browser/frameworks.md. */
+  /**
+   * Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See
+   * docs/browser/frameworks.md.
+   */
   table<T = any>(options: TableOptions<T> & { decode: 'json' }): Table<T>
   table<T = Value>(options: TableOptions<T>): Table<T>
   /**
@@ -91,8 +94,9 @@ export interface Table<T = Value> extends AsyncDisposable {
   /** Calls the listener at once, and after changes. Returns a function that removes the listener. */
   subscribe: (listener: (snapshot: TableSnapshot<T>) => void) => () => void
   /**
-   * Resolves when `getSnapshot` has all records that were acknowledged before this call, with the default `acks`. It waits
-   * for open transactions of the topic. Rejects if the table stops, or after `requestTimeout` once the table is ready.
+   * Resolves when `getSnapshot` has all records that were acknowledged before this call, with the default `acks`. It
+   * waits for open transactions of the topic. Rejects if the table stops, or after `requestTimeout` once the table is
+   * ready.
    */
   sync(): Promise<void>
   /** Stops reading. The rows stay as they are. */

@@ -2,13 +2,21 @@
 
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
 
-/** A port on each broker. A client that connects through a listener is sent to the same listener of the other brokers. */
+/**
+ * A port on each broker. A client that connects through a listener is sent to the same listener of the other brokers.
+ */
 export interface ListenerOptions {
   /** Its key in the result's `listeners`. Default: the protocol. */
   name?: string
-  /** SASL needs `users`, and SSL needs `tls`. Default: the name if that is a protocol, or else what `users` and `tls` offer. */
+  /**
+   * SASL needs `users`, and SSL needs `tls`. Default: the name if that is a protocol, or else what `users` and `tls`
+   * offer.
+   */
   protocol?: SecurityProtocol
-  /** The port of broker 1, where further brokers get the next ones, or a list with one for each broker. Default 0: free ports. */
+  /**
+   * The port of broker 1, where further brokers get the next ones, or a list with one for each broker. Default 0: free
+   * ports.
+   */
   port?: number | number[]
   /** As in `ListenOptions`. Default: the address that the client has used. */
   advertise?: string | string[]
@@ -32,20 +40,26 @@ export interface ListenOptions {
    * `advertised.listeners` and `listener.security.protocol.map`, or else one.
    */
   listeners?: ListenerOptions[]
-  /** The password of each user. The brokers then ask for a login, except on listeners without SASL: see docs/node/access.md. */
+  /**
+   * The password of each user. The brokers then ask for a login, except on listeners without SASL: see
+   * docs/node/access.md.
+   */
   users?: Record<string, string>
   /** A certificate and its key, in PEM. The ports of `listen` then speak TLS, except listeners without SSL. */
   tls?: { cert: string | Uint8Array; key: string | Uint8Array }
   /** A port for the schema registry, on `host`; 0: a free one. Default: no such port. */
   registryPort?: number
   /**
-   * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has the
-   * user guest with the password guest. Default: no such port, or a free one with `definitions`.
+   * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has
+   * the user guest with the password guest. Default: no such port, or a free one with `definitions`.
    */
   amqpPort?: number
   /** A port for RabbitMQ's management API, always on localhost; 0: a free one. Default: no such port. */
   managementPort?: number
-  /** Ports for ActiveMQ's clients, on `host`; 0: a free one. Without `users` they let anybody in. Default: no such ports. */
+  /**
+   * Ports for ActiveMQ's clients, on `host`; 0: a free one. Without `users` they let anybody in. Default: no such
+   * ports.
+   */
   stompPort?: number
   /** STOMP over WebSocket. */
   stompWsPort?: number
@@ -55,7 +69,10 @@ export interface ListenOptions {
   openwirePort?: number
   /** For AMQP 1.0 in ActiveMQ's dialect, as Qpid JMS speaks it. */
   activemqAmqpPort?: number
-  /** The sites whose pages may use `stompWsPort` and `registryPort`, such as 'https://example.com'. Pages from this machine always may. */
+  /**
+   * The sites whose pages may use `stompWsPort` and `registryPort`, such as 'https://example.com'. Pages from this
+   * machine always may.
+   */
   origins?: string[]
   /** RabbitMQ's definitions, as an object or as the text of definitions.json: see `openQueues`. */
   definitions?: object | string

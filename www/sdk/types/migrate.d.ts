@@ -3,9 +3,13 @@ import type { Cluster } from './cluster.js'
 import type { Kafka } from './kafka.js'
 
 export interface MigrateOptions {
-  /** A cluster of tabmq, what `connectKafka` returns, a snapshot, or in Node the path of a data folder or a snapshot. */
+  /**
+   * A cluster of tabmq, what `connectKafka` returns, a snapshot, or in Node the path of a data folder or a snapshot.
+   */
   from: Cluster | Kafka | Uint8Array | string
-  /** A cluster, what `connectKafka` returns, in Node RabbitMQ's `amqp://` or `amqps://` URL, or a list with one of each. */
+  /**
+   * A cluster, what `connectKafka` returns, in Node RabbitMQ's `amqp://` or `amqps://` URL, or a list with one of each.
+   */
   to: Cluster | Kafka | string | (Cluster | Kafka | string)[]
   /** Default: all but the internal ones. */
   topics?: string[]
@@ -23,7 +27,10 @@ export interface MigrateOptions {
   ca?: string
   /** The address of RabbitMQ's management API, such as `http://rabbit.example.com:15672`, or `none`. */
   managementUrl?: string
-  /** That of a running source, with its login. With it, transient messages and non-durable queues move to RabbitMQ, or are counted for Kafka. */
+  /**
+   * That of a running source, with its login. With it, transient messages and non-durable queues move to RabbitMQ, or
+   * are counted for Kafka.
+   */
   sourceManagementUrl?: string
   /** Called before the first write, which waits for a promise that it returns. If it throws, nothing is written. */
   onPlan?: (plan: MigrationPlan) => unknown
@@ -44,7 +51,9 @@ export interface MigrationItem {
   /** Such as `topic`, `group`, `share group`, `journal`, `queue` or `exchange`. */
   kind: string
   name: string
-  /** `reuse`: the target has it already, without data. `resume`: an earlier run began it. `none`: nothing is left to do. */
+  /**
+   * `reuse`: the target has it already, without data. `resume`: an earlier run began it. `none`: nothing is left to do.
+   */
   action: 'create' | 'reuse' | 'resume' | 'none'
   /** By plural noun, such as `{ partitions: 3, records: 1200 }`. A topic's `records` is an upper bound. */
   counts: Record<string, number>

@@ -4,8 +4,8 @@ import type { KafkaMessage } from './consumer.js'
 export interface UpstreamOptions {
   topic: string
   /**
-   * Takes records of one key to the server. If it resolves with an HTTP response, the records are delivered when that is
-   * a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. See
+   * Takes records of one key to the server. If it resolves with an HTTP response, the records are delivered when that
+   * is a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. See
    * docs/browser/outbox.md.
    *
    * Throw a `RejectError` for records that the server will never accept: they become dead letters. After any
@@ -54,8 +54,8 @@ export interface UpstreamState {
   /** True in the tab that sends. */
   isActive: boolean
   /**
-   * The records that the server does not have yet, in every tab. While more than 16 MiB are being counted, it may include
-   * transaction markers and aborted records.
+   * The records that the server does not have yet, in every tab. While more than 16 MiB are being counted, it may
+   * include transaction markers and aborted records.
    */
   waiting: number
   /** Those of them that were sent without success. */

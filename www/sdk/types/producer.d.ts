@@ -74,8 +74,8 @@ export interface ProducerOptions {
   /** Maximum size of a batch in bytes. Default 1 MiB. A batch that is too large for its topic is split. */
   batchSize?: number
   /**
-   * About how many bytes of wasm memory unacknowledged sends may take. Default 32 MiB. Further sends wait in order, with
-   * a copy of their records in JavaScript's memory. To limit that too, await your sends.
+   * About how many bytes of wasm memory unacknowledged sends may take. Default 32 MiB. Further sends wait in order,
+   * with a copy of their records in JavaScript's memory. To limit that too, await your sends.
    */
   bufferMemory?: number
   /** Maximum time from `send` to the acknowledgement, in ms. */

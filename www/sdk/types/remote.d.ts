@@ -66,6 +66,7 @@ export interface MirrorOptions {
  * missing are created with the configs of the source. Rejects if a topic is deleted during the copy, on either side.
  *
  * Each record is copied once. If the copy was interrupted, call `mirror` again: it goes on after the last committed
- * record. Of two copies of the same topic the newer one goes on, and the older one rejects. docs/brokers/external.md has the details.
+ * record. Of two copies of the same topic the newer one goes on, and the older one rejects. docs/brokers/external.md
+ * has the details.
  */
 export function mirror(options: MirrorOptions): Promise<{ records: number }>

@@ -81,8 +81,8 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
    * - 'accept': it is processed;
    * - 'release': it is delivered again, perhaps to another member;
    * - 'reject': it is not delivered again;
-   * - 'renew': this consumer keeps it for another `share.record.lock.duration.ms`, which is 30 s by default. After that time
-   *   another member gets the record.
+   * - 'renew': this consumer keeps it for another `share.record.lock.duration.ms`, which is 30 s by default. After that
+   *   time another member gets the record.
    *
    * Resolves when the broker has stored it. Rejects if the lock was lost: then the record may be delivered again.
    */
@@ -90,8 +90,8 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
   /**
    * Waits up to requestTimeout for the running handlers, acknowledges their records, releases all others, and leaves
    * the group. You can call `run` again. A handler or the body of a loop may await it. Then it resolves at once: the
-   * consumer stops when the handler or the body has ended, and then emits STOP. In Firefox and Safari such a call can take
-   * requestTimeout.
+   * consumer stops when the handler or the body has ended, and then emits STOP. In Firefox and Safari such a call can
+   * take requestTimeout.
    */
   stop(): Promise<void>
   /** Like `stop`. */

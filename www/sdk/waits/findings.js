@@ -1,8 +1,8 @@
 // What one poll has found. There are three degrees of knowledge:
 //
 // - *Pending* work is certainly unfinished, so the wait goes on.
-// - *Doubtful* work is unfinished, but its consumer may have stopped on purpose. To wait for it could hang a test that is in fact
-//   done. So the wait goes on only while there is progress (patience.js), unless it is `strict`.
+// - *Doubtful* work is unfinished, but its consumer may have stopped on purpose. To wait for it could hang a test that
+//   is in fact done. So the wait goes on only while there is progress (patience.js), unless it is `strict`.
 // - A *blind spot* is work whose end no broker can see. The wait ends with a warning, or rejects if it is `strict`.
 
 /** @import { BlindSpot } from '../index.js' */
@@ -13,7 +13,8 @@
  * @property {string[]} reasons what is unfinished
  * @property {string} progress changes whenever the consumer shows that it is alive
  * @property {number} patienceMs how long to wait for such a change
- * @property {string} [episode] once a wait has given up, later ones don't wait until this changes. The default is `progress`
+ * @property {string} [episode] once a wait has given up, later ones don't wait until this changes. The default is
+ *   `progress`
  * @property {number} idleMs how long ago the last one was, if a broker knows that
  */
 
@@ -51,7 +52,8 @@ export class Findings {
   advice = new Set()
 
   /**
-   * The ends of logs and the counters of queues that were checked. If the next poll has others, messages are still moving.
+   * The ends of logs and the counters of queues that were checked. If the next poll has others, messages are still
+   * moving.
    * @type {unknown[]}
    */
   counters = []
@@ -72,8 +74,8 @@ export class Findings {
 }
 
 /**
- * Blind spots with the same key are one. Many clients get a new id with each connection, so the id counts only if there is no
- * group or queue.
+ * Blind spots with the same key are one. Many clients get a new id with each connection, so the id counts only if there
+ * is no group or queue.
  * @param {BlindSpot} blindSpot
  */
 export function keyOf({ kind, group, queue, vhost, topic, clientId }) {

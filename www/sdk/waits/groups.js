@@ -1,7 +1,7 @@
 // The Kafka groups of one poll: their members and commits, and which connections may fetch for them.
 //
-// A fetch names no group, only a client id. So the groups whose members have the same client id and the same partition are checked
-// together, as *peers*.
+// A fetch names no group, only a client id. So the groups whose members have the same client id and the same partition
+// are checked together, as *peers*.
 
 /** @import { Logs, Partition } from './logs.js' */
 /** @import { BrokerProgress, Commit, Group, GroupClient, Member, Reader } from './progress.js' */
@@ -200,8 +200,8 @@ export class Groups {
 }
 
 /**
- * The peers have all fetched their partition when as many connections have done so since their last rebalance. Until then, this
- * returns the words of a reason that stand before the partition's name.
+ * The peers have all fetched their partition when as many connections have done so since their last rebalance. Until
+ * then, this returns the words of a reason that stand before the partition's name.
  * @param {Peers} peers
  */
 export function notYetFetched({ subscribed, owners, isRebalancing, readers }) {

@@ -1,4 +1,5 @@
-// What earlier polls have seen. A broker or a queue server that crashes forgets who its consumers were, and where they began.
+// What earlier polls have seen. A broker or a queue server that crashes forgets who its consumers were, and where they
+// began.
 import { topicsOf } from './groups.js'
 import { queueName } from './queues.js'
 

@@ -1,7 +1,7 @@
 // Client libraries that, by default, commit or acknowledge a message before its handler has finished.
 //
-// Their requests look the same with the right setting. So the waits warn whenever they meet such a library, until a test says with
-// `trust` that it has that setting.
+// Their requests look the same with the right setting. So the waits warn whenever they meet such a library, until a
+// test says with `trust` that it has that setting.
 
 /** @import { Consumer, Reader } from './progress.js' */
 

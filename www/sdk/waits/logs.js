@@ -116,8 +116,8 @@ export class Logs {
   }
 
   /**
-   * The number of offsets from the first record that a consumer may still get to the log's end. They may include transaction markers
-   * and aborted records, but the result becomes 0 in a later poll if there is nothing else.
+   * The number of offsets from the first record that a consumer may still get to the log's end. They may include
+   * transaction markers and aborted records, but the result becomes 0 in a later poll if there is nothing else.
    * @param {Log} log
    * @param {number} position
    * @param {boolean} readCommitted

@@ -14,7 +14,8 @@ import { unfinishedWithoutCommit } from './starts.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * Returns undefined if all is well, and otherwise the words that stand between the names of the group and the partition.
+ * Returns undefined if all is well, and otherwise the words that stand between the names of the group and the
+ * partition.
  * @typedef {(poll: Poll, group: Group, partition: Partition) => string | undefined} PartitionCheck
  */
 
@@ -184,8 +185,8 @@ function reasonsByPartition(poll, group, topics, check) {
 }
 
 /**
- * A consumer that stays up through a reset may fetch at its old position even after it has joined again. It then drops that
- * position, asks for the group's offset and for the partition's end, and skips all that was sent before.
+ * A consumer that stays up through a reset may fetch at its old position even after it has joined again. It then drops
+ * that position, asks for the group's offset and for the partition's end, and skips all that was sent before.
  * @param {Reader} reader
  * @param {Group} group
  */
@@ -254,7 +255,8 @@ function checkReplay({ groups, findings }, group, partition, peers) {
 }
 
 /**
- * librdkafka doesn't tell a classic group of a subscribed topic that does not exist, and asks for it again only after five minutes.
+ * librdkafka doesn't tell a classic group of a subscribed topic that does not exist, and asks for it again only after
+ * five minutes.
  * @param {Poll} poll
  * @param {Group} group
  * @param {(topic: string) => boolean} matters

@@ -56,8 +56,8 @@ export function checkNonMembers(poll) {
 }
 
 /**
- * Finds the work of a group that has standalone consumers and must finish. Its topics' other partitions count too, because their
- * consumer may have ended.
+ * Finds the work of a group that has standalone consumers and must finish. Its topics' other partitions count too,
+ * because their consumer may have ended.
  * @param {Poll} poll
  * @param {string} group
  */
@@ -154,7 +154,8 @@ function standaloneGroups(poll, partition, clientId) {
 }
 
 /**
- * A test's own consumer may never be polled, and so never commit. The work of a standalone consumer is therefore doubtful.
+ * A test's own consumer may never be polled, and so never commit. The work of a standalone consumer is therefore
+ * doubtful.
  * @param {Poll} poll
  * @param {Partition} partition
  * @param {string} clientId
@@ -213,8 +214,8 @@ function checkRemovedMember({ logs, groups, findings }, { group, clientId, topic
 }
 
 /**
- * A member that has left with records that it has not committed may come back for them. Later records don't count, because a group
- * that has stopped on purpose would never finish them.
+ * A member that has left with records that it has not committed may come back for them. Later records don't count,
+ * because a group that has stopped on purpose would never finish them.
  * @param {Poll} poll
  * @param {Partition} partition
  * @param {string} clientId

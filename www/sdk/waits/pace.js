@@ -13,12 +13,18 @@
 const BURST = 32
 /** In the long run, it may poll once in this many ms. */
 const INTERVAL_MS = 25
-/** While the cluster is quiet, the polls that confirm a clean one don't wait for a token. Up to so many of them lengthen the next pause. */
+/**
+ * While the cluster is quiet, the polls that confirm a clean one don't wait for a token. Up to so many of them lengthen
+ * the next pause.
+ */
 const DEBT_MAX = 2
 
 /** The time that `drained` gives a message that no broker has seen yet, unless the cluster is quiet, in ms. */
 const GRACE_MS = 10
-/** The cluster is quiet if it has run no turn during so many polls. A worker may answer one before it has read an earlier message. */
+/**
+ * The cluster is quiet if it has run no turn during so many polls. A worker may answer one before it has read an
+ * earlier message.
+ */
 const QUIET_POLLS = 3
 
 /** A token bucket, which keeps a long wait from slowing a busy cluster. Like `Grace`, it follows the brokers' clock. */
@@ -42,8 +48,8 @@ export class PollBudget {
 }
 
 /**
- * Begins with the first of a row of polls that find the same finished work. A send that nobody has awaited may still be on its way
- * then, and may need some requests before its message, for example to find a leader.
+ * Begins with the first of a row of polls that find the same finished work. A send that nobody has awaited may still be
+ * on its way then, and may need some requests before its message, for example to find a leader.
  */
 export class Grace {
   #beganAt

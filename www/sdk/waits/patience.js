@@ -30,8 +30,8 @@ export class Patience {
   #watched = new Map()
 
   /**
-   * @param {Map<string, string>} givenUp the episode in which a wait has given up on each doubt. The waits of a cluster share it,
-   *   so that only the first one loses time
+   * @param {Map<string, string>} givenUp the episode in which a wait has given up on each doubt. The waits of a cluster
+   *   share it, so that only the first one loses time
    * @param {number | undefined} timeout the caller's own. Without one, the test may have only its runner's default time
    */
   constructor(givenUp, timeout) {

@@ -1,5 +1,5 @@
-// What the brokers and the queue server report about their progress. It is plain JSON, so that a joined page can get it.
-// Times are dates by the brokers' clock, in ms.
+// What the brokers and the queue server report about their progress. It is plain JSON, so that a joined page can get
+// it. Times are dates by the brokers' clock, in ms.
 
 export interface Question {
   probes: Probe[]

@@ -60,8 +60,8 @@ export function checkQueue(poll, queue, remark = '') {
 }
 
 /**
- * Checks a queue that has no consumer now. Its last one may be shutting down or reconnecting, or may come for each message anew.
- * It may also have stopped for good.
+ * Checks a queue that has no consumer now. Its last one may be shutting down or reconnecting, or may come for each
+ * message anew. It may also have stopped for good.
  * @param {Poll} poll
  * @param {Queue} queue
  */

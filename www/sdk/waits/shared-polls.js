@@ -1,7 +1,7 @@
 // Polls the cluster for all waits that have the same question, one poll at a time.
 //
-// Each answer has the number of turns that the brokers and the queue server have run. While all waits have pending work, the next poll
-// leaves when one of these numbers has changed (base/turn-counter.js).
+// Each answer has the number of turns that the brokers and the queue server have run. While all waits have pending
+// work, the next poll leaves when one of these numbers has changed (base/turn-counter.js).
 import { nextTask, sleep } from '../platform/index.js'
 import { Groups } from './groups.js'
 import { Logs } from './logs.js'
@@ -39,7 +39,10 @@ import { Logs } from './logs.js'
 
 /** The time between two polls if no turn can be awaited, in ms. */
 const RETRY_MS = 10
-/** A worker that is killed or paused never reports its next turn, so the next poll leaves after this many ms at the latest. */
+/**
+ * A worker that is killed or paused never reports its next turn, so the next poll leaves after this many ms at the
+ * latest.
+ */
 const SILENCE_MS = 250
 
 export class SharedPolls {

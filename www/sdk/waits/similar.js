@@ -2,7 +2,11 @@
 
 const SHOWN_MAX = 5
 
-/** The end of a sentence, or nothing. @param {string} wanted @param {{ name: string, shown: string }[]} known */
+/**
+ * The end of a sentence, or nothing.
+ * @param {string} wanted
+ * @param {{ name: string, shown: string }[]} known
+ */
 export function similar(wanted, known) {
   const pairs = pairsOf(wanted)
   const rated = known.map(({ name, shown }) => {

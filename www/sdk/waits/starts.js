@@ -1,4 +1,5 @@
-// Finds out where a member has begun that has committed nothing. Only its fetches show that, and they name no group (groups.js).
+// Finds out where a member has begun that has committed nothing. Only its fetches show that, and they name no group
+// (groups.js).
 import { notYetFetched } from './groups.js'
 import { oncePer } from './once.js'
 
@@ -8,8 +9,8 @@ import { oncePer } from './once.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * Why a group without a commit has not finished a partition, as words that stand before the partition's name. It has finished only
- * if no record follows the offset at which its member has begun.
+ * Why a group without a commit has not finished a partition, as words that stand before the partition's name. It has
+ * finished only if no record follows the offset at which its member has begun.
  * @param {Poll} poll
  * @param {Group} group
  * @param {Partition} partition
@@ -42,8 +43,8 @@ export function unfinishedWithoutCommit(poll, group, partition) {
 }
 
 /**
- * Any of the readers may belong to a peer without a commit. So those peers have finished only if each reader with work belongs to a
- * peer that has a commit. Returns the earliest start of the other readers then.
+ * Any of the readers may belong to a peer without a commit. So those peers have finished only if each reader with work
+ * belongs to a peer that has a commit. Returns the earliest start of the other readers then.
  */
 const startOfIdlePeers = oncePer(
   /**
@@ -77,14 +78,15 @@ const closedReaders = oncePer((/** @type {Log} */ log) => log.readers.filter(({ 
 export const beginOf = (reader) => reader.firstDelivery?.from ?? reader.offset
 
 /**
- * The offset at which a reader's consumer has begun. Undefined if it may have got earlier records, from another leader or on
- * another connection.
+ * The offset at which a reader's consumer has begun. Undefined if it may have got earlier records, from another leader
+ * or on another connection.
  * @param {Reader} reader
  * @param {Partition} partition
  * @param {Peers} peers
  */
 function startOfConsumer(reader, { log }, { subscribed, changedAt }) {
-  // A consumer without a commit begins anew after a rebalance. With a peer, the rebalance and the lookup could be the peer's.
+  // A consumer without a commit begins anew after a rebalance. With a peer, the rebalance and the lookup could be the
+  // peer's.
   const { lastDelivery, lookedUpAt, fetchedAt } = reader
   const hasBegunAnew = lastDelivery && lastDelivery.at < Math.min(changedAt, lookedUpAt) && lookedUpAt <= fetchedAt
   if (hasBegunAnew && subscribed.length === 1) return reader.offset

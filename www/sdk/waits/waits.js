@@ -1,9 +1,9 @@
 // Polls the cluster until a check finds nothing to wait for.
 //
-// The brokers and the queue server answer at different moments, so one poll can miss a message that moves between them. A wait
-// therefore ends after two polls in a row that find no work, and the same ends of logs and counters of queues. Those only grow, so
-// everything was finished at the same moment between the two polls. `drained` then also looks out for messages that
-// have yet to reach a broker (`Grace`).
+// The brokers and the queue server answer at different moments, so one poll can miss a message that moves between them.
+// A wait therefore ends after two polls in a row that find no work, and the same ends of logs and counters of queues.
+// Those only grow, so everything was finished at the same moment between the two polls. `drained` then also looks out
+// for messages that have yet to reach a broker (`Grace`).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
 import { mayLinger, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
@@ -210,8 +210,8 @@ export class Waits {
       status.blindSpots = [...blindSpots.values(), ...[...doubts.values()].map(({ blindSpot }) => blindSpot)]
       if (awaited.length > 0) continue
 
-      // A quiet cluster says nothing about the handlers of a blind spot or of a consumer that is left out, and nothing about
-      // records that linger in a producer. Java's and librdkafka's do that by default.
+      // A quiet cluster says nothing about the handlers of a blind spot or of a consumer that is left out, and nothing
+      // about records that linger in a producer. Java's and librdkafka's do that by default.
       const hasUnseenHandlers = status.blindSpots.length > 0 || options.except.length > 0
       const trustsQuiet = !hasUnseenHandlers && !mayLinger() && !poll.logs.hasForeignReaders
       if (!hasGrace || grace.isOver || (trustsQuiet && grace.isQuiet)) return

@@ -11,13 +11,21 @@ const ENTRIES_MAX = 2_000_000
 /** Folders, and the files that macOS and Windows add to them. */
 const NO_CONTENTS = /\/$|(^|\/)(__MACOSX\/(.*\/)?\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/
 
-/** @param {string} name the .zip's, for the message @param {number} bytes @param {number} [files] */
+/**
+ * @param {string} name the .zip's, for the message
+ * @param {number} bytes
+ * @param {number} [files]
+ */
 export function checkSize(name, bytes, files = 0) {
   if (bytes > BYTES_MAX) throw new RangeError(`${name}: more than ${BYTES_MAX / 1e9} GB, which is the limit of a .zip`)
   if (files > FILES_MAX) throw new RangeError(`${name}: more than ${FILES_MAX} files, which is the limit of a .zip`)
 }
 
-/** @param {Record<string, Uint8Array>} files @param {string} [name] @returns {Uint8Array<ArrayBuffer>} */
+/**
+ * @param {Record<string, Uint8Array>} files
+ * @param {string} [name]
+ * @returns {Uint8Array<ArrayBuffer>}
+ */
 export function pack(files, name = 'the export') {
   const paths = Object.keys(files)
   checkSize(name, 0, paths.length)
@@ -28,12 +36,18 @@ export function pack(files, name = 'the export') {
   return zip(named)
 }
 
-/** @param {string} name the .zip's, for the messages @param {Uint8Array} bytes @returns {Record<string, Uint8Array>} */
+/**
+ * @param {string} name the .zip's, for the messages
+ * @param {Uint8Array} bytes
+ * @returns {Record<string, Uint8Array>}
+ */
 export const unpack = (name, bytes) => Object.fromEntries(filesOf(name, bytes))
 
 /**
  * As `unpack`, with breaks between the files.
- * @param {string} name @param {Uint8Array} bytes @param {AbortSignal} [signal]
+ * @param {string} name
+ * @param {Uint8Array} bytes
+ * @param {AbortSignal} [signal]
  * @returns {Promise<Record<string, Uint8Array>>}
  */
 export async function unpackInSteps(name, bytes, signal) {
@@ -46,18 +60,28 @@ export async function unpackInSteps(name, bytes, signal) {
   return Object.fromEntries(files)
 }
 
-/** The paths of the files, without unpacking any. @param {string} name @param {Uint8Array} bytes */
+/**
+ * The paths of the files, without unpacking any.
+ * @param {string} name
+ * @param {Uint8Array} bytes
+ */
 export const pathsIn = (name, bytes) => [...inZip(name, () => listed(name, bytes)).keys()]
 
-/** @param {string} name @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
+/**
+ * @param {string} name
+ * @param {Uint8Array} bytes
+ * @returns {Generator<[string, Uint8Array]>}
+ */
 function* filesOf(name, bytes) {
   for (const [path, entry] of inZip(name, () => listed(name, bytes)))
     yield [path, inZip(name, () => contentsOf(bytes, entry))]
 }
 
 /**
- * The entries by their paths. The limits are wider than those for unpacking, because the caller reads the files in pieces.
- * @param {string} name @param {import('./format.js').Readable} bytes
+ * The entries by their paths. The limits are wider than those for unpacking, because the caller reads the files in
+ * pieces.
+ * @param {string} name
+ * @param {import('./format.js').Readable} bytes
  */
 export const entriesIn = (name, bytes) => inZip(name, () => listed(name, bytes, checkCount))
 
@@ -66,7 +90,10 @@ export function checkCount(name, _bytes, files = 0) {
   if (files > ENTRIES_MAX) throw new RangeError(`${name}: more than ${ENTRIES_MAX} files, which is the limit of a .zip`)
 }
 
-/** @param {string} name @param {import('./format.js').Readable} bytes */
+/**
+ * @param {string} name
+ * @param {import('./format.js').Readable} bytes
+ */
 function listed(name, bytes, check = checkSize) {
   check(name, bytes.length)
   /** @type {Map<string, import('./format.js').Entry>} */
@@ -84,7 +111,12 @@ function listed(name, bytes, check = checkSize) {
   return files
 }
 
-/** Adds the place to an error of the format. @template T @param {string} name @param {() => T} read */
+/**
+ * Adds the place to an error of the format.
+ * @template T
+ * @param {string} name
+ * @param {() => T} read
+ */
 export function inZip(name, read) {
   try {
     return read()

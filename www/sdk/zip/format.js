@@ -25,7 +25,10 @@ const BLOCK_BYTES = 1024
 
 /** What is wrong with a .zip, from the byte `at` on. */
 export class ZipError extends Error {
-  /** @param {number} at @param {string} message */
+  /**
+   * @param {number} at
+   * @param {string} message
+   */
   constructor(at, message) {
     super(message)
     this.at = at
@@ -34,22 +37,37 @@ export class ZipError extends Error {
 
 /**
  * A file in a .zip. `at`: its local header; `from` to `to`: its data; `size`: unpacked.
- * @typedef {{ name: string, flags: number, method: number, crc: number, size: number, at: number, from: number,
- *   to: number }} Entry
+ * @typedef {object} Entry
+ * @property {string} name
+ * @property {number} flags
+ * @property {number} method
+ * @property {number} crc
+ * @property {number} size
+ * @property {number} at
+ * @property {number} from
+ * @property {number} to
  */
 
 /**
  * A Uint8Array, or a file that is read in pieces. The result of `subarray` may only last until the next call.
- * @typedef {{ length: number, subarray: (from: number, to: number) => Uint8Array }} Readable
+ * @typedef {object} Readable
+ * @property {number} length
+ * @property {(from: number, to: number) => Uint8Array} subarray
  */
 
-/** The size of the .zip of these files, in bytes. @param {[name: Uint8Array, data: Uint8Array][]} files */
+/**
+ * The size of the .zip of these files, in bytes.
+ * @param {[name: Uint8Array, data: Uint8Array][]} files
+ */
 export function zipSize(files) {
   const ends = END_BYTES + (files.length >= ONES_16 ? END_64_BYTES + LOCATOR_BYTES : 0)
   return files.reduce((size, [name, data]) => size + LOCAL_BYTES + CENTRAL_BYTES + 2 * name.length + data.length, ends)
 }
 
-/** Stores the files uncompressed. @param {[name: Uint8Array, data: Uint8Array][]} files less than 4 GiB together */
+/**
+ * Stores the files uncompressed.
+ * @param {[name: Uint8Array, data: Uint8Array][]} files less than 4 GiB together
+ */
 export function zip(files) {
   const bytes = new Uint8Array(zipSize(files))
   const layout = new ZipLayout()
@@ -65,13 +83,18 @@ export class ZipLayout {
   /** The bytes so far. */
   size = 0
   #now = dosTime(new Date())
-  /** @type {{ header: Uint8Array, at: number }[]} */ #files = []
+  /** @type {{ header: Uint8Array, at: number }[]} */
+  #files = []
 
   get count() {
     return this.#files.length
   }
 
-  /** The bytes before the next file's data. @param {Uint8Array} name @param {Uint8Array} data less than 4 GiB */
+  /**
+   * The bytes before the next file's data.
+   * @param {Uint8Array} name
+   * @param {Uint8Array} data less than 4 GiB
+   */
   header(name, data) {
     const { bytes, short, long, put } = filling(LOCAL_BYTES + name.length)
     long(LOCAL)
@@ -121,11 +144,17 @@ export class ZipLayout {
   }
 }
 
-/** New bytes, and functions that fill them from the start. @param {number} size */
+/**
+ * New bytes, and functions that fill them from the start.
+ * @param {number} size
+ */
 function filling(size) {
   const bytes = new Uint8Array(size)
   let at = 0
-  /** @param {number} width in bytes @returns {(...numbers: number[]) => void} */
+  /**
+   * @param {number} width in bytes
+   * @returns {(...numbers: number[]) => void}
+   */
   const writing =
     (width) =>
     (...numbers) => {
@@ -142,7 +171,10 @@ function dosTime(time) {
   return (day << 16) | (time.getHours() << 11) | (time.getMinutes() << 5) | (time.getSeconds() >> 1)
 }
 
-/** Reads the numbers of a .zip. @param {Readable} bytes */
+/**
+ * Reads the numbers of a .zip.
+ * @param {Readable} bytes
+ */
 function numbersOf(bytes) {
   let [block, start] = [asBytes(bytes) ?? new Uint8Array(), 0]
   const short = (/** @type {number} */ at) => {
@@ -158,7 +190,10 @@ function numbersOf(bytes) {
   return { short, long, huge: (/** @type {number} */ at) => long(at) + long(at + 4) * 2 ** 32 }
 }
 
-/** Where the directory is, and how many entries it has. @param {Readable} bytes */
+/**
+ * Where the directory is, and how many entries it has.
+ * @param {Readable} bytes
+ */
 function directoryOf(bytes) {
   const { short, long, huge } = numbersOf(bytes)
   const last = bytes.length - END_BYTES
@@ -178,7 +213,8 @@ function directoryOf(bytes) {
 
 /**
  * The entries in the order of the directory. After the last one it checks that they fill the file, and share no byte.
- * @param {Readable} bytes @returns {Generator<Entry>}
+ * @param {Readable} bytes
+ * @returns {Generator<Entry>}
  */
 export function* entriesOf(bytes) {
   const { short, long, huge } = numbersOf(bytes)
@@ -216,7 +252,11 @@ export function* entriesOf(bytes) {
   }
 }
 
-/** The checked contents of a file. Those of a stored file are not copied. @param {Uint8Array} bytes @param {Entry} entry */
+/**
+ * The checked contents of a file. Those of a stored file are not copied.
+ * @param {Uint8Array} bytes
+ * @param {Entry} entry
+ */
 export function contentsOf(bytes, entry) {
   checkMethod(entry)
   const data = bytes.subarray(entry.from, entry.to)
@@ -230,27 +270,43 @@ export function contentsOf(bytes, entry) {
   return /** @type {Uint8Array} */ (contents)
 }
 
-/** @param {Entry} entry @param {string} what */
+/**
+ * @param {Entry} entry
+ * @param {string} what
+ */
 export const wrongIn = ({ name, from }, what) => new ZipError(from, `${name} ${what}`)
 
-/** Throws unless the file is stored or deflated. @param {Entry} entry */
+/**
+ * Throws unless the file is stored or deflated.
+ * @param {Entry} entry
+ */
 export function checkMethod(entry) {
   if (entry.flags & ENCRYPTED) throw wrongIn(entry, 'is encrypted')
   if (entry.method !== STORED && entry.method !== DEFLATED)
     throw wrongIn(entry, `is compressed with method ${entry.method}: only Deflate can be read`)
 }
 
-/** @param {Entry} entry @param {number | undefined} size of its contents @param {number} crc of them */
+/**
+ * @param {Entry} entry
+ * @param {number | undefined} size of its contents
+ * @param {number} crc of them
+ */
 export function checkContents(entry, size, crc) {
   if (size !== entry.size)
     throw wrongIn(entry, `is damaged: it does not have the ${entry.size} bytes that the directory says`)
   if (crc !== entry.crc) throw wrongIn(entry, 'is damaged: its checksum is wrong')
 }
 
-/** The remainders of a byte that 0, 1, 2 and 3 zero bytes follow. @type {Int32Array | undefined} */
+/**
+ * The remainders of a byte that 0, 1, 2 and 3 zero bytes follow.
+ * @type {Int32Array | undefined}
+ */
 let remainders
 
-/** @param {Uint8Array} bytes @param {number} [before] the checksum of the bytes before them */
+/**
+ * @param {Uint8Array} bytes
+ * @param {number} [before] the checksum of the bytes before them
+ */
 export function crc32(bytes, before = 0) {
   const table = (remainders ??= Int32Array.from({ length: 4 << 8 }, (_, index) => {
     let rest = index & 255

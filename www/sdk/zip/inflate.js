@@ -12,7 +12,9 @@ const SILENT_STEPS_MAX = 8
 
 /**
  * Throws if the data is damaged.
- * @param {Uint8Array} data @param {number} bytesMax @returns {Uint8Array | null} null if it gives more than `bytesMax`
+ * @param {Uint8Array} data
+ * @param {number} bytesMax
+ * @returns {Uint8Array | null} null if it gives more than `bytesMax`
  */
 export function inflate(data, bytesMax) {
   const out = new Uint8Array(Math.min(bytesMax, data.length * RATIO_MAX) + 1)

@@ -21,7 +21,11 @@ export class ZipWriter {
     return this.#layout.count
   }
 
-  /** Calls may overlap. @param {string} path @param {Uint8Array<ArrayBuffer>} data */
+  /**
+   * Calls may overlap.
+   * @param {string} path
+   * @param {Uint8Array<ArrayBuffer>} data
+   */
   add(path, data) {
     return (this.#last = this.#last.then(async () => {
       await this.#write(this.#layout.header(new TextEncoder().encode(path), data))

@@ -1,5 +1,5 @@
-// `make compare`: runs raw frames, Qpid JMS and Spring Boot's AMQP starter with ActiveMQ and with tabmq. With UPDATE=1 it records
-// ActiveMQ's answers anew.
+// `make compare`: runs raw frames, Qpid JMS and Spring Boot's AMQP starter with ActiveMQ and with tabmq. With UPDATE=1
+// it records ActiveMQ's answers anew.
 import { test } from 'node:test'
 import { startActiveMq } from '../../../support/activemq.mjs'
 import { defer } from '../../../support/node.mjs'
@@ -19,7 +19,8 @@ const BROKERS = {
 
 for (const [product, start] of Object.entries(BROKERS))
   test(`${product} gives the recorded answers, and serves Spring Boot`, async (t) => {
-    /** @type {Record<string, any>} */ const broker = await start(t)
+    /** @type {Record<string, any>} */
+    const broker = await start(t)
     for (const [name, program] of Object.entries({ frames: FRAMES, 'Qpid JMS': QPID }))
       await t.test(`${name} with ${product}`, (t) =>
         product === 'tabmq' ? replay(t, program, broker) : record(program, broker),

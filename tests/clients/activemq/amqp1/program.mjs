@@ -1,4 +1,5 @@
-// One program of raw frames and one for Qpid JMS, for ActiveMQ and for tabmq. The cases share a broker, but no destination.
+// One program of raw frames and one for Qpid JMS, for ActiveMQ and for tabmq. The cases share a broker, but no
+// destination.
 import { java } from '../../../support/activemq.mjs'
 import { runCase } from '../../amqp1/program.mjs'
 import conversions from './cases/conversions.mjs'
@@ -8,7 +9,10 @@ import { DIFFERENCES } from './differences.mjs'
 
 const CASES = { ...links, ...transactions, ...conversions }
 
-/** @param {{ activemqAmqpUrl: string, stompUrl: string, crash: () => Promise<void> }} broker @param {string} name */
+/**
+ * @param {{ activemqAmqpUrl: string, stompUrl: string, crash: () => Promise<void> }} broker
+ * @param {string} name
+ */
 async function run({ activemqAmqpUrl, stompUrl, crash }, name) {
   const opening = { container: `case${Object.keys(CASES).indexOf(name)}` }
   const broker = { url: activemqAmqpUrl, stompUrl, opening }

@@ -5,7 +5,12 @@ import { BRIEFLY, java } from '../../../support/activemq.mjs'
 
 const beside = (name) => fileURLToPath(new URL(name, import.meta.url))
 
-/** @param {string} profile @param {string} file @param {string} prefix of the starter's properties @param {string} url */
+/**
+ * @param {string} profile
+ * @param {string} file
+ * @param {string} prefix of the starter's properties
+ * @param {string} url
+ */
 async function printed(profile, file, prefix, url, ...more) {
   const { hostname, port } = new URL(url)
   const args = [`--${prefix}.host=${hostname}`, `--${prefix}.port=${port}`, ...more]
@@ -15,7 +20,11 @@ async function printed(profile, file, prefix, url, ...more) {
 
 export const STARTER_QUEUES = ['spring-inbox', 'spring-orders', 'spring-requests', 'spring-replies']
 
-/** spring-boot-starter-amqp, which suits any broker and declares nothing. @param {string} url @param {string} prefix of a queue's address */
+/**
+ * spring-boot-starter-amqp, which suits any broker and declares nothing.
+ * @param {string} url
+ * @param {string} prefix of a queue's address
+ */
 export async function checkStarter(url, prefix) {
   assert.deepEqual(await printed('starter-amqp', 'Generic.java', 'spring.amqp', url, `--queues=${prefix}`), [
     'sent: true',
@@ -25,7 +34,10 @@ export async function checkStarter(url, prefix) {
   ])
 }
 
-/** spring-boot-starter-amqp-rabbitmq. @param {string} url */
+/**
+ * spring-boot-starter-amqp-rabbitmq.
+ * @param {string} url
+ */
 export async function checkRabbitStarter(url) {
   assert.deepEqual(await printed('starter-amqp-rabbitmq', 'Rabbit.java', 'spring.amqp.rabbitmq', url), [
     'routed: true',

@@ -1,4 +1,5 @@
-// A NestJS microservice on RabbitMQ. With --ack, it acknowledges its messages. ../app.mjs describes what every app does.
+// A NestJS microservice on RabbitMQ. With --ack, it acknowledges its messages. ../app.mjs describes what every app
+// does.
 const { appendFileSync } = require('node:fs')
 const { createInterface } = require('node:readline')
 const { setTimeout: sleep } = require('node:timers/promises')

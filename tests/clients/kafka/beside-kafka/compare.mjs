@@ -21,7 +21,10 @@ import { tools } from './tools.mjs'
 
 /**
  * A cluster. `segment` resolves with the path of the first segment of a topic.
- * @typedef {{ address: string, segment: (topic: string) => Promise<string> }} Side
+ * @typedef {object} Side
+ * @property {string} address
+ * @property {(topic: string) => Promise<string>} segment
+ *
  * @typedef {import('node:test').TestContext} TestContext
  */
 
@@ -43,10 +46,18 @@ const CONFIG = {
 }
 const CLUSTER = /** @type {const} */ ({ brokers: 1, profile: 'kafka', config: CONFIG })
 
-/** @param {string} command @param {string[]} words */
+/**
+ * @param {string} command
+ * @param {string[]} words
+ */
 const run = async (command, ...words) => (await promisify(execFile)(command, words, { timeout: 900_000 })).stdout
 
-/** A program of tests/clients/kafka/java. @param {string} file @param {string[]} words @returns {Program} */
+/**
+ * A program of tests/clients/kafka/java.
+ * @param {string} file
+ * @param {string[]} words
+ * @returns {Program}
+ */
 const java = (file, ...words) => ({
   print: ({ address }) => run(KAFKA_SCRIPT, '-Dreplicas=1', file, address, ...words),
 })
@@ -130,7 +141,10 @@ const SIDES = {
   },
 }
 
-/** The result of each `what`. One that is printed again gets a number: `sends (2)`. @param {string} printed */
+/**
+ * The result of each `what`. One that is printed again gets a number: `sends (2)`.
+ * @param {string} printed
+ */
 function results(printed) {
   const found = new Map()
   for (const [, what, result] of printed.matchAll(/^(.+?): (.*)$/gm)) {

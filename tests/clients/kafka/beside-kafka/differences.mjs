@@ -1,4 +1,5 @@
-// Where tabmq differs from Apache Kafka 4.4.0 in the programs of compare.mjs, and why. A line is `what: Kafka result, tabmq result`.
+// Where tabmq differs from Apache Kafka 4.4.0 in the programs of compare.mjs, and why. A line is
+// `what: Kafka result, tabmq result`.
 export const DIFFERENCES = [
   {
     reason:

@@ -10,12 +10,16 @@ const outcome = (call) =>
     (error) => `${error.name} ${error.type ?? error.message}`,
   )
 
-/** @param {import('kafkajs').Transaction} transaction @param {string} value */
+/**
+ * @param {import('kafkajs').Transaction} transaction
+ * @param {string} value
+ */
 const send = (transaction, value, partition = 0) => transaction.send({ topic, messages: [{ value, partition }] })
 
 /**
  * Resolves with the records up to the one with the value `last`, and disconnects the consumer.
- * @param {import('kafkajs').Consumer} consumer @param {string} last
+ * @param {import('kafkajs').Consumer} consumer
+ * @param {string} last
  */
 async function readUntil(consumer, last) {
   const records = []
@@ -31,7 +35,10 @@ async function readUntil(consumer, last) {
   return records.join(', ')
 }
 
-/** @param {typeof import('kafkajs')} kafkajs @param {import('kafkajs').KafkaConfig} connection */
+/**
+ * @param {typeof import('kafkajs')} kafkajs
+ * @param {import('kafkajs').KafkaConfig} connection
+ */
 export async function transactions({ Kafka }, connection) {
   const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
   const kafka = new Kafka({ ...connection, logLevel: 0, retry })

@@ -20,12 +20,14 @@ const RELEASES = [
 
 /**
  * The committed values of a topic. They end with one that is sent now, so an open transaction would keep this waiting.
- * @param {RemoteKafka} kafka @param {string} topic
+ * @param {RemoteKafka} kafka
+ * @param {string} topic
  */
 async function committed(kafka, topic) {
   const end = crypto.randomUUID()
   await sendTo(kafka.producer(), topic, end)
-  /** @type {string[]} */ const values = []
+  /** @type {string[]} */
+  const values = []
   for await (const { message } of kafka.consumer({ topic, from: 'earliest', signal: AbortSignal.timeout(60_000) })) {
     if (message.value.text() === end) return values
     values.push(message.value.text())
@@ -35,7 +37,10 @@ async function committed(kafka, topic) {
 
 for (const { version, features } of RELEASES)
   test(`Kafka ${version} ${features ?? ''}`, { timeout: 600_000 }, async (t) => {
-    /** Gets the next Produce in the place of the broker. @type {((request: Buffer) => void) | null} */
+    /**
+     * Gets the next Produce in the place of the broker.
+     * @type {((request: Buffer) => void) | null}
+     */
     let catchProduce = null
     let broker = '127.0.0.1:0'
     const passes = (/** @type {number} */ api, /** @type {Buffer} */ request) => {
@@ -76,7 +81,8 @@ for (const { version, features } of RELEASES)
       const producer = kafka.producer({ transactionalId: 'slow' })
       const transaction = await producer.transaction()
       await sendTo(transaction, 'late', 'aborted')
-      /** @type {Buffer[]} */ const caught = []
+      /** @type {Buffer[]} */
+      const caught = []
       catchProduce = (request) => caught.push(request)
       const sent = transaction.send({ topic: 'late', messages: [{ value: 'late' }], timeout: 1000 })
       await assert.rejects(sent, { name: 'KafkaJSRequestTimeoutError' }).finally(() => (catchProduce = null))
@@ -115,7 +121,10 @@ for (const { version, features } of RELEASES)
         admin.describeConfigs({ resources: [{ type, name }] })
       const retention = { name: 'retention.ms', value: '99999999' }
       const voter = { voterId: 9, voterDirectoryId: crypto.randomUUID() }
-      /** The first release that serves a call; none if it needs a feature, too. @type {[string, () => Promise<unknown>][]} */
+      /**
+       * The first release that serves a call; none if it needs a feature, too.
+       * @type {[string, () => Promise<unknown>][]}
+       */
       const calls = [
         ['3.0', () => admin.describeCluster()],
         ['3.3', () => admin.describeQuorum()],

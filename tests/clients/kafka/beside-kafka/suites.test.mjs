@@ -1,6 +1,6 @@
-// The tests that kafka-python and franz-go have for themselves, against `npx tabmq`, a tab behind `npx tabmq attach`, and Apache
-// Kafka. The suites come from PyPI and from the Go module proxy. docs/dev/testing.md must name each test that fails, or whose outcomes
-// differ. The logs go to test-results/.
+// The tests that kafka-python and franz-go have for themselves, against `npx tabmq`, a tab behind `npx tabmq attach`,
+// and Apache Kafka. The suites come from PyPI and from the Go module proxy. docs/dev/testing.md must name each test
+// that fails, or whose outcomes differ. The logs go to test-results/.
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -14,7 +14,9 @@ import { gateway, tabmq, until } from '../../../support/node.mjs'
 const [KAFKA_PYTHON, FRANZ_GO] = ['3.0.12', 'v1.22.4']
 const FOLDER = fromRoot(`target/suites-${KAFKA_PYTHON}-${FRANZ_GO}`)
 
-/** The package on PyPI lacks this module. For a broker that runs already, the suite needs nothing of it but two names. */
+/**
+ * The package on PyPI lacks this module. For a broker that runs already, the suite needs nothing of it but two names.
+ */
 const SERVICE = 'from unittest.mock import Mock\\nExternalService = SpawnedService = lambda *given: Mock()\\n'
 
 /** `configs`: what the suite expects of a broker. `line` finds the outcome of each test. */

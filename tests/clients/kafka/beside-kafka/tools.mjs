@@ -1,11 +1,15 @@
-// What Kafka's command line tools print about transactions, consumer groups (KIP-848) and share groups. See compare.mjs.
+// What Kafka's command line tools print about transactions, consumer groups (KIP-848) and share groups. See
+// compare.mjs.
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { connectKafka } from '../../../../dist/sdk/node.js'
 import { SCRIPT as KAFKA_SCRIPT } from '../../../support/apache.mjs'
 import { until } from '../../../support/node.mjs'
 
-/** Kafka's scripts and the classes that they run. @type {Record<string, string>} */
+/**
+ * Kafka's scripts and the classes that they run.
+ * @type {Record<string, string>}
+ */
 const CLASSES = {
   'kafka-configs': 'ConfigCommand',
   'kafka-console-share-consumer': 'consumer.ConsoleShareConsumer',
@@ -55,7 +59,10 @@ const DECODERS = {
   __share_group_state: '--share-group-state-decoder',
 }
 
-/** Leaves a transaction open, and a member in a consumer group and in a share group. @param {string} address */
+/**
+ * Leaves a transaction open, and a member in a consumer group and in a share group.
+ * @param {string} address
+ */
 async function prepare(address) {
   const kafka = await connectKafka({ brokers: [address] })
   await kafka
@@ -82,7 +89,10 @@ async function prepare(address) {
   return kafka
 }
 
-/** One line without what differs between runs: addresses, ids, times, and the order of rows. @param {string[]} lines */
+/**
+ * One line without what differs between runs: addresses, ids, times, and the order of rows.
+ * @param {string[]} lines
+ */
 function comparable(lines) {
   const plain = lines
     .filter((line) => line.trim() && !/^\t(at|\.\.\.) /.test(line))
@@ -99,7 +109,11 @@ function comparable(lines) {
   return plain.sort().join(' | ')
 }
 
-/** For each type of record that a decoder has printed, a line with its fields. @param {string} decoder @param {string[]} lines */
+/**
+ * For each type of record that a decoder has printed, a line with its fields.
+ * @param {string} decoder
+ * @param {string[]} lines
+ */
 function decoded(decoder, lines) {
   const types = new Map()
   const records = lines.filter((line) => line.startsWith('| offset'))
@@ -121,7 +135,10 @@ export async function tools({ address, segment }) {
   const kafka = await prepare(address)
   const java = spawn(KAFKA_SCRIPT, { stdio: ['pipe', 'pipe', 'ignore'] })
   const output = createInterface(java.stdout)[Symbol.asyncIterator]()
-  /** @param {string} tool @param {string[]} words */
+  /**
+   * @param {string} tool
+   * @param {string[]} words
+   */
   async function run(tool, ...words) {
     java.stdin.write(`org.apache.kafka.tools.${CLASSES[tool]}\t${words.join('\t')}\n`)
     const lines = []

@@ -1,5 +1,5 @@
-// Logins and credentials byte by byte, also in the wrong order. Each conversation ends with a Metadata request, which shows
-// whether the connection is served.
+// Logins and credentials byte by byte, also in the wrong order. Each conversation ends with a Metadata request, which
+// shows whether the connection is served.
 import { METADATA, Raw, VERSIONS, alter, authenticate, describe, handshake, int, request, sized } from './raw.mjs'
 
 const [PLAIN, SCRAM] = [handshake('PLAIN'), handshake('SCRAM-SHA-256')]
@@ -63,7 +63,11 @@ const WITHOUT_USERS = {
   'a cut request': [request(51, 0, '\0', int(1, 9))],
 }
 
-/** The bytes of a response, without what is random or differs by design. @param {Buffer} asked @param {Buffer} frame */
+/**
+ * The bytes of a response, without what is random or differs by design.
+ * @param {Buffer} asked
+ * @param {Buffer} frame
+ */
 function shown(asked, frame) {
   if (asked === METADATA) return 'served'
   const key = asked.readInt16BE(4)
@@ -80,7 +84,10 @@ function shown(asked, frame) {
   return iterations ?? `"${text.replace(/[^ -~]/g, (byte) => `<${byte.charCodeAt(0)}>`)}"`
 }
 
-/** @param {string} address @param {Buffer[]} frames */
+/**
+ * @param {string} address
+ * @param {Buffer[]} frames
+ */
 async function converse(address, frames) {
   const client = new Raw(address)
   const answers = []

@@ -8,7 +8,10 @@ import { certificate } from '../../../support/certificates.mjs'
 import { open } from '../../../support/node.mjs'
 import { CONFIG, PROGRAMS, USERS, here } from './programs.mjs'
 
-/** @param {string} name @returns {(t: import('node:test').TestContext) => Promise<void>} */
+/**
+ * @param {string} name
+ * @returns {(t: import('node:test').TestContext) => Promise<void>}
+ */
 const asRecorded = (name) => async (t) => {
   const tls = await certificate(t)
   const [plaintext, sasl, saslTls] = await Promise.all(

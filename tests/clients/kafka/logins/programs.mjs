@@ -1,4 +1,5 @@
-// Programs that log in, and print lines of the form `what: result`. NAME.txt has what each prints with Apache Kafka 4.4.
+// Programs that log in, and print lines of the form `what: result`. NAME.txt has what each prints with Apache Kafka
+// 4.4.
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -7,8 +8,14 @@ import { SCRIPT } from '../../../support/apache.mjs'
 import { fromRoot, kafkajs } from '../../../support/node.mjs'
 import { conversations } from './conversations.mjs'
 
-/** The addresses of PLAINTEXT, SASL_PLAINTEXT and SASL_SSL. @typedef {{ open: string, sasl: string, saslTls: string,
- *   tls: { cert: string, certFile: string } }} Listeners */
+/**
+ * The addresses of PLAINTEXT, SASL_PLAINTEXT and SASL_SSL.
+ * @typedef {object} Listeners
+ * @property {string} open
+ * @property {string} sasl
+ * @property {string} saslTls
+ * @property {{ cert: string, certFile: string }} tls
+ */
 
 export const USERS = { alice: 'alice-secret', bob: 'bob-secret' }
 export const CONFIG = { 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 }
@@ -16,7 +23,10 @@ const PYTHON = fromRoot('target/confluent-kafka-2.16.2')
 
 /** @param {string} name */
 export const here = (name) => fileURLToPath(new URL(name, import.meta.url))
-/** @param {string} command @param {string[]} words */
+/**
+ * @param {string} command
+ * @param {string[]} words
+ */
 const run = async (command, ...words) => (await promisify(execFile)(command, words, { timeout: 300_000 })).stdout
 
 /** @param {Listeners} listeners */
@@ -36,7 +46,10 @@ async function withKafkajs({ sasl, saslTls, tls }) {
 
 const ONCE = { retries: 0 }
 
-/** @param {import('kafkajs').Kafka} kafka @param {string} topic */
+/**
+ * @param {import('kafkajs').Kafka} kafka
+ * @param {string} topic
+ */
 async function write(kafka, topic) {
   const [admin, producer] = [kafka.admin(), kafka.producer({ createPartitioner: () => () => 0 })]
   try {

@@ -2,7 +2,10 @@
 import { once } from 'node:events'
 import { socketTo, until } from '../../../support/node.mjs'
 
-/** @param {number} size in bytes @param {number} value */
+/**
+ * @param {number} size in bytes
+ * @param {number} value
+ */
 export function int(size, value) {
   const bytes = Buffer.alloc(size)
   bytes.writeIntBE(value, 0, size)
@@ -11,9 +14,16 @@ export function int(size, value) {
 
 /** @param {(Buffer | string)[]} parts */
 export const joined = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)))
-/** After its length. @param {number} size of the length @param {Buffer | string} bytes */
+/**
+ * After its length.
+ * @param {number} size of the length
+ * @param {Buffer | string} bytes
+ */
 export const sized = (size, bytes) => joined(int(size, Buffer.byteLength(bytes)), bytes)
-/** @param {number} value @returns {Buffer} */
+/**
+ * @param {number} value
+ * @returns {Buffer}
+ */
 const varint = (value) => (value < 128 ? Buffer.of(value) : joined(Buffer.of(value | 128), varint(value >> 7)))
 /** @param {Buffer | string} bytes */
 const compact = (bytes) => joined(varint(Buffer.byteLength(bytes) + 1), bytes)
@@ -21,7 +31,12 @@ const TAGS = '\0'
 /** @param {Buffer[]} items */
 const structures = (items) => joined(varint(items.length + 1), Buffer.concat(items.map((item) => joined(item, TAGS))))
 
-/** A frame with the correlation id 7. @param {number} key @param {number} version @param {(Buffer | string)[]} body */
+/**
+ * A frame with the correlation id 7.
+ * @param {number} key
+ * @param {number} version
+ * @param {(Buffer | string)[]} body
+ */
 export const request = (key, version, ...body) =>
   sized(4, joined(int(2, key), int(2, version), int(4, 7), sized(2, 'raw'), ...body))
 
@@ -40,10 +55,17 @@ export const PRODUCE = request(
   int(4, 0),
   sized(4, Buffer.alloc(1000)),
 )
-/** CreateTopics 2, with one replica. @param {string} name */
+/**
+ * CreateTopics 2, with one replica.
+ * @param {string} name
+ */
 export const createTopic = (name) =>
   request(19, 2, int(4, 1), sized(2, name), int(4, 1), int(2, 1), int(4, 0), int(4, 0), int(4, 30_000), '\0')
-/** AlterClientQuotas 1. @param {string} user @param {Record<string, number>} values */
+/**
+ * AlterClientQuotas 1.
+ * @param {string} user
+ * @param {Record<string, number>} values
+ */
 export function quota(user, values) {
   const ops = Object.entries(values).map(([key, value]) =>
     joined(compact(key), Buffer.from(Float64Array.of(value).buffer).reverse(), '\0'),
@@ -59,7 +81,14 @@ export const authenticate = (token, version = 1) =>
 /** @param {string[]} names */
 export const describe = (...names) => request(50, 0, TAGS, structures(names.map(compact)), TAGS)
 
-/** @typedef {{ name: string, type?: number, iterations?: number, salt?: string, salted?: Buffer }} Change */
+/**
+ * @typedef {object} Change
+ * @property {string} name
+ * @property {number} [type]
+ * @property {number} [iterations]
+ * @property {string} [salt]
+ * @property {Buffer} [salted]
+ */
 /** @param {{ deletions?: Change[], upsertions?: Change[] }} changes */
 export function alter({ deletions = [], upsertions = [] }) {
   const target = (/** @type {Change} */ { name, type = 1 }) => joined(compact(name), int(1, type))

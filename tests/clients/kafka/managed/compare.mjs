@@ -27,27 +27,46 @@ const cluster = (/** @type {string[]} */ ...allow) => ({ cluster: /** @type {con
 const FIRST = [{ partition: 0, offset: '1' }]
 const nothing = async () => {}
 
-/** @param {Kafka} kafka @param {string} name */
+/**
+ * @param {Kafka} kafka
+ * @param {string} name
+ */
 const create = (kafka, name) => kafka.admin().createTopics({ topics: [{ topic: name, numPartitions: 1 }] })
 
-/** @param {Kafka} kafka @param {string} name @param {'classic' | 'consumer'} groupProtocol */
+/**
+ * @param {Kafka} kafka
+ * @param {string} name
+ * @param {'classic' | 'consumer'} groupProtocol
+ */
 async function consume(kafka, name, groupProtocol) {
   const consumer = kafka.consumer({ groupId: name, groupProtocol })
   await consumer.subscribe({ topics: [name], fromBeginning: true })
   for await (const _ of consumer) return consumer.commitOffsets([{ topic: name, ...FIRST[0] }])
 }
 
-/** @param {Kafka} kafka @param {string} name @param {boolean} fromBeginning */
+/**
+ * @param {Kafka} kafka
+ * @param {string} name
+ * @param {boolean} fromBeginning
+ */
 async function share(kafka, name, fromBeginning) {
   const consumer = kafka.shareConsumer({ groupId: name })
   await consumer.subscribe({ topics: [name], fromBeginning })
   for await (const { message } of consumer) return consumer.acknowledge(message, 'accept')
 }
 
-/** @param {Kafka} root @param {string} name */
+/**
+ * @param {Kafka} root
+ * @param {string} name
+ */
 const withRecord = (root, name) => create(root, name).then(() => sendTo(root.producer(), name, 'one'))
 
-/** A topic of tabmq with a committed transaction and an aborted one. @param {unknown} _ @param {string} name @param {Local} local */
+/**
+ * A topic of tabmq with a committed transaction and an aborted one.
+ * @param {unknown} _
+ * @param {string} name
+ * @param {Local} local
+ */
 async function localTopic(_, name, local) {
   await create(/** @type {Kafka} */ (local.kafka()), name)
   const producer = local.kafka().producer({ transactionalId: name })
@@ -58,7 +77,11 @@ async function localTopic(_, name, local) {
   }
 }
 
-/** @param {Kafka} kafka @param {string} name @param {Local} local */
+/**
+ * @param {Kafka} kafka
+ * @param {string} name
+ * @param {Local} local
+ */
 async function mirrorTo(kafka, name, local) {
   await localTopic(kafka, name, local)
   assert.deepEqual(await mirror({ from: local.kafka({ logLevel: 0 }), to: kafka, topics: [name] }), { records: 1 })
@@ -260,7 +283,10 @@ test('calls need exactly the permissions that the docs list', { timeout: 900_000
   defer(t, () => root.close())
   let attempts = 0
 
-  /** @param {Case} one @param {ReturnType<typeof variantsOf>[0]} [lack] */
+  /**
+   * @param {Case} one
+   * @param {ReturnType<typeof variantsOf>[0]} [lack]
+   */
   async function attempt({ needs, call, prepare = withRecord }, lack) {
     const name = `name-${++attempts}`
     const granted = needs(name).map((need, at) => (at === lack?.at ? { ...need, allow: lack.instead } : need))

@@ -5,7 +5,10 @@ import { PROGRAMS, caseOf } from './seeds.mjs'
 import { Trial } from './trial.mjs'
 
 /**
- * @typedef {{ seed: number, patienceMs: number }} Order
+ * @typedef {object} Order
+ * @property {number} seed
+ * @property {number} patienceMs
+ *
  * @typedef {object} Result
  * @property {number} seed
  * @property {unknown} [outcome] is missing if a break has ended the program

@@ -6,7 +6,10 @@ import kafkajs from 'kafkajs'
  * @typedef {typeof import('../../../../dist/sdk/node.js')} Sdk
  * @typedef {import('../../../../dist/sdk/node.js').Cluster} Cluster
  * @typedef {import('../../../../dist/sdk/node.js').Kafka} Kafka
- * @typedef {{ level: number, log: { message: string } }} LogEntry
+ * @typedef {object} LogEntry
+ * @property {number} level
+ * @property {{ message: string }} log
+ *
  * @typedef {'tabmq' | 'kafkajs'} Client
  */
 

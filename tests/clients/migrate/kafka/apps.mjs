@@ -1,4 +1,5 @@
-// The programs that work on the shop's messages. Each gets only connection settings, and resolves with what it has processed.
+// The programs that work on the shop's messages. Each gets only connection settings, and resolves with what it has
+// processed.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -16,21 +17,32 @@ import { QUEUES } from './shop.mjs'
  * @property {{ mechanism: 'scram-sha-256', username: string, password: string }} [sasl]
  * @property {string} [amqpUrl]
  */
-/** Messages by partition or queue. @typedef {Record<string, string[]>} Work */
+/**
+ * Messages by partition or queue.
+ * @typedef {Record<string, string[]>} Work
+ */
 /**
  * @typedef {Object} App
  * @property {string} name
  * @property {(shop: import('./shop.mjs').Shop) => Work} all what it must process, once each
  * @property {(settings: Settings, waiting: Work) => Promise<Work>} half processes half of what is waiting
- * @property {(settings: Settings, waiting: Work) => Promise<Work>} rest processes everything, up to the last that is waiting
+ * @property {(settings: Settings, waiting: Work) => Promise<Work>} rest processes everything, up to the last that is
+ *   waiting
  */
 
-/** @template T @param {Work} work @param {(messages: string[], name: string) => T} change */
+/**
+ * @template T
+ * @param {Work} work
+ * @param {(messages: string[], name: string) => T} change
+ */
 export const mapWork = (work, change) =>
   Object.fromEntries(Object.entries(work).map(([name, messages]) => [name, change(messages, name)]))
 /** @param {string[]} messages */
 const halfOf = (messages) => Math.floor(messages.length / 2)
-/** @param {string[]} topics @returns {App['all']} */
+/**
+ * @param {string[]} topics
+ * @returns {App['all']}
+ */
 const recordsOf = (topics) => (shop) =>
   Object.fromEntries(Object.entries(shop.records).filter(([name]) => topics.includes(name.split('/')[0])))
 
@@ -45,12 +57,14 @@ export const BILLING = {
 }
 
 /**
- * @param {Settings} settings @param {boolean} fromBeginning sets a config of the group, which only its first run needs
+ * @param {Settings} settings
+ * @param {boolean} fromBeginning sets a config of the group, which only its first run needs
  * @param {(record: string, count: number) => boolean} isLast
  */
 async function resize({ brokers, sasl }, fromBeginning, isLast) {
   const kafka = await connectKafka({ brokers, sasl })
-  /** @type {string[]} */ const done = []
+  /** @type {string[]} */
+  const done = []
   try {
     const consumer = kafka.shareConsumer({ groupId: 'resize', maxWaitTimeInMs: 50 })
     await consumer.subscribe({ topics: ['jobs'], fromBeginning })
@@ -81,17 +95,21 @@ export const RESIZING = {
 
 /**
  * Takes all waiting messages of each queue, and acks the chosen ones.
- * @param {Settings} settings @param {Work} waiting @param {(at: number) => boolean} isChosen
+ * @param {Settings} settings
+ * @param {Work} waiting
+ * @param {(at: number) => boolean} isChosen
  */
 async function work({ amqpUrl }, waiting, isChosen) {
   const connection = await amqplib.connect(amqpUrl)
-  /** @type {Work} */ const done = {}
+  /** @type {Work} */
+  const done = {}
   try {
     const channel = await connection.createChannel()
     for (const [queue, args] of Object.entries(QUEUES)) {
       await channel.checkQueue(queue)
       await channel.assertQueue(queue, { arguments: args })
-      /** @type {import('amqplib').Message[]} */ const taken = []
+      /** @type {import('amqplib').Message[]} */
+      const taken = []
       const missing = new Set(waiting[queue])
       await channel.consume(queue, (message) => void (taken.push(message), missing.delete(String(message.content))))
       await until(
@@ -118,7 +136,10 @@ async function work({ amqpUrl }, waiting, isChosen) {
   }
 }
 
-/** Its first half is every second message, so no single position says what is done. @type {App} */
+/**
+ * Its first half is every second message, so no single position says what is done.
+ * @type {App}
+ */
 export const WORKERS = {
   name: 'the queues of amqplib',
   all: (shop) => ({ ...shop.messages, shipping: shop.messages.shipping.toSorted() }),
@@ -126,9 +147,20 @@ export const WORKERS = {
   rest: (settings, waiting) => work(settings, waiting, () => true),
 }
 
-/** An app of Apps.java, which knows records by their timestamps. @param {string} name @param {string} kind @param {string[]} topics @returns {App} */
+/**
+ * An app of Apps.java, which knows records by their timestamps.
+ * @param {string} name
+ * @param {string} kind
+ * @param {string[]} topics
+ * @returns {App}
+ */
 function inJava(name, kind, topics) {
-  /** @param {Settings} settings @param {Work} waiting @param {string} part @param {(messages: string[]) => unknown} goal */
+  /**
+   * @param {Settings} settings
+   * @param {Work} waiting
+   * @param {string} part
+   * @param {(messages: string[]) => unknown} goal
+   */
   async function run({ brokers, sasl }, waiting, part, goal) {
     const goals = Object.entries(waiting).flatMap(([place, all]) => (all.length ? [`${place}=${goal(all)}`] : []))
     const login = sasl ? `${sasl.username}:${sasl.password}` : ''

@@ -7,9 +7,19 @@ import { LATE_TIER_UP } from '../../../support/v8-flags.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('./targets.mjs').Target} Target */
-/** The `count`th request to the target with this API key and, if given, this text in it. @typedef {{ api: number, naming?: string, count: number }} Point */
+/**
+ * The `count`th request to the target with this API key and, if given, this text in it.
+ * @typedef {object} Point
+ * @property {number} api
+ * @property {string} [naming]
+ * @property {number} count
+ */
 
-/** @param {TestContext} t @param {string[]} args of node @param {Record<string, string | undefined>} env */
+/**
+ * @param {TestContext} t
+ * @param {string[]} args of node
+ * @param {Record<string, string | undefined>} env
+ */
 function start(t, args, env) {
   const child = spawn(process.execPath, [LATE_TIER_UP, ...args], {
     env: { ...process.env, ...env },
@@ -61,7 +71,11 @@ export function startMigrate(t, { source, target, tmpdir, flags = [], stopAt }) 
   }
 }
 
-/** Starts a queue server on the target's journal. @param {TestContext} t @param {Target} target */
+/**
+ * Starts a queue server on the target's journal.
+ * @param {TestContext} t
+ * @param {Target} target
+ */
 export async function serveJournal(t, target) {
   const { brokers, sasl } = target.settingsOf('queues')
   const login = sasl ? ['--journal-user', sasl.username] : []

@@ -1,5 +1,6 @@
-// Apps process half of their messages on tabmq, are migrated with the command, and process the other half on Apache Kafka:
-// three brokers with logins, ACLs, a topic policy and unusual defaults. SEED chooses other points at which the command is killed.
+// Apps process half of their messages on tabmq, are migrated with the command, and process the other half on Apache
+// Kafka: three brokers with logins, ACLs, a topic policy and unusual defaults. SEED chooses other points at which the
+// command is killed.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, migrate } from '../../../../dist/sdk/node.js'
@@ -16,7 +17,8 @@ const REQUIRED = PERMISSIONS.filter(({ topic, allow }) => !(topic && allow[0] ==
 
 /**
  * @param {string} name
- * @param {(migration: Migration, kafka: Awaited<ReturnType<typeof openManaged>>['kafka'], t: import('node:test').TestContext) => Promise<void>} check
+ * @param {(migration: Migration, kafka: Awaited<ReturnType<typeof openManaged>>['kafka'], t:
+ *   import('node:test').TestContext) => Promise<void>} check
  * @param {import('./apps.mjs').App[]} [moreApps]
  */
 function compare(name, check, moreApps) {
@@ -55,7 +57,10 @@ compare(
   },
 )
 
-/** The plan names all missing ACLs at once, and each one alone. Nothing is written. @type {Parameters<typeof compare>[1]} */
+/**
+ * The plan names all missing ACLs at once, and each one alone. Nothing is written.
+ * @type {Parameters<typeof compare>[1]}
+ */
 async function checkPermissions(migration, kafka, t) {
   const { shop, target } = migration
   for (const flags of [['--dry-run'], []]) {

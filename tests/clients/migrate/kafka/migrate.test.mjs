@@ -1,4 +1,5 @@
-// Apps process half of their messages on one tabmq, are migrated with the command, and process the other half on another.
+// Apps process half of their messages on one tabmq, are migrated with the command, and process the other half on
+// another.
 import { test } from 'node:test'
 import { Migration } from './migration.mjs'
 import { fromFolder, fromRunningCluster, fromSnapshot } from './scenarios.mjs'

@@ -31,12 +31,23 @@ export const KILL_POINTS = {
 }
 
 export class Migration {
-  /** @type {Shop} */ shop
-  /** @type {import('./targets.mjs').Target} */ target
-  /** What each app has processed. @type {Map<App, Set<string>>} */ #done
+  /** @type {Shop} */
+  shop
+  /** @type {import('./targets.mjs').Target} */
+  target
+
+  /**
+   * What each app has processed.
+   * @type {Map<App, Set<string>>}
+   */
+  #done
+
   #t
 
-  /** @param {import('node:test').TestContext} t @param {App[]} apps */
+  /**
+   * @param {import('node:test').TestContext} t
+   * @param {App[]} apps
+   */
   constructor(t, apps) {
     this.#t = t
     this.#done = new Map(apps.map((app) => [app, new Set()]))
@@ -44,7 +55,9 @@ export class Migration {
 
   /**
    * Opens a shop whose apps have done half of their work.
-   * @param {import('node:test').TestContext} t @param {import('./targets.mjs').Target} target @param {App[]} [moreApps]
+   * @param {import('node:test').TestContext} t
+   * @param {import('./targets.mjs').Target} target
+   * @param {App[]} [moreApps]
    */
   static async prepare(t, target, moreApps = []) {
     const migration = new Migration(t, [BILLING, RESIZING, WORKERS, ...moreApps])
@@ -59,21 +72,33 @@ export class Migration {
     return join(this.shop.folder, 'tmp')
   }
 
-  /** Starts the command. @param {string} source @param {{ flags?: string[], stopAt?: import('./command.mjs').Point }} [options] */
+  /**
+   * Starts the command.
+   * @param {string} source
+   * @param {{ flags?: string[], stopAt?: import('./command.mjs').Point }} [options]
+   */
   start(source, { flags = [], stopAt } = {}) {
     if (source === this.shop.settings.brokers.join())
       flags = [...flags, '--source-management-url', this.shop.managementUrl]
     return startMigrate(this.#t, { source, target: this.target, tmpdir: this.#tmpdir, flags, stopAt })
   }
 
-  /** Runs the command to its end. @param {string} source */
+  /**
+   * Runs the command to its end.
+   * @param {string} source
+   */
   async run(source) {
     const end = await this.start(source).succeeded()
     assert.match(end.out, /^Migrated and verified/m)
     return end
   }
 
-  /** Starts the command once for each point, and kills it there. @param {string} source @param {(keyof typeof KILL_POINTS)[]} names @param {number} seed */
+  /**
+   * Starts the command once for each point, and kills it there.
+   * @param {string} source
+   * @param {(keyof typeof KILL_POINTS)[]} names
+   * @param {number} seed
+   */
   async kill(source, names, seed) {
     const below = seeded(seed)
     for (const name of names) {
@@ -85,7 +110,10 @@ export class Migration {
     }
   }
 
-  /** Runs the command to its end, and restarts a broker to which it has just sent records. @param {string} source */
+  /**
+   * Runs the command to its end, and restarts a broker to which it has just sent records.
+   * @param {string} source
+   */
   async runThroughRestart(source) {
     const command = this.start(source, { stopAt: { api: PRODUCE, naming: 'logs', count: 5 } })
     await command.stopped()
@@ -156,7 +184,8 @@ export class Migration {
   /** The target's topics with their log end offsets, and the offsets of all its groups but the migration's own. */
   targetState() {
     return this.#withAdmin(async (admin) => {
-      /** @type {Record<string, unknown>} */ const state = {}
+      /** @type {Record<string, unknown>} */
+      const state = {}
       for (const topic of await admin.listTopics())
         if (!/^__(consumer_offsets|transaction_state|share_group_state)$/.test(topic))
           state[topic] = (await admin.fetchTopicOffsets(topic)).map((one) => `${one.partition}:${one.high}`).sort()
@@ -177,7 +206,10 @@ export class Migration {
     await Promise.all(runs)
   }
 
-  /** @template T @param {(admin: import('kafkajs').Admin) => Promise<T>} use */
+  /**
+   * @template T
+   * @param {(admin: import('kafkajs').Admin) => Promise<T>} use
+   */
   async #withAdmin(use) {
     const admin = kafkaOf(this.target.settingsOf('admin')).admin()
     await admin.connect()
@@ -185,7 +217,10 @@ export class Migration {
   }
 }
 
-/** @param {import('kafkajs').Admin} admin @param {string} groupId */
+/**
+ * @param {import('kafkajs').Admin} admin
+ * @param {string} groupId
+ */
 const offsetsOf = async (admin, groupId) =>
   (await admin.fetchOffsets({ groupId }))
     .flatMap(({ topic, partitions }) =>
@@ -193,7 +228,10 @@ const offsetsOf = async (admin, groupId) =>
     )
     .sort()
 
-/** The checksum of each file in a folder, and the names of everything else. @param {string} folder */
+/**
+ * The checksum of each file in a folder, and the names of everything else.
+ * @param {string} folder
+ */
 export async function contentsOf(folder) {
   const names = (await readdir(folder, { recursive: true })).sort()
   /** @param {string} name */

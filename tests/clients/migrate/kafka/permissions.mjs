@@ -9,7 +9,12 @@ const GROUPS = ['billing', 'ledger']
 /** Only these have configs. */
 const SHARE_GROUPS = ['resize', 'thumbnails']
 
-/** The shop's resources for the first cell of a row. @param {string} cell @param {string[]} allow @returns {Omit<Permission, 'allow'>[]} */
+/**
+ * The shop's resources for the first cell of a row.
+ * @param {string} cell
+ * @param {string[]} allow
+ * @returns {Omit<Permission, 'allow'>[]}
+ */
 function resourcesOf(cell, allow) {
   const [name] = spansOf(cell)
   if (cell === 'Each topic') return Object.keys(TOPICS).map((topic) => ({ topic }))
@@ -20,7 +25,11 @@ function resourcesOf(cell, allow) {
   return [{ [type]: cell.includes('prefix') ? `${name}*` : name }]
 }
 
-/** One for each operation and resource in a page's section "Permissions". @param {string} page @returns {Permission[]} */
+/**
+ * One for each operation and resource in a page's section "Permissions".
+ * @param {string} page
+ * @returns {Permission[]}
+ */
 export function permissionsIn(page) {
   const [table] = sectionOf(page, 'Permissions').match(/^(\|.*\n)+/m)
   let resource = ''
@@ -36,7 +45,11 @@ export function permissionsIn(page) {
     })
 }
 
-/** Whether a missing permission of a plan is this one. @param {Permission} permission @param {import('../../../../dist/sdk/node.js').MissingPermission} missing */
+/**
+ * Whether a missing permission of a plan is this one.
+ * @param {Permission} permission
+ * @param {import('../../../../dist/sdk/node.js').MissingPermission} missing
+ */
 export function isNamed({ allow: [operation], ...resource }, missing) {
   const [[type, name]] = /** @type {[string, string][]} */ (Object.entries(resource))
   const isSame = name.endsWith('*') ? missing.name.startsWith(name.slice(0, -1)) : missing.name === name

@@ -1,5 +1,6 @@
 // Source and target change at random between runs. Whenever a run succeeds, kafkajs and amqplib find both sides equal.
-// Otherwise it names something whose deletion on the target lets a later run succeed. SEED and ROUNDS choose other runs.
+// Otherwise it names something whose deletion on the target lets a later run succeed. SEED and ROUNDS choose other
+// runs.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
@@ -22,7 +23,12 @@ class Side {
   #below
   #count = 0
 
-  /** @param {import('node:test').TestContext} t @param {(bound: number) => number} below @param {Awaited<ReturnType<typeof side>>} tools @param {string[]} brokers */
+  /**
+   * @param {import('node:test').TestContext} t
+   * @param {(bound: number) => number} below
+   * @param {Awaited<ReturnType<typeof side>>} tools
+   * @param {string[]} brokers
+   */
   constructor(t, below, tools, brokers) {
     this.#t = t
     this.#below = below
@@ -44,7 +50,10 @@ class Side {
     return this.tools.send(topic, ...Array.from({ length: 2 + this.#below(4) }, message))
   }
 
-  /** Resolves with what it has done. @param {boolean} isSource */
+  /**
+   * Resolves with what it has done.
+   * @param {boolean} isSource
+   */
   async change(isSource) {
     const { admin, create, alter, commit, deleteKeys } = this.tools
     const [topic, group, queue] = [Object.keys(TOPICS), GROUPS, QUEUES].map(this.#pick)
@@ -92,7 +101,10 @@ class Side {
     }
   }
 
-  /** Deletes what an error names. @param {string} message */
+  /**
+   * Deletes what an error names.
+   * @param {string} message
+   */
   async startOver(message) {
     const topics = (await this.#topics()).filter((name) => message.includes(`'${name}'`))
     if (message.includes('__queues')) topics.push('__queues')
@@ -110,7 +122,8 @@ class Side {
     defer(this.#t, () => admin.disconnect())
     const topics = await this.#topics()
     const state = { queues: await this.#queues() }
-    /** @type {Record<string, number[]>} */ const offsets = {}
+    /** @type {Record<string, number[]>} */
+    const offsets = {}
     const records = topics.length > 0 ? await readTopics({ brokers: this.brokers }, topics, { offsets }) : {}
     for (const topic of topics) {
       const from = (first) => {

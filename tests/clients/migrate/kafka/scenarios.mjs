@@ -7,7 +7,10 @@ import { contentsOf } from './migration.mjs'
 
 /** @typedef {import('./migration.mjs').Migration} Migration */
 
-/** The cluster stops in the middle of a transaction. Its folder stays as it is, and a late rerun is refused. @param {Migration} migration */
+/**
+ * The cluster stops in the middle of a transaction. Its folder stays as it is, and a late rerun is refused.
+ * @param {Migration} migration
+ */
 export async function fromFolder(migration) {
   const { shop } = migration
   await shop.beginPayment()
@@ -26,7 +29,9 @@ export async function fromFolder(migration) {
 
 /**
  * The command is killed at each of the points, and then runs to its end.
- * @param {Migration} migration @param {Parameters<Migration['kill']>[1]} points @param {number} seed
+ * @param {Migration} migration
+ * @param {Parameters<Migration['kill']>[1]} points
+ * @param {number} seed
  */
 export async function fromSnapshot(migration, points, seed) {
   const { shop } = migration

@@ -1,4 +1,5 @@
-// The cluster that is migrated, and a model of what it holds. The model is what the producers sent, not what any reader found.
+// The cluster that is migrated, and a model of what it holds. The model is what the producers sent, not what any reader
+// found.
 import { createHash } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -36,23 +37,43 @@ export const QUEUES = {
   shipping: { 'x-kafka-topic': 'payments' },
 }
 
-/** Bytes that don't compress. @param {number} length @param {string} seed */
+/**
+ * Bytes that don't compress.
+ * @param {number} length
+ * @param {string} seed
+ */
 const noise = (length, seed) => createHash('shake128', { outputLength: length }).update(seed).digest()
-/** @template T @param {number} length @param {(at: number) => T} make */
+/**
+ * @template T
+ * @param {number} length
+ * @param {(at: number) => T} make
+ */
 const times = (length, make) => Array.from({ length }, (_, at) => make(at))
 
 /** @typedef {import('kafkajs').Message} Message */
 
 export class Shop {
-  /** The committed records that the source keeps, in order, by `topic/partition`. @type {Record<string, string[]>} */
+  /**
+   * The committed records that the source keeps, in order, by `topic/partition`.
+   * @type {Record<string, string[]>}
+   */
   records = {}
-  /** The bodies that were sent to each queue. @type {Record<string, string[]>} */
+
+  /**
+   * The bodies that were sent to each queue.
+   * @type {Record<string, string[]>}
+   */
   messages = { emails: [], invoices: [], shipping: [] }
-  /** @type {import('../../../../dist/sdk/node.js').Cluster} */ cluster
-  /** @type {import('./apps.mjs').Settings} */ settings
+
+  /** @type {import('../../../../dist/sdk/node.js').Cluster} */
+  cluster
+  /** @type {import('./apps.mjs').Settings} */
+  settings
   managementUrl = ''
-  /** For the data folder, snapshots and temporary files. */ folder = ''
-  /** Each record has its own timestamp, from two years ago on. */ #clock = Date.now() - 730 * DAY_MS
+  /** For the data folder, snapshots and temporary files. */
+  folder = ''
+  /** Each record has its own timestamp, from two years ago on. */
+  #clock = Date.now() - 730 * DAY_MS
   #t
 
   /** @param {import('node:test').TestContext} t */
@@ -79,13 +100,19 @@ export class Shop {
     return join(this.folder, 'data')
   }
 
-  /** Adds orders, transactions and queued messages. @param {string} round names them */
+  /**
+   * Adds orders, transactions and queued messages.
+   * @param {string} round names them
+   */
   async sell(round) {
     const kafka = kafkajs(this.settings.brokers)
     const producer = await this.#connected(kafka.producer())
     for (const partition of [0, 1, 2])
       for (const compression of [CompressionTypes.None, CompressionTypes.GZIP]) {
-        /** @param {number} at @returns {Message} */
+        /**
+         * @param {number} at
+         * @returns {Message}
+         */
         const order = (at) => ({
           key: at % 5 === 0 ? null : at % 5 === 1 ? '' : `customer-${at}`,
           value: at === 3 ? null : at === 4 ? '' : `${round} order ${at} ✓`,
@@ -155,7 +182,10 @@ export class Shop {
       for (let partition = 0; partition < partitions; partition++) this.records[`${topic}/${partition}`] = []
 
     const producer = await this.#connected(kafkajs(this.settings.brokers).producer())
-    /** @param {string} name @param {number} count */
+    /**
+     * @param {string} name
+     * @param {number} count
+     */
     const numbered = (name, count) => times(count, (at) => ({ value: `${name} ${at}` }))
     await this.#writeCustomers(producer)
     await this.sell('first')
@@ -186,7 +216,8 @@ export class Shop {
 
   /** Compaction leaves gaps within batches and between them, and after that has nothing more to remove. */
   async #writeCustomers(/** @type {import('kafkajs').Producer} */ producer) {
-    /** @type {Map<string, string>} */ const latest = new Map()
+    /** @type {Map<string, string>} */
+    const latest = new Map()
     /** @param {Message[]} messages */
     const update = async (messages) => {
       const sent = await this.#send(producer, 'customers', 0, messages, { isKept: false })
@@ -203,7 +234,12 @@ export class Shop {
     this.records['customers/0'] = [...latest.values()]
   }
 
-  /** @param {Pick<import('kafkajs').Producer, 'send'>} sender @param {number} partition @param {string[]} values @param {boolean} isKept */
+  /**
+   * @param {Pick<import('kafkajs').Producer, 'send'>} sender
+   * @param {number} partition
+   * @param {string[]} values
+   * @param {boolean} isKept
+   */
   async #pay(sender, partition, values, isKept) {
     const messages = values.map((value) => ({ key: 'card', value }))
     await this.#send(sender, 'payments', partition, messages, { isKept })
@@ -213,7 +249,9 @@ export class Shop {
   /**
    * Sends one batch, and resolves with the descriptions of its records.
    * @param {{ send(record: object): Promise<{ logAppendTime?: string }[]> }} sender
-   * @param {string} topic @param {number} partition @param {Message[]} given
+   * @param {string} topic
+   * @param {number} partition
+   * @param {Message[]} given
    * @param {{ compression?: number, isKept?: boolean }} [options]
    */
   async #send(sender, topic, partition, given, { compression, isKept = true } = {}) {

@@ -8,7 +8,11 @@ import { open } from '../../../support/node.mjs'
  * @property {(topic: string, whileDown: () => unknown) => Promise<void>} restartLeader of the topic's first partition
  */
 
-/** Another tabmq, whose defaults are unlike the shop's. @param {import('node:test').TestContext} t @returns {Promise<Target>} */
+/**
+ * Another tabmq, whose defaults are unlike the shop's.
+ * @param {import('node:test').TestContext} t
+ * @returns {Promise<Target>}
+ */
 export async function openTabmq(t) {
   const config = {
     'auto.create.topics.enable': false,

@@ -1,5 +1,5 @@
-// Migrations to a RabbitMQ-compatible broker. tests/package/migrate/rabbitmq.test.mjs runs them with tabmq as the target,
-// and compare.mjs with RabbitMQ.
+// Migrations to a RabbitMQ-compatible broker. tests/package/migrate/rabbitmq.test.mjs runs them with tabmq as the
+// target, and compare.mjs with RabbitMQ.
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { createConnection } from 'node:net'
@@ -20,7 +20,10 @@ const QUORUM = { arguments: { 'x-queue-type': 'quorum' } }
 const STREAM = { arguments: { 'x-queue-type': 'stream' } }
 const FROM_START = { 'x-stream-offset': 'first' }
 
-/** An app's start. @param {import('./support.mjs').Client} client */
+/**
+ * An app's start.
+ * @param {import('./support.mjs').Client} client
+ */
 async function declareShop(client) {
   await client.assertExchange('shop', 'topic')
   await client.assertExchange('failed', 'fanout')
@@ -83,7 +86,8 @@ export const MAIN = {
       again.items.filter(({ kind, action }) => action !== 'none' && kind !== 'virtual host'),
       [],
     )
-    /** @type {{ name: string }[]} */ const queues = await api('GET', 'queues/half')
+    /** @type {{ name: string }[]} */
+    const queues = await api('GET', 'queues/half')
     assert.deepEqual(queues.map(({ name }) => name).sort(), ['audit', 'failures', 'orders', 'tabmq.migrate.progress'])
     await until('one record is back', async () => (await client.count('tabmq.migrate.progress')) === 1)
   },
@@ -160,7 +164,8 @@ export const MORE = {
     const report = await move()
     assertListed(report.leftOut, 'brief', /1 message of other users/)
     const moved = await connect()
-    /** @type {Buffer[]} */ const received = []
+    /** @type {Buffer[]} */
+    const received = []
     Object(moved.connection).stream.on('data', (/** @type {Buffer} */ bytes) => received.push(bytes))
     const [raw] = await moved.take('raw')
     assert.ok(raw.content.equals(large))
@@ -546,7 +551,9 @@ export const MORE = {
 
 /**
  * Kills the command when the target has each of some seeded numbers of messages.
- * @param {import('node:test').TestContext} t @param {import('./support.mjs').Target} target @param {number} kills
+ * @param {import('node:test').TestContext} t
+ * @param {import('./support.mjs').Target} target
+ * @param {number} kills
  */
 export async function survivesKills(t, target, kills) {
   const { source, url, createVhost } = await setUp(t, target, 'kills')

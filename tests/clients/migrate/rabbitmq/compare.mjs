@@ -39,7 +39,8 @@ test('a crash of RabbitMQ loses nothing, and repeats at most one window', async 
   const { source, move, connect } = await setUp(t, target, 'crash')
   await source.client.assertQueue('work')
   await source.client.send('', 'work', numbers(0, 5000))
-  /** @type {Promise<void> | undefined} */ let restarted
+  /** @type {Promise<void> | undefined} */
+  let restarted
   const crash = (/** @type {{ done: number }} */ { done }) => {
     if (done >= 1000) restarted ??= rabbitmq.crash(20)
   }

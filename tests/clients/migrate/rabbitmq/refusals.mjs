@@ -6,7 +6,10 @@ import { serving } from '../../../support/proxy.mjs'
 const [CONNECTION, CHANNEL] = [10, 20]
 const [CHANNEL_CLOSE_OK, QUEUE_DECLARE] = ['20.41', '50.10']
 
-/** What a `queue.declare` closes, if it is refused. @param {Buffer} frame */
+/**
+ * What a `queue.declare` closes, if it is refused.
+ * @param {Buffer} frame
+ */
 function refusalOf(frame) {
   const bits = frame[14 + frame[13]]
   const args = frame.toString('latin1', 15 + frame[13])
@@ -26,7 +29,10 @@ function closing(channel) {
   return Buffer.from([1, channel >> 8, channel, 0, 0, 0, payload.length, ...payload, 0xce])
 }
 
-/** @param {import('node:net').Socket} socket @param {(frame: Buffer, channel: number, method: string) => unknown} take */
+/**
+ * @param {import('node:net').Socket} socket
+ * @param {(frame: Buffer, channel: number, method: string) => unknown} take
+ */
 function readFrames(socket, take) {
   let rest = Buffer.alloc(0)
   const size = () => (rest.toString('latin1', 0, 4) === 'AMQP' ? 8 : 8 + rest.readUInt32BE(3))
@@ -36,7 +42,11 @@ function readFrames(socket, take) {
   })
 }
 
-/** Resolves with the URL of a proxy for this one. @param {import('node:test').TestContext} t @param {string} url */
+/**
+ * Resolves with the URL of a proxy for this one.
+ * @param {import('node:test').TestContext} t
+ * @param {string} url
+ */
 export async function asRabbitMq43(t, url) {
   const { host, hostname, port } = new URL(url)
   const address = await serving(t, (client) => {

@@ -5,7 +5,12 @@ import { defer, until } from '../../../support/node.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { assertListed, bodies, named, numbers, setUp } from './support.mjs'
 
-/** @typedef {{ client: import('./support.mjs').Client, api: ReturnType<typeof import('./support.mjs').apiOf>, vhost: string }} Side */
+/**
+ * @typedef {object} Side
+ * @property {import('./support.mjs').Client} client
+ * @property {ReturnType<typeof import('./support.mjs').apiOf>} api
+ * @property {string} vhost
+ */
 
 const BLIND = { managementUrl: 'none' }
 
@@ -129,13 +134,21 @@ export const RERUNS = {
   },
 }
 
-/** @param {Side} side @param {string} kind @returns {Promise<Record<string, string>[]>} */
+/**
+ * @param {Side} side
+ * @param {string} kind
+ * @returns {Promise<Record<string, string>[]>}
+ */
 async function listOf({ api, vhost }, kind) {
-  /** @type {Record<string, string>[]} */ const all = await api('GET', `${kind}/${vhost}`)
+  /** @type {Record<string, string>[]} */
+  const all = await api('GET', `${kind}/${vhost}`)
   return all.filter(({ name, source = name }) => !/^(tabmq\.migrate|amq\.|$)/.test(source))
 }
 
-/** All definitions and messages. Closing the reader's channel puts the messages back. @param {Side} side */
+/**
+ * All definitions and messages. Closing the reader's channel puts the messages back.
+ * @param {Side} side
+ */
 async function contentsOf(side) {
   const lines = []
   for (const kind of ['exchanges', 'bindings', 'policies'])
@@ -150,9 +163,11 @@ async function contentsOf(side) {
 }
 
 /**
- * A target may have queues, exchanges and policies of its own, so only the source gets new ones. Only the length of a quorum
- * queue is compared, so the target's never gets messages that could make up for consumed ones.
- * @param {Side} side @param {boolean} isSource @param {(bound: number) => number} below
+ * A target may have queues, exchanges and policies of its own, so only the source gets new ones. Only the length of a
+ * quorum queue is compared, so the target's never gets messages that could make up for consumed ones.
+ * @param {Side} side
+ * @param {boolean} isSource
+ * @param {(bound: number) => number} below
  */
 async function change(side, isSource, below) {
   const { client, api, vhost } = side
@@ -188,7 +203,10 @@ async function change(side, isSource, below) {
 
 /**
  * Changes both sides between runs. A run that is refused must succeed once the target is rid of what it names.
- * @param {import('node:test').TestContext} t @param {import('./support.mjs').Target} target @param {number} seed @param {number} rounds
+ * @param {import('node:test').TestContext} t
+ * @param {import('./support.mjs').Target} target
+ * @param {number} seed
+ * @param {number} rounds
  */
 export async function matchesAfterChanges(t, target, seed, rounds) {
   const vhost = `changes-${seed}`

@@ -6,25 +6,38 @@ import { defer, until } from '../../../support/node.mjs'
 
 /**
  * @typedef {import('node:test').TestContext} TestContext
- * @typedef {{ amqpUrl: string, managementUrl: string }} Broker
+ * @typedef {object} Broker
+ * @property {string} amqpUrl
+ * @property {string} managementUrl
+ *
  * @typedef {Broker & { isReal: boolean, block: () => Promise<() => Promise<void>> }} Target `block` makes it block
  *   publishers, and resolves with a function that ends that
  * @typedef {Awaited<ReturnType<typeof clientOf>>} Client
  */
 
-/** @param {number} from @param {number} to */
+/**
+ * @param {number} from
+ * @param {number} to
+ */
 export const numbers = (from, to) => Array.from({ length: to - from }, (_, at) => String(from + at))
 
 /** @param {{ content: Buffer }[]} messages */
 export const bodies = (messages) => messages.map(({ content }) => String(content))
 
-/** @param {Broker} broker @param {string} vhost @param {string} [login] */
+/**
+ * @param {Broker} broker
+ * @param {string} vhost
+ * @param {string} [login]
+ */
 export function urlOf({ amqpUrl }, vhost, login = 'guest:guest') {
   const { protocol, host } = new URL(amqpUrl)
   return `${protocol}//${login}@${host}/${encodeURIComponent(vhost)}`
 }
 
-/** Calls the management API as guest. Resolves with undefined for 404. @param {Broker} broker */
+/**
+ * Calls the management API as guest. Resolves with undefined for 404.
+ * @param {Broker} broker
+ */
 export const apiOf =
   ({ managementUrl }) =>
   async (
@@ -40,7 +53,10 @@ export const apiOf =
     return response.ok && text ? JSON.parse(text) : undefined
   }
 
-/** @param {TestContext} t @param {string} url */
+/**
+ * @param {TestContext} t
+ * @param {string} url
+ */
 export async function clientOf(t, url) {
   const connection = await amqplib.connect(url, { noDelay: true })
   connection.on('error', () => {})
@@ -49,15 +65,25 @@ export async function clientOf(t, url) {
   const count = async (/** @type {string} */ queue) => (await channel.checkQueue(queue)).messageCount
   return Object.assign(channel, {
     count,
-    /** Persistent ones. @param {string} exchange @param {string} key @param {string[]} texts @param {import('amqplib').Options.Publish} [options] */
+    /**
+     * Persistent ones.
+     * @param {string} exchange
+     * @param {string} key
+     * @param {string[]} texts
+     * @param {import('amqplib').Options.Publish} [options]
+     */
     async send(exchange, key, texts, options = {}) {
       for (const text of texts) channel.publish(exchange, key, Buffer.from(text), { persistent: true, ...options })
       await channel.waitForConfirms()
     },
-    /** Reads all messages, and leaves them in the queue. @param {string} queue */
+    /**
+     * Reads all messages, and leaves them in the queue.
+     * @param {string} queue
+     */
     async peek(queue) {
       const own = await connection.createChannel()
-      /** @type {import('amqplib').Message[]} */ const seen = []
+      /** @type {import('amqplib').Message[]} */
+      const seen = []
       const total = await count(queue)
       // Not with basic.get, after which a quorum queue of RabbitMQ 3.13 has another order.
       await own.consume(queue, (message) => message && seen.push(message))
@@ -65,10 +91,16 @@ export async function clientOf(t, url) {
       await own.close()
       return seen
     },
-    /** Consumes so many messages; by default all. @param {string} queue @param {number} [wanted] @param {object} [args] */
+    /**
+     * Consumes so many messages; by default all.
+     * @param {string} queue
+     * @param {number} [wanted]
+     * @param {object} [args]
+     */
     async take(queue, wanted = undefined, args = {}) {
       const total = wanted ?? (await count(queue))
-      /** @type {import('amqplib').Message[]} */ const taken = []
+      /** @type {import('amqplib').Message[]} */
+      const taken = []
       if (total === 0) return taken
       const own = await connection.createChannel()
       await own.prefetch(total)
@@ -85,7 +117,11 @@ export async function clientOf(t, url) {
   })
 }
 
-/** A running tabmq with a client. @param {TestContext} t @param {import('../../../../dist/sdk/node.js').ClusterOptions} [options] */
+/**
+ * A running tabmq with a client.
+ * @param {TestContext} t
+ * @param {import('../../../../dist/sdk/node.js').ClusterOptions} [options]
+ */
 export async function openSource(t, options = {}) {
   const cluster = await createCluster({ brokers: 1, profile: 'lab', ...options })
   defer(t, () => cluster.close())
@@ -96,7 +132,9 @@ export async function openSource(t, options = {}) {
 
 /**
  * A new source, and a virtual host of the target that only this test uses.
- * @param {TestContext} t @param {Target} target @param {string} vhost
+ * @param {TestContext} t
+ * @param {Target} target
+ * @param {string} vhost
  * @param {import('../../../../dist/sdk/node.js').ClusterOptions} [options] of the source
  */
 export async function setUp(t, target, vhost, options) {
@@ -121,7 +159,12 @@ export async function setUp(t, target, vhost, options) {
 /** @param {{ kind: string, name: string }[]} findings */
 export const named = (findings) => findings.map(({ kind, name }) => `${kind} ${name}`).sort()
 
-/** Fails unless there is such a finding. @param {{ name: string, text: string }[]} findings @param {string} name @param {RegExp} text */
+/**
+ * Fails unless there is such a finding.
+ * @param {{ name: string, text: string }[]} findings
+ * @param {string} name
+ * @param {RegExp} text
+ */
 export function assertListed(findings, name, text) {
   const isListed = findings.some((one) => one.name === name && text.test(one.text))
   assert.ok(isListed, `${name} ${text} is not in ${JSON.stringify(findings, null, 1)}`)

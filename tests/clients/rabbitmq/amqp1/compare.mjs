@@ -1,5 +1,5 @@
-// `make compare`: runs raw frames and Spring Boot's starters for AMQP 1.0 with RabbitMQ and with tabmq. With UPDATE=1 it records
-// RabbitMQ's answers anew.
+// `make compare`: runs raw frames and Spring Boot's starters for AMQP 1.0 with RabbitMQ and with tabmq. With UPDATE=1
+// it records RabbitMQ's answers anew.
 import { test } from 'node:test'
 import amqp from 'amqplib'
 import { defer } from '../../../support/node.mjs'

@@ -1,6 +1,9 @@
 // Where tabmq answers the program otherwise than RabbitMQ 4.2.5, and why.
 
-/** @param {string} reason @param {[name: string, real: RegExp, tabmq: string][]} rows */
+/**
+ * @param {string} reason
+ * @param {[name: string, real: RegExp, tabmq: string][]} rows
+ */
 const because = (reason, ...rows) => rows.map(([name, real, tabmq]) => ({ name, reason, real, tabmq }))
 
 /** @type {import('../../amqp1/program.mjs').Difference[]} */

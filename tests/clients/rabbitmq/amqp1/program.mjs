@@ -33,7 +33,10 @@ async function manager(peer) {
   }
 }
 
-/** @param {import('../stomp/program.mjs').Broker} broker @param {string} name */
+/**
+ * @param {import('../stomp/program.mjs').Broker} broker
+ * @param {string} name
+ */
 async function run({ amqpUrl, managementUrl, stompUrl, crash }, name) {
   const vhost = `v${Object.keys(CASES).indexOf(name)}`
   async function api(method, path, body = undefined) {

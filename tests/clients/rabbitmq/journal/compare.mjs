@@ -34,7 +34,8 @@ test('the queue server works with Apache Kafka', { timeout: 300_000 }, async (t)
   const channel = await channelOf(t, second)
   await publish(channel, 'events', ['of AMQP'])
   await kafka.producer().send({ topic: 'events', messages: [{ value: 'of Kafka' }] })
-  /** @type {string[]} */ const streamed = []
+  /** @type {string[]} */
+  const streamed = []
   await channel.prefetch(10)
   await channel.consume('events', (message) => streamed.push(String(message?.content)), {
     arguments: { 'x-stream-offset': 'first' },

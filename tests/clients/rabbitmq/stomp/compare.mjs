@@ -1,5 +1,5 @@
-// `make compare`: runs raw frames and two applications with RabbitMQ's STOMP plugins and with tabmq. With UPDATE=1 it records
-// RabbitMQ's answers anew. The applications' packages come from npm and Maven.
+// `make compare`: runs raw frames and two applications with RabbitMQ's STOMP plugins and with tabmq. With UPDATE=1 it
+// records RabbitMQ's answers anew. The applications' packages come from npm and Maven.
 import assert from 'node:assert/strict'
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -39,7 +39,10 @@ const APPLICATIONS = {
   },
 }
 
-/** Resolves with the folder that has the application and its packages. @param {keyof typeof APPLICATIONS} name */
+/**
+ * Resolves with the folder that has the application and its packages.
+ * @param {keyof typeof APPLICATIONS} name
+ */
 async function installed(name) {
   const { install, file } = APPLICATIONS[name]
   const cwd = fromRoot(`target/suites/${name}`)

@@ -1,11 +1,19 @@
-// Where tabmq answers the program otherwise than RabbitMQ 4.2.5, and why. In the case's answers, `rabbitmq` becomes `tabmq`.
+// Where tabmq answers the program otherwise than RabbitMQ 4.2.5, and why. In the case's answers, `rabbitmq` becomes
+// `tabmq`.
 import assert from 'node:assert/strict'
 
-/** @param {string} message @param {string} body @param {string} [more] headers that sort between these two */
+/**
+ * @param {string} message
+ * @param {string} body
+ * @param {string} [more] headers that sort between these two
+ */
 const error = (message, body, more = '') =>
   `ERROR content-type:text/plain message:${message} ${more}version:1.0,1.1,1.2 ${body}`
 
-/** Puts one of the texts before each match. @param {string[]} texts */
+/**
+ * Puts one of the texts before each match.
+ * @param {string[]} texts
+ */
 const inTurn = (texts) => (/** @type {string} */ lines, /** @type {RegExp} */ pattern) => {
   let at = 0
   return lines.replace(pattern, (match) => texts[at++] + match)
@@ -69,7 +77,11 @@ const DIFFERENCES = [
   },
 ]
 
-/** What tabmq must answer, given RabbitMQ's lines. @param {string} name @param {string[]} lines */
+/**
+ * What tabmq must answer, given RabbitMQ's lines.
+ * @param {string} name
+ * @param {string[]} lines
+ */
 export function expected(name, lines) {
   let text = lines.join('\n')
   for (const { rabbitmq, tabmq } of DIFFERENCES.filter((difference) => difference.name === name)) {

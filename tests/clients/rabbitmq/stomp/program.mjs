@@ -18,8 +18,13 @@ export const recorded = async () => parsed(await readFile(RECORDING, 'utf8'))
 
 /**
  * `settleMs`: RabbitMQ works in many processes, so only time shows that nothing more comes.
- * @typedef {{ amqpUrl: string, managementUrl: string, stompUrl?: string, stompWsUrl?: string, settleMs: number,
- *   crash: () => Promise<void> }} Broker
+ * @typedef {object} Broker
+ * @property {string} amqpUrl
+ * @property {string} managementUrl
+ * @property {string} [stompUrl]
+ * @property {string} [stompWsUrl]
+ * @property {number} settleMs
+ * @property {() => Promise<void>} crash
  */
 
 /** @param {Broker} broker */
@@ -29,7 +34,10 @@ export async function run(broker) {
   return answers
 }
 
-/** @param {Broker} broker @param {string} name */
+/**
+ * @param {Broker} broker
+ * @param {string} name
+ */
 async function runCase({ amqpUrl, managementUrl, stompUrl, stompWsUrl, settleMs, crash }, name) {
   const [lines, cleanUps] = [[], []]
   const log = (line) => lines.push(normalized(line))
@@ -120,7 +128,10 @@ function shown({ command, headers, body }) {
     .join(' ')} ${body}`
 }
 
-/** On one line, and without generated names. @param {string} line */
+/**
+ * On one line, and without generated names.
+ * @param {string} line
+ */
 const normalized = (line) =>
   line
     .replace(/(session|amq\.gen)-[\w-]{22}/g, '$1-*')

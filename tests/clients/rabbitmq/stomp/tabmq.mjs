@@ -2,7 +2,10 @@
 import { openQueues } from '../../../../dist/sdk/amqp.node.js'
 import { open } from '../../../support/node.mjs'
 
-/** @param {import('node:test').TestContext} t @returns {Promise<import('./program.mjs').Broker>} */
+/**
+ * @param {import('node:test').TestContext} t
+ * @returns {Promise<import('./program.mjs').Broker>}
+ */
 export async function startTabmq(t) {
   const cluster = await open(t, { brokers: 1, config: {} })
   const ports = { amqpPort: 0, managementPort: 0, stompPort: 0, stompWsPort: 0 }

@@ -1,6 +1,7 @@
-// `make compare`: the tests that clients have for themselves, and programs of frameworks, with RabbitMQ and with tabmq. The suites come
-// from PyPI, npm, Maven and the Go module proxy. They expect RabbitMQ's usual ports, so each runs with its broker in a network namespace of
-// its own, which needs Linux. Tests that dial any other address are left out. The logs go to test-results/.
+// `make compare`: the tests that clients have for themselves, and programs of frameworks, with RabbitMQ and with tabmq.
+// The suites come from PyPI, npm, Maven and the Go module proxy. They expect RabbitMQ's usual ports, so each runs with
+// its broker in a network namespace of its own, which needs Linux. Tests that dial any other address are left out. The
+// logs go to test-results/.
 import assert from 'node:assert/strict'
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
@@ -15,7 +16,12 @@ const PYTEST = 'venv/bin/python -m pytest -v --tb=native -o log_cli=false --time
 const BY_PYTEST = /^(?<name>\S+::.+?) (?<outcome>PASS|FAIL|SKIP|ERROR)/gm
 const BY_PROGRAM = /^(?<outcome>PASS|FAIL) (?<name>.+)/gm
 
-/** Unpacks a package's sources and installs it. @param {string} name @param {string} version @param {string} more packages */
+/**
+ * Unpacks a package's sources and installs it.
+ * @param {string} name
+ * @param {string} version
+ * @param {string} more packages
+ */
 const fromPyPi = (name, version, more) => `python3 -m venv venv
   venv/bin/pip download -q --no-deps --no-binary ${name} ${name}==${version}
   tar -xzf ./*.tar.gz --strip-components=1
@@ -34,12 +40,13 @@ const SUITES = {
     line: /^--- (?<outcome>PASS|FAIL|SKIP): (?<name>\S+)/gm,
   },
   'aio-pika-10.2.1': {
-    // A fixture traces each allocation of the client. On a busy machine, tests then miss their time limits with either broker.
+    // A fixture traces each allocation of the client. On a busy machine, tests then miss their time limits with either
+    // broker.
     install: `${fromPyPi('aio-pika', '10.2.1', 'aiomisc aiomisc-pytest shortuuid timeout-decorator')}
       sed -i 's/^@pytest.fixture(autouse=True)$/@pytest.fixture/' tests/conftest.py`,
     copy: 'tests/docker_client.py',
-    // The two files that are left out need certificates, and restart their own containers. The test of a leak fails in one
-    // run of four with either broker.
+    // The two files that are left out need certificates, and restart their own containers. The test of a leak fails in
+    // one run of four with either broker.
     command: `${PYTEST} tests --ignore tests/test_amqps.py --ignore tests/test_robust_recovery.py \
       -k 'not test_connection_refused and not test_leak_unclosed_channel'`,
     line: BY_PYTEST,
@@ -69,7 +76,12 @@ const SUITES = {
   },
 }
 
-/** The outcome of each test, and the seconds that all took. @param {string} suite @param {string} broker @param {string} cwd */
+/**
+ * The outcome of each test, and the seconds that all took.
+ * @param {string} suite
+ * @param {string} broker
+ * @param {string} cwd
+ */
 async function outcomes(suite, broker, cwd) {
   const log = await resultFile(`${suite}-${broker}.log`)
   const begun = performance.now()

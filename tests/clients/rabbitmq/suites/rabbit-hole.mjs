@@ -1,6 +1,6 @@
-// rabbit-hole, the Go client of the management API under Terraform's provider and RabbitMQ's Kubernetes operators, runs its
-// own tests with RabbitMQ and with tabmq. The module comes from the Go proxy. Its tests name RabbitMQ's usual ports and
-// some made-up hosts, so a copy gets the ports of the broker that this file has started in their place.
+// rabbit-hole, the Go client of the management API under Terraform's provider and RabbitMQ's Kubernetes operators, runs
+// its own tests with RabbitMQ and with tabmq. The module comes from the Go proxy. Its tests name RabbitMQ's usual ports
+// and some made-up hosts, so a copy gets the ports of the broker that this file has started in their place.
 import assert from 'node:assert/strict'
 import { chmod, cp, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -12,7 +12,10 @@ import { startRabbitMq } from '../../../support/rabbitmq.mjs'
 const MODULE = 'github.com/michaelklishin/rabbit-hole/v3@v3.5.0'
 const FOLDER = fromRoot('target/suites/rabbit-hole-3.5.0')
 
-/** The tests that pass only with RabbitMQ: why, how many, and their names. @type {[string, number, RegExp][]} */
+/**
+ * The tests that pass only with RabbitMQ: why, how many, and their names.
+ * @type {[string, number, RegExp][]}
+ */
 const DIFFERENCES = [
   [
     'tabmq has no federation',
@@ -68,7 +71,10 @@ async function install() {
   assert.equal(code, 0, output)
 }
 
-/** What the suite's own script sets up with rabbitmqctl. @param {string} url */
+/**
+ * What the suite's own script sets up with rabbitmqctl.
+ * @param {string} url
+ */
 async function prepare(url) {
   const all = { configure: '.*', write: '.*', read: '.*' }
   for (const [path, body] of Object.entries({
@@ -86,7 +92,9 @@ async function prepare(url) {
 
 /**
  * Whether each test has passed, by its name. Three tests skip themselves, and are left out.
- * @param {string} broker @param {{ amqpUrl?: string, managementUrl?: string }} urls @returns {Promise<Map<string, boolean>>}
+ * @param {string} broker
+ * @param {{ amqpUrl?: string, managementUrl?: string }} urls
+ * @returns {Promise<Map<string, boolean>>}
  */
 async function outcomes(broker, { amqpUrl = '', managementUrl = '' }) {
   await prepare(managementUrl)

@@ -19,7 +19,10 @@ function valueOf(type) {
   return kind in VALUES ? VALUES[kind] : 0
 }
 
-/** Two schemas that differ in a few decisions. @param {number} seed */
+/**
+ * Two schemas that differ in a few decisions.
+ * @param {number} seed
+ */
 export const randomPair = (seed) => [false, true].map((isChanged) => randomSchema(seed, isChanged))
 
 function randomSchema(seed, isChanged) {

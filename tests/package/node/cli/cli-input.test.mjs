@@ -12,7 +12,11 @@ import { run } from './run-tool.mjs'
 
 /** @import { TestContext } from 'node:test' */
 
-/** What a cluster prints until it is ready or has failed. @param {TestContext} t @param {string} line */
+/**
+ * What a cluster prints until it is ready or has failed.
+ * @param {TestContext} t
+ * @param {string} line
+ */
 async function started(t, line) {
   const { child, printed, closed } = tabmq(t, ...line.split(' '))
   await until('the command is ready', () => /^ready$/m.test(printed.out) || child.exitCode !== null)

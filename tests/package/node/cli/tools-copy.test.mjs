@@ -10,9 +10,16 @@ const EVENTS = `syntax = "proto3"; import "google/protobuf/struct.proto";
 
 /** @param {string} digits may have spaces */
 const hex = (digits) => Buffer.from(digits.replaceAll(' ', ''), 'hex')
-/** @param {number} id @param {string} digits */
+/**
+ * @param {number} id
+ * @param {string} digits
+ */
 const framed = (id, digits) => Buffer.concat([Buffer.from([0, 0, 0, 0, id]), hex(digits)])
-/** @param {string} name @param {Record<string, unknown>} types @param {object[]} more fields */
+/**
+ * @param {string} name
+ * @param {Record<string, unknown>} types
+ * @param {object[]} more fields
+ */
 const avro = (name, types, ...more) =>
   JSON.stringify({
     type: 'record',
@@ -20,32 +27,51 @@ const avro = (name, types, ...more) =>
     fields: [...Object.entries(types).map(([name, type]) => ({ name, type })), ...more],
   })
 
-/** A cluster with a registry. @param {import('node:test').TestContext} t */
+/**
+ * A cluster with a registry.
+ * @param {import('node:test').TestContext} t
+ */
 async function start(t) {
   const cluster = await open(t, { brokers: 1, config: {} })
   const addresses = await cluster.listen({ port: 0, registryPort: 0 })
   const producer = cluster.kafka().producer()
   const at = `--json --bootstrap-server ${addresses[0]}`
-  /** @type {Map<string, number>} */ const counts = new Map()
+  /** @type {Map<string, number>} */
+  const counts = new Map()
   return {
     broker: `--bootstrap-server ${addresses[0]}`,
     registry: `--registry ${addresses.registryUrl}`,
-    /** @param {string} subject @param {string} schema @returns {Promise<{ id: number, guid: string }>} */
+    /**
+     * @param {string} subject
+     * @param {string} schema
+     * @returns {Promise<{ id: number, guid: string }>}
+     */
     async register(subject, schema, schemaType = 'AVRO') {
       const body = JSON.stringify({ schema, schemaType })
       return (await fetch(`${addresses.registryUrl}/subjects/${subject}/versions`, { method: 'POST', body })).json()
     },
-    /** @param {string} topic @param {import('../../../../www/sdk/index.js').MessageInput[]} messages */
+    /**
+     * @param {string} topic
+     * @param {import('../../../../www/sdk/index.js').MessageInput[]} messages
+     */
     async send(topic, ...messages) {
       counts.set(topic, messages.length)
       await producer.send({ topic, messages })
     },
-    /** @param {string} topic @param {string[]} flags */
+    /**
+     * @param {string} topic
+     * @param {string[]} flags
+     */
     async consume(topic, ...flags) {
       const line = [`consume --topic ${topic} --from-beginning --max-messages ${counts.get(topic)}`, at, ...flags]
       return (await run(line.join(' '))).out
     },
-    /** Resolves with the warnings or the error. @param {string} topic @param {string} input @param {string} flags */
+    /**
+     * Resolves with the warnings or the error.
+     * @param {string} topic
+     * @param {string} input
+     * @param {string} flags
+     */
     async produce(topic, input, flags, status = 0) {
       counts.set(topic, input.trim().split('\n').length)
       return (await run(`produce --topic ${topic} ${at} ${flags}`, { input, status })).err
@@ -135,7 +161,10 @@ test('a copy to another registry or schema keeps each type and value, or stops',
     { value: hex(payload), headers: { __value_schema_id: framed(id, ''), h: 'x' } },
   )
   const lines = await source.consume('a', source.registry)
-  /** @param {string} topic @param {string} schema */
+  /**
+   * @param {string} topic
+   * @param {string} schema
+   */
   const copy = (topic, schema, status = 0, input = lines) =>
     target.produce(topic, input, `${target.registry} --property value.schema=${schema} ${KEEP}`, status)
 

@@ -145,7 +145,8 @@ test("only the brokers' own registry gets the login of --user", async (t) => {
   assert.match((await run(named, { env, status: 1 })).err, /valid login.*TABMQ_REGISTRY_PASSWORD/)
   assert.equal((await run(named, { env: { ...env, TABMQ_REGISTRY_PASSWORD: 's:%cret' } })).out, '7\n')
 
-  /** @type {unknown[]} */ const logins = []
+  /** @type {unknown[]} */
+  const logins = []
   const other = createServer((request, response) => {
     logins.push(request.headers.authorization)
     response.writeHead(401, { 'www-authenticate': 'Basic realm="SchemaRegistry"' }).end()

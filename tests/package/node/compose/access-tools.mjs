@@ -9,7 +9,8 @@ import { frameOf } from '../../../support/stomp.mjs'
 
 /**
  * Runs the command on free ports. `at` has the address of each line of its table, or 'closed'.
- * @param {import('node:test').TestContext} t @param {string[]} flags
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} flags
  */
 export async function start(t, ...flags) {
   const command = tabmq(t, '--port', '0', ...flags)
@@ -21,7 +22,12 @@ export async function start(t, ...flags) {
   return { ...command, rows, at: Object.fromEntries(rows), stop }
 }
 
-/** @param {string} address @param {string} login @param {string} route @param {object} [body] */
+/**
+ * @param {string} address
+ * @param {string} login
+ * @param {string} route
+ * @param {object} [body]
+ */
 export function call(address, login, route, body) {
   const [method, path] = route.split(' ')
   const headers = login ? { authorization: `Basic ${btoa(login)}` } : {}
@@ -35,9 +41,10 @@ export function call(address, login, route, body) {
 export const hex = (text) => Buffer.from(text).toString('hex')
 
 /**
- * For the Kafka requests that kafkajs lacks. A request's `body` follows the client id, in hex with any spaces. The result
- * follows the correlation id.
- * @param {import('node:test').TestContext} t @param {string} address
+ * For the Kafka requests that kafkajs lacks. A request's `body` follows the client id, in hex with any spaces. The
+ * result follows the correlation id.
+ * @param {import('node:test').TestContext} t
+ * @param {string} address
  * @returns {(key: number, version: number, body: string) => Promise<Buffer>}
  */
 export function askingAt(t, address) {
@@ -53,7 +60,10 @@ export function askingAt(t, address) {
   }
 }
 
-/** @param {string} address @param {string} login */
+/**
+ * @param {string} address
+ * @param {string} login
+ */
 function kafkaAt(address, login) {
   const [username, password] = login.split(':')
   const sasl = login ? /** @type {const} */ ({ mechanism: 'plain', username, password }) : undefined
@@ -68,7 +78,10 @@ const succeeds = (promise) =>
 const connectFrame = (login) =>
   frameOf('CONNECT', login ? { login: login.split(':')[0], passcode: login.split(':')[1] } : {})
 
-/** By the kind of port: true if this login, which is NAME:PASSWORD or '', gets in. @type {Record<string, (address: string, login: string) => Promise<boolean>>} */
+/**
+ * By the kind of port: true if this login, which is NAME:PASSWORD or '', gets in.
+ * @type {Record<string, (address: string, login: string) => Promise<boolean>>}
+ */
 export const GETS_IN = {
   Kafka(address, login) {
     const admin = kafkaAt(address, login).admin()

@@ -350,7 +350,10 @@ test('the warning about guest tells what the data folder has', async (t) => {
   const [withGuest, without] = ['management.load_definitions', 'load_definitions'].map((key) =>
     folderWith(t, { 'compose.yml': { services }, 'users.json': FILES['users.json'], conf: `${key} = /d.json` }),
   )
-  /** @param {string} project @param {string} owner of the data folder */
+  /**
+   * @param {string} project
+   * @param {string} owner of the data folder
+   */
   async function warningsOf(project, owner) {
     const { child, printed, closed } = tabmq(
       t,

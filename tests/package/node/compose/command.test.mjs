@@ -13,7 +13,11 @@ import { configsOf } from '../../options/tools.mjs'
 import { client, takenPort } from '../ports/queue-tools.mjs'
 import { folderWith, kafka } from './tools.mjs'
 
-/** Runs the command until it has printed everything. @param {import('node:test').TestContext} t @param {string[]} flags */
+/**
+ * Runs the command until it has printed everything.
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} flags
+ */
 async function up(t, ...flags) {
   const command = tabmq(t, ...flags)
   const { printed, child } = command
@@ -30,7 +34,10 @@ async function up(t, ...flags) {
   }
 }
 
-/** @param {import('node:test').TestContext} t @param {Parameters<typeof connectKafka>[0]} options */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {Parameters<typeof connectKafka>[0]} options
+ */
 async function adminOf(t, options) {
   const connected = await connectKafka(options)
   defer(t, () => connected.close())

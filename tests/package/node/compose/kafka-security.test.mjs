@@ -19,7 +19,10 @@ const jaas = (user = 'app') => ({ KAFKA_SASL_JAAS_CONFIG: `a.PlainLoginModule re
 const login = (mechanism, username, password) => ({ sasl: { mechanism, username, password } })
 const redpanda = (more) => ({ image: 'redpandadata/redpanda', ports, ...more })
 
-/** Each listener with `--host`: its protocol and address, or why it is closed. @param {ReturnType<typeof planned>} plan */
+/**
+ * Each listener with `--host`: its protocol and address, or why it is closed.
+ * @param {ReturnType<typeof planned>} plan
+ */
 function outcomeOf({ brokers, users, tls }, insecure = false) {
   const command = { services: brokers, usersAreFromFiles: true, tlsIsFromFiles: true, insecure }
   const options = { host: '0.0.0.0', ids: brokers.map((_, at) => at + 1), users: users && Object.entries(users), tls }
@@ -30,7 +33,10 @@ function outcomeOf({ brokers, users, tls }, insecure = false) {
     .join()
 }
 
-/** @param {import('node:test').TestContext} t @param {string[]} flags */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} flags
+ */
 async function up(t, ...flags) {
   const { printed, child } = tabmq(t, '--config-file', ...flags)
   await until('the command is ready', () => /^ready$/m.test(printed.out) || child.exitCode !== null)

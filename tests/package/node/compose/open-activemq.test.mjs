@@ -18,13 +18,20 @@ const mq = {
 }
 const jms = { image: 'apache/activemq-classic', ports: ['61616', '61613', '61614'] }
 
-/** Returns a function that starts the file, always with the same data folder. @param {import('node:test').TestContext} t */
+/**
+ * Returns a function that starts the file, always with the same data folder.
+ * @param {import('node:test').TestContext} t
+ */
 function project(t, services = {}) {
   const folder = folderWith(t, { 'compose.yml': { services: { mq, jms, ...services } } })
   return async (...flags) => {
     const given = ['--config-file', folder, '--data-dir', join(folder, 'data'), '--control-port', '0']
     const run = await start(t, ...given, ...flags)
-    /** @param {string} port @param {string} route @param {object} [body] */
+    /**
+     * @param {string} port
+     * @param {string} route
+     * @param {object} [body]
+     */
     async function ask(port, route, body) {
       const response = await call(run.at[port], ROB, route, body)
       return response.ok ? response : assert.fail(`${route}: ${await response.text()}`)
@@ -39,17 +46,27 @@ function project(t, services = {}) {
   }
 }
 
-/** @param {Stomp} stomp @param {string} destination @param {string} text */
+/**
+ * @param {Stomp} stomp
+ * @param {string} destination
+ * @param {string} text
+ */
 const send = (stomp, destination, text, headers = {}) =>
   stomp.call('SEND', { destination, persistent: true, ...headers }, text)
 
-/** @param {Stomp} stomp @param {string} destination */
+/**
+ * @param {Stomp} stomp
+ * @param {string} destination
+ */
 async function firstOf(stomp, destination) {
   await stomp.call('SUBSCRIBE', { destination, id: destination })
   return String((await stomp.take(1))[0].body)
 }
 
-/** @param {import('amqplib').ConfirmChannel} channel @param {string} queue */
+/**
+ * @param {import('amqplib').ConfirmChannel} channel
+ * @param {string} queue
+ */
 async function fill(channel, queue) {
   await channel.assertQueue(queue)
   channel.sendToQueue(queue, Buffer.from('private'), { persistent: true })

@@ -9,7 +9,10 @@ const BASE = a(1, 'ports: ["1:2"], command: [x]')
 const NAMED = a('$COMPOSE_PROJECT_NAME')
 const PARENT = '  p: { image: i, ports: ["5:6"] }\n'
 
-/** The files, the services as `summary` shows them, and the variables of the process. @type {[Record<string, string>, string, object?][]} */
+/**
+ * The files, the services as `summary` shows them, and the variables of the process.
+ * @type {[Record<string, string>, string, object?][]}
+ */
 export const PROJECTS = [
   [
     { [MAIN]: a(1), 'b.yml': a(2), [OVER]: a(3), '.env': `COMPOSE_FILE=${MAIN},b.yml\nCOMPOSE_PATH_SEPARATOR=,` },
@@ -78,7 +81,10 @@ export const PROJECTS = [
   [{ [MAIN]: k('deploy: { replicas: "${V:-2}" }'), [OVER]: k('deploy: { mode: replicated }') }, 'k ×2'],
 ]
 
-/** @param {import('node:test').TestContext} t @param {Record<string, string>} files */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {Record<string, string>} files
+ */
 export function projectWith(t, files) {
   const inFolder = Object.entries(files).map(([name, text]) => [`My.Shop/${name}`, text])
   return join(folderWith(t, Object.fromEntries(inFolder)), 'My.Shop')

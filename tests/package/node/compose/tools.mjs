@@ -10,7 +10,8 @@ initSync({ module: readFileSync(fromRoot('dist/sdk/tabmq_bg.wasm')) })
 
 /**
  * Writes files into a new folder. An object is written as JSON, which is YAML, too.
- * @param {import('node:test').TestContext} t @param {Record<string, string | object>} files by their paths in it
+ * @param {import('node:test').TestContext} t
+ * @param {Record<string, string | object>} files by their paths in it
  */
 export function folderWith(t, files) {
   const folder = scratch(t)
@@ -23,13 +24,15 @@ export function folderWith(t, files) {
 
 /**
  * The plan for the files `read`, with its warnings, its configs as an object, and its topics as in `--topic`.
- * @param {import('node:test').TestContext} t @param {Record<string, string | object>} files
+ * @param {import('node:test').TestContext} t
+ * @param {Record<string, string | object>} files
  * @param {Partial<import('../../../../www/sdk/node/config/plan.js').Given> & { read?: string[] }} [given]
  */
 export function planned(t, files, { read = Object.keys(files).slice(0, 1), ...given } = {}) {
   const folder = folderWith(t, files)
   const texts = read.map((name) => ({ path: join(folder, name), text: readFileSync(join(folder, name), 'utf8') }))
-  /** @type {Set<string>} */ const warnings = new Set()
+  /** @type {Set<string>} */
+  const warnings = new Set()
   const warn = (sentence) => void warnings.add(sentence.replaceAll(folder, '.'))
   const plan = planOf(texts, { env: {}, refusalOf: configRefusal, ...given }, warn)
   const shapes = plan.topics.map(({ topic, numPartitions, replicationFactor, configEntries }) =>
@@ -38,7 +41,11 @@ export function planned(t, files, { read = Object.keys(files).slice(0, 1), ...gi
   return { ...plan, warnings: [...warnings], config: Object.fromEntries(plan.configs), shapes }
 }
 
-/** The plan for a compose file with these services. @param {import('node:test').TestContext} t @param {object} services */
+/**
+ * The plan for a compose file with these services.
+ * @param {import('node:test').TestContext} t
+ * @param {object} services
+ */
 export const withServices = (t, services, files = {}, given = {}) =>
   planned(t, { 'compose.yml': { services }, ...files }, given)
 

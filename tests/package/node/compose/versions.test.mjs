@@ -1,4 +1,5 @@
-// How the version of Kafka and RabbitMQ is chosen, and what a change of it leaves. tests/clients/versions has what differs.
+// How the version of Kafka and RabbitMQ is chosen, and what a change of it leaves. tests/clients/versions has what
+// differs.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'

@@ -20,7 +20,10 @@ const KINDS = {
   'the reserve': ['reserve', ''],
 }
 
-/** @param {import('node:test').TestContext} t @param {number} brokers */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {number} brokers
+ */
 async function filled(t, brokers) {
   const dataDir = scratch(t)
   const cluster = await open(t, { ...optionsOf(brokers), dataDir })

@@ -16,7 +16,12 @@ const KILL_ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
 const MIB = 1 << 20
 const ONE = { brokers: 1, config: {} }
 
-/** Runs the command on a folder. @param {TestContext} t @param {string} folder @param {string[]} [options] */
+/**
+ * Runs the command on a folder.
+ * @param {TestContext} t
+ * @param {string} folder
+ * @param {string[]} [options]
+ */
 async function command(t, folder, options = [], env = {}) {
   const args = [COMMAND, '--data-dir', folder, '--port', '0', '--profile', 'lab', ...options]
   const child = spawn(process.execPath, args, { env: { ...process.env, ...env } })
@@ -66,7 +71,8 @@ test('a reopened folder has its brokers, settings, records, offsets and queues, 
 
 test('kill -9 while producing loses nothing that was acknowledged', { timeout: KILL_ROUNDS * 20_000 }, async (t) => {
   const dataDir = scratch(t)
-  /** @type {string[]} */ const acked = []
+  /** @type {string[]} */
+  const acked = []
   for (let round = 0; round < KILL_ROUNDS; round++) {
     const configs = ['num.partitions=3', 'log.segment.bytes=200000'].flatMap((config) => ['--config', config])
     const { brokers, kill } = await command(t, dataDir, ['--brokers', '1', ...configs])

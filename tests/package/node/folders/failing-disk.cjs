@@ -1,10 +1,13 @@
-// For `node --require`: the file TABMQ_FAULT says which `call` of a broker fails, and with which `code`. The fault may be limited
-// to files with `path` in their name, and to the time in which the broker has at least `openFiles`. With `hangs`, the call
-// waits until the fault is over.
+// For `node --require`: the file TABMQ_FAULT says which `call` of a broker fails, and with which `code`. The fault may
+// be limited to files with `path` in their name, and to the time in which the broker has at least `openFiles`. With
+// `hangs`, the call waits until the fault is over.
 const fs = require('node:fs')
 
 const { openSync, closeSync, writeSync, readSync } = fs
-/** The paths of open files. @type {Map<number, string>} */
+/**
+ * The paths of open files.
+ * @type {Map<number, string>}
+ */
 const paths = new Map()
 
 /** @param {string} call */
@@ -21,7 +24,10 @@ function check(call, path = '') {
 
 if (!require('node:worker_threads').isMainThread)
   Object.assign(fs, {
-    /** @param {string} path @param {number} flags */
+    /**
+     * @param {string} path
+     * @param {number} flags
+     */
     openSync(path, flags) {
       check('openSync', String(path))
       const file = openSync(path, flags)
@@ -33,7 +39,10 @@ if (!require('node:worker_threads').isMainThread)
       paths.delete(file)
       closeSync(file)
     },
-    /** @param {number} file @param {[Uint8Array, number, number, number]} rest */
+    /**
+     * @param {number} file
+     * @param {[Uint8Array, number, number, number]} rest
+     */
     writeSync(file, ...rest) {
       check('writeSync', paths.get(file))
       return writeSync(file, ...rest)

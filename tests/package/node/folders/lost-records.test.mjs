@@ -9,7 +9,10 @@ import { contentsOf, scratch } from './folder-tools.mjs'
 /** The key and the start of the value of an abort marker. */
 const ABORT = Buffer.from([8, 0, 0, 0, 0, 12, 0, 0])
 
-/** Changes every log file that has `text`. @param {(bytes: Buffer, at: number) => Buffer} change */
+/**
+ * Changes every log file that has `text`.
+ * @param {(bytes: Buffer, at: number) => Buffer} change
+ */
 function damage(dataDir, text, change) {
   for (const [name, bytes] of contentsOf(dataDir))
     if (String(name).endsWith('.log') && bytes.includes(text))

@@ -9,13 +9,20 @@ import { contentsOf, scratch, valuesOf } from './folder-tools.mjs'
 
 const ONE = { brokers: 1, config: {} }
 
-/** @param {string} from @param {string} to */
+/**
+ * @param {string} from
+ * @param {string} to
+ */
 function replace(from, to) {
   fs.rmSync(to, { recursive: true })
   fs.cpSync(from, to, { recursive: true })
 }
 
-/** Copies a file or folder, and returns a function that puts it back. @param {import('node:test').TestContext} t @param {string} path */
+/**
+ * Copies a file or folder, and returns a function that puts it back.
+ * @param {import('node:test').TestContext} t
+ * @param {string} path
+ */
 function kept(t, path) {
   const copy = scratch(t)
   replace(path, copy)

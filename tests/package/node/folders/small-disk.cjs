@@ -1,5 +1,5 @@
-// For `node --require`: a disk of TABMQ_DISK_BYTES for the folder TABMQ_DISK. As a real one, it takes the part of a write that
-// fits, and then fails with ENOSPC.
+// For `node --require`: a disk of TABMQ_DISK_BYTES for the folder TABMQ_DISK. As a real one, it takes the part of a
+// write that fits, and then fails with ENOSPC.
 const fs = require('node:fs')
 const { join } = require('node:path')
 
@@ -14,7 +14,13 @@ function freeBytes() {
 
 if (!require('node:worker_threads').isMainThread)
   Object.assign(fs, {
-    /** @param {number} file @param {Uint8Array} bytes @param {number} from @param {number} length @param {number} at */
+    /**
+     * @param {number} file
+     * @param {Uint8Array} bytes
+     * @param {number} from
+     * @param {number} length
+     * @param {number} at
+     */
     writeSync(file, bytes, from, length, at) {
       const fits = Math.min(length, freeBytes())
       if (fits === 0) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })

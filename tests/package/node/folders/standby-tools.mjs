@@ -7,7 +7,11 @@ import { tabmq, until } from '../../../support/node.mjs'
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {Awaited<ReturnType<typeof server>>} Server */
 
-/** Runs `npx tabmq` until it is ready, waits as a standby, or has ended. @param {TestContext} t @param {string[]} options */
+/**
+ * Runs `npx tabmq` until it is ready, waits as a standby, or has ended.
+ * @param {TestContext} t
+ * @param {string[]} options
+ */
 export async function server(t, ...options) {
   const command = tabmq(t, ...(options.includes('--amqp-port') ? [] : ['--amqp-port', '0']), ...options)
   const { child, printed } = command
@@ -27,19 +31,28 @@ export async function server(t, ...options) {
 
 /**
  * Kills the active server at seeded points while a publisher and a consumer work, and starts a new standby each time.
- * Checks that each confirmed message is delivered. Resolves with the counts, and the times until the next server was ready.
+ * Checks that each confirmed message is delivered. Resolves with the counts, and the times until the next server was
+ * ready.
  * @param {TestContext} t
- * @param {{ options: string[], kills: number, seed: number }} run options: of each server, which declare the queue `orders`
+ * @param {{ options: string[], kills: number, seed: number }} run options: of each server, which declare the queue
+ *   `orders`
  */
 export async function killRepeatedly(t, { options, kills, seed }) {
   const random = (/** @type {number} */ below) => (seed = (seed * 48271) % 2147483647) % below
-  /** @type {Set<string>} */ const confirmed = new Set()
-  /** @type {Set<string>} */ const delivered = new Set()
-  /** @type {number[]} */ const takeoversMs = []
+  /** @type {Set<string>} */
+  const confirmed = new Set()
+  /** @type {Set<string>} */
+  const delivered = new Set()
+  /** @type {number[]} */
+  const takeoversMs = []
   const servers = [await server(t, ...options, '--standby')]
   let [published, deliveries, killedAt, refusals] = [0, 0, 0, 0]
 
-  /** Works until the connection closes. @param {Server} active @param {number} count the confirms before the kill */
+  /**
+   * Works until the connection closes.
+   * @param {Server} active
+   * @param {number} count the confirms before the kill
+   */
   async function work(active, count) {
     const connection = await amqplib.connect(active.url(), { noDelay: true })
     const closed = new Promise((resolve) => connection.on('error', () => {}).on('close', resolve))
@@ -67,7 +80,10 @@ export async function killRepeatedly(t, { options, kills, seed }) {
     return { connection, closed }
   }
 
-  /** A server that was just replaced may refuse a connection. @param {Error} error */
+  /**
+   * A server that was just replaced may refuse a connection.
+   * @param {Error} error
+   */
   async function unlessPersistent(error) {
     if (++refusals > 200) throw error
     return sleep(50, undefined)

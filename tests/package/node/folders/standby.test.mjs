@@ -33,7 +33,10 @@ async function journalOf(t, config = {}) {
   }
 }
 
-/** @param {TestContext} t @param {import('../../../../www/sdk/amqp.js').JournalOptions} options */
+/**
+ * @param {TestContext} t
+ * @param {import('../../../../www/sdk/amqp.js').JournalOptions} options
+ */
 async function queuesOn(t, options) {
   const queues = await openQueues({ sessionTimeout: 60_000, ...options })
   defer(t, () => queues.close())

@@ -9,7 +9,11 @@ import { COMMAND, defer, fromRoot, open, sendTo, until } from '../../../support/
 import { contentsOf, scratch, valuesOf } from './folder-tools.mjs'
 import { client } from '../ports/queue-tools.mjs'
 
-/** Runs the command. @param {import('node:test').TestContext} t @param {string[]} flags */
+/**
+ * Runs the command.
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} flags
+ */
 async function command(t, flags, { openFiles = 1024, env = {} } = {}) {
   const args = [COMMAND, '--port', '0', '--control-port', '0', '--profile', 'lab', ...flags]
   const child = spawn('sh', ['-c', `ulimit -n ${openFiles}; exec "$@"`, 'sh', process.execPath, ...args], {
@@ -37,7 +41,11 @@ async function command(t, flags, { openFiles = 1024, env = {} } = {}) {
   }
 }
 
-/** Puts a folder in the place of a broker's index. Returns the undo. @param {string} dataDir @param {number} id */
+/**
+ * Puts a folder in the place of a broker's index. Returns the undo.
+ * @param {string} dataDir
+ * @param {number} id
+ */
 function blockIndex(dataDir, id) {
   const index = join(dataDir, `broker-${id}`, 'index')
   fs.renameSync(index, `${index}.kept`)
@@ -48,7 +56,10 @@ function blockIndex(dataDir, id) {
   }
 }
 
-/** The command's environment for failing-disk.cjs, and a function that sets its fault. @param {import('node:test').TestContext} t */
+/**
+ * The command's environment for failing-disk.cjs, and a function that sets its fault.
+ * @param {import('node:test').TestContext} t
+ */
 function failingDisk(t) {
   const file = join(scratch(t), 'fault.json')
   const set = (/** @type {object} */ fault) => {
@@ -62,7 +73,10 @@ function failingDisk(t) {
   }
 }
 
-/** A closed cluster of three brokers with two records. @param {import('node:test').TestContext} t */
+/**
+ * A closed cluster of three brokers with two records.
+ * @param {import('node:test').TestContext} t
+ */
 async function storedCluster(t) {
   const dataDir = scratch(t)
   const cluster = await open(t, { dataDir })

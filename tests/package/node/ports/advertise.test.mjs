@@ -9,7 +9,11 @@ import { PATIENT, defer, kafkajs, open, socketTo, until } from '../../../support
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
-/** A proxy that counts its clients' bytes. @param {TestContext} t @param {() => string} target */
+/**
+ * A proxy that counts its clients' bytes.
+ * @param {TestContext} t
+ * @param {() => string} target
+ */
 async function proxyTo(t, target) {
   const proxy = { port: 0, bytes: 0 }
   const server = createServer((near) => {

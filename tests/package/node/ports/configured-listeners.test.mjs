@@ -11,10 +11,18 @@ const FREE = 40000
 const users = /** @type {[string, string][]} */ ([['app', 'secret']])
 const tls = { cert: '', key: '' }
 
-/** @param {string} advertised @param {string} [listeners] @param {Record<string, string>} [more] */
+/**
+ * @param {string} advertised
+ * @param {string} [listeners]
+ * @param {Record<string, string>} [more]
+ */
 const configOf = (advertised, listeners, more) => ({ 'advertised.listeners': advertised, listeners, ...more })
 
-/** A broker of a compose file. @param {Record<string, unknown>} config @param {string} ports as in '19092:9092 9093:9093' */
+/**
+ * A broker of a compose file.
+ * @param {Record<string, unknown>} config
+ * @param {string} ports as in '19092:9092 9093:9093'
+ */
 function service(config, ports) {
   const pairs = ports.split(' ').map((pair) => pair.split(':').map(Number))
   return {
@@ -26,7 +34,8 @@ function service(config, ports) {
 /**
  * Each listener as `NAME[/PROTOCOL][@HOST] PORT[>TOLD]…`, with a port for each broker. TOLD is left out if clients are
  * told the address that they have used.
- * @param {Record<string, unknown>} config @param {Options} options
+ * @param {Record<string, unknown>} config
+ * @param {Options} options
  */
 function planned(config, options) {
   const { ids = [1], host = '127.0.0.1' } = options
@@ -95,7 +104,10 @@ test('in a program, the address of a proxy is kept, and that of a container is r
 })
 
 test('only a port that clients rely on must be free', () => {
-  /** @param {Record<string, unknown>} config @param {Options} [options] */
+  /**
+   * @param {Record<string, unknown>} config
+   * @param {Options} [options]
+   */
   const movable = (config, options) =>
     configuredListeners(config, { host: '127.0.0.1', ids: [1], ...options }).listeners.map(({ isMovable }) => isMovable)
   assert.deepEqual(movable(TWO), [false, true])

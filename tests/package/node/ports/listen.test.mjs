@@ -16,7 +16,12 @@ function socketTo(address) {
   return connect({ host, port: Number(port) })
 }
 
-/** A request frame with an empty client id. @param {number} key @param {number} version @param {Buffer} body */
+/**
+ * A request frame with an empty client id.
+ * @param {number} key
+ * @param {number} version
+ * @param {Buffer} body
+ */
 function frame(key, version, body) {
   const header = Buffer.alloc(14)
   header.writeInt32BE(10 + body.length, 0)
@@ -54,7 +59,8 @@ test('kafkajs produces, consumes in a group and commits transactions, while the 
   const paying = kafka.producer({ idempotent: true, maxInFlightRequests: 1, transactionalId: 'payments' })
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, retry: PATIENT })
   defer(t, () => Promise.all([admin, producer, paying, consumer].map((client) => client.disconnect())))
-  /** @type {string[]} */ const seen = []
+  /** @type {string[]} */
+  const seen = []
   await Promise.all([producer.connect(), paying.connect(), consumer.connect()])
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value.toString()) })

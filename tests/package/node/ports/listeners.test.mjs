@@ -12,10 +12,17 @@ import { PATIENT, defer, freePorts, kafkajs, open, sendTo, until } from '../../.
 const users = { app: 'secret' }
 const sasl = /** @type {const} */ ({ mechanism: 'plain', username: 'app', password: 'secret' })
 
-/** @param {string} host @param {string[]} addresses */
+/**
+ * @param {string} host
+ * @param {string[]} addresses
+ */
 const at = (host, addresses) => addresses.map((address) => `${host}:${placeOf(address).port}`)
 
-/** kafkajs, and the addresses that it has connected to. @param {string} broker @param {import('kafkajs').KafkaConfig | {}} options */
+/**
+ * kafkajs, and the addresses that it has connected to.
+ * @param {string} broker
+ * @param {import('kafkajs').KafkaConfig | {}} options
+ */
 function watchedKafkajs(broker, options) {
   const dialed = new Set()
   /** @type {import('kafkajs').ISocketFactory} */

@@ -25,7 +25,11 @@ const users = { app: 'app-secret' }
 const ONE = { brokers: 1, config: {} }
 const LOGIN = [handshake('PLAIN'), authenticate('\0app\0app-secret')]
 
-/** @param {import('node:test').TestContext} t @param {string} address @param {Buffer[]} frames */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {string} address
+ * @param {Buffer[]} frames
+ */
 async function raw(t, address, frames = LOGIN) {
   const client = new Raw(address)
   defer(t, () => client.close())
@@ -33,12 +37,17 @@ async function raw(t, address, frames = LOGIN) {
   return client
 }
 
-/** @param {string} name @param {string} password */
+/**
+ * @param {string} name
+ * @param {string} password
+ */
 const upsertion = (name, password) => ({ name, salted: pbkdf2Sync(password, 'salt', 4096, 32, 'sha256') })
 
 /**
  * True if kafkajs gets in.
- * @param {string} address @param {string} username @param {string} password
+ * @param {string} address
+ * @param {string} username
+ * @param {string} password
  * @param {'plain' | 'scram-sha-256' | 'scram-sha-512'} mechanism
  */
 async function logsIn(address, username, password, mechanism = 'scram-sha-256') {
@@ -140,7 +149,11 @@ test("a user's quotas throttle that user's connections at every broker, and no o
     user === 'ANONYMOUS'
       ? raw(t, listeners.PLAINTEXT[at], [])
       : raw(t, listeners.SASL_PLAINTEXT[at], [handshake('PLAIN'), authenticate(`\0${user}\0${user}-secret`)])
-  /** Whether a Produce and a CreateTopics get a throttle time. @param {string} user @param {number} at */
+  /**
+   * Whether a Produce and a CreateTopics get a throttle time.
+   * @param {string} user
+   * @param {number} at
+   */
   async function throttled(user, at) {
     const produced = await (await clientOf(user, at)).ask(PRODUCE)
     const created = await (await clientOf(user, at)).ask(createTopic(`${user}-${at}`))

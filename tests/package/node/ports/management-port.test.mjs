@@ -9,7 +9,11 @@ import { joinCluster } from '../../../../dist/sdk/node.js'
 import { freePorts, gateway, open, socketTo, until } from '../../../support/node.mjs'
 import { GUEST, api, client, listening } from './queue-tools.mjs'
 
-/** The status of a request with headers that fetch would not send. @param {string} url @param {Record<string, string>} headers */
+/**
+ * The status of a request with headers that fetch would not send.
+ * @param {string} url
+ * @param {Record<string, string>} headers
+ */
 async function statusOf(url, headers) {
   const [response] = await once(request(`${url}/api/vhosts/new`, { method: 'PUT', headers }).end(), 'response')
   return response.resume().statusCode
@@ -111,7 +115,11 @@ test('only an administrator gets the inspector, and a ticket opens one WebSocket
     { name: 'bob', password: 'p', tags: 'monitoring,policymaker' },
   ]
   const url = String((await cluster.listen({ managementPort: 0, definitions: { users } })).managementUrl)
-  /** @param {string} login @param {string} [path] @param {Record<string, string>} [more] */
+  /**
+   * @param {string} login
+   * @param {string} [path]
+   * @param {Record<string, string>} [more]
+   */
   const browse = (login, path = '/', more = {}) =>
     fetch(url + path, { headers: { accept: 'text/html', authorization: `Basic ${btoa(login)}`, ...more } })
   const ticket = async () => String(/'join', '(\w+)'/.exec(await (await browse('ann:p')).text())?.[1])

@@ -23,14 +23,20 @@ const definitions = {
   permissions: [{ user: 'reader', vhost: '/', configure: '^$', write: '^$', read: '.*' }],
 }
 
-/** @param {import('node:test').TestContext} t @param {object} [options] */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {object} [options]
+ */
 async function listening(t, options) {
   const cluster = await open(t, { brokers: 1, config: {} })
   const urls = await cluster.listen({ ...PORTS, users, definitions, ...options })
   return { cluster, urls: /** @type {Record<string, string>} */ (/** @type {unknown} */ (urls)) }
 }
 
-/** @param {string} url @param {string} login */
+/**
+ * @param {string} url
+ * @param {string} login
+ */
 const as = (url, login) => url.replace('//', `//${login}@`)
 
 test('AMQP and the management API take the users and those of the definitions, but not guest', async (t) => {

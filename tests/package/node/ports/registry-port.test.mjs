@@ -14,7 +14,11 @@ import { open, tabmq, until } from '../../../support/node.mjs'
 import { scratch } from '../folders/folder-tools.mjs'
 import { takenPort } from './queue-tools.mjs'
 
-/** @param {string} url @param {import('node:https').RequestOptions} [options] @param {string} [body] */
+/**
+ * @param {string} url
+ * @param {import('node:https').RequestOptions} [options]
+ * @param {string} [body]
+ */
 async function ask(url, options = {}, body = undefined) {
   const request = (url.startsWith('https') ? https : http).request(url, options)
   const [response] = await once(request.end(body), 'response')

@@ -4,7 +4,10 @@ import { EDGES } from './seeds.mjs'
 const BYTES = [[0], [1], [2], [127], [128], [255], [254, 255, 255, 255, 15], [...Array(9).fill(255), 1]]
 const classOf = (token) => [/^"/, /^-?\d/, /^\w/].findIndex((start) => start.test(token))
 
-/** @param {(bound: number) => number} below @param {string[]} words */
+/**
+ * @param {(bound: number) => number} below
+ * @param {string[]} words
+ */
 export function mutator(below, words) {
   const pick = (items) => items[below(items.length)]
 

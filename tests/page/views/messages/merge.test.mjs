@@ -11,13 +11,18 @@ import { seeded } from '../../../support/seeded.mjs'
 /** A topic as brokers serve it. It counts the requests. */
 class Topic {
   requests = 0
-  /** False as with a dead leader: then brokers can't look up a time. */ knowsTimes = true
+  /** False as with a dead leader: then brokers can't look up a time. */
+  knowsTimes = true
   pieceRecords = 7
   /** @param {number} count */
   constructor(count) {
     this.logs = Array.from({ length: count }, (_, partition) => ({ partition, from: 0, to: 0, rows: [] }))
   }
-  /** @param {number} partition @param {number} timestamp @param {number} [gap] compacted offsets after it */
+  /**
+   * @param {number} partition
+   * @param {number} timestamp
+   * @param {number} [gap] compacted offsets after it
+   */
   append(partition, timestamp, gap = 0) {
     const log = this.logs[partition]
     log.rows.push({ partition, offset: log.to, timestamp })
@@ -42,7 +47,10 @@ class Topic {
   }
 }
 
-/** The next timestamp of a partition. @type {Record<string, (last: number, below: (n: number) => number) => number>} */
+/**
+ * The next timestamp of a partition.
+ * @type {Record<string, (last: number, below: (n: number) => number) => number>}
+ */
 const CLOCKS = {
   rising: (last, below) => last + below(50),
   'mostly equal': (last, below) => last + Number(below(20) === 0),

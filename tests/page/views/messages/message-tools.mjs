@@ -9,7 +9,12 @@ import { becomes, ready, says } from '../../../support/page.mjs'
 
 export const MARKUP = '<img src=x>'
 
-/** Runs `tabmq --ui`, and opens its page. @param {import('node:test').TestContext} t @param {string} view @param {string[]} flags */
+/**
+ * Runs `tabmq --ui`, and opens its page.
+ * @param {import('node:test').TestContext} t
+ * @param {string} view
+ * @param {string[]} flags
+ */
 export async function startApp(t, view, ...flags) {
   const { printed } = tabmq(
     t,
@@ -41,20 +46,37 @@ export async function startApp(t, view, ...flags) {
   return { page, client, amqpUrl, stompUrl }
 }
 
-/** @param {Page} page @param {string} hash */
+/**
+ * @param {Page} page
+ * @param {string} hash
+ */
 export const visit = (page, hash) => page.evaluate((hash) => void (location.hash = hash), hash)
 
-/** The rows of a list, with `|` between their cells. @param {Page} page @param {string} list */
+/**
+ * The rows of a list, with `|` between their cells.
+ * @param {Page} page
+ * @param {string} list
+ */
 export const rows = (page, list) =>
   page.$$eval(`[data-list=${list}] .virtual-row .record-row`, (all) =>
     all.map((row) => [...row.children].map((cell) => cell.textContent.replace(/\s+/g, ' ').trim()).join(' | ')),
   )
 
-/** Waits until a list has these bodies. @param {Page} page @param {string} list @param {string[]} bodies */
+/**
+ * Waits until a list has these bodies.
+ * @param {Page} page
+ * @param {string} list
+ * @param {string[]} bodies
+ */
 export const lists = (page, list, bodies) =>
   becomes(() => page.locator(`[data-list=${list}] .virtual-row .body bdi`).allTextContents(), bodies)
 
-/** Opens the message with this text. @param {Page} page @param {string} list @param {string} text */
+/**
+ * Opens the message with this text.
+ * @param {Page} page
+ * @param {string} list
+ * @param {string} text
+ */
 export async function pick(page, list, text) {
   // In one step, because a new message may take the row's place at any time.
   const click = (/** @type {HTMLElement[]} */ all, /** @type {string} */ text) => {
@@ -66,17 +88,29 @@ export async function pick(page, list, text) {
   await page.waitForSelector('tabmq-message')
 }
 
-/** Waits until the history has these sentences. @param {Page} page @param {string[]} sentences */
+/**
+ * Waits until the history has these sentences.
+ * @param {Page} page
+ * @param {string[]} sentences
+ */
 export const tells = (page, sentences) =>
   becomes(() => page.locator('[data-history] li > :last-child').allTextContents(), sentences)
 
-/** Waits for a toast, and closes it. @param {Page} page @param {RegExp} words */
+/**
+ * Waits for a toast, and closes it.
+ * @param {Page} page
+ * @param {RegExp} words
+ */
 export async function toasts(page, words) {
   await says(page, '.toasts', words)
   await page.$$eval('.toast button', (all) => all.forEach((one) => /** @type {HTMLElement} */ (one).click()))
 }
 
-/** Fills the topmost dialog, and presses its last button. @param {Page} page @param {Record<string, string>} values */
+/**
+ * Fills the topmost dialog, and presses its last button.
+ * @param {Page} page
+ * @param {Record<string, string>} values
+ */
 export async function submit(page, values = {}) {
   await page.waitForSelector('dialog .row.end')
   const dialog = page.locator('dialog').last()
@@ -88,14 +122,23 @@ export async function submit(page, values = {}) {
   await page.waitForSelector('dialog .row.end', { state: 'detached' })
 }
 
-/** Saves a list, and returns the file as an input takes it. @param {Page} page @param {string} list a selector @param {string} format */
+/**
+ * Saves a list, and returns the file as an input takes it.
+ * @param {Page} page
+ * @param {string} list a selector
+ * @param {string} format
+ */
 export async function saved(page, list, format) {
   await page.click(`${list} [data-do=save]`)
   const [download] = await Promise.all([page.waitForEvent('download'), page.click(`[data-format=${format}]`)])
   return { name: download.suggestedFilename(), mimeType: 'text/plain', buffer: await readFile(await download.path()) }
 }
 
-/** @param {Page} page @param {'text' | 'filter'} kind @param {string} text */
+/**
+ * @param {Page} page
+ * @param {'text' | 'filter'} kind
+ * @param {string} text
+ */
 export async function search(page, kind, text) {
   await page.selectOption('.find [name=kind]', kind)
   await page.fill('.find [name=text]', text)

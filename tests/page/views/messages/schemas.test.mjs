@@ -10,7 +10,10 @@ import { MARKUP, lists, pick, search, startApp, submit, toasts, visit } from './
 const LONG = '9007199254740993'
 const hex = (/** @type {string} */ digits, text = '') => [...Buffer.from(digits, 'hex'), ...Buffer.from(text)]
 
-/** @param {import('playwright-core').Page} page @param {{ name: string, text: string }} file */
+/**
+ * @param {import('playwright-core').Page} page
+ * @param {{ name: string, text: string }} file
+ */
 async function drop(page, file) {
   const dataTransfer = await page.evaluateHandle(({ name, text }) => {
     const transfer = new DataTransfer()
@@ -108,7 +111,11 @@ test('a learner registers and changes a schema, and sends, finds and resends its
 
 test('the page registers imports, names a Protobuf message, and warns of records that miss their schema', async (t) => {
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'schemas' })
-  /** @param {string} subject @param {string} type @param {string} schema */
+  /**
+   * @param {string} subject
+   * @param {string} type
+   * @param {string} schema
+   */
   async function register(subject, type, schema) {
     await page.click('[data-do=new-subject]')
     await page.fill('[name=subject]', subject)

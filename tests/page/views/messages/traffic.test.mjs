@@ -34,7 +34,11 @@ async function start(t) {
   return { cluster, addresses, openPage, amqp }
 }
 
-/** Repeats until the returned function is called. @param {import('node:test').TestContext} t @param {() => Promise<unknown>} send */
+/**
+ * Repeats until the returned function is called.
+ * @param {import('node:test').TestContext} t
+ * @param {() => Promise<unknown>} send
+ */
 function keepSending(t, send) {
   let isOn = true
   const done = (async () => {
@@ -45,7 +49,10 @@ function keepSending(t, send) {
   return stop
 }
 
-/** Each row of the clients as "client and activity | total | backlog". @param {Page} page */
+/**
+ * Each row of the clients as "client and activity | total | backlog".
+ * @param {Page} page
+ */
 const clientsOf = (page) =>
   page
     .locator('[data-clients] tbody tr')
@@ -58,7 +65,10 @@ const clientsOf = (page) =>
 const ABOVE_ZERO = /^(?!0(\.0)?\/s)[\d.,]+\/s$/
 /** @param {string} client */
 const rateOf = (client) => `[data-clients] tr:has-text("${client}") [data-figure=rate]`
-/** @param {Page} page @param {string} text */
+/**
+ * @param {Page} page
+ * @param {string} text
+ */
 const messageOf = (page, text) => page.locator('tabmq-recent-messages .virtual-row', { hasText: text }).first()
 
 test('the page opens on what an amqplib app has done, and follows it', async (t) => {
@@ -203,7 +213,10 @@ test('the page opens on the groups and records of a kafkajs app', async (t) => {
   await messageOf(page, 'is now failed').click()
   await says(page, '[data-part=value]', /is now failed/)
   await picture(page, 'traffic-beside-viewer.png')
-  /** The ends of a row's texts that are shown whole. @param {string} topic */
+  /**
+   * The ends of a row's texts that are shown whole.
+   * @param {string} topic
+   */
   const endsIn = (topic) =>
     messageOf(page, topic)
       .locator('.squeezed > :last-child')

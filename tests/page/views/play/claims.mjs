@@ -1,10 +1,17 @@
-// Compares what Play has shown with the clients' logs (client-logs.mjs). Each check has the form "if the page shows this, a
-// log has had that", so a page that is merely late passes.
+// Compares what Play has shown with the clients' logs (client-logs.mjs). Each check has the form "if the page shows
+// this, a log has had that", so a page that is merely late passes.
 import { QueueLog } from './client-logs.mjs'
 
 /**
- * @typedef {{ name: string, messages: string[] }} Card
- * @typedef {{ sentence: string, consumers: Card[], queues: Card[] }} Shown
+ * @typedef {object} Card
+ * @property {string} name
+ * @property {string[]} messages
+ *
+ * @typedef {object} Shown
+ * @property {string} sentence
+ * @property {Card[]} consumers
+ * @property {Card[]} queues
+ *
  * @typedef {{ faults: string[], checked: Set<string> }} Result `checked`: the kinds of claims that the page has made
  */
 
@@ -18,14 +25,25 @@ function newResult() {
   return { faults, checked, claim }
 }
 
-/** True if `all` has the items of `some` in their order. @param {string[]} some @param {string[]} all */
+/**
+ * True if `all` has the items of `some` in their order.
+ * @param {string[]} some
+ * @param {string[]} all
+ */
 const isInOrder = (some, all) => all.reduce((found, one) => found + Number(one === some[found]), 0) === some.length
 const bare = (/** @type {string} */ message) => message.replace(/^[✓↻] /, '')
 const subjectOf = (/** @type {string} */ sentence) => /“(.*?)”/.exec(sentence)?.[1] ?? ''
-/** The names in the part of a sentence that the pattern's group takes. @param {string} sentence @param {RegExp} pattern */
+/**
+ * The names in the part of a sentence that the pattern's group takes.
+ * @param {string} sentence
+ * @param {RegExp} pattern
+ */
 const namesIn = (sentence, pattern) => pattern.exec(sentence)?.[1].split(/,? and |, /) ?? []
 
-/** @param {object[]} timeline @param {string[]} names of the consumers */
+/**
+ * @param {object[]} timeline
+ * @param {string[]} names of the consumers
+ */
 export function logOf(timeline, names) {
   const log = new QueueLog(names)
   for (const entry of timeline) log.add(entry)
@@ -33,8 +51,10 @@ export function logOf(timeline, names) {
 }
 
 /**
- * @param {{ shown?: Shown, socket?: number }[]} timeline @param {Record<string, string>} queueOf by consumer
- * @param {string[]} streams @returns {Result}
+ * @param {{ shown?: Shown, socket?: number }[]} timeline
+ * @param {Record<string, string>} queueOf by consumer
+ * @param {string[]} streams
+ * @returns {Result}
  */
 export function checkQueues(timeline, queueOf, streams) {
   const { claim, ...result } = newResult()
@@ -103,8 +123,10 @@ export function checkQueues(timeline, queueOf, streams) {
 }
 
 /**
- * @param {{ shown?: Shown, acked?: string, member?: string, partition?: number, from?: number, to?: number }[]} timeline
- * @param {string[][]} topic the values of each partition at the end, by offset @returns {Result}
+ * @param {{ shown?: Shown, acked?: string, member?: string, partition?: number, from?: number, to?: number }[]}
+ *   timeline
+ * @param {string[][]} topic the values of each partition at the end, by offset
+ * @returns {Result}
  */
 export function checkKafka(timeline, topic) {
   const { claim, ...result } = newResult()

@@ -1,5 +1,6 @@
-// What Play's clients really sent and received, and what Play showed meanwhile, in one timeline. The logs share no code with
-// the page: they are read from the frames on the clients' sockets, and from the messages of Kafka's clients in their workers.
+// What Play's clients really sent and received, and what Play showed meanwhile, in one timeline. The logs share no code
+// with the page: they are read from the frames on the clients' sockets, and from the messages of Kafka's clients in
+// their workers.
 
 /** Runs in the page before its scripts. It fills `globalThis.timeline`. */
 export function record() {
@@ -64,8 +65,16 @@ export function record() {
 }
 
 /**
- * @typedef {{ client: string, text: string, needsAck: boolean, end: null | 'ack' | 'nack' | 'closed' }} Delivery
- * @typedef {{ text: string, to: string, isConfirmed: boolean }} Publish
+ * @typedef {object} Delivery
+ * @property {string} client
+ * @property {string} text
+ * @property {boolean} needsAck
+ * @property {null | 'ack' | 'nack' | 'closed'} end
+ *
+ * @typedef {object} Publish
+ * @property {string} text
+ * @property {string} to
+ * @property {boolean} isConfirmed
  */
 
 /** The methods of AMQP 0-9-1's class `basic`, and the types of its frames. */
@@ -76,18 +85,30 @@ const [METHOD, BODY] = [1, 3]
 class Connection {
   #log
   #unread = { sent: Buffer.alloc(0), got: Buffer.alloc(0) }
-  /** What each direction does with the next body. @type {Record<string, (text: string) => unknown>} */ #body = {}
-  /** @type {Map<string, Delivery>} */ #deliveries = new Map()
-  /** @type {Map<string, Publish>} */ #publishes = new Map()
+
+  /**
+   * What each direction does with the next body.
+   * @type {Record<string, (text: string) => unknown>}
+   */
+  #body = {}
+
+  /** @type {Map<string, Delivery>} */
+  #deliveries = new Map()
+  /** @type {Map<string, Publish>} */
+  #publishes = new Map()
   #consumer = { client: '', needsAck: true }
-  /** @type {boolean | undefined} */ #isAmqp
+  /** @type {boolean | undefined} */
+  #isAmqp
 
   /** @param {QueueLog} log */
   constructor(log) {
     this.#log = log
   }
 
-  /** @param {'sent' | 'got'} way @param {number[]} bytes */
+  /**
+   * @param {'sent' | 'got'} way
+   * @param {number[]} bytes
+   */
   read(way, bytes) {
     let rest = Buffer.concat([this.#unread[way], Buffer.from(bytes)])
     if (this.#isAmqp === undefined && (this.#isAmqp = rest.toString('latin1', 0, 4) === 'AMQP')) rest = rest.subarray(8)
@@ -159,10 +180,17 @@ class Connection {
 
 /** The logs of all clients of the queue server, up to some point of the timeline. */
 export class QueueLog {
-  /** @type {Map<number, Connection>} */ #connections = new Map()
-  /** @type {Delivery[]} */ deliveries = []
-  /** @type {Publish[]} */ publishes = []
-  /** Each killed client, and how many messages were published by then. @type {{ client: string, published: number }[]} */
+  /** @type {Map<number, Connection>} */
+  #connections = new Map()
+  /** @type {Delivery[]} */
+  deliveries = []
+  /** @type {Publish[]} */
+  publishes = []
+
+  /**
+   * Each killed client, and how many messages were published by then.
+   * @type {{ client: string, published: number }[]}
+   */
   cuts = []
 
   /** @param {string[]} names of the consumers, which are parts of their tags */

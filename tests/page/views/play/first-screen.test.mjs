@@ -1,4 +1,5 @@
-// What a newcomer sees on the first screen: the tour, what waits, what a reload keeps, and whose status the header shows.
+// What a newcomer sees on the first screen: the tour, what waits, what a reload keeps, and whose status the header
+// shows.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { shareRenderer, until } from '../../../support/browser.mjs'
@@ -13,8 +14,8 @@ const CONTROLS_MAX = 40
 const TOPIC = 'coffee-orders'
 
 /**
- * Counts all that can be clicked or typed in, also in the header and the terms' explanations. The messages are left out, and
- * so is the link that only the keyboard shows.
+ * Counts all that can be clicked or typed in, also in the header and the terms' explanations. The messages are left
+ * out, and so is the link that only the keyboard shows.
  * @param {Page} page
  */
 async function assertFewControls(page) {

@@ -8,7 +8,10 @@ import { fill } from '../queues/queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** The clients that run in a tab. @param {Page} page */
+/**
+ * The clients that run in a tab.
+ * @param {Page} page
+ */
 const runningIn = (page) =>
   page.evaluate(async () => {
     const { servicesOf } = await import(/** @type {any} */ ('/js/views/services/index.js'))

@@ -1,5 +1,5 @@
-// What Play says and draws is compared with the clients' own logs, for all three brokers: first in chosen cases, and then
-// under random sends, acks, kills and cuts. `TABMQ_PLAY_SEEDS=FIRST,COUNT` runs other seeds and more of them.
+// What Play says and draws is compared with the clients' own logs, for all three brokers: first in chosen cases, and
+// then under random sends, acks, kills and cuts. `TABMQ_PLAY_SEEDS=FIRST,COUNT` runs other seeds and more of them.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { seal } from '../../../../www/js/setups/scenario.js'
@@ -19,7 +19,10 @@ const LONG = { timeoutMs: 120_000 }
 const NOT_OF_STREAM = ':not([data-do$=-simon])'
 const OPTIONS = { timeout: 240_000 * COUNT }
 
-/** @param {import('node:test').TestContext} t @param {object} scenario */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {object} scenario
+ */
 async function open(t, scenario, options = {}) {
   const browser = await openChromium(t, { options })
   await browser.context.addInitScript(record)
@@ -32,7 +35,10 @@ async function open(t, scenario, options = {}) {
 const timeline = (/** @type {Page} */ page) => page.evaluate(() => globalThis.timeline)
 
 let sent = 0
-/** Sends a message whose text no other one has. @param {Page} page */
+/**
+ * Sends a message whose text no other one has.
+ * @param {Page} page
+ */
 async function send(page, fields = {}) {
   await fill(page, '.play-form', fields)
   const text = `m${++sent}`
@@ -41,7 +47,11 @@ async function send(page, fields = {}) {
   return text
 }
 
-/** Presses a button if it can be pressed just now. @param {Page} page @param {string[]} selectors each after the one before */
+/**
+ * Presses a button if it can be pressed just now.
+ * @param {Page} page
+ * @param {string[]} selectors each after the one before
+ */
 const tryTo = (page, ...selectors) =>
   page.evaluate(async (selectors) => {
     for (const selector of selectors) {
@@ -50,7 +60,12 @@ const tryTo = (page, ...selectors) =>
     }
   }, selectors)
 
-/** @param {Page} page @param {number} from @param {number} to @param {boolean} cut */
+/**
+ * @param {Page} page
+ * @param {number} from
+ * @param {number} to
+ * @param {boolean} cut
+ */
 const setLink = (page, from, to, cut) =>
   page.evaluate(
     ({ from, to, cut }) =>
@@ -63,11 +78,17 @@ const setLink = (page, from, to, cut) =>
     { from, to, cut },
   )
 
-/** @param {Page} page @param {number[]} ids */
+/**
+ * @param {Page} page
+ * @param {number[]} ids
+ */
 const killBrokers = (page, ...ids) =>
   page.evaluate(async (ids) => void (await Promise.all(ids.map((id) => globalThis.tabmq.source.kill(id)))), ids)
 
-/** Repairs all links and starts all brokers. It does not wait for them, since one needs the others. @param {Page} page */
+/**
+ * Repairs all links and starts all brokers. It does not wait for them, since one needs the others.
+ * @param {Page} page
+ */
 async function repair(page) {
   for (const from of [1, 2, 3]) await setLink(page, from, (from % 3) + 1, false)
   await page.evaluate(() => {
@@ -76,7 +97,10 @@ async function repair(page) {
   })
 }
 
-/** Repairs until all brokers run: the page may hear of the last kill only after a repair. @param {Page} page */
+/**
+ * Repairs until all brokers run: the page may hear of the last kill only after a repair.
+ * @param {Page} page
+ */
 const repaired = (page) =>
   becomes(async () => {
     await repair(page)
@@ -85,7 +109,8 @@ const repaired = (page) =>
 
 /**
  * Does random things, and repairs the brokers after each seed.
- * @param {Page} page @param {(random: (bound: number) => number) => Promise<unknown>} act on the clients
+ * @param {Page} page
+ * @param {(random: (bound: number) => number) => Promise<unknown>} act on the clients
  */
 async function disturb(page, act) {
   for (let seed = FIRST; seed < FIRST + COUNT; seed++) {
@@ -103,7 +128,10 @@ async function disturb(page, act) {
   }
 }
 
-/** @param {import('./claims.mjs').Result} result @param {string[]} kinds of claims that the page must have made */
+/**
+ * @param {import('./claims.mjs').Result} result
+ * @param {string[]} kinds of claims that the page must have made
+ */
 function assertTrue({ faults, checked }, kinds) {
   assert.deepEqual(faults, [], `with TABMQ_PLAY_SEEDS=${FIRST},${COUNT}`)
   assert.deepEqual(
@@ -173,30 +201,50 @@ test('a cluster of one broker says that it is down, and nothing of a majority', 
   await reads(page, 'Broker 1 is back*')
 })
 
-/** Sends a message, and waits for a sentence, in which `$` stands for its text. @param {Page} page @param {string} pattern */
+/**
+ * Sends a message, and waits for a sentence, in which `$` stands for its text.
+ * @param {Page} page
+ * @param {string} pattern
+ */
 async function sendAndRead(page, fields, pattern) {
   const text = await send(page, fields)
   await reads(page, pattern.replaceAll('$', `“${text}”`))
   return text
 }
 
-/** Waits for the whole sentence. Only `(a|b)` and `*` are special in the pattern. @param {Page} page @param {string} pattern */
+/**
+ * Waits for the whole sentence. Only `(a|b)` and `*` are special in the pattern.
+ * @param {Page} page
+ * @param {string} pattern
+ */
 const reads = (page, pattern) =>
   says(page, SENTENCE, new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '.*')}$`), LONG)
 
-/** A link's producer starts last. @param {Page} page @param {number} consumers */
+/**
+ * A link's producer starts last.
+ * @param {Page} page
+ * @param {number} consumers
+ */
 async function built(page, consumers) {
   await says(page, '.qp-producer', /sent/)
   await running(page, consumers)
 }
 
-/** Kills or starts a consumer. @param {Page} page @param {string} name @param {'kill' | 'start'} action */
+/**
+ * Kills or starts a consumer.
+ * @param {Page} page
+ * @param {string} name
+ * @param {'kill' | 'start'} action
+ */
 async function control(page, name, action) {
   await page.click(`.qp-consumer [data-menu=${name}]`)
   await page.click(`[data-menu-do=${action}]`)
 }
 
-/** @param {Page} page @param {number} consumers that connect again */
+/**
+ * @param {Page} page
+ * @param {number} consumers that connect again
+ */
 async function restartServer(page, consumers) {
   await page.click('[data-do=kill-server]')
   await reads(page, 'The queue server was killed*')
@@ -207,7 +255,10 @@ async function restartServer(page, consumers) {
 
 /**
  * Disturbs a Play of queues. In the end, each consumer that acks by hand is drawn with exactly what it has not acked.
- * @param {Page} page @param {object[]} routes values for the form @param {string[]} manual @param {string[]} others consumers
+ * @param {Page} page
+ * @param {object[]} routes values for the form
+ * @param {string[]} manual
+ * @param {string[]} others consumers
  */
 async function disturbQueues(page, routes, manual, others) {
   const names = [...manual, ...others]

@@ -24,7 +24,10 @@ const TYPED = {
   nested: { list: ['a\r\nb', true] },
 }
 
-/** The café's kitchen, with a cook who acks by hand. @param {import('node:test').TestContext} t */
+/**
+ * The café's kitchen, with a cook who acks by hand.
+ * @param {import('node:test').TestContext} t
+ */
 async function startKitchen(t) {
   const app = await startApp(t, 'queues')
   const [shop, cook] = [await app.client('shop'), await app.client('cook')]
@@ -35,10 +38,16 @@ async function startKitchen(t) {
   await shop.bindQueue('kitchen', 'orders', 'food.*')
   await shop.bindQueue('rejected', 'failed', '')
   await says(app.page, 'main h2', /3 queues/)
-  /** @param {string | Buffer} body @param {import('amqplib').Options.Publish} [options] */
+  /**
+   * @param {string | Buffer} body
+   * @param {import('amqplib').Options.Publish} [options]
+   */
   const send = (body, options) =>
     new Promise((resolve) => shop.publish('orders', 'food.x', Buffer.from(body), options, resolve))
-  /** Takes a queue's next message. @param {string} queue */
+  /**
+   * Takes a queue's next message.
+   * @param {string} queue
+   */
   const take = (queue) => until(`a message in ${queue}`, () => shop.get(queue, { noAck: true }))
   /** The cook takes one message at a time. Resolves with a function that gives the next one. */
   async function startCook() {
@@ -259,7 +268,8 @@ test('Inspect counts, retries, purges, unbinds and deletes, and scrolls through 
   await says(page, '[data-step=unroutable]', /no queue named “nowhere”/)
 
   shop.sendToQueue('copy', Buffer.from('m0'))
-  // These exceed the recording's 8 MiB. Of the small ones, only a sample is recorded, whose size depends on the machine.
+  // These exceed the recording's 8 MiB. Of the small ones, only a sample is recorded, whose size depends on the
+  // machine.
   for (let n = 0; n < 200; n++) shop.sendToQueue('nowhere', Buffer.alloc(60_000))
   for (let n = 1; n < 100_000; n++) {
     shop.sendToQueue('copy', Buffer.from(`m${n}`))

@@ -1,11 +1,16 @@
-// Which exchanges and queues the picture of queues draws, in which colours, and which binding a message is seen to take.
+// Which exchanges and queues the picture of queues draws, in which colours, and which binding a message is seen to
+// take.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { assignColours, coloursFromText, coloursToText } from '../../../../www/js/views/picture/queues/colours.js'
 import { takes } from '../../../../www/js/queues/routing.js'
 import { DRAWN_MAX, layoutOf } from '../../../../www/js/views/picture/queues/layout.js'
 
-/** @param {string[]} exchanges @param {string[]} queues `name>dead-letter exchange>key` @param {string[]} bindings `source key destination` */
+/**
+ * @param {string[]} exchanges
+ * @param {string[]} queues `name>dead-letter exchange>key`
+ * @param {string[]} bindings `source key destination`
+ */
 const sceneOf = (exchanges, queues, bindings) =>
   /** @type {import('../../../../www/js/views/picture/queues/types.js').Scene} */ ({
     exchanges: ['', 'amq.topic', ...exchanges].map((name) => ({ name, type: 'topic' })),

@@ -16,7 +16,10 @@ export async function open(t, { view = 'rabbitmq', query = '', options = {}, one
 
 export const texts = async (/** @type {Page} */ page, /** @type {string} */ selector) =>
   (await page.locator(selector).allTextContents()).map((text) => text.trim())
-/** The selector of a consumer's card. @param {string} name */
+/**
+ * The selector of a consumer's card.
+ * @param {string} name
+ */
 export const card = (name) => `.qp-consumer:has([data-menu="${name}"])`
 export const running = (/** @type {Page} */ page, /** @type {number} */ count) =>
   becomes(() => page.locator('.qp-consumer.running').count(), count)
@@ -29,14 +32,22 @@ export const hasDone = (page, name, wanted) =>
     wanted.map((text) => `✓ ${text}`),
   )
 
-/** Calls the management API through the page. @param {Page} page @param {[method: string, path: string, body?: object]} call */
+/**
+ * Calls the management API through the page.
+ * @param {Page} page
+ * @param {[method: string, path: string, body?: object]} call
+ */
 export const api = (page, ...call) =>
   page.evaluate(
     async ([module, call]) => (await import(String(module))).server.api(...call),
     ['/js/queues/server.js', call],
   )
 
-/** The rows of a table, without their actions. @param {Page} page @param {string} panel */
+/**
+ * The rows of a table, without their actions.
+ * @param {Page} page
+ * @param {string} panel
+ */
 export const table = (page, panel) =>
   page.$$eval(`[data-panel=${panel}] tbody tr`, (all) =>
     all.map((row) =>
@@ -46,19 +57,31 @@ export const table = (page, panel) =>
     ),
   )
 
-/** The action or the card of the button that has the focus. @param {Page} page */
+/**
+ * The action or the card of the button that has the focus.
+ * @param {Page} page
+ */
 export const focused = (page) =>
   page.evaluate(
     () => document.activeElement.getAttribute('data-do') ?? document.activeElement.getAttribute('data-menu'),
   )
 
-/** @param {Page} page @param {string} name of the card @param {string} action */
+/**
+ * @param {Page} page
+ * @param {string} name of the card
+ * @param {string} action
+ */
 export async function choose(page, name, action) {
   await page.click(`[data-menu="${name}"]`)
   await page.click(`[data-menu-do=${action}]`)
 }
 
-/** Sets the fields of a form, and unfolds those that are folded. @param {Page} page @param {string} form @param {Record<string, string | boolean>} values */
+/**
+ * Sets the fields of a form, and unfolds those that are folded.
+ * @param {Page} page
+ * @param {string} form
+ * @param {Record<string, string | boolean>} values
+ */
 export async function fill(page, form, values) {
   for (const [name, value] of Object.entries(values)) {
     const field = page.locator(`${form} [name=${name}]`)
@@ -72,20 +95,33 @@ export async function fill(page, form, values) {
   }
 }
 
-/** Fills the open dialog, and presses its last button. @param {Page} page @param {Record<string, string | boolean>} values */
+/**
+ * Fills the open dialog, and presses its last button.
+ * @param {Page} page
+ * @param {Record<string, string | boolean>} values
+ */
 export async function submit(page, values = {}) {
   await fill(page, 'dialog', values)
   await page.click('dialog .row.end > :last-child')
   await page.waitForSelector('dialog', { state: 'detached' })
 }
 
-/** Adds a queue, exchange, destination, consumer or producer. @param {Page} page @param {string} kind @param {Record<string, string | boolean>} values */
+/**
+ * Adds a queue, exchange, destination, consumer or producer.
+ * @param {Page} page
+ * @param {string} kind
+ * @param {Record<string, string | boolean>} values
+ */
 export async function add(page, kind, values = {}) {
   await page.click(`[data-do=add-${kind}]`)
   await submit(page, values)
 }
 
-/** Adds a consumer to an app's cluster, and agrees that it takes messages. @param {Page} page @param {Record<string, string>} values */
+/**
+ * Adds a consumer to an app's cluster, and agrees that it takes messages.
+ * @param {Page} page
+ * @param {Record<string, string>} values
+ */
 export async function addInApp(page, values = {}) {
   await page.click('[data-do=add-consumer]')
   await fill(page, 'dialog', values)
@@ -94,7 +130,12 @@ export async function addInApp(page, values = {}) {
   await page.waitForSelector('dialog', { state: 'detached' })
 }
 
-/** Sets fields of Play's form, and sends each text. @param {Page} page @param {Record<string, string | boolean>} fields @param {string[]} messages */
+/**
+ * Sets fields of Play's form, and sends each text.
+ * @param {Page} page
+ * @param {Record<string, string | boolean>} fields
+ * @param {string[]} messages
+ */
 export async function send(page, fields, ...messages) {
   await fill(page, '.play-form', fields)
   for (const text of messages) {
@@ -103,7 +144,12 @@ export async function send(page, fields, ...messages) {
   }
 }
 
-/** Drags with the mouse from a card's handle to an element. @param {Page} page @param {string} node such as `exchange:logs` @param {string} target a selector */
+/**
+ * Drags with the mouse from a card's handle to an element.
+ * @param {Page} page
+ * @param {string} node such as `exchange:logs`
+ * @param {string} target a selector
+ */
 export async function drag(page, node, target) {
   await page.waitForSelector(target)
   await page.hover(`[data-node="${node}"] [data-handle]`)
@@ -112,7 +158,11 @@ export async function drag(page, node, target) {
   await page.mouse.up()
 }
 
-/** Opens the page on the café of `view`, without any first setup. @param {import('node:test').TestContext} t @param {'rabbitmq' | 'activemq'} view */
+/**
+ * Opens the page on the café of `view`, without any first setup.
+ * @param {import('node:test').TestContext} t
+ * @param {'rabbitmq' | 'activemq'} view
+ */
 export async function openCafe(t, view = 'rabbitmq') {
   const page = await open(t, { view, query: 'demo=off' })
   await page.click('tabmq-presets button')

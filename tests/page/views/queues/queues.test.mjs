@@ -33,11 +33,19 @@ shareRenderer('kafka', 'queues')
 /** The page's client would round or wrap each of these. */
 const NUMBERS = 'id=3000000000, part=0.1, sum=1234567.89, huge=1e+21, long=9007199254740993'
 
-/** The queue of each consumer that the server has. @param {Page} page @param {string} vhost */
+/**
+ * The queue of each consumer that the server has.
+ * @param {Page} page
+ * @param {string} vhost
+ */
 const consumersOf = async (page, vhost) =>
   (await api(page, 'GET', `consumers/${encodeURIComponent(vhost)}`)).map(({ queue }) => queue.name)
 
-/** @param {Page} page @param {unknown} content @param {string} [selector] */
+/**
+ * @param {Page} page
+ * @param {unknown} content
+ * @param {string} [selector]
+ */
 const drop = (page, content, selector = 'main') =>
   page.$eval(
     selector,
@@ -363,7 +371,10 @@ test('the café of an earlier release gets its consumers, whose saved settings s
   const page = await open(t, { view: 'topics', query: 'demo=off&name=mine' })
   const KEY = 'tabmq.clients/mine/rabbitmq'
   const stored = () => page.evaluate((key) => localStorage.getItem(key), KEY)
-  /** Reloads with this text in place of what was saved. @param {string} text */
+  /**
+   * Reloads with this text in place of what was saved.
+   * @param {string} text
+   */
   const reloadWith = async (text) => {
     await page.evaluate(([key, text]) => localStorage.setItem(key, text), [KEY, text])
     await page.reload()

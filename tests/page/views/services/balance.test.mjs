@@ -1,5 +1,5 @@
-// Random systems with branches, loops, delays and dead-letter exchanges run while services and brokers crash. The balance must
-// agree with what their topics and queues hold in the end.
+// Random systems with branches, loops, delays and dead-letter exchanges run while services and brokers crash. The
+// balance must agree with what their topics and queues hold in the end.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setLanguage } from '../../../../www/js/i18n/index.js'
@@ -20,9 +20,10 @@ const STEPS = 4
 const LONG = { timeoutMs: 90_000 }
 
 /**
- * Each step sends a message on to later steps, back to an earlier one, or to `end`, at once or with a delay, or it fails. A body
- * lists its steps.
- * @param {(below: number) => number} random @param {string} prefix of all names
+ * Each step sends a message on to later steps, back to an earlier one, or to `end`, at once or with a delay, or it
+ * fails. A body lists its steps.
+ * @param {(below: number) => number} random
+ * @param {string} prefix of all names
  */
 function randomSystem(random, prefix) {
   const steps = Array.from({ length: STEPS }, (_, at) => {
@@ -51,7 +52,10 @@ function randomSystem(random, prefix) {
     }
     return { rule, service }
   })
-  /** What should come of a message: its bodies at the end, `dead` or `lost`. @returns {string[]} */
+  /**
+   * What should come of a message: its bodies at the end, `dead` or `lost`.
+   * @returns {string[]}
+   */
   function leaves(n, place = `${prefix}0`, path = []) {
     if (place === `${prefix}end`) return [JSON.stringify({ n, path })]
     const at = Number(place.at(-1))

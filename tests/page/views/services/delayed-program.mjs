@@ -10,7 +10,11 @@ import { programOf, runProgram } from './exported.mjs'
 const PRINT = `const { text, key, attempt, sendId, headers, timestamp } = message
 console.log(JSON.stringify({ text, key, attempt, sendId, headers, waited: Date.now() - timestamp }))`
 
-/** @param {Broker} broker @param {number} delay @param {boolean} isFirst its planner never gets to its ack */
+/**
+ * @param {Broker} broker
+ * @param {number} delay
+ * @param {boolean} isFirst its planner never gets to its ack
+ */
 function sourceOf(broker, delay, isFirst) {
   const inputs = [{ name: 'timed-in' }]
   const outputs = [{ name: 'timed-out' }]

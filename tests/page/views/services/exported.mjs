@@ -19,7 +19,10 @@ export function programOf(scenario) {
   return scenario.broker === 'rabbitmq' ? amqplibProgram(scenario.rabbitmq[0]) : stompjsProgram(scenario.activemq[0])
 }
 
-/** A broker with ports for all three clients. @param {TestContext} t */
+/**
+ * A broker with ports for all three clients.
+ * @param {TestContext} t
+ */
 export async function startBroker(t) {
   const cluster = await open(t, { brokers: 1, config: { 'group.initial.rebalance.delay.ms': 0 } })
   const addresses = await cluster.listen({
@@ -28,7 +31,11 @@ export async function startBroker(t) {
     managementPort: 0,
   })
   const { amqpUrl, stompWsUrl, managementUrl } = addresses
-  /** @param {string} method @param {string} path after `/api/` @param {object} [body] */
+  /**
+   * @param {string} method
+   * @param {string} path after `/api/`
+   * @param {object} [body]
+   */
   async function api(method, path, body) {
     const headers = { authorization: `Basic ${btoa('guest:guest')}`, 'content-type': 'application/json' }
     const response = await fetch(`${new URL(managementUrl).origin}/api/${path}`, {
@@ -40,7 +47,10 @@ export async function startBroker(t) {
     assert.ok(response.ok, `${method} ${path}: ${text}`)
     return text && JSON.parse(text)
   }
-  /** Adds a virtual host, and resolves with its address. @param {string} name */
+  /**
+   * Adds a virtual host, and resolves with its address.
+   * @param {string} name
+   */
   async function addVhost(name) {
     await api('PUT', `vhosts/${name}`, {})
     await api('PUT', `permissions/${name}/guest`, { configure: '.*', write: '.*', read: '.*' })
@@ -51,8 +61,10 @@ export async function startBroker(t) {
 }
 
 /**
- * @param {TestContext} t @param {string} source
- * @param {{ KAFKA_BROKERS: string, AMQP_URL: string, STOMP_URL: string }} env all of them, so that it uses no default address
+ * @param {TestContext} t
+ * @param {string} source
+ * @param {{ KAFKA_BROKERS: string, AMQP_URL: string, STOMP_URL: string }} env all of them, so that it uses no default
+ *   address
  */
 export async function runProgram(t, source, env) {
   assert.ok(env.KAFKA_BROKERS && env.AMQP_URL && env.STOMP_URL)
@@ -69,7 +81,10 @@ export async function runProgram(t, source, env) {
   return {
     printed,
     kill,
-    /** Waits until it has printed each of these. @param {(string | RegExp)[]} texts */
+    /**
+     * Waits until it has printed each of these.
+     * @param {(string | RegExp)[]} texts
+     */
     prints: (...texts) =>
       until(
         () => `the program prints ${texts.join(', ')}; it printed:\n${printed.out}${printed.err}`,
@@ -81,20 +96,30 @@ export async function runProgram(t, source, env) {
   }
 }
 
-/** The text of the file that a button of the open dialog saves. @param {import('playwright-core').Page} page @param {string} button */
+/**
+ * The text of the file that a button of the open dialog saves.
+ * @param {import('playwright-core').Page} page
+ * @param {string} button
+ */
 export async function savedBy(page, button) {
   const [download] = await Promise.all([page.waitForEvent('download'), page.click(`[data-do=${button}]`)])
   return readFile(await download.path(), 'utf8')
 }
 
-/** Opens Share, and leaves it open. @param {import('playwright-core').Page} page */
+/**
+ * Opens Share, and leaves it open.
+ * @param {import('playwright-core').Page} page
+ */
 export async function linkMadeIn(page) {
   await goTo(page, 'share')
   await page.click('dialog [data-do=link]')
   return page.inputValue('dialog [name=link]')
 }
 
-/** Waits until the setup of the page's link has been built. @param {import('playwright-core').Page} page */
+/**
+ * Waits until the setup of the page's link has been built.
+ * @param {import('playwright-core').Page} page
+ */
 export async function linkIsOpen(page) {
   await page.waitForURL((url) => /^link-/.test(url.searchParams.get('name')) && !url.hash.includes('scenario='))
   await page.waitForSelector('[data-note=link-cluster]')

@@ -71,7 +71,10 @@ class Stage {
   }
 }
 
-/** Sends a round's orders and the payments of the round before, and lets an event happen while the handlers work on them. */
+/**
+ * Sends a round's orders and the payments of the round before, and lets an event happen while the handlers work on
+ * them.
+ */
 async function checkEvents(t, broker, seed, events) {
   const random = seeded(seed * BROKERS.length + BROKERS.indexOf(broker))
   const stage = new Stage()

@@ -13,7 +13,11 @@ import { api, choose, fill, open, submit } from '../queues/queue-tools.mjs'
 
 await setLanguage('en')
 
-/** @param {import('playwright-core').Page} page @param {string} broker @param {object} service */
+/**
+ * @param {import('playwright-core').Page} page
+ * @param {string} broker
+ * @param {object} service
+ */
 async function edit(page, broker, service) {
   await page.evaluate(async ({ path, ...options }) => void (await import(path)).editService(options), {
     path: '/js/views/services/index.js',

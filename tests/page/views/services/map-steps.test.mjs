@@ -15,7 +15,10 @@ await addTexts('map')
 
 const check = /** @type {const} */ ({ kind: 'topic', name: 'check' })
 
-/** Services that read `orders` and write to `check`. @param {Record<string, { handler?: string, ms?: number }>} services */
+/**
+ * Services that read `orders` and write to `check`.
+ * @param {Record<string, { handler?: string, ms?: number }>} services
+ */
 function graphOf(services) {
   const graph = new Graph()
   for (const [name, { handler, ms }] of Object.entries(services)) {
@@ -26,7 +29,11 @@ function graphOf(services) {
   return graph
 }
 
-/** The steps of one delivery. @param {object[]} runs @param {object} [more] of the hop */
+/**
+ * The steps of one delivery.
+ * @param {object[]} runs
+ * @param {object} [more] of the hop
+ */
 function steps(runs, more) {
   const graph = graphOf({ pay: {} })
   const from = graph.node({ kind: 'topic', name: 'orders' })
@@ -35,7 +42,10 @@ function steps(runs, more) {
   return stepsOf([Object(hop)], Object(runs.map((one) => ({ ...run, ...one }))))
 }
 
-/** A template with its values. @returns {string} */
+/**
+ * A template with its values.
+ * @returns {string}
+ */
 function markupOf(part) {
   if (Array.isArray(part)) return part.map(markupOf).join('')
   return part?.strings?.map((text, at) => text + markupOf(part.values[at])).join('') ?? String(part ?? '')

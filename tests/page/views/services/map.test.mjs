@@ -18,11 +18,19 @@ import { linkIsOpen, linkMadeIn } from './exported.mjs'
 
 /** @param {string} id */
 const card = (id) => `.map-card[data-node="${id}"]`
-/** Waits for these cards, in the order of the Tab key. @param {Page} page @param {string[]} ids */
+/**
+ * Waits for these cards, in the order of the Tab key.
+ * @param {Page} page
+ * @param {string[]} ids
+ */
 const draws = (page, ...ids) =>
   becomes(() => page.$$eval('.map-drawing .map-card', (all) => all.map(({ dataset }) => dataset.node)), ids)
 
-/** Fills in the form of a service, and submits it. @param {Page} page @param {Record<string, string>} values */
+/**
+ * Fills in the form of a service, and submits it.
+ * @param {Page} page
+ * @param {Record<string, string>} values
+ */
 async function submit(page, values) {
   for (const [name, value] of Object.entries(values)) await page.fill(`dialog [name=${name}]`, value)
   await page.press('dialog [name=name]', 'Enter')
@@ -95,21 +103,33 @@ test(
   },
 )
 
-/** Waits for the cards of the followed message's route. @param {Page} page @param {string[]} ids */
+/**
+ * Waits for the cards of the followed message's route.
+ * @param {Page} page
+ * @param {string[]} ids
+ */
 const lights = (page, ...ids) =>
   becomes(
     () => page.$$eval('.map-card[data-route]', (all) => all.map(({ dataset }) => dataset.node).sort()),
     ids.sort(),
   )
 
-/** @param {Page} page @param {string} id @param {string} text */
+/**
+ * @param {Page} page
+ * @param {string} id
+ * @param {string} text
+ */
 async function sendTo(page, id, text) {
   await page.click(`${card(id)} .map-face`)
   await page.fill('.map-dock [name=message]', text)
   await page.keyboard.press('Enter')
 }
 
-/** Walks to the end with the keyboard, once there are as many steps as sentences. @param {Page} page @param {string[]} sentences */
+/**
+ * Walks to the end with the keyboard, once there are as many steps as sentences.
+ * @param {Page} page
+ * @param {string[]} sentences
+ */
 async function walks(page, ...sentences) {
   await says(page, '.map-walk output', new RegExp(`^1 / ${sentences.length}$`))
   const said = []
@@ -125,7 +145,11 @@ async function walks(page, ...sentences) {
   return said
 }
 
-/** @param {import('node:test').TestContext} t @param {object[]} services @param {{ width: number, height: number }} [viewport] */
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {object[]} services
+ * @param {{ width: number, height: number }} [viewport]
+ */
 async function openSystem(t, services, viewport) {
   const link = `/?lang=en#/share?view=map&scenario=${encode(read({ brokers: 1, services }).scenario)}`
   const page = await (await openChromium(t)).open(`${(await startSite(t)).url}${link}`)

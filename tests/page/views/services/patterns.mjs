@@ -1,5 +1,6 @@
-// The six patterns of RabbitMQ's tutorials, built by clicking in Play. Each gets a virtual host named by its id. `check`
-// sends messages and expects the pattern's behaviour, on a page that shows the pattern and has sent nothing yet.
+// The six patterns of RabbitMQ's tutorials, built by clicking in Play. Each gets a virtual host named by its id.
+// `check` sends messages and expects the pattern's behaviour, on a page that shows the pattern and has sent nothing
+// yet.
 import assert from 'node:assert/strict'
 import { becomes, says } from '../../../support/page.mjs'
 import {
@@ -21,14 +22,22 @@ import {
 
 const INSTANT = { ack: 'auto', workMs: '0' }
 
-/** @param {Page} page @param {string} name */
+/**
+ * @param {Page} page
+ * @param {string} name
+ */
 async function addVhost(page, name) {
   await choose(page, 'Virtual host', 'add-vhost')
   await submit(page, { name })
   await becomes(() => page.inputValue('[name=vhost]'), name)
 }
 
-/** Drags from an exchange to the consumers, which adds one with a temporary queue. @param {Page} page @param {string} exchange @param {Record<string, string>} values */
+/**
+ * Drags from an exchange to the consumers, which adds one with a temporary queue.
+ * @param {Page} page
+ * @param {string} exchange
+ * @param {Record<string, string>} values
+ */
 async function subscribe(page, exchange, values) {
   await drag(page, `exchange:${exchange}`, '.qp-of-consumer')
   await submit(page, { ...INSTANT, ...values })

@@ -1,5 +1,5 @@
-// A user builds each pattern of RabbitMQ's tutorials by clicking. It behaves as that pattern does: on the page, from its link
-// in another profile, and as a program.
+// A user builds each pattern of RabbitMQ's tutorials by clicking. It behaves as that pattern does: on the page, from
+// its link in another profile, and as a program.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import amqp from 'amqplib'
@@ -14,7 +14,8 @@ import { open } from '../queues/queue-tools.mjs'
  * @typedef {object} Running a pattern's program, after it has sent its own message
  * @property {Awaited<ReturnType<typeof runProgram>>} program
  * @property {import('amqplib').Channel} channel another client in its virtual host
- * @property {(exchange: string, ...keys: string[]) => void} send a message for each key, whose text is the key in brackets
+ * @property {(exchange: string, ...keys: string[]) => void} send a message for each key, whose text is the key in
+ *   brackets
  * @property {(consumer: string, texts: string[]) => Promise<void>} receives exactly these of the texts in brackets
  */
 

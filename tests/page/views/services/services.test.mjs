@@ -1,4 +1,5 @@
-// The same shop runs on all three brokers while its services and the brokers crash. Its counts must be those of the clients' logs.
+// The same shop runs on all three brokers while its services and the brokers crash. Its counts must be those of the
+// clients' logs.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -14,7 +15,10 @@ const BROKERS = ['kafka', 'rabbitmq', 'activemq']
 const KEYS = 3
 const LONG = { timeoutMs: 120_000 }
 
-/** Each name and text begins with the broker's. @param {string} broker */
+/**
+ * Each name and text begins with the broker's.
+ * @param {string} broker
+ */
 function shopOf(broker) {
   const [orders, paid] = ['orders', 'paid'].map((name) => [
     { kind: broker === 'kafka' ? 'topic' : 'queue', name: `${broker}-${name}` },

@@ -1,9 +1,11 @@
-// Pending calls that can't end by themselves, when their cluster is closed: in this tab, and in a worker with a lent client.
+// Pending calls that can't end by themselves, when their cluster is closed: in this tab, and in a worker with a lent
+// client.
 import { here } from '/pages/tabs/tabs.js'
 
 /**
  * Calls a client's methods that can't end by themselves.
- * @param {{ kafka: (options?: any) => any }} client @param {(name: string, ending: string) => void} ended
+ * @param {{ kafka: (options?: any) => any }} client
+ * @param {(name: string, ending: string) => void} ended
  */
 export async function callAll(client, ended) {
   const kafka = client.kafka({ logLevel: 0 })

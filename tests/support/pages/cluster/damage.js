@@ -6,17 +6,27 @@
 /** The number of records of each topic, and their size. Each record is a batch of its own. */
 export const TOPICS = { rolled: [12, 3000], large: [3, 130_000], bundled: [16, 40], small: [16, 40], last: [16, 40] }
 
-/** The beginning of a record's value. @param {string} topic @param {number} offset */
+/**
+ * The beginning of a record's value.
+ * @param {string} topic
+ * @param {number} offset
+ */
 export const nameOf = (topic, offset) => `<${topic} ${offset}>`
 
-/** @param {string} topic @param {number} offset */
+/**
+ * @param {string} topic
+ * @param {number} offset
+ */
 export function valueOf(topic, offset) {
   // A large append moves the small ones before it out of the write-ahead log.
   const size = topic === 'bundled' && offset === TOPICS.bundled[0] - 1 ? 10_000 : TOPICS[topic][1]
   return nameOf(topic, offset).padEnd(size, '.')
 }
 
-/** Stores the records and a group's offset. @param {Cluster} cluster */
+/**
+ * Stores the records and a group's offset.
+ * @param {Cluster} cluster
+ */
 export async function fill(cluster) {
   const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
   const topics = Object.keys(TOPICS).map((topic) => ({
@@ -32,7 +42,10 @@ export async function fill(cluster) {
       await producer.send({ topic, acks: -1, messages: [{ value: valueOf(topic, offset) }] })
 }
 
-/** The names of the readable records, and the end offset of each topic. @param {Cluster} cluster */
+/**
+ * The names of the readable records, and the end offset of each topic.
+ * @param {Cluster} cluster
+ */
 async function read(cluster) {
   const [kafka, names, ends] = [cluster.kafka({ logLevel: 0 }), [], {}]
   const readTopic = async (topic) => {
@@ -57,7 +70,11 @@ async function read(cluster) {
   return { names, ends }
 }
 
-/** Opens a stored cluster and reads it. @param {Package} tabmq @param {object} options */
+/**
+ * Opens a stored cluster and reads it.
+ * @param {Package} tabmq
+ * @param {object} options
+ */
 export async function served({ createCluster }, options) {
   const cluster = await createCluster(options).catch(String)
   if (typeof cluster === 'string') return { refusal: cluster }
@@ -84,7 +101,11 @@ export async function served({ createCluster }, options) {
   }
 }
 
-/** The names of the records that salvage saves. @param {Package} tabmq @param {object} source */
+/**
+ * The names of the records that salvage saves.
+ * @param {Package} tabmq
+ * @param {object} source
+ */
 export async function salvaged({ createCluster, salvage }, source) {
   const { file } = await salvage(source)
   const cluster = await createCluster({ name: 'salvaged', storage: 'memory', profile: 'lab' })
@@ -96,7 +117,10 @@ export async function salvaged({ createCluster, salvage }, source) {
   }
 }
 
-/** The topic and the offset of each record. @returns {[string, number][]} */
+/**
+ * The topic and the offset of each record.
+ * @returns {[string, number][]}
+ */
 export const records = () =>
   Object.entries(TOPICS).flatMap(([topic, [count]]) =>
     Array.from({ length: count }, (_, offset) => /** @type {[string, number]} */ ([topic, offset])),

@@ -1,6 +1,10 @@
 // Minimal use of the package, from any URL.
 
-/** @param {string} from the package's script @param {object} [options] @returns {Promise<any>} what became of it */
+/**
+ * @param {string} from the package's script
+ * @param {object} [options]
+ * @returns {Promise<any>} what became of it
+ */
 export async function use(from, options) {
   try {
     const { createCluster } = await import(from)

@@ -3,7 +3,10 @@ import { createCluster } from '/sdk/index.js'
 
 const here = /** @type {any} */ (globalThis)
 
-/** @param {string} tab @param {object} [options] of the outbox */
+/**
+ * @param {string} tab
+ * @param {object} [options] of the outbox
+ */
 export async function open(tab, options = {}) {
   const cluster = here.cluster ?? (await createCluster({ name: 'shop' }))
   const outbox = await cluster.upstream({
@@ -43,7 +46,10 @@ export async function retention() {
   return Object.fromEntries(found.resources[0].configEntries.map((one) => [one.configName, one.configValue]))
 }
 
-/** Reads dead letters. @param {number} count */
+/**
+ * Reads dead letters.
+ * @param {number} count
+ */
 export async function deadLetters(count) {
   const letters = []
   for await (const { message } of here.cluster.kafka().consumer({ topic: 'dlq.orders', from: 'beginning' })) {
@@ -52,7 +58,10 @@ export async function deadLetters(count) {
   }
 }
 
-/** The error of an outbox for each request. @param {[url: string, init: RequestInit][]} requests */
+/**
+ * The error of an outbox for each request.
+ * @param {[url: string, init: RequestInit][]} requests
+ */
 export async function failures(requests) {
   const cluster = await createCluster({ name: 'shop' })
   const errors = requests.map(async ([url, init], at) => {

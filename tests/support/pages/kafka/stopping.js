@@ -135,7 +135,10 @@ export async function inPage({ isV8 }) {
   return { inside: [...new Set(inside)], outside: [...new Set(outside)], afterClose }
 }
 
-/** A share consumer's handler, its loop, and then the program stop it at its first record. Returns each group's start offset. */
+/**
+ * A share consumer's handler, its loop, and then the program stop it at its first record. Returns each group's start
+ * offset.
+ */
 export async function inShareGroup({ isV8 }) {
   const cluster = await withOrders(await import('/sdk/index.js'), { profile: 'lab' })
   const kafka = cluster.kafka({ ...patience(isV8), logLevel: 0 })

@@ -1,6 +1,10 @@
 // Clients that nobody disconnects. Runs in Node and in pages.
 
-/** @template T @param {number} length @param {(n: number) => T} make */
+/**
+ * @template T
+ * @param {number} length
+ * @param {(n: number) => T} make
+ */
 export const times = (length, make) => Array.from({ length }, (_, n) => make(n))
 
 /** Counts the connections that a cluster's clients open from now on. */

@@ -1,4 +1,5 @@
-// Programs for RabbitMQ's clients in a page. `clients` has the exports of vendor/amqp-clients.js, or of an app's own bundle.
+// Programs for RabbitMQ's clients in a page. `clients` has the exports of vendor/amqp-clients.js, or of an app's own
+// bundle.
 import { openQueues } from '/sdk/amqp.js'
 import { createCluster } from '/sdk/index.js'
 import { reactive } from '../embedding/reactive.js'
@@ -6,7 +7,11 @@ import { reactive } from '../embedding/reactive.js'
 const COUNT = 2000
 const LARGE_BYTES = 5 << 20
 
-/** Runs one of the programs with a new cluster. @param {'amqplib' | 'cloudamqp'} name @param {string} url of the clients */
+/**
+ * Runs one of the programs with a new cluster.
+ * @param {'amqplib' | 'cloudamqp'} name
+ * @param {string} url of the clients
+ */
 export async function run(name, url) {
   const clients = await import(url)
   const cluster = await createCluster({ brokers: 1, storage: 'memory' })

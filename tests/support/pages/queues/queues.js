@@ -6,18 +6,26 @@ const until = untilWith({ timeoutMs: 60_000, pauseMs: 20 })
 const CLIENT = '/cloudamqp/amqp-websocket-client.mjs'
 const DEFINITIONS = { queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }] }
 
-/** @type {import('/sdk/index.js').Cluster} */ let cluster
-/** @type {import('/sdk/amqp.js').Queues} */ let queues
+/** @type {import('/sdk/index.js').Cluster} */
+let cluster
+/** @type {import('/sdk/amqp.js').Queues} */
+let queues
 let client, channel
 const seen = { states: [], trace: [], confirmed: 0, isBlocked: false }
 
-/** Returns this tab's role. @param {object} [options] */
+/**
+ * Returns this tab's role.
+ * @param {object} [options]
+ */
 export async function openCluster(options) {
   cluster = await open(options)
   return cluster.role
 }
 
-/** @param {string} [from] the script @param {object} [options] */
+/**
+ * @param {string} [from] the script
+ * @param {object} [options]
+ */
 export async function openQueues(from = '/sdk/amqp.js', options = {}) {
   queues = await (await import(from)).openQueues(cluster, { definitions: DEFINITIONS, ...options })
   queues.on('state', ({ state }) => seen.states.push(state))
@@ -46,12 +54,18 @@ export async function openAll() {
 
 const send = (body, on = channel) => on.basicPublish('', 'orders', body, { deliveryMode: 2 })
 
-/** Resolves when all are confirmed. @param {string[]} texts */
+/**
+ * Resolves when all are confirmed.
+ * @param {string[]} texts
+ */
 export async function publish(texts) {
   await Promise.all(texts.map((text) => send(text)))
 }
 
-/** Publishes numbers without end, five at a time, and reports each confirm to the test. @param {number} first */
+/**
+ * Publishes numbers without end, five at a time, and reports each confirm to the test.
+ * @param {number} first
+ */
 export async function publishForever(first) {
   for (let number = first; ; number += 5) {
     await publish([0, 1, 2, 3, 4].map((at) => String(number + at)))
@@ -59,7 +73,10 @@ export async function publishForever(first) {
   }
 }
 
-/** Begins to publish large messages, one by one. Each has its number in its first byte. @param {number} count */
+/**
+ * Begins to publish large messages, one by one. Each has its number in its first byte.
+ * @param {number} count
+ */
 export async function publishLarge(count) {
   const own = channel
   const run = async () => {
@@ -76,7 +93,10 @@ export async function publishNowhere() {
   channel.basicPublish('', 'nowhere', '').catch(() => {})
 }
 
-/** Takes and acks all messages, on a connection of its own. @param {boolean} [isLarge] gives first bytes, not texts */
+/**
+ * Takes and acks all messages, on a connection of its own.
+ * @param {boolean} [isLarge] gives first bytes, not texts
+ */
 export async function drain(isLarge = false) {
   const own = await new client.constructor({ url: 'ws://tabmq', frameMax: 131072 }).connect()
   const reader = await own.channel()

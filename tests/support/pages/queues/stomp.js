@@ -62,7 +62,10 @@ export async function inRabbitMqsDialect() {
   return result
 }
 
-/** Through a real WebSocket. @param {{ url: string }} options */
+/**
+ * Through a real WebSocket.
+ * @param {{ url: string }} options
+ */
 export async function throughPort({ url }) {
   const stomp = await connect(Client, { brokerURL: url })
   const result = { ...(await exchange(stomp)), protocol: Object(stomp.client.webSocket).protocol }
@@ -70,7 +73,8 @@ export async function throughPort({ url }) {
   return result
 }
 
-/** @type {Awaited<ReturnType<typeof connect>>} */ let own
+/** @type {Awaited<ReturnType<typeof connect>>} */
+let own
 let takeChat
 
 export async function joinChat() {
@@ -78,10 +82,16 @@ export async function joinChat() {
   takeChat = await own.subscribe('/topic/chat')
 }
 
-/** @param {string} destination @param {string} body */
+/**
+ * @param {string} destination
+ * @param {string} body
+ */
 export const send = (destination, body) => own.send(destination, body)
 
-/** Receives a message, and never acknowledges it. @param {string} destination */
+/**
+ * Receives a message, and never acknowledges it.
+ * @param {string} destination
+ */
 export const hold = async (destination) => bodiesOf(await (await own.subscribe(destination, { ack: 'client' }))())
 
 /** @param {number} count */

@@ -5,7 +5,8 @@ const until = untilWith({ timeoutMs: 60_000, pauseMs: 5 })
 
 /**
  * Resolves when the client is connected. It connects again by itself, until `client.deactivate()`.
- * @param {typeof import('@stomp/stompjs').Client} Client @param {import('@stomp/stompjs').StompConfig} config
+ * @param {typeof import('@stomp/stompjs').Client} Client
+ * @param {import('@stomp/stompjs').StompConfig} config
  */
 export async function connect(Client, config) {
   const seen = { connects: 0, closes: 0, errors: [] }
@@ -34,9 +35,16 @@ export async function connect(Client, config) {
   return {
     client,
     seen,
-    /** Resolves when the client has connected for the nth time. @param {number} nth */
+    /**
+     * Resolves when the client has connected for the nth time.
+     * @param {number} nth
+     */
     connected: (nth) => until(`stompjs has connected ${nth} times`, () => seen.connects >= nth && client.connected),
-    /** Sends a persistent message. @param {string} destination @param {string | Uint8Array} body */
+    /**
+     * Sends a persistent message.
+     * @param {string} destination
+     * @param {string | Uint8Array} body
+     */
     send: (destination, body, headers = {}) =>
       receipted((receipt) =>
         client.publish({
@@ -47,9 +55,13 @@ export async function connect(Client, config) {
       ),
     /** @param {import('@stomp/stompjs').IMessage} message */
     ack: (message) => receipted((receipt) => message.ack({ receipt })),
-    /** Resolves with a function that takes so many messages. @param {string} destination */
+    /**
+     * Resolves with a function that takes so many messages.
+     * @param {string} destination
+     */
     async subscribe(destination, headers = {}) {
-      /** @type {import('@stomp/stompjs').IMessage[]} */ const messages = []
+      /** @type {import('@stomp/stompjs').IMessage[]} */
+      const messages = []
       await receipted((receipt) => client.subscribe(destination, (one) => messages.push(one), { ...headers, receipt }))
       return async (count = 1) => {
         await until(`${count} messages of ${destination}`, () => messages.length >= count)
@@ -65,7 +77,10 @@ export const bodiesOf = (messages) => messages.map(({ body }) => body)
 /** What `exchange` gives. */
 export const EXCHANGED = { text: 'é한😀', header: 'a:b\nc', isLargeSame: true, inOrder: 500 }
 
-/** Sends and reads a text, bytes beyond each window, and many small messages. @param {Awaited<ReturnType<typeof connect>>} stomp */
+/**
+ * Sends and reads a text, bytes beyond each window, and many small messages.
+ * @param {Awaited<ReturnType<typeof connect>>} stomp
+ */
 export async function exchange({ client, send, subscribe }) {
   const destination = '/queue/exchange'
   const take = await subscribe(destination)

@@ -5,7 +5,9 @@ import { reach } from '/pages/tabs/tabs.js'
 /** Longer than any test, so a test that needs the end of a session fails. */
 export const PATIENT = { sessionTimeout: 25 * 60_000, rebalanceTimeout: 25 * 60_000 }
 
-/** The example of the README: produces a record, reads as a member of a group, and returns the time of the first record. */
+/**
+ * The example of the README: produces a record, reads as a member of a group, and returns the time of the first record.
+ */
 export async function firstRecord({ profile }) {
   const cluster = await createCluster({
     name: `reload-${profile}`,
@@ -34,7 +36,9 @@ export async function firstRecord({ profile }) {
   })
 }
 
-/** A worker with a client of this cluster's joins a group, and is terminated; another member waits for its partitions. */
+/**
+ * A worker with a client of this cluster's joins a group, and is terminated; another member waits for its partitions.
+ */
 export async function endedWorker() {
   const cluster = await createCluster({ name: 'ended-worker', storage: 'memory' })
   const admin = cluster.kafka().admin()

@@ -1,5 +1,5 @@
-// What each lesson, preset and term is about, in the words that people search for. Their own texts speak of shops and printers.
-// Through synonyms.js, these also serve Korean.
+// What each lesson, preset and term is about, in the words that people search for. Their own texts speak of shops and
+// printers. Through synonyms.js, these also serve Korean.
 
 /** @type {Record<string, string>} */
 export const OF_LESSONS = {
@@ -89,7 +89,10 @@ export const OF_LESSONS = {
     'Kafka versus RabbitMQ; RabbitMQ versus ActiveMQ; ActiveMQ versus Kafka; choose a broker; which is better or best; use cases; alternatives',
 }
 
-/** For presets whose names say too little. @type {Record<string, string>} */
+/**
+ * For presets whose names say too little.
+ * @type {Record<string, string>}
+ */
 export const OF_PRESETS = {
   saga: 'saga pattern; distributed transaction; compensation; orchestration',
   twice: 'idempotent consumer; ignore duplicate messages',

@@ -6,7 +6,8 @@ import { TAB, server } from '../server.js'
 import { stompName } from './destination.js'
 
 /**
- * @typedef {import('../types.js').Connection<import('../types.js').JmsSubscription, import('../types.js').JmsMessage>} Connection
+ * @typedef {import('../types.js').Connection<import('../types.js').JmsSubscription, import('../types.js').JmsMessage>}
+ *   Connection
  * @typedef {(write: (client: Client, receipt: string) => void) => Promise<void>} Ask resolves with the frame's receipt,
  *   and rejects with its ERROR
  */
@@ -17,7 +18,10 @@ const REPLIES = '/temp-queue/replies'
 
 let connections = 0
 
-/** @param {import('../types.js').ConnectOptions} options @returns {Promise<Connection>} */
+/**
+ * @param {import('../types.js').ConnectOptions} options
+ * @returns {Promise<Connection>}
+ */
 export async function connect({ name, closed, ...options }) {
   // The server may not have noticed yet that an earlier connection has closed, so each one has a new id.
   const clientId = options.clientId ?? `${name.endsWith(`-${TAB}`) ? name : `${name}-${TAB}`}.${++connections}`
@@ -61,7 +65,13 @@ export async function connect({ name, closed, ...options }) {
   return { label: clientId, cut: () => client.forceDisconnect(), ...callsOf(ask) }
 }
 
-/** Sends a string as a TextMessage. @param {Client} client @param {string} destination @param {string | Uint8Array} body @param {Record<string, string>} headers */
+/**
+ * Sends a string as a TextMessage.
+ * @param {Client} client
+ * @param {string} destination
+ * @param {string | Uint8Array} body
+ * @param {Record<string, string>} headers
+ */
 const publish = (client, destination, body, headers) =>
   client.publish({
     destination,
@@ -70,7 +80,11 @@ const publish = (client, destination, body, headers) =>
     ...(typeof body === 'string' ? { body, skipContentLengthHeader: !body.includes('\0') } : { binaryBody: body }),
   })
 
-/** @param {Client} client @param {import('@stomp/stompjs').IMessage} message @returns {import('../types.js').Received} */
+/**
+ * @param {Client} client
+ * @param {import('@stomp/stompjs').IMessage} message
+ * @returns {import('../types.js').Received}
+ */
 function receivedOf(client, message) {
   const { headers } = message
   const { 'reply-to': replyTo, 'correlation-id': correlationId = '' } = headers
@@ -92,9 +106,15 @@ function receivedOf(client, message) {
   }
 }
 
-/** @param {Ask} ask @returns {Omit<Connection, 'label' | 'cut'>} */
+/**
+ * @param {Ask} ask
+ * @returns {Omit<Connection, 'label' | 'cut'>}
+ */
 function callsOf(ask) {
-  /** @type {(from: string, headers: Record<string, string>, received: (message: import('../types.js').Received) => void) => Promise<void>} */
+  /**
+   * @type {(from: string, headers: Record<string, string>, received: (message: import('../types.js').Received) =>
+   *   void) => Promise<void>}
+   */
   const subscribe = (from, headers, received) =>
     ask((client, receipt) =>
       client.subscribe(from, (message) => received(receivedOf(client, message)), { ...headers, receipt }),

@@ -12,16 +12,27 @@ await addTexts('queues-activemq')
  * @typedef {import('../../views/picture/queues/types.js').Scene} Scene
  */
 
-/** As STOMP writes it. @param {Destination} destination */
+/**
+ * As STOMP writes it.
+ * @param {Destination} destination
+ */
 export const stompName = ({ kind, name }) => `/${kind}/${name}`
 
-/** The reverse of `stompName`. @param {string} text @returns {Destination} */
+/**
+ * The reverse of `stompName`.
+ * @param {string} text
+ * @returns {Destination}
+ */
 export const parseStompName = (text) => ({
   kind: text.startsWith('/topic/') ? 'topic' : 'queue',
   name: text.slice('/queue/'.length),
 })
 
-/** The destinations that the page can send to, queues first. @param {Scene} scene @returns {Destination[]} */
+/**
+ * The destinations that the page can send to, queues first.
+ * @param {Scene} scene
+ * @returns {Destination[]}
+ */
 export function destinationsOf({ queues, exchanges }) {
   /** @type {(kind: Destination['kind'], all: { name: string }[]) => Destination[]} */
   const of = (kind, all) => all.filter(({ name }) => isPlainName(name)).map(({ name }) => ({ kind, name }))

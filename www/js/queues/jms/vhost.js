@@ -2,7 +2,10 @@
 
 export let VHOST = '/'
 
-/** Keeps the last answer while the server gives none. @param {import('../../../sdk/amqp.js').Queues} queues */
+/**
+ * Keeps the last answer while the server gives none.
+ * @param {import('../../../sdk/amqp.js').Queues} queues
+ */
 export async function askVhost(queues) {
   const response = await queues.api('GET', '/api/tabmq/jms/vhost').catch(() => null)
   VHOST = Object(response?.body).name ?? VHOST

@@ -29,20 +29,33 @@ const fromHex = (/** @type {string} */ hex) => Uint8Array.from(hex.match(/../g) 
 
 /**
  * `frame` is in hex. The request only reads if it has `readsIfExist`, and all those topics exist.
- * @typedef {{ frame: string, readsIfExist: string[] | null, isFetch: boolean, hasResponse: boolean }} Request
+ * @typedef {object} Request
+ * @property {string} frame
+ * @property {string[] | null} readsIfExist
+ * @property {boolean} isFetch
+ * @property {boolean} hasResponse
  */
 
 /** Lasts until the clock goes back. */
 export class Guests {
   #session
   #replay
-  /** @type {Set<Connection>} */ #open = new Set()
-  /** Closed connections. The script gets them with the next request, so that an idle page adds nothing. @type {number[]} */
+  /** @type {Set<Connection>} */
+  #open = new Set()
+
+  /**
+   * Closed connections. The script gets them with the next request, so that an idle page adds nothing.
+   * @type {number[]}
+   */
   #closed = []
+
   #lastConn = 0
   #bytes = 0
 
-  /** @param {import('../../lab/session.js').Session} session @param {import('./replay.js').Replay} replay */
+  /**
+   * @param {import('../../lab/session.js').Session} session
+   * @param {import('./replay.js').Replay} replay
+   */
   constructor(session, replay) {
     this.#session = session
     this.#replay = replay
@@ -52,7 +65,10 @@ export class Guests {
     }
   }
 
-  /** A way to the brokers, for `connectKafka`. @param {boolean} mayPush */
+  /**
+   * A way to the brokers, for `connectKafka`.
+   * @param {boolean} mayPush
+   */
   route(mayPush) {
     return {
       connect: (/** @type {string} */ host) => this.#connect(Number(host.replace('broker-', '')), mayPush),
@@ -69,13 +85,19 @@ export class Guests {
     }
   }
 
-  /** @param {number} broker @param {boolean} mayPush */
+  /**
+   * @param {number} broker
+   * @param {boolean} mayPush
+   */
   #connect(broker, mayPush) {
     const { port1, port2: port } = new MessageChannel()
     const connection = { broker, port, mayPush }
     this.#open.add(connection)
     let [unread, served] = [new Uint8Array(), Promise.resolve()]
-    /** As in Kafka, a connection's requests are served one after the other. @param {() => void | Promise<void>} work */
+    /**
+     * As in Kafka, a connection's requests are served one after the other.
+     * @param {() => void | Promise<void>} work
+     */
     const inTurn = (work) => (served = served.then(work).catch(() => this.#close(connection)))
     port.onmessage = ({ data }) => {
       // Records with acks=0 may still be on their way. But what waits for Play was given up.
@@ -106,17 +128,25 @@ export class Guests {
     connection.port.close()
   }
 
-  /** @param {Connection} connection @param {string} frame */
+  /**
+   * @param {Connection} connection
+   * @param {string} frame
+   */
   async #serve(connection, frame) {
     if (!this.#open.has(connection)) return
-    /** @type {Request} */ const request = { frame, ...(await this.#session.ask({ classify: { frame } })) }
+    /** @type {Request} */
+    const request = { frame, ...(await this.#session.ask({ classify: { frame } })) }
     const reads = request.readsIfExist?.every((topic) => this.#replay.model.topics.has(topic))
     const response = await (reads ? this.#peek(connection, request) : this.#command(connection, request))
     if (response) connection.port.postMessage(fromHex(response).buffer)
     else if (request.hasResponse) this.#close(connection)
   }
 
-  /** @param {Connection} connection @param {Request} request @returns {Promise<string | null>} */
+  /**
+   * @param {Connection} connection
+   * @param {Request} request
+   * @returns {Promise<string | null>}
+   */
   async #peek(connection, request) {
     const { broker, fetched } = connection
     if (!this.#replay.listens(broker)) return null
@@ -127,7 +157,10 @@ export class Guests {
     return response
   }
 
-  /** @param {Connection} connection @param {Request} request */
+  /**
+   * @param {Connection} connection
+   * @param {Request} request
+   */
   async #command(connection, request) {
     const session = this.#session
     const isClosed = () => !this.#open.has(connection) || session.engine.failure !== null
@@ -143,7 +176,10 @@ export class Guests {
     return connection.response
   }
 
-  /** @param {Connection} connection @param {Request} request */
+  /**
+   * @param {Connection} connection
+   * @param {Request} request
+   */
   async #add(connection, request) {
     if (this.#bytes + request.frame.length / 2 > REQUEST_BYTES_MAX)
       throw new Mistake({ place: '', what: t('lab.source.full', { size: { bytes: REQUEST_BYTES_MAX } }) })

@@ -16,11 +16,17 @@ const NO_FAULTS = { cut: false, delayMs: 0, lossRatio: 0 }
 /** Only goes forward. */
 export class Replay {
   model = new ClusterModel()
-  /** The brokers' time, in ms since the epoch. */ now = ORIGIN
-  /** The run's time up to which everything is told, in ms. */ told = -1
+  /** The brokers' time, in ms since the epoch. */
+  now = ORIGIN
+  /** The run's time up to which everything is told, in ms. */
+  told = -1
   #listener
   #nextSecond = 0
-  /** What frozen brokers were before. @type {Map<number, { facts: object, wasController: boolean }>} */
+
+  /**
+   * What frozen brokers were before.
+   * @type {Map<number, { facts: object, wasController: boolean }>}
+   */
   #frozen = new Map()
 
   /** @param {(event: ClusterEvent) => void} listener */
@@ -33,7 +39,12 @@ export class Replay {
     return ['starting', 'running', 'stopping'].includes(this.model.brokers.get(broker)?.state ?? '')
   }
 
-  /** Tells what has happened since the last call. @param {Fact[]} facts @param {Sight} sight @param {boolean} isPlaying */
+  /**
+   * Tells what has happened since the last call.
+   * @param {Fact[]} facts
+   * @param {Sight} sight
+   * @param {boolean} isPlaying
+   */
   advance(facts, { clock, script, scene }, isPlaying) {
     const commands = script.commands.filter(({ at = 0 }) => this.told < at && at <= clock.now)
     const steps = [
@@ -51,14 +62,20 @@ export class Replay {
     if (!isPlaying) this.#tell('clockStopped', null, { frequent: true })
   }
 
-  /** @param {string} type @param {number | null} broker */
+  /**
+   * @param {string} type
+   * @param {number | null} broker
+   */
   #tell(type, broker, fields = {}) {
     const event = /** @type {ClusterEvent} */ ({ frequent: FREQUENT.has(type), ...fields, type, broker, at: this.now })
     this.model.apply(event)
     this.#listener(event)
   }
 
-  /** @param {Fact} fact @param {Sight['scene']} scene */
+  /**
+   * @param {Fact} fact
+   * @param {Sight['scene']} scene
+   */
   #fact({ node: id, event, coded, state }, scene) {
     if (typeof id !== 'number') return
     if (event) return this.#tell(event.type, id, coded ? { ...event, coded } : event)
@@ -89,7 +106,10 @@ export class Replay {
     }
   }
 
-  /** The scene has the faults of links, but only the script says since when. @param {Sight['script']['commands'][0]} command */
+  /**
+   * The scene has the faults of links, but only the script says since when.
+   * @param {Sight['script']['commands'][0]} command
+   */
   #links({ do: name, from, to, brokers, cut = false, delayMs = 0, lossPercent = 0 }) {
     if (!['link', 'isolate', 'heal'].includes(name)) return
     const ids = [...this.model.brokers.keys()]

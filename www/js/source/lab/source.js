@@ -1,5 +1,5 @@
-// A run of the Lab as the source of all views (`?source=lab`). It follows the session's clock. When the clock goes back,
-// or the past changes, it closes all its clients, sends `rewound`, and tells the run again from its start.
+// A run of the Lab as the source of all views (`?source=lab`). It follows the session's clock. When the clock goes
+// back, or the past changes, it closes all its clients, sends `rewound`, and tells the run again from its start.
 import { connectKafka } from '../../../sdk/index.js'
 import { t } from '../../i18n/index.js'
 import { CAPABILITIES } from '../capabilities.js'
@@ -22,15 +22,37 @@ function refuse() {
 /** @implements {ClusterSource} */
 export class LabSource {
   #session
-  /** @type {Set<Parameters<ClusterSource['subscribe']>[0]>} */ #listeners = new Set()
+  /** @type {Set<Parameters<ClusterSource['subscribe']>[0]>} */
+  #listeners = new Set()
   #replay = new Replay(() => {})
-  /** @type {Guests} */ #guests
-  /** The clients of the page's thread. @type {RemoteKafka} */ #own
-  /** The clients of workers. They send all the time, so they must not move a paused clock. @type {RemoteKafka} */ #lent
-  /** @type {Run | null} */ #run = null
-  /** The length of the run's script. Only taking a command out changes the past. */ #commands = 0
-  /** The run's events and processes up to now. @type {import('../../lab/types.js').Fact[]} */ #facts = []
-  /** @type {ClusterSource['role']} */ role = 'owner'
+  /** @type {Guests} */
+  #guests
+
+  /**
+   * The clients of the page's thread.
+   * @type {RemoteKafka}
+   */
+  #own
+
+  /**
+   * The clients of workers. They send all the time, so they must not move a paused clock.
+   * @type {RemoteKafka}
+   */
+  #lent
+
+  /** @type {Run | null} */
+  #run = null
+  /** The length of the run's script. Only taking a command out changes the past. */
+  #commands = 0
+
+  /**
+   * The run's events and processes up to now.
+   * @type {import('../../lab/types.js').Fact[]}
+   */
+  #facts = []
+
+  /** @type {ClusterSource['role']} */
+  role = 'owner'
   latency = new Latency()
 
   /** @param {import('../../lab/session.js').Session} session with an open run */
@@ -149,7 +171,10 @@ export class LabSource {
     return id
   }
 
-  /** The clock shows a refusal. @type {ClusterSource['setLink']} */
+  /**
+   * The clock shows a refusal.
+   * @type {ClusterSource['setLink']}
+   */
   setLink(from, to, { cut = false, delayMs = 0, lossRatio = 0 }) {
     this.#session.command({ do: 'link', from, to, cut, delayMs, lossPercent: Math.round(lossRatio * 100) })
   }
@@ -159,7 +184,11 @@ export class LabSource {
     if (!(await this.#session.command(command))) throw this.#session.error
   }
 
-  /** Lets time pass until a broker has left a state. @param {number} id @param {string} state */
+  /**
+   * Lets time pass until a broker has left a state.
+   * @param {number} id
+   * @param {string} state
+   */
   async #leaves(id, state) {
     const replay = this.#replay
     const isDone = () => replay !== this.#replay || replay.model.brokers.get(id)?.state !== state

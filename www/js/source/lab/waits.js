@@ -9,7 +9,9 @@ const STEP_MS = 10
 
 /**
  * Resolves when `isDone` holds after an action of the session.
- * @param {Session} session @param {() => boolean} isDone @returns {Promise<void>}
+ * @param {Session} session
+ * @param {() => boolean} isDone
+ * @returns {Promise<void>}
  */
 export function waitFor(session, isDone) {
   return new Promise((resolve) => {
@@ -24,7 +26,8 @@ export function waitFor(session, isDone) {
 
 /**
  * Waits until `isDone` holds, for at most `ms` of the run's time. Moves the clock while it is paused.
- * @param {Session} session @param {() => boolean} isDone must hold once the clock has gone back
+ * @param {Session} session
+ * @param {() => boolean} isDone must hold once the clock has gone back
  */
 export async function pushClock(session, isDone, ms = PUSH_MAX_MS) {
   const end = session.now + ms

@@ -4,8 +4,8 @@ import { fingerprint } from '../../source/receipts.js'
 
 /**
  * @typedef {import('./book.js').Book} Book
- * @typedef {(offset: number) => Promise<ReturnType<typeof decodeBatches>[0] | undefined>} Read the batch with an offset,
- *   or the next one
+ * @typedef {(offset: number) => Promise<ReturnType<typeof decodeBatches>[0] | undefined>} Read the batch with an
+ *   offset, or the next one
  */
 
 const READ_BYTES = 256 << 10
@@ -17,7 +17,8 @@ const REPORT_MS = 2000
 
 /**
  * Decides what can be decided now. Rejects if the leader changes or does not answer.
- * @param {Book} book @param {import('../../source/cluster-source.js').ClusterSource} source
+ * @param {Book} book
+ * @param {import('../../source/cluster-source.js').ClusterSource} source
  */
 export async function audit(book, source) {
   const { log } = book
@@ -28,7 +29,8 @@ export async function audit(book, source) {
   if (book.unproven !== null) return
   // In the order of offsets, one read serves many runs.
   const runs = [...book.open].filter((run) => book.doubts(run)).sort((a, b) => a.from - b.from)
-  /** @type {Promise<unknown> | undefined} */ let answer
+  /** @type {Promise<unknown> | undefined} */
+  let answer
   for (const run of runs.slice(0, TURN_RUNS)) {
     if (run.from < log.logStart) book.close(run, 'unchecked')
     else if (run.to <= log.highWatermark) {
@@ -44,7 +46,11 @@ export async function audit(book, source) {
   }
 }
 
-/** @param {import('./book.js').Open} run @param {number} end of the log @param {Read} read */
+/**
+ * @param {import('./book.js').Open} run
+ * @param {number} end of the log
+ * @param {Read} read
+ */
 async function fateOf({ from, to, prints }, end, read) {
   let found = 0
   for (const [index, offset] of [from, to - 1].entries()) {
@@ -58,8 +64,12 @@ async function fateOf({ from, to, prints }, end, read) {
 }
 
 /**
- * Kept records were written before `epoch`. If the log has another epoch at their offsets, or ends before them, they are lost.
- * @param {Book} book @param {number} epoch @param {import('./book.js').Offsets} log @param {Read} read
+ * Kept records were written before `epoch`. If the log has another epoch at their offsets, or ends before them, they
+ * are lost.
+ * @param {Book} book
+ * @param {number} epoch
+ * @param {import('./book.js').Offsets} log
+ * @param {Read} read
  */
 async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
   if (logEnd < book.keptEnd) book.cut(logEnd)
@@ -82,10 +92,15 @@ async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
   book.unproven = null
 }
 
-/** @param {Book} book @param {Parameters<typeof audit>[1]} source @returns {Read} */
+/**
+ * @param {Book} book
+ * @param {Parameters<typeof audit>[1]} source
+ * @returns {Read}
+ */
 function reader(book, source) {
   const { topic, partition, epoch } = book
-  /** @type {ReturnType<typeof decodeBatches>} */ let batches = []
+  /** @type {ReturnType<typeof decodeBatches>} */
+  let batches = []
   return async (offset) => {
     if (!batches.some(({ baseOffset, lastOffset }) => baseOffset <= offset && offset <= lastOffset)) {
       const answer = await source.fetchBatches({

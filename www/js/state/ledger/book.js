@@ -4,29 +4,66 @@
 import { Spans, entry } from './spans.js'
 
 /**
- * @typedef {import('../../source/receipts.js').Run & { producer: string, acks: number, sentAt: number, at: number }} Open
- * @typedef {{ logStart: number, highWatermark: number, logEnd: number }} Offsets
+ * @typedef {import('../../source/receipts.js').Run & { producer: string, acks: number, sentAt: number, at: number }}
+ *   Open
+ * @typedef {object} Offsets
+ * @property {number} logStart
+ * @property {number} highWatermark
+ * @property {number} logEnd
  */
 
 const EPOCHS_MAX = 32
 
 export class Book {
-  /** @type {Set<Open>} */ open = new Set()
-  /** @type {Map<string, { acked: Spans, kept: Spans, lost: Spans, unchecked: number }>} */ producers = new Map()
-  /** @type {Map<string, { delivered: number, seen: Spans, again: Spans }>} */ groups = new Map()
-  /** The last report of each broker that runs. @type {Map<number, Offsets>} */ reports = new Map()
-  /** By group. @type {Map<string, number>} */ commits = new Map()
-  /** The brokers that run and act as leader. A leader that is cut off does not know of its successor. @type {Set<number>} */
+  /** @type {Set<Open>} */
+  open = new Set()
+  /** @type {Map<string, { acked: Spans, kept: Spans, lost: Spans, unchecked: number }>} */
+  producers = new Map()
+  /** @type {Map<string, { delivered: number, seen: Spans, again: Spans }>} */
+  groups = new Map()
+
+  /**
+   * The last report of each broker that runs.
+   * @type {Map<number, Offsets>}
+   */
+  reports = new Map()
+
+  /**
+   * By group.
+   * @type {Map<string, number>}
+   */
+  commits = new Map()
+
+  /**
+   * The brokers that run and act as leader. A leader that is cut off does not know of its successor.
+   * @type {Set<number>}
+   */
   claimants = new Set()
-  /** The newest leader and its epoch. */ leader = -1
+
+  /** The newest leader and its epoch. */
+  leader = -1
   epoch = -1
-  /** The first epoch whose log was not yet checked for the kept records. @type {number | null} */ unproven = null
-  /** The lowest kept offset of each of the latest leader epochs. @type {Map<number, number>} */
+
+  /**
+   * The first epoch whose log was not yet checked for the kept records.
+   * @type {number | null}
+   */
+  unproven = null
+
+  /**
+   * The lowest kept offset of each of the latest leader epochs.
+   * @type {Map<number, number>}
+   */
   #starts = new Map()
+
   #electedAt = 0
   #resignedAt = 0
 
-  /** @param {string} topic @param {number} partition @param {import('./journal.js').Journal} journal */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   * @param {import('./journal.js').Journal} journal
+   */
   constructor(topic, partition, journal) {
     this.topic = topic
     this.partition = partition
@@ -53,7 +90,10 @@ export class Book {
     return sentAt <= this.#electedAt || (acks === 1 && (this.claimants.size > 1 || sentAt <= this.#resignedAt))
   }
 
-  /** The number of a producer's open records that the present leader has acknowledged. @param {string} producer */
+  /**
+   * The number of a producer's open records that the present leader has acknowledged.
+   * @param {string} producer
+   */
   appended(producer) {
     let count = 0
     if (this.log)
@@ -71,7 +111,11 @@ export class Book {
     }))
   }
 
-  /** @param {number} broker @param {string} role @param {number} epoch */
+  /**
+   * @param {number} broker
+   * @param {string} role
+   * @param {number} epoch
+   */
   role(broker, role, epoch) {
     if (role === 'leader') this.claimants.add(broker)
     else if (this.claimants.delete(broker)) this.#resignedAt = Date.now()
@@ -88,7 +132,11 @@ export class Book {
     this.reports.delete(broker)
   }
 
-  /** @param {number} who @param {Offsets} now @param {number} at */
+  /**
+   * @param {number} who
+   * @param {Offsets} now
+   * @param {number} at
+   */
   progressed(who, now, at) {
     const before = this.reports.get(who) ?? now
     const leads = this.claimants.has(who)
@@ -103,7 +151,12 @@ export class Book {
     if (leads) this.step({ kind: 'watermark', who, from: before.highWatermark, to: now.highWatermark, at })
   }
 
-  /** @param {number} who @param {number} to the new log end offset @param {number} end the former one @param {number} at */
+  /**
+   * @param {number} who
+   * @param {number} to the new log end offset
+   * @param {number} end the former one
+   * @param {number} at
+   */
   truncated(who, to, end, at) {
     const before = this.reports.get(who)
     if (before) this.reports.set(who, { ...before, logEnd: to })
@@ -119,7 +172,10 @@ export class Book {
     this.step({ kind: 'acked', who, from, to, at })
   }
 
-  /** @param {string} who @param {{ group: string, from: number, to: number, at: number }} receipt */
+  /**
+   * @param {string} who
+   * @param {{ group: string, from: number, to: number, at: number }} receipt
+   */
   delivered(who, { group, from, to, at }) {
     const own = entry(this.groups, group, () => ({ delivered: 0, seen: new Spans(), again: new Spans() }))
     own.delivered += to - from
@@ -127,7 +183,11 @@ export class Book {
     this.step({ kind: 'delivered', who, group, from, to, at })
   }
 
-  /** @param {string} who a group @param {number} to @param {number} at */
+  /**
+   * @param {string} who a group
+   * @param {number} to
+   * @param {number} at
+   */
   committed(who, to, at) {
     // A coordinator that starts reports old commits, too.
     const from = this.commits.get(who) ?? this.groups.get(who)?.seen.list[0]?.from ?? to
@@ -142,7 +202,11 @@ export class Book {
     for (const run of this.open) if (run.to <= log.highWatermark && !this.doubts(run)) this.close(run, 'kept')
   }
 
-  /** @param {Open} run @param {'kept' | 'lost' | 'unchecked'} fate @param {number} epoch in which a kept run was written */
+  /**
+   * @param {Open} run
+   * @param {'kept' | 'lost' | 'unchecked'} fate
+   * @param {number} epoch in which a kept run was written
+   */
   close(run, fate, epoch = this.epoch) {
     const { producer: who, from, to } = run
     if (!this.open.delete(run)) return
@@ -153,12 +217,18 @@ export class Book {
     if (fate === 'lost') this.step({ kind: 'lost', who, from, to, at: Date.now() })
   }
 
-  /** The earliest epoch in which a kept record at an offset can have been written. @param {number} offset */
+  /**
+   * The earliest epoch in which a kept record at an offset can have been written.
+   * @param {number} offset
+   */
   epochAt(offset) {
     return Math.max(-1, ...[...this.#starts].filter(([, start]) => start <= offset).map(([epoch]) => epoch))
   }
 
-  /** The leader lacks the committed records from this offset on, as after an unclean election. @param {number} offset */
+  /**
+   * The leader lacks the committed records from this offset on, as after an unclean election.
+   * @param {number} offset
+   */
   cut(offset) {
     for (const [who, own] of this.producers) {
       const { removed, unsure } = own.kept.cut(offset)

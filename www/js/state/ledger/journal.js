@@ -2,7 +2,8 @@
 
 /**
  * @typedef {object} Step
- * @property {'sent' | 'appended' | 'copied' | 'watermark' | 'acked' | 'delivered' | 'committed' | 'truncated' | 'lost'} kind
+ * @property {'sent' | 'appended' | 'copied' | 'watermark' | 'acked' | 'delivered' | 'committed' | 'truncated' | 'lost'}
+ *   kind
  * @property {import('./book.js').Book} book the partition
  * @property {number | string} who a broker, a client or a group
  * @property {number} from
@@ -14,15 +15,21 @@
 const STEPS_MAX = 40_000
 
 export class Journal {
-  /** @type {Step[]} */ #ring = []
-  /** The number of steps so far. */ count = 0
+  /** @type {Step[]} */
+  #ring = []
+  /** The number of steps so far. */
+  count = 0
 
   /** @param {Step} step */
   add(step) {
     if (step.from < step.to) this.#ring[this.count++ % STEPS_MAX] = step
   }
 
-  /** The steps that came after `count` had this value, if they are still kept. @param {number} count @param {(step: Step) => boolean} isWanted */
+  /**
+   * The steps that came after `count` had this value, if they are still kept.
+   * @param {number} count
+   * @param {(step: Step) => boolean} isWanted
+   */
   since(count, isWanted) {
     const steps = []
     for (let at = Math.max(count, this.count - STEPS_MAX); at < this.count; at++)

@@ -10,7 +10,13 @@ import { entry } from './spans.js'
 /**
  * What a producer has sent to a topic. `acks`: of its last send; `unplaced`: acknowledged, at offsets that are unknown;
  * `unconfirmed`: sent with acks=0.
- * @typedef {{ sent: number, acked: number, failed: number, unplaced: number, unconfirmed: number, acks: number }} Account
+ * @typedef {object} Account
+ * @property {number} sent
+ * @property {number} acked
+ * @property {number} failed
+ * @property {number} unplaced
+ * @property {number} unconfirmed
+ * @property {number} acks
  */
 
 const SETTLE_EVERY_MS = 250
@@ -18,7 +24,8 @@ const SETTLE_EVERY_MS = 250
 const OPEN_MAX = 50_000
 
 export class LiveLedger {
-  /** @type {Map<string, { books: Map<number, Book>, accounts: Map<string, Account> }>} */ topics = new Map()
+  /** @type {Map<string, { books: Map<number, Book>, accounts: Map<string, Account> }>} */
+  topics = new Map()
   journal = new Journal()
   since = Date.now()
   #source
@@ -39,17 +46,27 @@ export class LiveLedger {
     return [...this.topics].flatMap(([name, { books }]) => (name === (topic ?? name) ? [...books.values()] : []))
   }
 
-  /** @param {string} topic @param {number} partition */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   */
   find(topic, partition) {
     return this.topics.get(topic)?.books.get(partition)
   }
 
-  /** By producer. @param {string} topic @returns {Map<string, Account>} */
+  /**
+   * By producer.
+   * @param {string} topic
+   * @returns {Map<string, Account>}
+   */
   accounts(topic) {
     return this.topics.get(topic)?.accounts ?? new Map()
   }
 
-  /** The counts of a topic. `inDoubt` counts partitions, the others records. @param {string} topic */
+  /**
+   * The counts of a topic. `inDoubt` counts partitions, the others records.
+   * @param {string} topic
+   */
   counts(topic) {
     const [books, accounts] = [this.books(topic), [...this.accounts(topic).values()]]
     const fates = books.flatMap(({ producers }) => [...producers.values()])
@@ -66,7 +83,10 @@ export class LiveLedger {
     }
   }
 
-  /** @param {string} client @param {import('../../source/receipts.js').Receipt} receipt */
+  /**
+   * @param {string} client
+   * @param {import('../../source/receipts.js').Receipt} receipt
+   */
   note(client, receipt) {
     const { topic, at } = receipt
     if (receipt.kind === 'delivered') return this.#book(topic, receipt.partition).delivered(client, receipt)
@@ -96,7 +116,11 @@ export class LiveLedger {
     return entry(this.topics, topic, () => ({ books: new Map(), accounts: new Map() }))
   }
 
-  /** @param {string} topic @param {number} partition @returns {Book} */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   * @returns {Book}
+   */
   #book(topic, partition) {
     return entry(this.#topic(topic).books, partition, () => new Book(topic, partition, this.journal))
   }
@@ -156,5 +180,9 @@ export class LiveLedger {
   }
 }
 
-/** @template T @param {T[]} list @param {(entry: T) => number} of */
+/**
+ * @template T
+ * @param {T[]} list
+ * @param {(entry: T) => number} of
+ */
 const sum = (list, of) => list.reduce((total, entry) => total + of(entry), 0)

@@ -6,15 +6,22 @@ const SPANS_MAX = 64
 const SHOWN_MAX = 3
 
 export class Spans {
-  /** In the order of their offsets. Beyond the limit the two lowest become one, which has gaps. @type {Span[]} */
+  /**
+   * In the order of their offsets. Beyond the limit the two lowest become one, which has gaps.
+   * @type {Span[]}
+   */
   list = []
+
   count = 0
 
   get end() {
     return this.list.at(-1)?.to ?? 0
   }
 
-  /** @param {number} from @param {number} to exclusive */
+  /**
+   * @param {number} from
+   * @param {number} to exclusive
+   */
   add(from, to, count = to - from) {
     const { list } = this
     this.count += count
@@ -24,7 +31,11 @@ export class Spans {
     if (list.length > SPANS_MAX) this.#join(0)
   }
 
-  /** Adds the offsets that are new, and returns the others. @param {number} from @param {number} to */
+  /**
+   * Adds the offsets that are new, and returns the others.
+   * @param {number} from
+   * @param {number} to
+   */
   unite(from, to) {
     const known = this.list
       .filter((span) => span.from < to && from < span.to)
@@ -36,10 +47,14 @@ export class Spans {
     return known
   }
 
-  /** Removes all from an offset on. `unsure`: the records of a span with gaps, which can't be divided. @param {number} offset */
+  /**
+   * Removes all from an offset on. `unsure`: the records of a span with gaps, which can't be divided.
+   * @param {number} offset
+   */
   cut(offset) {
     const all = this.list.splice(0)
-    /** @type {Span[]} */ const removed = []
+    /** @type {Span[]} */
+    const removed = []
     let unsure = 0
     this.count = 0
     for (const { from, to, count } of all) {
@@ -72,7 +87,13 @@ export class Spans {
   }
 }
 
-/** The value of a key, which is made if there is none. @template K, V @param {Map<K, V>} map @param {K} key @param {() => V} make */
+/**
+ * The value of a key, which is made if there is none.
+ * @template K, V
+ * @param {Map<K, V>} map
+ * @param {K} key
+ * @param {() => V} make
+ */
 export function entry(map, key, make) {
   if (!map.has(key)) map.set(key, make())
   return /** @type {V} */ (map.get(key))

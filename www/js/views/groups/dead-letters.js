@@ -1,5 +1,5 @@
-// The dead letters of a share group (KIP-1191): records that a member rejected, or that were delivered too often. A group keeps
-// them only if it has a topic for them.
+// The dead letters of a share group (KIP-1191): records that a member rejected, or that were delivered too often. A
+// group keeps them only if it has a topic for them.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { attempt } from '../../kit/toasts.js'
@@ -12,12 +12,16 @@ class DeadLetters extends View {
   static slices = ['topics', 'progress', 'timeline', 'page']
   static everyMs = 500
   static properties = { group: {}, topic: { state: true } }
-  /** The group whose configs were requested. */ #asked = ''
+  /** The group whose configs were requested. */
+  #asked = ''
 
   constructor() {
     super()
     this.group = ''
-    /** The topic for dead letters; '' if the group has none, null until that is known. @type {string | null} */
+    /**
+     * The topic for dead letters; '' if the group has none, null until that is known.
+     * @type {string | null}
+     */
     this.topic = null
   }
 

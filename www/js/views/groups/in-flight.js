@@ -1,5 +1,5 @@
-// The records that the members of a share group have at the moment: each with its owner, the time left on its lock, and how
-// often it was delivered.
+// The records that the members of a share group have at the moment: each with its owner, the time left on its lock, and
+// how often it was delivered.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { css } from '../../kit/css.js'
@@ -51,7 +51,10 @@ class InFlightView extends View {
 }
 customElements.define('tabmq-in-flight', InFlightView)
 
-/** @param {InFlight} row @param {number} now ms since the epoch */
+/**
+ * @param {InFlight} row
+ * @param {number} now ms since the epoch
+ */
 function line({ topic, partition, first, last, holder, lockedUntil, deliveries, silence }, now) {
   const place = `${topic}-${partition}`
   const left = lockedUntil === null ? 0 : Math.max(0, lockedUntil - now)

@@ -21,17 +21,34 @@ import { outputWords } from './words.js'
 
 class Bench extends Part {
   static properties = { layers: { attribute: false }, isPlain: { attribute: false }, isMap: { attribute: false } }
-  /** True if the reader may give commands. */ isFree = false
-  /** False if the page shows the clock elsewhere. */ hasClock = true
-  /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
-  /** @type {unknown} */ #selection = null
-  /** What had the focus before the reader chose something. @type {Element | null} */ #opener = null
+  /** True if the reader may give commands. */
+  isFree = false
+  /** False if the page shows the clock elsewhere. */
+  hasClock = true
+
+  /**
+   * What the panel was drawn from. It changes less often than the picture.
+   * @type {unknown[]}
+   */
+  #drawn = []
+
+  /** @type {unknown} */
+  #selection = null
+
+  /**
+   * What had the focus before the reader chose something.
+   * @type {Element | null}
+   */
+  #opener = null
 
   constructor() {
     super()
-    /** @type {import('../../lab/types.js').Layer[]} */ this.layers = ['copies']
-    /** True in a lesson: the picture comes first, and the lesson's menu opens the panels. */ this.isPlain = false
-    /** True if the map takes the place of the picture. */ this.isMap = false
+    /** @type {import('../../lab/types.js').Layer[]} */
+    this.layers = ['copies']
+    /** True in a lesson: the picture comes first, and the lesson's menu opens the panels. */
+    this.isPlain = false
+    /** True if the map takes the place of the picture. */
+    this.isMap = false
   }
 
   /** @param {Map<string, unknown>} changed */
@@ -92,7 +109,11 @@ class Bench extends Part {
     if (selection) /** @type {HTMLElement | null} */ (this.querySelector('.bench-details h2'))?.focus()
   }
 
-  /** `marks` are fetched whenever a panel's data is. @param {Run} run @param {boolean} isOpen */
+  /**
+   * `marks` are fetched whenever a panel's data is.
+   * @param {Run} run
+   * @param {boolean} isOpen
+   */
   #isDrawn({ sight }, isOpen) {
     const before = this.#drawn
     this.#drawn = [sight.marks, this.session.other?.sight.marks, lang(), isOpen]
@@ -137,7 +158,10 @@ class Bench extends Part {
     </section>`
   }
 
-  /** Buttons for the records that do not fit into the lanes. @param {Run} run */
+  /**
+   * Buttons for the records that do not fit into the lanes.
+   * @param {Run} run
+   */
   #paging({ sight }) {
     const { cells, back } = this.session.focus
     const hasEarlier = sight.scene.partitions.some(({ first }) => first > 0)
@@ -156,7 +180,11 @@ class Bench extends Part {
       : ''
   }
 
-  /** @param {Run} run @param {string} panel @param {Run[]} shown */
+  /**
+   * @param {Run} run
+   * @param {string} panel
+   * @param {Run[]} shown
+   */
   #content({ sight }, panel, shown) {
     const { session } = this
     if (session.focus.selection) {

@@ -32,7 +32,11 @@ const speedName = (/** @type {number} */ speed) =>
 
 class Clock extends Part {
   #kind = 'any'
-  /** The scrubber's length and value while the reader holds it. @type {{ span: number, to: number } | null} */
+
+  /**
+   * The scrubber's length and value while the reader holds it.
+   * @type {{ span: number, to: number } | null}
+   */
   #held = null
 
   connectedCallback() {
@@ -127,7 +131,10 @@ class Clock extends Part {
     return session.play()
   }
 
-  /** An arrow key on the scrubber. While it is held, the address stays. @param {KeyboardEvent} event */
+  /**
+   * An arrow key on the scrubber. While it is held, the address stays.
+   * @param {KeyboardEvent} event
+   */
   #nudge(event) {
     const by = { ArrowLeft: -NUDGE_MS, ArrowRight: NUDGE_MS }[event.key]
     if (!by || event.altKey || event.metaKey) return

@@ -16,7 +16,10 @@ const [PACE_MIN, PACE_MAX] = [5, 60000]
 /** The time that a consumer added on the picture takes for a record, in ms: slow enough to be seen. */
 const WORK_MS = 300
 
-/** @param {Session} session @param {Command} command */
+/**
+ * @param {Session} session
+ * @param {Command} command
+ */
 export const commandButton = (session, command, label = commandWords(command)) =>
   html`<button
     type="button"
@@ -27,7 +30,13 @@ export const commandButton = (session, command, label = commandWords(command)) =
     ${label}
   </button>`
 
-/** A small button in a picture. @param {Session} session @param {Command} command @param {string} label @param {() => unknown} [act] */
+/**
+ * A small button in a picture.
+ * @param {Session} session
+ * @param {Command} command
+ * @param {string} label
+ * @param {() => unknown} [act]
+ */
 export const quickButton = (session, command, label, act) =>
   html`<button
     type="button"
@@ -39,25 +48,44 @@ export const quickButton = (session, command, label, act) =>
     ${label}
   </button>`
 
-/** Opens the form for any command, filled in with this one. @param {Session} session @param {Sight} sight @param {Command} command */
+/**
+ * Opens the form for any command, filled in with this one.
+ * @param {Session} session
+ * @param {Sight} sight
+ * @param {Command} command
+ */
 export function openCommand(session, { script }, command) {
   const submit = async (/** @type {Command} */ given) => ((await session.command(given)) ? null : session.error)
   askCommand({ command, others: script.commands, submit })
 }
 
-/** Opens the form for services, filled in with a client's command. @param {Session} session @param {Command} command */
+/**
+ * Opens the form for services, filled in with a client's command.
+ * @param {Session} session
+ * @param {Command} command
+ */
 const openService = (session, command, isNew = true) =>
   import('./service-form.js')
     .then(({ editClient }) => editClient(session, command, isNew))
     .catch((error) => session.fail(error))
 
-/** A button that opens the form for a command. @param {Session} session @param {Sight} sight @param {Command} command @param {string} label */
+/**
+ * A button that opens the form for a command.
+ * @param {Session} session
+ * @param {Sight} sight
+ * @param {Command} command
+ * @param {string} label
+ */
 export const formButton = (session, sight, command, label) =>
   quickButton(session, command, label, () =>
     command.client ? openService(session, command) : openCommand(session, sight, command),
   )
 
-/** What one more client needs to work as this one does. @param {Sight} sight @param {string} name */
+/**
+ * What one more client needs to work as this one does.
+ * @param {Sight} sight
+ * @param {string} name
+ */
 export function settingsOf({ script, clock }, name) {
   const own = ['at', 'client', 'crashAfter', 'crashOn', 'instances', 'replaces']
   return Object.fromEntries(
@@ -65,7 +93,12 @@ export function settingsOf({ script, clock }, name) {
   )
 }
 
-/** A name that no command has yet, also no later one. @param {Sight} sight @param {string} field @param {string} stem */
+/**
+ * A name that no command has yet, also no later one.
+ * @param {Sight} sight
+ * @param {string} field
+ * @param {string} stem
+ */
 export function freeName({ script }, field, stem) {
   const taken = new Set(
     script.commands.flatMap((command) => (field === 'client' ? instancesOf(command) : command[field])),
@@ -75,7 +108,11 @@ export function freeName({ script }, field, stem) {
   return `${stem}-${number}`
 }
 
-/** @param {Session} session @param {Sight} sight @returns {import('../picture/picture.js').Parts} */
+/**
+ * @param {Session} session
+ * @param {Sight} sight
+ * @returns {import('../picture/picture.js').Parts}
+ */
 export function pictureControls(session, sight) {
   const { partitions, clients, links } = sight.scene
   const topic = partitions[0]?.topic
@@ -115,7 +152,11 @@ export function pictureControls(session, sight) {
   }
 }
 
-/** @param {Session} session @param {import('../../lab/types.js').Broker} broker @param {import('../../lab/types.js').Scene} scene */
+/**
+ * @param {Session} session
+ * @param {import('../../lab/types.js').Broker} broker
+ * @param {import('../../lab/types.js').Scene} scene
+ */
 export function brokerControls(session, { id, state }, { links }) {
   const names = {
     running: ['crash', 'stop', 'freeze', 'holdReplication'],
@@ -131,7 +172,8 @@ export function brokerControls(session, { id, state }, { links }) {
 }
 
 /**
- * @param {Session} session @param {Pick<import('../../lab/types.js').Client, 'name' | 'state' | 'paceMs' | 'count'>} client
+ * @param {Session} session
+ * @param {Pick<import('../../lab/types.js').Client, 'name' | 'state' | 'paceMs' | 'count'>} client
  * @param {string[]} more the commands that only its kind of client takes
  */
 export function clientControls(session, { name: client, state, paceMs, count = null }, more) {

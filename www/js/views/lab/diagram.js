@@ -1,5 +1,5 @@
-// The space-time diagram: a lane for each client, broker and storage, and a row for each fact. Time runs downwards, and is
-// not to scale, because a frame takes a thousandth of the time between two records.
+// The space-time diagram: a lane for each client, broker and storage, and a row for each fact. Time runs downwards, and
+// is not to scale, because a frame takes a thousandth of the time between two records.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { t } from '../../i18n/index.js'
@@ -16,7 +16,10 @@ import { actorName, frameLabel, recordNames, seconds } from './words.js'
 
 const ABOUT = ['records', 'groups', 'cluster', 'routine']
 
-/** @param {import('../../lab/session.js').Session} session @param {import('../../lab/types.js').Sight} sight */
+/**
+ * @param {import('../../lab/session.js').Session} session
+ * @param {import('../../lab/types.js').Sight} sight
+ */
 export function diagram(session, { traffic = [], scene }) {
   const { about } = session.focus
   const toggle = (/** @type {string} */ name) =>
@@ -51,7 +54,9 @@ export function diagram(session, { traffic = [], scene }) {
 
 /**
  * Whoever writes, the brokers, and the consumers. Null is the storage of the broker before it.
- * @param {import('../../lab/types.js').Scene} scene @param {Fact[]} traffic @returns {(Node | null)[]}
+ * @param {import('../../lab/types.js').Scene} scene
+ * @param {Fact[]} traffic
+ * @returns {(Node | null)[]}
  */
 function lanesOf({ clients }, traffic) {
   const ends = traffic.flatMap(({ kind, node, to }) =>
@@ -66,7 +71,10 @@ function lanesOf({ clients }, traffic) {
   ]
 }
 
-/** @param {Fact} fact @param {(Node | null)[]} lanes */
+/**
+ * @param {Fact} fact
+ * @param {(Node | null)[]} lanes
+ */
 function drawn(fact, lanes) {
   const own = lanes.indexOf(fact.node)
   const arrow = (

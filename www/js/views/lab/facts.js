@@ -7,7 +7,10 @@ import { actorName, factWords, seconds } from './words.js'
 
 /** @typedef {import('../../lab/types.js').Fact} Fact */
 
-/** Who did what. @param {Fact} fact */
+/**
+ * Who did what.
+ * @param {Fact} fact
+ */
 export function sentence(fact) {
   const { text, tone = '' } = factWords(fact)
   const isOrder = ['command', 'refused'].includes(fact.kind)
@@ -15,7 +18,8 @@ export function sentence(fact) {
 }
 
 /**
- * @param {import('../../lab/session.js').Session} session @param {Fact[]} facts
+ * @param {import('../../lab/session.js').Session} session
+ * @param {Fact[]} facts
  * @param {(index: number) => string} [lead] words before each fact
  */
 export function factList(session, facts, lead) {

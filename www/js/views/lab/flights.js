@@ -14,12 +14,19 @@ const LOST_MS = 5
 const SLOW = 0.1
 
 /**
- * @param {import('../../lab/types.js').Sight} sight @param {number} speed 0 while the clock stands
- * @param {boolean} showsCopies @returns {{ scene: Scene, flights: Flying[] }}
+ * @param {import('../../lab/types.js').Sight} sight
+ * @param {number} speed 0 while the clock stands
+ * @param {boolean} showsCopies
+ * @returns {{ scene: Scene, flights: Flying[] }}
  */
 export function inMotion({ scene, flights: frames, clock }, speed, showsCopies) {
-  /** @type {Flying[]} */ const flights = []
-  /** The records whose chips have not arrived, as `node record`. @type {Set<string>} */ const awaited = new Set()
+  /** @type {Flying[]} */
+  const flights = []
+  /**
+   * The records whose chips have not arrived, as `node record`.
+   * @type {Set<string>}
+   */
+  const awaited = new Set()
   const isReplayed = speed >= SLOW
   for (const frame of speed === Infinity ? [] : frames) {
     const { node: from, to, at, arrives, api, answers, records, numbers, lane, error } = frame
@@ -38,7 +45,11 @@ export function inMotion({ scene, flights: frames, clock }, speed, showsCopies) 
   return { scene: without(scene, (node, record) => awaited.has(`${node} ${record}`)), flights }
 }
 
-/** @param {Scene} scene @param {(node: number | string, record?: number) => boolean} isAwaited @returns {Scene} */
+/**
+ * @param {Scene} scene
+ * @param {(node: number | string, record?: number) => boolean} isAwaited
+ * @returns {Scene}
+ */
 const without = (scene, isAwaited) => ({
   ...scene,
   partitions: scene.partitions.map((known) => ({

@@ -13,9 +13,15 @@ import { errorNote, figureName } from './words.js'
  */
 
 const SIGNS = ['==', '!=', '>', '>=', '<', '<=']
-/** What an empty field means, where the engine has no default to report. @type {Record<string, string>} */
+/**
+ * What an empty field means, where the engine has no default to report.
+ * @type {Record<string, string>}
+ */
 const IF_EMPTY = { count: '∞', failsForMs: '∞', replicas: '3', singleActiveConsumer: 'false' }
-/** The fields that a command has in a lesson, before and after its own. @type {Record<string, Field[]>} */
+/**
+ * The fields that a command has in a lesson, before and after its own.
+ * @type {Record<string, Field[]>}
+ */
 const IN_LESSON = {
   before: [{ name: 'at', kind: 'number', default: 0 }],
   after: [
@@ -23,15 +29,21 @@ const IN_LESSON = {
     { name: 'mayFail', kind: [true, false], default: false },
   ],
 }
-/** A command's sentence with blanks is its name in the list. @param {string} kind */
+/**
+ * A command's sentence with blanks is its name in the list.
+ * @param {string} kind
+ */
 const blanks = (kind) => Object.fromEntries(fieldsOf(kind).map(({ name }) => [name, '…']))
 
 /**
  * A dialog that closes when `submit` finds nothing wrong.
- * @param {() => string} title @param {(update: () => void) => unknown} fields @param {() => Promise<Error | null>} submit
+ * @param {() => string} title
+ * @param {(update: () => void) => unknown} fields
+ * @param {() => Promise<Error | null>} submit
  */
 export function formDialog(title, fields, submit) {
-  /** @type {Error | null} */ let error = null
+  /** @type {Error | null} */
+  let error = null
   const submitted = async (/** @type {Event} */ event) => {
     event.preventDefault()
     error = await submit()
@@ -50,8 +62,8 @@ export function formDialog(title, fields, submit) {
 }
 
 /**
- * @param {{ command: Command, others: Command[], inLesson?: boolean, submit: (command: Command) => Promise<Error | null> }} what
- *   others: their names are offered; inLesson: the command has a time, and may differ by run
+ * @param {{ command: Command, others: Command[], inLesson?: boolean, submit: (command: Command) => Promise<Error |
+ *   null> }} what others: their names are offered; inLesson: the command has a time, and may differ by run
  */
 export function askCommand({ command, others, inLesson = false, submit }) {
   const texts = Object.fromEntries(Object.entries(command).map(([name, value]) => [name, typed(value)]))
@@ -132,7 +144,11 @@ export function askCommand({ command, others, inLesson = false, submit }) {
   )
 }
 
-/** The fields of a check such as `lost:shop > 0 and lag == 0`. @param {string} check @param {(check: string) => void} changed */
+/**
+ * The fields of a check such as `lost:shop > 0 and lag == 0`.
+ * @param {string} check
+ * @param {(check: string) => void} changed
+ */
 export function checkFields(check, changed) {
   const rows = check
     .split(' and ')

@@ -13,14 +13,19 @@ import { ruleOf, seconds } from './words.js'
  * @typedef {import('../../lab/session.js').Session} Session
  * @typedef {import('../../lab/types.js').Sight} Sight
  * @typedef {import('../../lab/types.js').Explanation} Explanation
- * @typedef {{ title: unknown, body: unknown }} Details
+ * @typedef {object} Details
+ * @property {unknown} title
+ * @property {unknown} body
  */
 
 const BYTES_MAX = 2048
 
 /**
- * @param {Session} session @param {Sight} sight @param {import('../../lab/types.js').Selection} selection
- * @param {boolean} isFree true if the reader may give commands @returns {Details}
+ * @param {Session} session
+ * @param {Sight} sight
+ * @param {import('../../lab/types.js').Selection} selection
+ * @param {boolean} isFree true if the reader may give commands
+ * @returns {Details}
  */
 export function details(session, { explanation, scene }, selection, isFree) {
   const absent = { title: t('lab.absent'), body: '' }
@@ -57,7 +62,10 @@ export function details(session, { explanation, scene }, selection, isFree) {
   }
 }
 
-/** @param {Session} session @param {Explanation} explanation */
+/**
+ * @param {Session} session
+ * @param {Explanation} explanation
+ */
 function ofFact(session, { fact, causes, effects, frame, steps }) {
   const traces = fact.records
     .slice(0, 6)
@@ -107,7 +115,10 @@ function ofFact(session, { fact, causes, effects, frame, steps }) {
   return { title: sentence(fact), body }
 }
 
-/** @param {Session} session @param {NonNullable<Explanation['frame']>} frame */
+/**
+ * @param {Session} session
+ * @param {NonNullable<Explanation['frame']>} frame
+ */
 function ofFrame(session, { fields, bytes, request, response, awaited }) {
   const lines = bytes.slice(0, BYTES_MAX * 2).match(/.{1,32}/g) ?? []
   const hex = lines.map(
@@ -135,7 +146,10 @@ function ofFrame(session, { fields, bytes, request, response, awaited }) {
     </details>`
 }
 
-/** @param {Session} session @param {import('../../lab/types.js').Partition} known */
+/**
+ * @param {Session} session
+ * @param {import('../../lab/types.js').Partition} known
+ */
 function ofPartition(session, known) {
   const { topic, partition, leader, leaderEpoch, isr, elr, highWatermark, committed } = known
   const row = (/** @type {unknown} */ name, /** @type {unknown} */ value, /** @type {unknown} */ of) => {

@@ -25,7 +25,12 @@ const isSource = option('source') === 'lab'
 class Lab extends Part {
   static properties = { param: {}, query: { attribute: false } }
   session = session
-  /** The details of the link that was opened last. @type {import('../../lab/types.js').Layer[]} */ #linked = []
+
+  /**
+   * The details of the link that was opened last.
+   * @type {import('../../lab/types.js').Layer[]}
+   */
+  #linked = []
 
   constructor() {
     super()
@@ -149,7 +154,10 @@ class Lab extends Part {
     </div>`
   }
 
-  /** @param {Sight} sight @param {unknown} again */
+  /**
+   * @param {Sight} sight
+   * @param {unknown} again
+   */
   #files(sight, again) {
     const take = (/** @type {File} */ file) =>
       textOf(file).then(

@@ -14,7 +14,10 @@ import { figureName } from './words.js'
 const ALWAYS = ['sent', 'acked', 'inLog', 'reachedLog', 'offsetsInLog', 'lost', 'delivered', 'deliveredAgain', 'lag']
 /** The same in a run with queues. */
 const ALWAYS_OF_QUEUES = ['published', 'vanished', 'queued', 'finished']
-/** Worst first, each with the rows that count it. @type {[string, 'producers' | 'groups'][]} */
+/**
+ * Worst first, each with the rows that count it.
+ * @type {[string, 'producers' | 'groups'][]}
+ */
 const HARMS = [
   ['lost', 'producers'],
   ['missing', 'producers'],
@@ -24,10 +27,16 @@ const HARMS = [
   ['failed', 'producers'],
 ]
 
-/** @param {Row} row @param {string} figure */
+/**
+ * @param {Row} row
+ * @param {string} figure
+ */
 const countOf = ({ figures }, figure) => figures.find(([name, { value }]) => name === figure && value)?.[1]
 
-/** @param {Ledger} ledger @param {unknown} [verdict] of a ledger that does not know enough for the usual one */
+/**
+ * @param {Ledger} ledger
+ * @param {unknown} [verdict] of a ledger that does not know enough for the usual one
+ */
 export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
   const rows = (/** @type {'producers' | 'topics' | 'groups'} */ part, shown = ledger[part]) =>
     shown.map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
@@ -39,7 +48,10 @@ export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
   return html`<div class="ledger">${verdict} ${rows('producers')} ${rows('topics', topics)} ${rows('groups')}</div>`
 }
 
-/** The worst thing that has happened, and to whose records. @param {Ledger} ledger */
+/**
+ * The worst thing that has happened, and to whose records.
+ * @param {Ledger} ledger
+ */
 function ledgerVerdict(ledger) {
   for (const [figure, part] of HARMS) {
     const sentences = ledger[part].flatMap((row) => {
@@ -57,7 +69,10 @@ function ledgerVerdict(ledger) {
     : html`<p class="ledger-verdict">${t('lab.ledger.noAcks')}</p>`
 }
 
-/** @param {string} title @param {Row} row */
+/**
+ * @param {string} title
+ * @param {Row} row
+ */
 export function rowView(title, { name, figures, order = [] }) {
   const placed = figures.filter(([, { offsets }]) => offsets)
   return html`<div class="ledger-row" data-row=${name}>

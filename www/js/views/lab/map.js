@@ -12,17 +12,27 @@ import { Survey } from './survey.js'
 useStyles('../map/map.css', import.meta.url)
 await Promise.all([addTexts('map'), addTexts('lab-setup'), stylesReady()])
 
-/** @typedef {import('../map/types.js').Node} Node @typedef {import('../../lab/types.js').Selection} Selection */
+/**
+ * @typedef {import('../map/types.js').Node} Node
+ * @typedef {import('../../lab/types.js').Selection} Selection
+ */
 
 class LabMap extends Part {
   static properties = { run: { attribute: false }, room: { state: true } }
   #layouts = new Layouts()
-  /** The ledger of the last drawing. @type {unknown} */ #ledger
+
+  /**
+   * The ledger of the last drawing.
+   * @type {unknown}
+   */
+  #ledger
 
   constructor() {
     super()
-    /** @type {import('../../lab/session.js').Run | null} */ this.run = null
-    /** The width, in rem. */ this.room = 80
+    /** @type {import('../../lab/session.js').Run | null} */
+    this.run = null
+    /** The width, in rem. */
+    this.room = 80
   }
 
   connectedCallback() {
@@ -99,7 +109,10 @@ class LabMap extends Part {
 }
 customElements.define('tabmq-lab-map', LabMap)
 
-/** The map has no brokers, so it says when they hold messages up; otherwise ''. @param {import('../../lab/types.js').Scene} scene */
+/**
+ * The map has no brokers, so it says when they hold messages up; otherwise ''.
+ * @param {import('../../lab/types.js').Scene} scene
+ */
 function outage({ brokers, queues }) {
   if (queues?.state === 'killed' || queues?.state === 'frozen') return t(`labSetup.map.${queues.state}`)
   const down = brokers.filter(({ state }) => !['running', 'removed'].includes(state)).map(({ id }) => id)

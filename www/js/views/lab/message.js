@@ -17,7 +17,11 @@ import { factWords, seconds } from './words.js'
 /** The engine lists no more facts than this (lab/src/calls.rs). */
 const LISTED_MAX = 400
 
-/** Stops the clock, so that the history stays true. @param {Session} session @param {Ref} ref */
+/**
+ * Stops the clock, so that the history stays true.
+ * @param {Session} session
+ * @param {Ref} ref
+ */
 export async function showMessage(session, ref) {
   await session.pause()
   try {
@@ -35,7 +39,10 @@ export async function showMessage(session, ref) {
   }
 }
 
-/** @param {Session} session @param {Fact} fact */
+/**
+ * @param {Session} session
+ * @param {Fact} fact
+ */
 function stepOf(session, fact) {
   const { run } = session
   const explain = (/** @type {Event} */ { target }) => {
@@ -54,7 +61,11 @@ function stepOf(session, fact) {
   }
 }
 
-/** @param {Session} session @param {number} id @returns {Promise<(Omit<ReadyMade, 'steps'> & { facts: Fact[] }) | null>} */
+/**
+ * @param {Session} session
+ * @param {number} id
+ * @returns {Promise<(Omit<ReadyMade, 'steps'> & { facts: Fact[] }) | null>}
+ */
 async function ofLog(session, id) {
   /** @type {import('../../lab/types.js').Trace} */
   const { record, facts } = await session.ask({ trace: { record: id } })
@@ -75,7 +86,11 @@ async function ofLog(session, id) {
   }
 }
 
-/** @param {Session} session @param {Ref} ref @returns {ReturnType<typeof ofLog>} */
+/**
+ * @param {Session} session
+ * @param {Ref} ref
+ * @returns {ReturnType<typeof ofLog>}
+ */
 async function ofQueues(session, { id, queue, text }) {
   const { scene, script } = /** @type {import('../../lab/session.js').Run} */ (session.run).sight
   // After a restart, the server may not have the body in memory.

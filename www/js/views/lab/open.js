@@ -13,7 +13,10 @@ await Promise.all([addTexts('lab-setup'), addTexts('queues-lab')])
 
 const NOTES_MAX = 20
 
-/** Resolves with true once Free play is shown. @param {import('../../setups/scenario.js').Scenario} scenario */
+/**
+ * Resolves with true once Free play is shown.
+ * @param {import('../../setups/scenario.js').Scenario} scenario
+ */
 export async function openInLab(scenario) {
   /** @type {import('lit').TemplateResult | undefined} */
   let body
@@ -52,7 +55,10 @@ export async function openInLab(scenario) {
   return Boolean(address)
 }
 
-/** Plays all commands, since only the engine judges configs and selectors. Returns the script in its lowest version. @param {import('../../lab/types.js').Script} given */
+/**
+ * Plays all commands, since only the engine judges configs and selectors. Returns the script in its lowest version.
+ * @param {import('../../lab/types.js').Script} given
+ */
 async function tried(given) {
   if (!given.commands.length) throw new Error(t('labSetup.empty'))
   const engine = session.workingEngine()

@@ -7,7 +7,10 @@ useStyles('./lab.css', import.meta.url)
 provideQueuePart(() => import('./queues/index.js'))
 
 export class Part extends View {
-  /** Set before the element is on the page. @type {import('../../lab/session.js').Session} */
+  /**
+   * Set before the element is on the page.
+   * @type {import('../../lab/session.js').Session}
+   */
   session
 
   connectedCallback() {

@@ -5,13 +5,19 @@ import { commandWords, seconds } from './words.js'
 
 const ROWS_MAX = 200
 
-/** The second half of a double click would hit the next command. @param {() => unknown} act */
+/**
+ * The second half of a double click would hit the next command.
+ * @param {() => unknown} act
+ */
 const once =
   (act) =>
   (/** @type {MouseEvent} */ { detail }) =>
     detail < 2 && act()
 
-/** @param {import('../../lab/session.js').Session} session @param {import('../../lab/types.js').Sight} sight */
+/**
+ * @param {import('../../lab/session.js').Session} session
+ * @param {import('../../lab/types.js').Sight} sight
+ */
 export function scriptView(session, { script, clock }) {
   const row = (/** @type {[number, import('../../lab/types.js').Command]} */ [index, command]) =>
     html`<li class=${(command.at ?? 0) > clock.now ? 'later' : ''} data-command=${command.do}>

@@ -9,7 +9,11 @@ await addTexts('lab-setup')
 
 const FIELDS = 'name instances inputs outputs workMs failureRate retries delayMs deadLetters rate count'.split(' ')
 
-/** @param {import('../../lab/session.js').Session} session @param {import('../../lab/types.js').Command} command @param {boolean} isNew */
+/**
+ * @param {import('../../lab/session.js').Session} session
+ * @param {import('../../lab/types.js').Command} command
+ * @param {boolean} isNew
+ */
 export function editClient(session, { at: _, ...command }, isNew) {
   const broker = CLIENTS.kafka.includes(command.do)
     ? 'kafka'

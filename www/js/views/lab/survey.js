@@ -1,5 +1,5 @@
-// A run as the graph of a map. It follows from one sight alone, so a time looks the same however the clock has got there.
-// For that reason, the cards have totals instead of rates.
+// A run as the graph of a map. It follows from one sight alone, so a time looks the same however the clock has got
+// there. For that reason, the cards have totals instead of rates.
 import { number, t } from '../../i18n/index.js'
 import { commandOf, instancesOf } from '../../lab/commands.js'
 import { Rates } from '../../queues/traffic-rates.js'
@@ -15,7 +15,8 @@ import { Graph, isDown, sum } from '../map/graph.js'
  * @typedef {import('../../services/types.js').State} State
  * @typedef {import('../map/types.js').Node} Node
  * @typedef {import('../map/types.js').Edge} Edge
- * @typedef {{ name: string, selection: Selection }} Part an instance of a service, a partition of a topic, or a place itself
+ * @typedef {{ name: string, selection: Selection }} Part an instance of a service, a partition of a topic, or a place
+ *   itself
  * @typedef {Part & { state: string, paceMs: number, done: number }} Instance
  */
 
@@ -24,23 +25,51 @@ const SUBSCRIPTION = 'subscription://'
 const MOVES_MS = 1500
 /** Running readers are behind from so many messages on, if those take them so many ms. */
 const [BEHIND_MIN, BEHIND_MS] = [8, 1000]
-/** A service has the first of these states that one of its instances has. @type {State[]} */
+/**
+ * A service has the first of these states that one of its instances has.
+ * @type {State[]}
+ */
 const STATES = ['running', 'starting', 'stopping', 'failed', 'crashed', 'stopped']
 /** The ledger's figures for lost messages that it can't tie to a card. */
 const LOST = { topics: ['lost', 'missing', 'failed'], publishers: ['unrouted', 'vanished'] }
 
-/** @param {LedgerRow[] | undefined} rows @param {string} figure @param {string} [name] of one row */
+/**
+ * @param {LedgerRow[] | undefined} rows
+ * @param {string} figure
+ * @param {string} [name] of one row
+ */
 const figureOf = (rows = [], figure, name) =>
   sum(rows.flatMap((row) => (name && row.name !== name ? [] : (new Map(row.figures).get(figure)?.value ?? []))))
 
 export class Survey {
   graph = new Graph()
-  /** What the reader can select, by card. @type {Map<Node, Part[]>} */ parts = new Map()
-  /** The losses that no card shows, by the ledger's names. @type {Map<string, number>} */ lost = new Map()
-  /** The card of each client. @type {Map<string, Node>} */ #cards = new Map()
-  /** The clients that share a backlog, by group or queue. @type {Map<string, { edge: Edge, by: Instance }[]>} */
+
+  /**
+   * What the reader can select, by card.
+   * @type {Map<Node, Part[]>}
+   */
+  parts = new Map()
+
+  /**
+   * The losses that no card shows, by the ledger's names.
+   * @type {Map<string, number>}
+   */
+  lost = new Map()
+
+  /**
+   * The card of each client.
+   * @type {Map<string, Node>}
+   */
+  #cards = new Map()
+
+  /**
+   * The clients that share a backlog, by group or queue.
+   * @type {Map<string, { edge: Edge, by: Instance }[]>}
+   */
   #readers = new Map()
-  /** @type {Command[]} */ #given
+
+  /** @type {Command[]} */
+  #given
   #sight
 
   /** @param {Sight} sight with its ledger */
@@ -59,19 +88,27 @@ export class Survey {
     this.graph.fold()
   }
 
-  /** @param {string} figure @param {number} count */
+  /**
+   * @param {string} figure
+   * @param {number} count
+   */
   #lose(figure, count) {
     if (count) this.lost.set(figure, (this.lost.get(figure) ?? 0) + count)
   }
 
-  /** @param {Node} node @param {Part} part */
+  /**
+   * @param {Node} node
+   * @param {Part} part
+   */
   #addPart(node, part) {
     this.parts.set(node, [...(this.parts.get(node) ?? []), part])
   }
 
   /**
    * Puts clients on the cards of their services. Returns those that a later command has not scaled away.
-   * @template {Instance} T @param {T[]} clients @param {'sent' | 'processed'} figure
+   * @template {Instance} T
+   * @param {T[]} clients
+   * @param {'sent' | 'processed'} figure
    */
   #addServices(clients, figure) {
     const { script, clock } = this.#sight
@@ -95,12 +132,20 @@ export class Survey {
     return present
   }
 
-  /** @param {string} shared @param {Edge} edge @param {Instance} by */
+  /**
+   * @param {string} shared
+   * @param {Edge} edge
+   * @param {Instance} by
+   */
   #addReader(shared, edge, by) {
     this.#readers.set(shared, [...(this.#readers.get(shared) ?? []), { edge, by }])
   }
 
-  /** @param {Node} node @param {Command} command @param {(target: string) => [Node, string?]} placeOf */
+  /**
+   * @param {Node} node
+   * @param {Command} command
+   * @param {(target: string) => [Node, string?]} placeOf
+   */
   #addOutputs(node, { output, outputs = [], deadLetters, retryQueue }, placeOf) {
     if (retryQueue) this.graph.edge(node, placeOf(`/queue/${retryQueue}`)[0]).side = 'retry'
     if (deadLetters) this.graph.edge(node, ...placeOf(deadLetters)).side = 'dead'
@@ -135,7 +180,9 @@ export class Survey {
 
   /**
    * The engine counts a group's lag in all of its topics together. Offsets divide it, but also count what is no record.
-   * @param {string} group @param {string} topic @returns {import('../map/types.js').Backlog}
+   * @param {string} group
+   * @param {string} topic
+   * @returns {import('../map/types.js').Backlog}
    */
   #lagOf(group, topic) {
     const { partitions, lags } = this.#sight.scene
@@ -182,7 +229,11 @@ export class Survey {
     }
   }
 
-  /** Beside clients of AMQP, a topic of JMS is a key of an exchange. @param {string} target @returns {[Node, string?]} */
+  /**
+   * Beside clients of AMQP, a topic of JMS is a key of an exchange.
+   * @param {string} target
+   * @returns {[Node, string?]}
+   */
   #destinationOf = (target) => {
     const { scene } = this.#sight
     const { kind, name } = placeIn(target)
@@ -264,11 +315,16 @@ export class Survey {
     }
   }
 
-  /** Lets the lines move that the last frames and events have passed. Those are too few for a rate that could be shown. */
+  /**
+   * Lets the lines move that the last frames and events have passed. Those are too few for a rate that could be shown.
+   */
   #addMotion() {
     const { clock, scene, flights } = this.#sight
     const isRecent = (/** @type {{ at: number }} */ { at }) => at > clock.now - MOVES_MS
-    /** @param {Node | undefined} from @param {Node | undefined} to */
+    /**
+     * @param {Node | undefined} from
+     * @param {Node | undefined} to
+     */
     const pass = (from, to) => {
       const edge = from?.outs.find((one) => one.to === to)
       if (edge) edge.rate = 1
@@ -276,7 +332,8 @@ export class Survey {
     const { nodes } = this.graph
     const cardOf = (/** @type {unknown} */ name) => (typeof name === 'string' ? this.#cards.get(name) : undefined)
 
-    /** @type {Map<number | undefined, Node | undefined>} */ const topics = new Map()
+    /** @type {Map<number | undefined, Node | undefined>} */
+    const topics = new Map()
     for (const { topic, replicas } of scene.partitions)
       for (const { record } of replicas.flatMap(({ cells }) => cells)) topics.set(record, nodes.get(`topic:${topic}`))
     for (const { kind, api, answers, node, to, records } of flights.filter(isRecent))
@@ -306,7 +363,11 @@ export class Survey {
   }
 }
 
-/** A queue's row also counts what a publisher of the same name has lost elsewhere. @param {string} queue @param {Sight['ledger']} ledger */
+/**
+ * A queue's row also counts what a publisher of the same name has lost elsewhere.
+ * @param {string} queue
+ * @param {Sight['ledger']} ledger
+ */
 function discardedAt(queue, ledger) {
   const { queues, publishers = [] } = ledger ?? {}
   const row = figureOf(queues, 'discarded', queue)

@@ -9,7 +9,10 @@ import { nodeName, partitionName } from '../picture/names.js'
 
 /** @typedef {import('../../lab/types.js').Fact} Fact */
 
-/** 2.304 s @param {number} ms */
+/**
+ * 2.304 s
+ * @param {number} ms
+ */
 export const seconds = (ms) => t('lab.seconds', { time: (ms / 1000).toFixed(3) })
 
 /** The engine's name of the queue server (lab/src/queues/ledger.rs). */
@@ -18,7 +21,10 @@ const QUEUE_SERVER = 'queue server'
 /** @param {import('../../lab/types.js').Node} node */
 export const actorName = (node) => (node === QUEUE_SERVER ? t('queues.server') : nodeName(node))
 
-/** #4, #5 @param {number[]} numbers */
+/**
+ * #4, #5
+ * @param {number[]} numbers
+ */
 export function recordNames(numbers) {
   if (numbers.length > 3) return `#${numbers[0]} … #${numbers.at(-1)}`
   return numbers.map((number) => `#${number}`).join(', ')
@@ -27,17 +33,26 @@ export function recordNames(numbers) {
 /** @param {{ state: string, outputs?: { name: string }[] }} client */
 export const outputWords = ({ outputs = [] }) => outputs.map(({ name }) => `→\u00a0${name}`).join(' ')
 
-/** The name of `lag:billing`. @param {string} figure */
+/**
+ * The name of `lag:billing`.
+ * @param {string} figure
+ */
 export function figureName(figure) {
   const [name, subject] = figure.split(':')
   return t(`lab.figure.${name}`) + (subject ? ` (${subject})` : '')
 }
 
-/** Why no run is shown yet. @param {import('../../lab/session.js').Session} session */
+/**
+ * Why no run is shown yet.
+ * @param {import('../../lab/session.js').Session} session
+ */
 export const loadingNote = ({ engine }) =>
   html`<p class="note" role="status" data-loading>${t(engine.isBuilding ? 'lab.building' : 'lab.loading')}</p>`
 
-/** Why something was not done. @param {Error | null} error */
+/**
+ * Why something was not done.
+ * @param {Error | null} error
+ */
 export function errorNote(error) {
   if (!error) return ''
   const text =
@@ -47,7 +62,10 @@ export function errorNote(error) {
   return html`<p class="lab-error" role="alert">${text}</p>`
 }
 
-/** A sentence with the required fields, and the optional ones behind it. @param {import('../../lab/types.js').Command} command */
+/**
+ * A sentence with the required fields, and the optional ones behind it.
+ * @param {import('../../lab/types.js').Command} command
+ */
 export function commandWords(command) {
   const values = Object.fromEntries(Object.entries(command).map(([name, value]) => [name, typed(value)]))
   const optional = fieldsOf(command.do).flatMap(({ name, isRequired }) => (isRequired ? [] : name))
@@ -60,13 +78,19 @@ export function commandWords(command) {
   )
 }
 
-/** What is written on a frame's arrow. @param {Fact} frame */
+/**
+ * What is written on a frame's arrow.
+ * @param {Fact} frame
+ */
 export function frameLabel({ api, answers, numbers, error }) {
   const isAck = api === 'Produce' && answers !== null && !error
   return [api, isAck && t('lab.frame.ack'), recordNames(numbers), error].filter(Boolean).join(' ')
 }
 
-/** Which text explains a broken invariant. A reader can break some on purpose. @param {Fact} violation */
+/**
+ * Which text explains a broken invariant. A reader can break some on purpose.
+ * @param {Fact} violation
+ */
 export function ruleOf({ invariant }) {
   if (invariant === 'group_offsets_monotonic') return 'rewind'
   return ['leader_completeness', 'replicas_agree', 'high_watermark_monotonic', 'isr_members'].includes(invariant)
@@ -74,7 +98,11 @@ export function ruleOf({ invariant }) {
     : 'other'
 }
 
-/** What a fact's node did. @param {Fact} fact @returns {{ text: string, tone?: string }} */
+/**
+ * What a fact's node did.
+ * @param {Fact} fact
+ * @returns {{ text: string, tone?: string }}
+ */
 export function factWords(fact) {
   const { kind, place } = fact
   const params = { records: recordNames(fact.numbers), place: place && partitionName(place), offset: place?.offset }
@@ -163,7 +191,10 @@ function eventWords(event) {
   return { text: `${event.type} ${event.role ?? ''}` }
 }
 
-/** Names members by their clients, and not by their long ids. @param {import('../../../sdk/index.js').ClusterEventFacts['groupState']} event */
+/**
+ * Names members by their clients, and not by their long ids.
+ * @param {import('../../../sdk/index.js').ClusterEventFacts['groupState']} event
+ */
 function groupWords({ group, state, members }) {
   const params = {
     group,

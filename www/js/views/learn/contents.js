@@ -18,7 +18,10 @@ import { BROKERS, BROKER_NAMES, pathOf } from '../../shell/broker.js'
 /** Of these statements an older book says something else: `learn.<statement>.now`. */
 const CHANGED = ['again', 'keyless', 'acks', 'quorum']
 
-/** An app's cluster has no presets. @param {Found} found */
+/**
+ * An app's cluster has no presets.
+ * @param {Found} found
+ */
 const isAvailable = ({ kind }) => kind !== 'preset' || !app.source || app.isPlayground
 
 /**
@@ -55,17 +58,31 @@ function summaryOf({ found, unknown, isPartial }) {
 
 class Contents extends View {
   static properties = { statement: {} }
-  /** By id. @type {Record<string, Listed> | null} */
+
+  /**
+   * By id.
+   * @type {Record<string, Listed> | null}
+   */
   #lessons = null
-  /** The chapters whose texts have arrived. @type {[string, Record<string, string[]>][]} */ #chapters = []
-  /** The statement that was scrolled to. */ #shown = ''
+
+  /**
+   * The chapters whose texts have arrived.
+   * @type {[string, Record<string, string[]>][]}
+   */
+  #chapters = []
+
+  /** The statement that was scrolled to. */
+  #shown = ''
   #query = ''
+
   /**
    * Loaded for the first search.
    * @type {((question: string) => Answer) | null}
    */
   #search = null
+
   #isLoadingSearch = false
+
   /**
    * Why the search or the texts did not load.
    * @type {unknown}
@@ -205,7 +222,11 @@ class Contents extends View {
     </section>`
   }
 
-  /** Folded, unless the address names a statement in it or the reader has begun it. @param {string} name @param {Record<string, string[]>} statements */
+  /**
+   * Folded, unless the address names a statement in it or the reader has begun it.
+   * @param {string} name
+   * @param {Record<string, string[]>} statements
+   */
   #chapter(name, statements) {
     const all = Object.values(statements).flat()
     const [main] = this.#brokers(all[0])
@@ -242,7 +263,11 @@ class Contents extends View {
     return this.#lessons ? brokersOf(this.#lessons[id]) : []
   }
 
-  /** @param {string} id @param {boolean} isShort @param {boolean} namesBrokers */
+  /**
+   * @param {string} id
+   * @param {boolean} isShort
+   * @param {boolean} namesBrokers
+   */
   #link(id, isShort, namesBrokers) {
     const done = isDone(id) ? html`<span class="hidden">${t('learn.done')}</span>` : ''
     const brokers = namesBrokers ? html`<small>${this.#brokers(id).join(', ')}</small>` : ''

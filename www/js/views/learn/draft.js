@@ -15,13 +15,19 @@ import { addTo, removeFrom } from './lists.js'
  * @typedef {import('../../lab/lesson-types.js').Lesson} Lesson
  * @typedef {import('../../lab/lesson-types.js').Layer} Layer
  * @typedef {import('../../kit/field.js').Entered} Entered
- * @typedef {{ label?: Lesson['title'], text?: Lesson['title'] }} Item
+ * @typedef {object} Item
+ * @property {Lesson['title']} [label]
+ * @property {Lesson['title']} [text]
  */
 
 const PANELS = [undefined, 'story', 'messages', 'ledger']
 
 export class Fields {
-  /** @param {Lesson} draft @param {() => void} edited @param {string} wrong the place of the last mistake */
+  /**
+   * @param {Lesson} draft
+   * @param {() => void} edited
+   * @param {string} wrong the place of the last mistake
+   */
   constructor(draft, edited, wrong) {
     this.draft = draft
     this.edited = edited
@@ -77,21 +83,30 @@ export class Fields {
       )}`
   }
 
-  /** @param {any} owner @param {string} name @param {unknown} value undefined leaves the field out */
+  /**
+   * @param {any} owner
+   * @param {string} name
+   * @param {unknown} value undefined leaves the field out
+   */
   #set(owner, name, value) {
     owner[name] = value
     this.edited()
   }
 
-  /** @param {import('./lists.js').List} name @param {(item: any) => unknown} fields */
+  /**
+   * @param {import('./lists.js').List} name
+   * @param {(item: any) => unknown} fields
+   */
   #list(name, fields) {
-    /** @type {Item[]} */ const items = this.draft[name] ?? []
+    /** @type {Item[]} */
+    const items = this.draft[name] ?? []
     const change = (/** @type {typeof removeFrom} */ how, index = 0) => {
       how(this.draft, name, index)
       this.edited()
     }
     const remove = (/** @type {number} */ index) => {
-      /** @type {HTMLElement | null} */ const add = document.querySelector(`[data-add=${name}]`)
+      /** @type {HTMLElement | null} */
+      const add = document.querySelector(`[data-add=${name}]`)
       add?.focus({ preventScroll: true })
       change(removeFrom, index)
     }
@@ -122,7 +137,11 @@ export class Fields {
     </section>`
   }
 
-  /** The text in the reader's language. @param {any} owner @param {string} name */
+  /**
+   * The text in the reader's language.
+   * @param {any} owner
+   * @param {string} name
+   */
   #text(owner, name, rows = 1) {
     const entered = (/** @type {Entered} */ { target: { value } }) => {
       const text = { ...owner[name], [lang()]: value }
@@ -139,7 +158,11 @@ export class Fields {
     </label>`
   }
 
-  /** @param {any} owner @param {string} name @param {string} kind */
+  /**
+   * @param {any} owner
+   * @param {string} name
+   * @param {string} kind
+   */
   #value(owner, name, kind) {
     const entered = (/** @type {Entered} */ { target: { value } }) =>
       this.#set(owner, name, value.trim() ? valueOf(kind, value.trim()) : undefined)
@@ -148,7 +171,12 @@ export class Fields {
     /></label>`
   }
 
-  /** @param {any} owner @param {string} name @param {string[]} labels @param {unknown[]} values */
+  /**
+   * @param {any} owner
+   * @param {string} name
+   * @param {string[]} labels
+   * @param {unknown[]} values
+   */
   #choice(owner, name, labels, values = [...labels.keys()]) {
     const chosen = values.indexOf(owner[name] ?? values[0])
     return html`<label
@@ -162,7 +190,10 @@ export class Fields {
     >`
   }
 
-  /** @param {{ layers?: Layer[] }} owner @param {Layer[]} shown those that need no switch */
+  /**
+   * @param {{ layers?: Layer[] }} owner
+   * @param {Layer[]} shown those that need no switch
+   */
   #layers(owner, shown = []) {
     const offered = LAYERS.filter((layer) => !shown.includes(layer))
     const changed = (/** @type {Layer[]} */ layers) => this.#set(owner, 'layers', layers.length ? layers : undefined)
@@ -174,7 +205,10 @@ export class Fields {
     return checkFields(owner.check, (check) => this.#set(owner, 'check', check))
   }
 
-  /** A step's commands, each with its place on the step's time line. @param {Lesson['steps'][0]} step */
+  /**
+   * A step's commands, each with its place on the step's time line.
+   * @param {Lesson['steps'][0]} step
+   */
   #commands(step) {
     const commands = step.commands ?? []
     const edit = (/** @type {number} */ index) =>

@@ -1,5 +1,5 @@
-// The editor of lessons. The draft is the lesson's file, and is kept in this browser. `?from=<id>` begins with a lesson of
-// the course, `?lesson=<packed>` with one from a link.
+// The editor of lessons. The draft is the lesson's file, and is kept in this browser. `?from=<id>` begins with a lesson
+// of the course, `?lesson=<packed>` with one from a link.
 import { html } from 'lit'
 import { lang, t } from '../../i18n/index.js'
 import { confirm } from '../../kit/dialog.js'
@@ -23,9 +23,12 @@ const EXAMPLE = 'decoupling'
 
 class Editor extends Part {
   static properties = { query: { attribute: false } }
-  /** @type {import('../../lab/lesson-types.js').Lesson | null} */ #draft = null
-  /** @type {Error | null} */ #error = null
-  /** The place of the draft's mistake. */ #wrong = ''
+  /** @type {import('../../lab/lesson-types.js').Lesson | null} */
+  #draft = null
+  /** @type {Error | null} */
+  #error = null
+  /** The place of the draft's mistake. */
+  #wrong = ''
   #isBusy = false
 
   constructor() {
@@ -85,12 +88,18 @@ class Editor extends Part {
       await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)), !link && !from)
   }
 
-  /** Loads what the fields of a lesson need. @param {string} text */
+  /**
+   * Loads what the fields of a lesson need.
+   * @param {string} text
+   */
   #loadFor(text) {
     return Promise.all([this.session.workingEngine().loadRules(), loadQueuePartFor(text)])
   }
 
-  /** Makes a lesson the draft. One with a mistake can be repaired here, if the fields can show it. @param {string} text */
+  /**
+   * Makes a lesson the draft. One with a mistake can be repaired here, if the fields can show it.
+   * @param {string} text
+   */
   async #take(text, isExample = false) {
     await this.#loadFor(text)
     // For any other text the engine says what is wrong.
@@ -135,7 +144,10 @@ class Editor extends Part {
 }
 customElements.define('tabmq-lesson-editor', Editor)
 
-/** The earliest version that can hold a draft. @param {import('../../lab/lesson-types.js').Lesson} draft */
+/**
+ * The earliest version that can hold a draft.
+ * @param {import('../../lab/lesson-types.js').Lesson} draft
+ */
 function versionOf(draft) {
   if (draft.steps.some(({ commands }) => commands?.some(isService))) return NEWEST_VERSION
   if (draft.runs.some(({ advice }) => advice) || draft.comparison?.some(({ settings }) => settings))
@@ -150,7 +162,10 @@ function copyLink(address) {
   return copy(href)
 }
 
-/** The course's translations would be wrong after the first edit. @param {string} lesson its JSON */
+/**
+ * The course's translations would be wrong after the first edit.
+ * @param {string} lesson its JSON
+ */
 function inOneLanguage(lesson) {
   return JSON.stringify(JSON.parse(lesson), (_, part) => (part?.[lang()] ? { [lang()]: part[lang()] } : part))
 }

@@ -15,7 +15,8 @@ useStyles('./learn.css', import.meta.url)
 class Learn extends View {
   static properties = { param: {}, query: { attribute: false } }
   #session = new Session()
-  /** The lesson that the address names. Some statements have a lesson's id. */ #lesson = ''
+  /** The lesson that the address names. Some statements have a lesson's id. */
+  #lesson = ''
 
   constructor() {
     super()

@@ -41,24 +41,59 @@ useStyles('./lesson.css', import.meta.url)
  * @property {boolean} hasPicture false while a comparison's table stands in its place
  */
 
-/** The time at which a step ends, in ms. @param {Lesson} lesson @param {number} step */
+/**
+ * The time at which a step ends, in ms.
+ * @param {Lesson} lesson
+ * @param {number} step
+ */
 const endOf = ({ steps }, step) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 
-/** @param {Place} place @param {string} [more] further parameters, each after `&` */
+/**
+ * @param {Place} place
+ * @param {string} [more] further parameters, each after `&`
+ */
 const addressOf = ({ id, link, run, step, isShort }, more = '') =>
   `#/lessons/${id}?step=${step}${run ? `&run=${run}` : ''}${more}${isShort ? '&path=short' : ''}${link ? `&lesson=${link}` : ''}`
 
 export class LessonView extends Part {
   static properties = { name: {}, query: { attribute: false } }
-  /** @type {Place | null} */ #place = null
-  /** @type {Error | null} */ #error = null
-  /** Addresses are followed one after the other. */ #following = Promise.resolve()
-  /** The address that is shown. @type {URLSearchParams | null} */ #followed = null
-  /** The title that the tab was told. */ #title = ''
-  /** The classes of the names in the picture of queues. @type {Map<string, string>} */ #colours = new Map()
-  /** What the texts were made from; the view is drawn in each frame. @type {unknown[]} */ #textsOf = []
-  /** @type {Texts | null} */ #texts = null
-  /** Where the reader last chose an answer. @type {Place | null} */ #answeredAt = null
+  /** @type {Place | null} */
+  #place = null
+  /** @type {Error | null} */
+  #error = null
+  /** Addresses are followed one after the other. */
+  #following = Promise.resolve()
+
+  /**
+   * The address that is shown.
+   * @type {URLSearchParams | null}
+   */
+  #followed = null
+
+  /** The title that the tab was told. */
+  #title = ''
+
+  /**
+   * The classes of the names in the picture of queues.
+   * @type {Map<string, string>}
+   */
+  #colours = new Map()
+
+  /**
+   * What the texts were made from; the view is drawn in each frame.
+   * @type {unknown[]}
+   */
+  #textsOf = []
+
+  /** @type {Texts | null} */
+  #texts = null
+
+  /**
+   * Where the reader last chose an answer.
+   * @type {Place | null}
+   */
+  #answeredAt = null
+
   #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#fit()))
 
   constructor() {
@@ -190,7 +225,11 @@ export class LessonView extends Part {
     </div>`
   }
 
-  /** The question with its answers. After the first step, a prediction that was made stays as it is. @param {Place} place @param {Texts} texts */
+  /**
+   * The question with its answers. After the first step, a prediction that was made stays as it is.
+   * @param {Place} place
+   * @param {Texts} texts
+   */
   #question({ id, lesson, run, step, progress }, texts) {
     const chosen = progress.predictions[run] ?? -1
     const answer = lesson.answers[chosen]
@@ -251,13 +290,19 @@ export class LessonView extends Part {
     if (place?.step) navigate(addressOf({ ...place, step: place.step - 1 }))
   }
 
-  /** Opens the Lab with everything that has happened so far. @param {Place} place */
+  /**
+   * Opens the Lab with everything that has happened so far.
+   * @param {Place} place
+   */
   #playFreely({ outcomes, run }) {
     const [{ script }, { now }] = [outcomes[run], this.session]
     navigate(labAddress({ ...script, commands: script.commands.filter(({ at = 0 }) => at <= now) }, now))
   }
 
-  /** @param {string} id @param {URLSearchParams} query */
+  /**
+   * @param {string} id
+   * @param {URLSearchParams} query
+   */
   async #follow(id, query) {
     if (query === this.#followed) return
     const before = this.#place
@@ -293,7 +338,10 @@ export class LessonView extends Part {
     scrollTo({ top: 0 })
   }
 
-  /** @param {string} id @param {string | null} link */
+  /**
+   * @param {string} id
+   * @param {string | null} link
+   */
   async #load(id, link) {
     const text = link === null ? await fetchLesson(id) : unpacked(link)
     await loadQueuePartFor(text)
@@ -307,7 +355,11 @@ export class LessonView extends Part {
     }
   }
 
-  /** @param {Place} place @param {boolean} isOpen true if its run is the session's @param {number} [time] */
+  /**
+   * @param {Place} place
+   * @param {boolean} isOpen true if its run is the session's
+   * @param {number} [time]
+   */
   async #show({ lesson, outcomes, run, step }, isOpen, time = endOf(lesson, step - 1)) {
     const { session } = this
     const current = lesson.steps[step]
@@ -329,7 +381,10 @@ export class LessonView extends Part {
 }
 customElements.define('tabmq-lesson', LessonView)
 
-/** Where Next leads: to the next step, or to the next lesson of the short path or the course. @param {Place} place */
+/**
+ * Where Next leads: to the next step, or to the next lesson of the short path or the course.
+ * @param {Place} place
+ */
 function onward(place) {
   const { id, link, lesson, step, isShort } = place
   if (lesson.steps[step]) {

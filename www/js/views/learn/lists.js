@@ -11,7 +11,11 @@ const NEW = {
   goals: { text: {}, step: 0, check: 'acked > 0' },
 }
 
-/** Each list with a value for each run. @param {any} part @returns {unknown[][]} */
+/**
+ * Each list with a value for each run.
+ * @param {any} part
+ * @returns {unknown[][]}
+ */
 const knobs = (part) =>
   part && typeof part === 'object'
     ? Array.isArray(part.byRun)
@@ -19,19 +23,29 @@ const knobs = (part) =>
       : Object.values(part).flatMap(knobs)
     : []
 
-/** The same with the settings of a comparison. @param {import('../../lab/lesson-types.js').Lesson} draft */
+/**
+ * The same with the settings of a comparison.
+ * @param {import('../../lab/lesson-types.js').Lesson} draft
+ */
 const listsByRun = (draft) => [
   ...knobs(draft),
   ...(draft.comparison ?? []).flatMap(({ settings }) => (settings ? [settings] : [])),
 ]
 
-/** @param {import('../../lab/lesson-types.js').Lesson} draft @param {List} list */
+/**
+ * @param {import('../../lab/lesson-types.js').Lesson} draft
+ * @param {List} list
+ */
 export function addTo(draft, list) {
   ;(draft[list] ??= []).push(/** @type {any} */ (structuredClone(NEW[list])))
   if (list === 'runs') for (const values of listsByRun(draft)) values.push(values.at(-1))
 }
 
-/** @param {import('../../lab/lesson-types.js').Lesson} draft @param {List} list @param {number} gone */
+/**
+ * @param {import('../../lab/lesson-types.js').Lesson} draft
+ * @param {List} list
+ * @param {number} gone
+ */
 export function removeFrom(draft, list, gone) {
   draft[list]?.splice(gone, 1)
   const moved = (index = 0) => Math.max(0, index < gone ? index : index - 1)
@@ -44,7 +58,10 @@ export function removeFrom(draft, list, gone) {
     if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== gone).map(moved)
 }
 
-/** True if the editor's fields can show a lesson, whether it is right or not. @param {string} text its JSON */
+/**
+ * True if the editor's fields can show a lesson, whether it is right or not.
+ * @param {string} text its JSON
+ */
 export function isEditable(text) {
   const isObject = (/** @type {unknown} */ part) => part?.constructor === Object
   const isText = (/** @type {any} */ part) =>

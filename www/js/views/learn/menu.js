@@ -15,7 +15,11 @@ const PANELS = ['story', 'messages', 'ledger']
 /** Between the menu and its button, in px. */
 const GAP = 4
 
-/** @param {import('./lesson.js').Place} place @param {import('../../lab/session.js').Session} session @param {Actions} actions */
+/**
+ * @param {import('./lesson.js').Place} place
+ * @param {import('../../lab/session.js').Session} session
+ * @param {Actions} actions
+ */
 export function lessonMenu({ id, link, lesson, run: shown }, session, { chooseRun, playFreely, hash }) {
   const setting = (/** @type {(typeof lesson.runs)[0]} */ { label }, /** @type {number} */ run) =>
     html`<button type="button" data-setting=${run} aria-pressed=${run === shown} @click=${() => chooseRun(run)}>
@@ -62,7 +66,10 @@ function placeBelowButton(event) {
   menu.style.right = `${document.documentElement.clientWidth - right}px`
 }
 
-/** It runs before the entry's own action, so that a dialog gives the focus back to the menu's button. @param {Event} event */
+/**
+ * It runs before the entry's own action, so that a dialog gives the focus back to the menu's button.
+ * @param {Event} event
+ */
 function closeOnChoice(event) {
   if (!(/** @type {Element} */ (event.target).closest('button, a'))) return
   const { menu, button } = partsOf(event)

@@ -17,7 +17,8 @@ const root = document.documentElement
 const isPresenting = () => root.classList.contains('presenting')
 
 class Present extends View {
-  /** The address of what is shown, from its `#` on. */ hash = () => location.hash
+  /** The address of what is shown, from its `#` on. */
+  hash = () => location.hash
 
   connectedCallback() {
     super.connectedCallback()
@@ -58,12 +59,17 @@ class Present extends View {
 }
 customElements.define('tabmq-present', Present)
 
-/** Of the page's options the link has only the language: the others name clusters of this browser. @param {string} hash */
+/**
+ * Of the page's options the link has only the language: the others name clusters of this browser.
+ * @param {string} hash
+ */
 export async function shareLink(hash) {
   const { href } = new URL(`?lang=${lang()}${hash}`, location.href)
   if (href.length > LINK_MAX) return toast(t('lab.link.long'), 'bad')
-  /** @type {'copied' | 'refused' | ''} */ let clipboard = ''
-  /** @type {unknown} */ let code = ''
+  /** @type {'copied' | 'refused' | ''} */
+  let clipboard = ''
+  /** @type {unknown} */
+  let code = ''
   const dialog = openDialog({
     title: () => t('present.link'),
     body: () =>

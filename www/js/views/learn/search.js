@@ -40,7 +40,9 @@ const UNNAMED = 0.5
 const ONE_BROKER = 0.3
 /** What is left of the score of an entry about another broker than the one asked for. */
 const OTHER_BROKER = 0.5
-/** What is left of the score of a term or a preset for each better one. Their short texts would crowd out the lessons. */
+/**
+ * What is left of the score of a term or a preset for each better one. Their short texts would crowd out the lessons.
+ */
 const REPEATED_KIND = 0.6
 /** How many terms come first if a question consists of their names. */
 const DEFINITIONS_MAX = 2

@@ -7,7 +7,10 @@ import { laneClass } from '../picture/names.js'
 
 /** @typedef {import('../../lab/lesson-types.js').Lesson} Lesson */
 
-/** The class of a client's name, by the command that adds the client. Null: that of its queue. @type {Record<string, string | null>} */
+/**
+ * The class of a client's name, by the command that adds the client. Null: that of its queue.
+ * @type {Record<string, string | null>}
+ */
 const ROLES = {
   producer: 'writer',
   publisher: 'writer',
@@ -24,13 +27,24 @@ const BLANK = '\uFFFC'
 const escaped = (/** @type {string} */ text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 export class Texts {
-  /** The class of each name. @type {Map<string, string>} */ #classes = new Map()
-  /** The names that may also be ordinary words, such as the topic "tickets". @type {Set<string>} */ #words = new Set()
+  /**
+   * The class of each name.
+   * @type {Map<string, string>}
+   */
+  #classes = new Map()
+
+  /**
+   * The names that may also be ordinary words, such as the topic "tickets".
+   * @type {Set<string>}
+   */
+  #words = new Set()
+
   #version
   #pattern
 
   /**
-   * @param {Lesson} lesson @param {import('../../lab/types.js').Script} script of the run that is shown
+   * @param {Lesson} lesson
+   * @param {import('../../lab/types.js').Script} script of the run that is shown
    * @param {Map<string, string>} colours the classes that the picture of queues has given to its names
    */
   constructor({ version }, { commands }, colours) {
@@ -54,12 +68,19 @@ export class Texts {
     this.#pattern = new RegExp(`\\[\\[.+?\\]\\]|(?<![\\w.-])(${names.join('|') || '(?!)'})(?![.-]?\\w)`, 'g')
   }
 
-  /** A text with its names. @param {string} text */
+  /**
+   * A text with its names.
+   * @param {string} text
+   */
   named(text) {
     return this.#withNames(text, (rest) => [rest])
   }
 
-  /** A text with its names and terms. In a lesson about queues only marked terms count: "ack" means something else there. @param {string} text */
+  /**
+   * A text with its names and terms. In a lesson about queues only marked terms count: "ack" means something else
+   * there.
+   * @param {string} text
+   */
   explained(text) {
     return this.#withNames(text, this.#version < QUEUES_VERSION ? (rest) => withTerms(rest).flat() : withMarkedTerms)
   }
@@ -74,9 +95,13 @@ export class Texts {
       add(t('picture.partition', { partition: String(index) }), laneClass(index))
   }
 
-  /** @param {string} text @param {(text: string) => unknown[]} split returns texts and templates */
+  /**
+   * @param {string} text
+   * @param {(text: string) => unknown[]} split returns texts and templates
+   */
   #withNames(text, split) {
-    /** @type {string[]} */ const found = []
+    /** @type {string[]} */
+    const found = []
     const isKorean = /[가-힣]/.test(text)
     const rest = text.replaceAll(BLANK, '').replace(this.#pattern, (whole, name, at, all) => {
       const isName = name && (!this.#words.has(name) || isKorean || /[“"‘]/.test(all[at - 1] ?? ''))

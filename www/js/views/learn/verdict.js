@@ -10,7 +10,10 @@ import { figureName } from '../lab/words.js'
  * @typedef {(run: number) => string} Watch returns the address that plays a whole run
  */
 
-/** Whether the reader's prediction was right. @param {Place} place */
+/**
+ * Whether the reader's prediction was right.
+ * @param {Place} place
+ */
 export function feedback({ lesson, outcomes, run, progress }) {
   const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
   if (!predicted) return ''
@@ -20,7 +23,11 @@ export function feedback({ lesson, outcomes, run, progress }) {
   </p>`
 }
 
-/** @param {Place} place @param {Texts} texts @param {Watch} watch */
+/**
+ * @param {Place} place
+ * @param {Texts} texts
+ * @param {Watch} watch
+ */
 export function results(place, texts, watch) {
   const { lesson, outcomes } = place
   return html`<section class="lesson-results" aria-label=${t('lessons.settings')}>
@@ -29,11 +36,18 @@ export function results(place, texts, watch) {
   </section>`
 }
 
-/** @param {number} run @param {Watch} watch */
+/**
+ * @param {number} run
+ * @param {Watch} watch
+ */
 const watchLink = (run, watch) =>
   html`<a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>`
 
-/** @param {Place} place @param {Texts} texts @param {Watch} watch */
+/**
+ * @param {Place} place
+ * @param {Texts} texts
+ * @param {Watch} watch
+ */
 function cards({ lesson, outcomes, run: shown }, texts, watch) {
   const setting = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
     html`<li aria-current=${run === shown ? 'true' : nothing}>
@@ -46,7 +60,11 @@ function cards({ lesson, outcomes, run: shown }, texts, watch) {
   </ul>`
 }
 
-/** The runs as columns. A column is marked only beside its picture, or it would look like the winner. @param {Place} place @param {Watch} watch */
+/**
+ * The runs as columns. A column is marked only beside its picture, or it would look like the winner.
+ * @param {Place} place
+ * @param {Watch} watch
+ */
 function comparison({ lesson, outcomes, run: shown, hasPicture }, watch) {
   const column = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
     html`<th scope="col" aria-current=${hasPicture && run === shown ? 'true' : nothing}>
@@ -73,7 +91,10 @@ function comparison({ lesson, outcomes, run: shown, hasPicture }, watch) {
   </table>`
 }
 
-/** @param {Place['lesson']} lesson @param {Texts} texts */
+/**
+ * @param {Place['lesson']} lesson
+ * @param {Texts} texts
+ */
 function advice({ runs }, texts) {
   const items = runs.flatMap(({ label, advice }) =>
     advice
@@ -90,7 +111,10 @@ function advice({ runs }, texts) {
     : ''
 }
 
-/** @param {Place['lesson']} lesson @param {Place['outcomes']} outcomes */
+/**
+ * @param {Place['lesson']} lesson
+ * @param {Place['outcomes']} outcomes
+ */
 function figureTable({ runs, figures }, outcomes) {
   const row = (/** @type {string} */ name) =>
     html`<tr>

@@ -26,7 +26,10 @@ const ENDING = new RegExp(
   )}){1,6}$`,
 )
 
-/** The stemmer would take a consumer for consuming. @param {string} word */
+/**
+ * The stemmer would take a consumer for consuming.
+ * @param {string} word
+ */
 const stemOf = (word) => /^(consum|produc|publish|receiv)er/.exec(word)?.[0] ?? stemmer(word)
 
 const PHRASE = /[-가-힣]/
@@ -46,14 +49,20 @@ const PHRASES = new RegExp(
   'g',
 )
 
-/** Splits names such as `linger.ms` and `CommitFailedException` too. @param {string} text */
+/**
+ * Splits names such as `linger.ms` and `CommitFailedException` too.
+ * @param {string} text
+ */
 const plain = (text) =>
   text
     .normalize('NFKC')
     .replace(/(?<=[a-z])(?=[A-Z][a-z])/g, ' ')
     .toLowerCase()
 
-/** @param {string} text @returns {string[]} */
+/**
+ * @param {string} text
+ * @returns {string[]}
+ */
 export const wordsOf = (text) => plain(text).match(/[a-z]+|\d+|[가-힣]+/g) ?? []
 
 /** The words that have synonyms, and those synonyms. */
@@ -72,7 +81,10 @@ export function termsOf(text) {
   })
 }
 
-/** Pairs of syllables, which match however a compound is spaced. @param {string} word */
+/**
+ * Pairs of syllables, which match however a compound is spaced.
+ * @param {string} word
+ */
 function koreanTerms(word) {
   const stem = word.replace(ENDING, '')
   const meaning = MEANINGS.get(stem)

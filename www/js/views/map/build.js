@@ -17,19 +17,29 @@ import { nameOf } from './words.js'
 
 const INSTANCES_MAX = 16
 
-/** @param {Services} services @param {import('../../services/types.js').Draft} service */
+/**
+ * @param {Services} services
+ * @param {import('../../services/types.js').Draft} service
+ */
 const edit = ({ broker, vhost }, service) => editService({ broker, vhost, service })
 
 /** @param {Services} services */
 export const addService = (services) => edit(services, {})
 
-/** On Kafka, the sender itself moves its delayed messages on. @type {(text: string, places: Node[]) => string} */
+/**
+ * On Kafka, the sender itself moves its delayed messages on.
+ * @type {(text: string, places: Node[]) => string}
+ */
 function withDelayed(text, places) {
   const count = sum(places.map(({ kind, delayMs, backlog }) => (kind === 'topic' && delayMs && backlog?.count) || 0))
   return count ? `${text} ${t('map.removeDelayed', { count })}` : text
 }
 
-/** False if the user declines. @param {Services} services @param {import('./graph.js').Graph} graph */
+/**
+ * False if the user declines.
+ * @param {Services} services
+ * @param {import('./graph.js').Graph} graph
+ */
 export async function clear(services, graph) {
   const [action, text] = [t('map.clear'), withDelayed(t('map.clearText'), [...graph.nodes.values()])]
   if (!(await confirm({ title: t('map.clearTitle'), text, action, danger: true }))) return false
@@ -38,7 +48,10 @@ export async function clear(services, graph) {
   return true
 }
 
-/** @param {Node} from @param {Node} to */
+/**
+ * @param {Node} from
+ * @param {Node} to
+ */
 export function canConnect(from, to) {
   if (from === to || from.delayMs || to.delayMs || from.outs.some((edge) => edge.to === to)) return false
   if (to.kind === 'service')
@@ -48,7 +61,13 @@ export function canConnect(from, to) {
   return from.kind === 'exchange'
 }
 
-/** The place through which a node's messages can reach one more service. @param {Services} services @param {import('./graph.js').Graph} graph @param {Node} from @returns {Place} */
+/**
+ * The place through which a node's messages can reach one more service.
+ * @param {Services} services
+ * @param {import('./graph.js').Graph} graph
+ * @param {Node} from
+ * @returns {Place}
+ */
 function outletOf(services, graph, from) {
   // A second reader of a queue would take messages away from the first.
   const free = from.outs.find(({ to, side }) => !side && !to.delayMs && (to.kind !== 'queue' || !to.outs.length))?.to
@@ -61,10 +80,17 @@ function outletOf(services, graph, from) {
 
 /**
  * Lets the messages of one node go to another, or without `to` to a new service.
- * @param {Services} services @param {import('./graph.js').Graph} graph @param {Node} from @param {Node} [to]
+ * @param {Services} services
+ * @param {import('./graph.js').Graph} graph
+ * @param {Node} from
+ * @param {Node} [to]
  */
 export async function connect(services, graph, from, to) {
-  /** @param {Node} node @param {'inputs' | 'outputs'} list @param {Place} place */
+  /**
+   * @param {Node} node
+   * @param {'inputs' | 'outputs'} list
+   * @param {Place} place
+   */
   async function add({ own }, list, place) {
     if (!own || own[list].some((one) => isSamePlace(one, place))) return true
     if (list === 'inputs' && isSource(own)) {
@@ -86,7 +112,12 @@ export async function connect(services, graph, from, to) {
   return made?.inputs[0] && add(from, 'outputs', made.inputs[0])
 }
 
-/** Does without a pointer what dragging does. @param {Node} from @param {Node[]} nodes @param {(to: string) => void} chosen '' for a new service */
+/**
+ * Does without a pointer what dragging does.
+ * @param {Node} from
+ * @param {Node[]} nodes
+ * @param {(to: string) => void} chosen '' for a new service
+ */
 export function connector(from, nodes, chosen) {
   const submit = (/** @type {SubmitEvent & { target: HTMLFormElement }} */ event) => {
     event.preventDefault()
@@ -102,10 +133,20 @@ export function connector(from, nodes, chosen) {
   </form>`
 }
 
-/** @param {Services} services @param {Node} node @param {Service} own */
+/**
+ * @param {Services} services
+ * @param {Node} node
+ * @param {Service} own
+ */
 export function controls(services, node, own) {
   const { name, instances } = own
-  /** A disabled button would lose the focus. @param {string} action @param {() => unknown} run @param {boolean} [isOff] @param {string} [sign] */
+  /**
+   * A disabled button would lose the focus.
+   * @param {string} action
+   * @param {() => unknown} run
+   * @param {boolean} [isOff]
+   * @param {string} [sign]
+   */
   const button = (action, run, isOff = false, sign) =>
     html`<button
       type="button"

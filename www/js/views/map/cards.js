@@ -29,7 +29,10 @@ const NUMBERS_MAX = 4
 /** @param {number} length */
 const em = (length) => `${length.toFixed(2)}em`
 
-/** The numbers of the followed message's steps. Of many, only the current or the first one. @param {Node | Edge} part */
+/**
+ * The numbers of the followed message's steps. Of many, only the current or the first one.
+ * @param {Node | Edge} part
+ */
 function numbers({ steps = [], lit = 0 }, max = NUMBERS_MAX) {
   const shown = steps.length > max ? [steps.includes(lit) ? lit : steps[0]] : steps
   if (!shown.length) return ''
@@ -38,7 +41,12 @@ function numbers({ steps = [], lit = 0 }, max = NUMBERS_MAX) {
   >`
 }
 
-/** @param {Node[]} nodes @param {Edge[]} edges @param {import('./types.js').Layout & { scale: number }} layout @param {Context} context */
+/**
+ * @param {Node[]} nodes
+ * @param {Edge[]} edges
+ * @param {import('./types.js').Layout & { scale: number }} layout
+ * @param {Context} context
+ */
 export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lines }, context) {
   // The Tab key follows the messages.
   const order = (/** @type {Node} */ { id }) => {
@@ -62,7 +70,10 @@ export function drawing(nodes, edges, { width, height, scale, isDown, boxes, lin
   </div>`
 }
 
-/** @param {Edge} edge @param {import('./types.js').Point} [at] */
+/**
+ * @param {Edge} edge
+ * @param {import('./types.js').Point} [at]
+ */
 function label(edge, { x, y } = { x: 0, y: 0 }) {
   const text = edge.keys.join(', ')
   if (!text && !edge.steps) return ''
@@ -73,7 +84,10 @@ function label(edge, { x, y } = { x: 0, y: 0 }) {
   >`
 }
 
-/** @param {Edge} edge @param {{ path: string, tip: string }} [shape] */
+/**
+ * @param {Edge} edge
+ * @param {{ path: string, tip: string }} [shape]
+ */
 function line({ from, to, rate, side, isBehind, isOnRoute, lit }, shape) {
   const isOff = isDown(from) || isDown(to)
   const pace = !rate || isOff || side ? '' : rate < 30 ? 'flows' : 'flows fast'
@@ -83,7 +97,11 @@ function line({ from, to, rate, side, isBehind, isOnRoute, lit }, shape) {
   </g>`
 }
 
-/** @param {Node[]} nodes @param {Context} context @param {import('./types.js').Layout['boxes']} [boxes] */
+/**
+ * @param {Node[]} nodes
+ * @param {Context} context
+ * @param {import('./types.js').Layout['boxes']} [boxes]
+ */
 export const cards = (nodes, context, boxes) =>
   html`<ul>
     ${repeat(
@@ -93,7 +111,11 @@ export const cards = (nodes, context, boxes) =>
     )}
   </ul>`
 
-/** @param {Node} node @param {Context} context @param {import('./types.js').Point & { width: number, height: number }} [box] */
+/**
+ * @param {Node} node
+ * @param {Context} context
+ * @param {import('./types.js').Point & { width: number, height: number }} [box]
+ */
 function card(node, context, box) {
   const { id, kind, own, ins, outs, losses, isOnRoute, endsRoute, lit, delayMs } = node
   const isBehind = isUnread(node) || [...ins, ...outs.filter(({ queue }) => !queue)].some((edge) => edge.isBehind)
@@ -135,7 +157,10 @@ function card(node, context, box) {
   </li>`
 }
 
-/** '' if it is not known. @param {Node} node */
+/**
+ * '' if it is not known.
+ * @param {Node} node
+ */
 function stateOf(node) {
   if (node.status) return node.status.isFinished && node.status.state === 'stopped' ? 'finished' : node.status.state
   return !isDown(node) ? '' : node.own ? 'stopped' : 'gone'
@@ -145,7 +170,10 @@ function stateOf(node) {
 const title = (node) =>
   html`<b class="map-name" title=${nameOf(node)}>${rowsOf(nameOf(node)).map((row) => html`<bdi>${row}</bdi>`)}</b>`
 
-/** @param {Node} node @param {Context} context */
+/**
+ * @param {Node} node
+ * @param {Context} context
+ */
 function service(node, { pick, picked }) {
   const { own, status, clients = 0 } = node
   const states =
@@ -178,7 +206,10 @@ function service(node, { pick, picked }) {
   </button>`
 }
 
-/** @param {Node} node @param {Context} context */
+/**
+ * @param {Node} node
+ * @param {Context} context
+ */
 function place(node, { pick, picked }) {
   const { kind, type, backlog, stored, rate, delayMs } = node
   const figure = backlog
@@ -220,7 +251,10 @@ const furtherLine = ({ name, label, value, tone, title }) =>
     ><span>${label}</span><b>${value}</b></span
   >`
 
-/** @param {Edge} edge @param {Context} context */
+/**
+ * @param {Edge} edge
+ * @param {Context} context
+ */
 function side(edge, { hrefOf }) {
   const { to, side, isOnRoute, lit, own } = edge
   const backlog = heldAt(edge)

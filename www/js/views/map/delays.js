@@ -9,24 +9,36 @@ import { delayOf, delaysOf } from '../../services/delays.js'
 import { aliasOf, isSamePlace } from '../../services/model.js'
 import { sum } from './graph.js'
 
-/** The delays, in ms, that a service's handler has used for an output since it was loaded. @type {(node: Node, place: Place) => number[]} */
+/**
+ * The delays, in ms, that a service's handler has used for an output since it was loaded.
+ * @type {(node: Node, place: Place) => number[]}
+ */
 function usedFor({ own, status }, place) {
   const aliases = own?.outputs.filter((one) => isSamePlace(one, place)).map(aliasOf)
   return (status?.delays ?? []).flatMap(({ output, ms }) => (aliases?.includes(output) ? ms : []))
 }
 
-/** How many messages a service has sent to an output with a delay, or at once. @type {(node: Node, place: Place, ms: number) => number} */
+/**
+ * How many messages a service has sent to an output with a delay, or at once.
+ * @type {(node: Node, place: Place, ms: number) => number}
+ */
 function sentTo({ own, status }, place, ms) {
   return sum(own?.outputs.map((one, at) => (isSamePlace(one, place) && status?.outputs[at]?.byDelay[ms]) || 0) ?? [])
 }
 
-/** Those that were seen to use a delay, or else the only one that can. @type {(writers: Node[], delay: { output: Place, ms: number }) => Node[]} */
+/**
+ * Those that were seen to use a delay, or else the only one that can.
+ * @type {(writers: Node[], delay: { output: Place, ms: number }) => Node[]}
+ */
 function sendersOf(writers, { output, ms }) {
   const handlers = writers.filter(({ own }) => own?.handler)
   return handlers.length === 1 ? handlers : handlers.filter((node) => usedFor(node, output).includes(ms))
 }
 
-/** Leads each waiting place from its senders to its output. @type {(graph: Graph, broker: Broker) => void} */
+/**
+ * Leads each waiting place from its senders to its output.
+ * @type {(graph: Graph, broker: Broker) => void}
+ */
 export function addWaitingPlaces(graph, broker) {
   const nodes = [...graph.nodes.values()]
   for (const place of nodes) {
@@ -65,7 +77,10 @@ export function cutUnused(graph) {
   }
 }
 
-/** ActiveMQ has no such places, and counts all its scheduled messages together. @type {(graph: Graph, count: number) => void} */
+/**
+ * ActiveMQ has no such places, and counts all its scheduled messages together.
+ * @type {(graph: Graph, count: number) => void}
+ */
 export function addScheduled(graph, count) {
   const senders = [...graph.nodes.values()].filter(({ own, status }) => status?.delays.length || isScheduling(own))
   for (const node of senders) {

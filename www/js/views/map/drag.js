@@ -8,7 +8,8 @@ const idOf = (card) => card?.getAttribute('data-node') ?? ''
 
 /**
  * @param {PointerEvent} press on the canvas
- * @param {(from: string, to: string) => boolean} canDrop @param {(from: string, to: string) => void} drop `to` is '' for free space
+ * @param {(from: string, to: string) => boolean} canDrop
+ * @param {(from: string, to: string) => void} drop `to` is '' for free space
  */
 export function drag(press, canDrop, drop) {
   const [canvas, target] = /** @type {HTMLElement[]} */ ([press.currentTarget, press.target])
@@ -17,7 +18,11 @@ export function drag(press, canDrop, drop) {
   if (!handle || press.button || !press.isPrimary || (press.pointerType !== 'mouse' && target !== handle)) return
   const listening = new AbortController()
   const options = { signal: listening.signal }
-  /** Null where nothing can be dropped. @type {string | null} */ let to = null
+  /**
+   * Null where nothing can be dropped.
+   * @type {string | null}
+   */
+  let to = null
 
   /** @param {PointerEvent} event */
   const moved = ({ x, y, pointerId }) => {

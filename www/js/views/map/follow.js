@@ -23,7 +23,12 @@ import { howItWaits } from './words.js'
  * @param {(trail: Trail) => void} found
  */
 export function placeControls(messages, place, found) {
-  /** True if it has worked. @param {string} action @param {string} missing @param {(signal: AbortSignal) => Promise<Trail | undefined>} find */
+  /**
+   * True if it has worked.
+   * @param {string} action
+   * @param {string} missing
+   * @param {(signal: AbortSignal) => Promise<Trail | undefined>} find
+   */
   function follow(action, missing, find) {
     app.store.pause(false)
     return attempt(action, async (signal) => {

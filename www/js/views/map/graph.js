@@ -1,7 +1,10 @@
 // What the map knows at one moment, in the same terms for every broker. It needs no browser.
 import { deadLettersOf, isActive, retryQueueOf } from '../../services/model.js'
 
-/** @typedef {import('./types.js').Node} Node @typedef {import('./types.js').Edge} Edge */
+/**
+ * @typedef {import('./types.js').Node} Node
+ * @typedef {import('./types.js').Edge} Edge
+ */
 
 /** The usual names that apps give to such places. */
 const [DEAD, RETRY] = [/(^|[._-])(dl[qt]|dead([._-]?letters?)?)$/i, /[._-]retry([._-]\d+\w*)?$/i]
@@ -14,10 +17,16 @@ const [NODES_MAX, EDGES_MAX, SPARE_MAX] = [72, 100, 12]
 /** @param {number[]} numbers */
 export const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
 
-/** True for a service of which no instance is known to run. @param {Node} node */
+/**
+ * True for a service of which no instance is known to run.
+ * @param {Node} node
+ */
 export const isDown = ({ own, status, clients }) => (status ? !isActive(status) : own ? !own.running : clients === 0)
 
-/** True for a queue that fills up without a reader. @param {Node} node */
+/**
+ * True for a queue that fills up without a reader.
+ * @param {Node} node
+ */
 export const isUnread = ({ outs, rate, backlog }) =>
   !outs.length && Boolean(rate) && (backlog?.count ?? 0) >= BEHIND_MIN
 
@@ -31,7 +40,10 @@ export const holdsResults = ({ ins, outs }) =>
 /** @param {Node} node */
 export const routesByKey = ({ kind, type }) => kind === 'exchange' && type !== 'fanout'
 
-/** True for a queue that is named after its only reader, and that one exchange or topic fills. @param {Node} node */
+/**
+ * True for a queue that is named after its only reader, and that one exchange or topic fills.
+ * @param {Node} node
+ */
 function isOfSubscriber({ kind, name, type, ins, outs }) {
   if (kind !== 'queue' || type || ins.length !== 1 || outs.length !== 1 || ins[0].side) return false
   const [{ from }, { to }] = [ins[0], outs[0]]
@@ -45,12 +57,27 @@ function isOfSubscriber({ kind, name, type, ins, outs }) {
 const rateOf = (edges) => (edges.some(({ rate }) => rate !== null) ? sum(edges.map(({ rate }) => rate ?? 0)) : null)
 
 export class Graph {
-  /** @type {Map<string, Node>} */ nodes = new Map()
-  /** @type {Map<string, Edge>} */ edges = new Map()
-  /** The messages in ActiveMQ's scheduler. Null if nobody is known to use it. @type {number | null} */ scheduled = null
-  /** The page's services, by the names of their instances. @type {Map<string, Node>} */ #owners = new Map()
+  /** @type {Map<string, Node>} */
+  nodes = new Map()
+  /** @type {Map<string, Edge>} */
+  edges = new Map()
 
-  /** Finds or adds it. @param {Pick<Node, 'kind' | 'name'>} named */
+  /**
+   * The messages in ActiveMQ's scheduler. Null if nobody is known to use it.
+   * @type {number | null}
+   */
+  scheduled = null
+
+  /**
+   * The page's services, by the names of their instances.
+   * @type {Map<string, Node>}
+   */
+  #owners = new Map()
+
+  /**
+   * Finds or adds it.
+   * @param {Pick<Node, 'kind' | 'name'>} named
+   */
   node({ kind, name }) {
     const id = `${kind}:${name}`
     const node = this.nodes.get(id) ?? { id, kind, name, ins: [], outs: [], folded: [], losses: [], rate: null }
@@ -58,7 +85,12 @@ export class Graph {
     return node
   }
 
-  /** Finds or adds it. @param {Node} from @param {Node} to @param {string} [key] */
+  /**
+   * Finds or adds it.
+   * @param {Node} from
+   * @param {Node} to
+   * @param {string} [key]
+   */
   edge(from, to, key) {
     const id = JSON.stringify([from.id, to.id])
     let edge = this.edges.get(id)
@@ -78,7 +110,10 @@ export class Graph {
     edge.to.ins = edge.to.ins.filter((one) => one !== edge)
   }
 
-  /** The page's service to which a client belongs, or has belonged before it was scaled down. @param {string} client */
+  /**
+   * The page's service to which a client belongs, or has belonged before it was scaled down.
+   * @param {string} client
+   */
   ownerOf(client) {
     return this.#owners.get(client) ?? this.#owners.get(client.replace(/-\d+$/, ''))
   }
@@ -104,7 +139,13 @@ export class Graph {
     }
   }
 
-  /** Notes what the broker has seen a client write. @param {Node} node @param {Node} place @param {string} part @param {number} total */
+  /**
+   * Notes what the broker has seen a client write.
+   * @param {Node} node
+   * @param {Node} place
+   * @param {string} part
+   * @param {number} total
+   */
   wrote(node, place, part, total) {
     // The broker also remembers the outputs that a service no longer has.
     const edge = node.own ? node.outs.find(({ to }) => to === place) : this.edge(node, place)
@@ -112,7 +153,11 @@ export class Graph {
     if (!node.status) edge?.totals.set(part, total)
   }
 
-  /** Notes messages that were lost at a node. @param {Node} node @param {import('./types.js').Loss} loss */
+  /**
+   * Notes messages that were lost at a node.
+   * @param {Node} node
+   * @param {import('./types.js').Loss} loss
+   */
   lose(node, loss) {
     const known = node.losses.find(({ reason }) => reason === loss.reason)
     if (known) Object.assign(known, { count: known.count + loss.count, isPartial: known.isPartial || loss.isPartial })
@@ -145,10 +190,15 @@ export class Graph {
     }
   }
 
-  /** Works out the rates, and who is behind. @param {import('../../queues/traffic-rates.js').Rates} rates @param {number} at ms */
+  /**
+   * Works out the rates, and who is behind.
+   * @param {import('../../queues/traffic-rates.js').Rates} rates
+   * @param {number} at ms
+   */
   measure(rates, at) {
     const [nodes, edges] = [[...this.nodes.values()], [...this.edges.values()]]
-    /** @type {Map<string, number>} */ const counts = new Map()
+    /** @type {Map<string, number>} */
+    const counts = new Map()
     for (const { id, totals = [] } of [...nodes, ...edges])
       for (const [part, total] of totals) counts.set(`${part} ${id}`, total)
     for (const { id, backlog } of edges) if (backlog && !backlog.isPartial) counts.set(id, -backlog.count)
@@ -219,7 +269,11 @@ export class Graph {
     }
   }
 
-  /** Removes a node whose figures another card shows. @param {Node} node @param {Node} card */
+  /**
+   * Removes a node whose figures another card shows.
+   * @param {Node} node
+   * @param {Node} card
+   */
   #absorb(node, card) {
     for (const loss of node.losses) card.losses.push(loss)
     for (const edge of [...node.ins, ...node.outs]) this.cut(edge)
@@ -227,9 +281,10 @@ export class Graph {
   }
 
   /**
-   * What is drawn: the nodes that match the filter with their neighbours, as far as there is room. `spare` has no edges,
-   * and is the first of `loose` such nodes.
-   * @param {string} filter @param {{ has: (id: string) => boolean }} drawn the edges that stay, so that the map keeps still
+   * What is drawn: the nodes that match the filter with their neighbours, as far as there is room. `spare` has no
+   * edges, and is the first of `loose` such nodes.
+   * @param {string} filter
+   * @param {{ has: (id: string) => boolean }} drawn the edges that stay, so that the map keeps still
    */
   select(filter, drawn) {
     const wanted = filter.trim().toLowerCase()
@@ -246,8 +301,10 @@ export class Graph {
     const matching = [...this.edges.values()].filter(({ from, to }) => matches(from) || matches(to))
     // A map that can't be whole may as well be small.
     const room = new Set(matching.flatMap(({ from, to }) => [from, to])).size > NODES_MAX ? NODES_MAX / 4 : NODES_MAX
-    /** @type {Set<Node>} */ const nodes = new Set()
-    /** @type {Edge[]} */ const edges = []
+    /** @type {Set<Node>} */
+    const nodes = new Set()
+    /** @type {Edge[]} */
+    const edges = []
     const isMatching = new Set(matching.sort((a, b) => weight(b) - weight(a)))
     // A place comes with a writer.
     for (const edge of new Set(matching.flatMap((one) => [one, ...one.from.ins.slice(0, 1)]))) {

@@ -7,7 +7,10 @@ import { attempt } from '../../kit/toasts.js'
 const CELL_CHARS = 200
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** @param {import('../../services/types.js').Services} services @param {import('./types.js').Node} node */
+/**
+ * @param {import('../../services/types.js').Services} services
+ * @param {import('./types.js').Node} node
+ */
 export function handlerPanel(services, { name, own, status }) {
   if (!own?.handler || !status) return ''
   if (status.needsConsent)

@@ -7,7 +7,11 @@ const TAIL = 8
 const PARTITIONS_MAX = 64
 const TIMEOUT_MS = 5000
 
-/** @param {string} topic @param {{ partition: number, from: number, to: number }} range @param {AbortSignal} signal */
+/**
+ * @param {string} topic
+ * @param {{ partition: number, from: number, to: number }} range
+ * @param {AbortSignal} signal
+ */
 async function rowsIn(topic, { partition, from, to }, signal) {
   const reader = new Reader(topic, signal)
   const rows = []
@@ -19,7 +23,10 @@ async function rowsIn(topic, { partition, from, to }, signal) {
   return rows
 }
 
-/** @param {string} topic @param {AbortSignal} signal */
+/**
+ * @param {string} topic
+ * @param {AbortSignal} signal
+ */
 export async function latestIn(topic, signal) {
   const ranges = rangesOf({ topic, partition: null }).filter(({ from, to }) => from < to)
   const tails = ranges
@@ -32,9 +39,17 @@ export async function latestIn(topic, signal) {
 
 /** The marker that ends a transaction has an offset, and counts as lag, but no consumer gets it. */
 export class Markers {
-  /** By range; null until it is read. @type {Map<string, { since: number, count: number | null }>} */ #ranges =
-    new Map()
-  /** Those of the previous drawing. @type {Map<string, { since: number, count: number | null }>} */ #before = new Map()
+  /**
+   * By range; null until it is read.
+   * @type {Map<string, { since: number, count: number | null }>}
+   */
+  #ranges = new Map()
+
+  /**
+   * Those of the previous drawing.
+   * @type {Map<string, { since: number, count: number | null }>}
+   */
+  #before = new Map()
 
   /** Forgets the ranges that nobody has asked for since the last call. */
   turn() {
@@ -43,7 +58,9 @@ export class Markers {
 
   /**
    * The markers in a short range that has stayed the same since the previous sample; 0 until they are known.
-   * @param {string} topic @param {{ partition: number, from: number, to: number }} range @param {number} at the sample's time
+   * @param {string} topic
+   * @param {{ partition: number, from: number, to: number }} range
+   * @param {number} at the sample's time
    */
   count(topic, range, at) {
     if (range.to <= range.from || range.to - range.from > TAIL) return 0

@@ -18,12 +18,16 @@ const idOf = ({ topic, partition, offset }) => `${topic} ${partition} ${offset}`
 /** @type {(record: Item, wanted: string) => string} */
 const headerOf = ({ headers }, wanted) => loosely(headersOf(headers).find(([name]) => name === wanted)?.[1] ?? null)
 
-/** The id of the record that a dead letter was made of. @type {(record: Item) => string} */
+/**
+ * The id of the record that a dead letter was made of.
+ * @type {(record: Item) => string}
+ */
 const diedAt = (record) =>
   ['topic', 'partition', 'offset'].map((name) => headerOf(record, `__dlq.errors.${name}`)).join(' ')
 
 export class KafkaTrail {
-  /** @type {Map<string, RecordHistory>} */ #histories = new Map()
+  /** @type {Map<string, RecordHistory>} */
+  #histories = new Map()
 
   /** @type {(ref: RecordRef, signal: AbortSignal) => Promise<KafkaTrail | undefined>} */
   static async of(ref, signal) {
@@ -33,7 +37,8 @@ export class KafkaTrail {
 
   /** @param {Item} first */
   constructor(first) {
-    /** @type {Trace<Item>} */ this.trace = new Trace(first)
+    /** @type {Trace<Item>} */
+    this.trace = new Trace(first)
     this.trace.found.set(idOf(first), first)
   }
 

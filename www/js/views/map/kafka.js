@@ -12,7 +12,10 @@ import { sum } from './graph.js'
 import { Markers, latestIn } from './kafka-tails.js'
 import { KafkaTrail } from './kafka-trail.js'
 
-/** @typedef {import('./graph.js').Graph} Graph @typedef {import('./types.js').Node} Node */
+/**
+ * @typedef {import('./graph.js').Graph} Graph
+ * @typedef {import('./types.js').Node} Node
+ */
 
 /** Unrelated clients share these ids, so a producer with one says nothing about a group. */
 const DEFAULT_ID = /^(|kafkajs|rdkafka|sarama|kgo|tabmq|page|(aiokafka|kafka-python)-[\d.]+)$/
@@ -22,13 +25,20 @@ const FORM_ID = 'page'
 const QUIET_MS = 10_000
 
 export class KafkaSurvey {
-  /** When each producer has last written. @type {Map<string, { records: number, at: number, wasOwn?: boolean }>} */ #sends =
-    new Map()
+  /**
+   * When each producer has last written.
+   * @type {Map<string, { records: number, at: number, wasOwn?: boolean }>}
+   */
+  #sends = new Map()
+
   #markers = new Markers()
   vhost = ''
-  /** @type {string[]} */ vhosts = []
-  /** When the figures were taken, in ms. */ at = clusterTime()
-  /** @type {import('../../state/sources.js').Silence | null} */ silence = null
+  /** @type {string[]} */
+  vhosts = []
+  /** When the figures were taken, in ms. */
+  at = clusterTime()
+  /** @type {import('../../state/sources.js').Silence | null} */
+  silence = null
 
   /** @param {import('../../kit/view.js').View} view */
   constructor(view) {
@@ -60,28 +70,48 @@ export class KafkaSurvey {
     return ref && KafkaTrail.of(ref, signal)
   }
 
-  /** Returns the hops of the followed message. @param {Graph} graph @param {import('./types.js').Trail} [trail] */
+  /**
+   * Returns the hops of the followed message.
+   * @param {Graph} graph
+   * @param {import('./types.js').Trail} [trail]
+   */
   addTo(graph, trail) {
     this.#markers.turn()
     const { sources, model } = app.store
     const own = [...graph.nodes.values()].filter((node) => node.own?.inputs.length)
     const service = (/** @type {string} */ name) => graph.node({ kind: 'service', name })
-    /** The topics of each group. @type {Map<string, Set<string>>} */ const read = new Map()
+    /**
+     * The topics of each group.
+     * @type {Map<string, Set<string>>}
+     */
+    const read = new Map()
     for (const group of model.groups.keys()) read.set(group, new Set(lagOf(group).places.map(({ topic }) => topic)))
-    /** The group of each client id; '' if it is in several. @type {Map<string, string>} */
+    /**
+     * The group of each client id; '' if it is in several.
+     * @type {Map<string, string>}
+     */
     const joined = new Map()
     for (const [group, { members }] of model.groups)
       for (const { clientId } of members) joined.set(clientId, (joined.get(clientId) ?? group) === group ? group : '')
     this.silence = null
-    /** Those of now, or else those that it has left. @param {string} clientId */
+    /**
+     * Those of now, or else those that it has left.
+     * @param {string} clientId
+     */
     const groupsOf = (clientId) => {
       const group = joined.get(clientId)
       return group ? [group] : pastGroupsOf(clientId)
     }
-    /** The client id of each group that is drawn on one card with others. @type {Map<string, string>} */
+    /**
+     * The client id of each group that is drawn on one card with others.
+     * @type {Map<string, string>}
+     */
     const merged = new Map()
     const cardOfGroup = (/** @type {string} */ group) => graph.nodes.get(`service:${merged.get(group) ?? group}`)
-    /** The card of a client that is known to belong to a service or a group. @param {string} clientId */
+    /**
+     * The card of a client that is known to belong to a service or a group.
+     * @param {string} clientId
+     */
     const cardOf = (clientId) => {
       const owner = graph.ownerOf(clientId)
       const groups = owner || DEFAULT_ID.test(clientId) ? [] : groupsOf(clientId)
@@ -89,7 +119,11 @@ export class KafkaSurvey {
       return owner ?? (cards.size === 1 ? [...cards][0] : undefined)
     }
 
-    /** The topics of each client id. @type {Map<string, Set<string>>} */ const fetched = new Map()
+    /**
+     * The topics of each client id.
+     * @type {Map<string, Set<string>>}
+     */
+    const fetched = new Map()
     for (const name of app.store.userTopics()) {
       const [topic, partitions] = [graph.node({ kind: 'topic', name }), sources.partitions(name)]
       topic.totals = new Map(partitions.map((one, index) => [String(index), endOf(one)]))
@@ -173,7 +207,11 @@ export class KafkaSurvey {
     return trail instanceof KafkaTrail ? trail.hops(graph, { ofClient, ofGroup: cardOfGroup }) : []
   }
 
-  /** @param {Graph} graph @param {import('./types.js').Edge} edge @param {string} group */
+  /**
+   * @param {Graph} graph
+   * @param {import('./types.js').Edge} edge
+   * @param {string} group
+   */
   #addLag(graph, edge, group) {
     const { places, silence } = lagOf(group)
     const known = places.filter(({ topic, lag }) => topic === edge.from.name && lag !== null)
@@ -232,7 +270,9 @@ const storedIn = (partition) => Math.max(0, endOf(partition) - startOf(partition
 
 /**
  * The members of a group for which no partition is left.
- * @param {Node} node @param {string} group @param {boolean} [isRange] that assignor gives each topic to the same first members
+ * @param {Node} node
+ * @param {string} group
+ * @param {boolean} [isRange] that assignor gives each topic to the same first members
  */
 function idleOf({ ins }, group, members = 0, isRange = false) {
   const counts = ins.map(({ from }) => app.store.sources.partitions(from.name).length)

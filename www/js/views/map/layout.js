@@ -28,7 +28,10 @@ const LINE_MARGIN = 0.8
 const [WRAP_WIDTH, NAME_WIDTH] = [12, 17]
 const NAME_ROWS = 3
 
-/** Of bold text in a wide font. @param {string} text */
+/**
+ * Of bold text in a wide font.
+ * @param {string} text
+ */
 const widthOf = (text) =>
   sum(
     [...text].map((char) =>
@@ -36,7 +39,10 @@ const widthOf = (text) =>
     ),
   )
 
-/** The rows of a name, which wraps after dots and the like. @param {string} name */
+/**
+ * The rows of a name, which wraps after dots and the like.
+ * @param {string} name
+ */
 export function rowsOf(name) {
   const rows = ['']
   for (const part of name.split(/(?<=[._:/ -])/)) {
@@ -47,10 +53,17 @@ export function rowsOf(name) {
   return rows
 }
 
-/** The largest type, in em, in which a name fits into a card of this width. @param {string} name @param {number} width */
+/**
+ * The largest type, in em, in which a name fits into a card of this width.
+ * @param {string} name
+ * @param {number} width
+ */
 export const nameSizeMax = (name, width) => (rowsOf(name).length > 1 ? 1 : (width - 2.1) / widthOf(name))
 
-/** @param {Node} node @param {number} lines below its face */
+/**
+ * @param {Node} node
+ * @param {number} lines below its face
+ */
 function sizeOf({ kind, name }, lines) {
   const [width, height] = kind === 'service' ? [9.6, 4.4] : kind === 'exchange' ? [8.8, 5] : [9.6, 5.8]
   const rows = rowsOf(name)
@@ -64,6 +77,7 @@ function sizeOf({ kind, name }, lines) {
 /** Lays a map out again only when its shape has changed. */
 export class Layouts {
   #shape = ''
+
   /**
    * Those that were made for this shape.
    * @type {Map<string, Layout>}
@@ -72,7 +86,9 @@ export class Layouts {
 
   /**
    * From left to right, or else downwards.
-   * @param {Node[]} nodes @param {Edge[]} edges @param {number} room the width, in rem
+   * @param {Node[]} nodes
+   * @param {Edge[]} edges
+   * @param {number} room the width, in rem
    * @param {{ linesOf?: (node: Node) => unknown[] }} [options] linesOf: a card's further lines
    */
   fit(nodes, edges, room, { linesOf = () => [] } = {}) {
@@ -107,7 +123,10 @@ export class Layouts {
   }
 }
 
-/** Makes room for the viewer. @type {<Fitted extends Layout & { scale: number }>(layout: Fitted, room: number) => Fitted} */
+/**
+ * Makes room for the viewer.
+ * @type {<Fitted extends Layout & { scale: number }>(layout: Fitted, room: number) => Fitted}
+ */
 export const shrunk = (layout, room) => ({
   ...layout,
   scale: Math.min(layout.scale, Math.max(SCALE_TIGHT, room / layout.width)),
@@ -166,7 +185,8 @@ function layOut(sizes, edges, isDown) {
 
   // Dagre's size leaves out a line that passes the cards on the outside.
   const [across, size] = /** @type {['x', 'width'] | ['y', 'height']} */ (isDown ? ['x', 'width'] : ['y', 'height'])
-  /** @type {Point[]} */ const bends = edges.flatMap(({ from, to }) => graph.edge(from.id, to.id).points)
+  /** @type {Point[]} */
+  const bends = edges.flatMap(({ from, to }) => graph.edge(from.id, to.id).points)
   const shift = Math.max(0, ...bends.map((bend) => LINE_MARGIN - bend[across]))
   graph.graph()[size] = shift + Math.max(graph.graph()[size], ...bends.map((bend) => bend[across] + LINE_MARGIN))
   for (const point of [...bends, ...nodes.map(({ id }) => graph.node(id))]) point[across] += shift
@@ -192,21 +212,28 @@ function layOutNarrow(sizes, edges, width) {
  * @returns {Layout}
  */
 function traced(graph, edges, isDown) {
-  /** @type {Layout['boxes']} */ const boxes = new Map(
-    graph.nodes().map((/** @type {string} */ id) => [id, graph.node(id)]),
-  )
-  /** The lines are worked out from left to right. @param {Point} point */
+  /** @type {Layout['boxes']} */
+  const boxes = new Map(graph.nodes().map((/** @type {string} */ id) => [id, graph.node(id)]))
+  /**
+   * The lines are worked out from left to right.
+   * @param {Point} point
+   */
   const turned = ({ x, y }) => (isDown ? { x: y, y: x } : { x, y })
   /** @type {(x: number, y: number) => string} */
   const at = (x, y) => (isDown ? [y, x] : [x, y]).map((one) => one.toFixed(2)).join(' ')
-  /** @type {Layout['lines']} */ const lines = new Map()
+  /** @type {Layout['lines']} */
+  const lines = new Map()
   for (const edge of edges) {
     const { id, from, to } = edge
     const [a, b] = [graph.node(from.id), graph.node(to.id)]
-    /** @type {Point[]} */ const between = graph.edge(from.id, to.id).points.slice(1, -1)
+    /** @type {Point[]} */
+    const between = graph.edge(from.id, to.id).points.slice(1, -1)
     const middle = graph.edge(from.id, to.id).middle ?? between[between.length >> 1] ?? a
     const sign = turned(b).x > turned(a).x ? 1 : -1
-    /** A line that leads back runs beside those that lead on. @type {(box: typeof a, side: number, gap: number) => Point} */
+    /**
+     * A line that leads back runs beside those that lead on.
+     * @type {(box: typeof a, side: number, gap: number) => Point}
+     */
     const port = (box, side, gap) => ({
       x: turned(box).x + side * ((isDown ? box.height : box.width) / 2 + gap),
       y: turned(box).y + (sign > 0 ? 0 : turned(middle).y < turned(box).y ? -1.3 : 1.3),

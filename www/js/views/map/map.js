@@ -1,5 +1,5 @@
-// The map of a system: the page's services and the app's clients, with the topics, exchanges and queues between them. There is
-// one element for each broker. `#/map/rabbitmq/VHOST` names the virtual host.
+// The map of a system: the page's services and the app's clients, with the topics, exchanges and queues between them.
+// There is one element for each broker. `#/map/rabbitmq/VHOST` names the virtual host.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { app } from '../../app.js'
@@ -33,7 +33,10 @@ import { finding, linesOf, nameOf } from './words.js'
 await addTexts('map')
 useStyles('./map.css', import.meta.url)
 
-/** @typedef {import('./types.js').Node} Node @typedef {import('../../kit/field.js').Entered} Entered */
+/**
+ * @typedef {import('./types.js').Node} Node
+ * @typedef {import('../../kit/field.js').Entered} Entered
+ */
 
 /** With more nodes, there is a filter. */
 const FEW_NODES = 12
@@ -43,26 +46,44 @@ class SystemMap extends View {
   static properties = Object.fromEntries(
     ['param', 'filter', 'picked', 'room', 'hint'].map((name) => [name, { state: true }]),
   )
-  /** @type {KafkaSurvey | import('./queues.js').QueueSurvey | undefined} */ #survey
-  /** @type {import('../../services/types.js').Services | undefined} */ #services
-  /** The virtual host whose services were asked for. @type {string | null} */ #followed = null
+  /** @type {KafkaSurvey | import('./queues.js').QueueSurvey | undefined} */
+  #survey
+  /** @type {import('../../services/types.js').Services | undefined} */
+  #services
+
+  /**
+   * The virtual host whose services were asked for.
+   * @type {string | null}
+   */
+  #followed = null
+
   #endFollowing = () => {}
   #isMoving = false
-  /** @type {Walk | undefined} */ #walk
-  /** The width without the viewer, in rem. */ #fullRoom = 80
+  /** @type {Walk | undefined} */
+  #walk
+  /** The width without the viewer, in rem. */
+  #fullRoom = 80
   #graph = new Graph()
   #rates = new Rates({ startsAtZero: false, spanMinMs: 900 })
   #layouts = new Layouts()
-  /** @type {import('./types.js').Layout['lines']} */ #lines = new Map()
+  /** @type {import('./types.js').Layout['lines']} */
+  #lines = new Map()
 
   constructor() {
     super()
-    /** @type {import('../../shell/broker.js').Broker} */ this.broker = 'kafka'
+    /** @type {import('../../shell/broker.js').Broker} */
+    this.broker = 'kafka'
     this.param = ''
     this.filter = ''
-    /** @type {{ id: string, tool: 'control' | 'connect' } | null} */ this.picked = null
-    /** The width, in rem. */ this.room = 80
-    /** What to try with a preset. @type {(() => string) | null} */ this.hint = null
+    /** @type {{ id: string, tool: 'control' | 'connect' } | null} */
+    this.picked = null
+    /** The width, in rem. */
+    this.room = 80
+    /**
+     * What to try with a preset.
+     * @type {(() => string) | null}
+     */
+    this.hint = null
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && (this.picked ? this.#close() : this.#leave()))
     this.addEventListener('step', () => this.#reveal('[data-from]', '[data-lit]'))
     this.addEventListener('preset', (event) => {
@@ -82,10 +103,16 @@ class SystemMap extends View {
     return this.#graph.edges.size ? mermaidOf(this.#graph) : ''
   }
 
-  /** For the page that has opened this one to compare the brokers. @type {typeof import('../runs/trial.js').trial} */
+  /**
+   * For the page that has opened this one to compare the brokers.
+   * @type {typeof import('../runs/trial.js').trial}
+   */
   trial = async (...given) => (await import('../runs/trial.js')).trial(...given)
 
-  /** For the header's switch: runs the system on another broker. False if there is none to take along. @param {import('../../shell/broker.js').Broker} to */
+  /**
+   * For the header's switch: runs the system on another broker. False if there is none to take along.
+   * @param {import('../../shell/broker.js').Broker} to
+   */
   takeTo(to) {
     const services = this.#services
     if (!app.isPlayground || to === this.broker || !services?.list().length || services.isElsewhere) return false
@@ -93,7 +120,10 @@ class SystemMap extends View {
     return true
   }
 
-  /** @param {import('../../services/types.js').Services} services @param {import('../../shell/broker.js').Broker} to */
+  /**
+   * @param {import('../../services/types.js').Services} services
+   * @param {import('../../shell/broker.js').Broker} to
+   */
   async #move(services, to) {
     const { hash } = location
     const isWatched = () => this.isConnected && location.hash === hash
@@ -288,7 +318,11 @@ class SystemMap extends View {
     )
   }
 
-  /** In the playground, such places are mostly left over from an earlier system. @param {unknown} shown @param {number} count of the rest */
+  /**
+   * In the playground, such places are mostly left over from an earlier system.
+   * @param {unknown} shown
+   * @param {number} count of the rest
+   */
   #spare(shown, count) {
     const list = [shown, count ? html`<p class="hint">${t('map.spareMore', { count })}</p>` : '']
     return app.isPlayground && !this.filter
@@ -310,7 +344,10 @@ class SystemMap extends View {
     </div>`
   }
 
-  /** The controls of the picked card. @param {Node[]} shown */
+  /**
+   * The controls of the picked card.
+   * @param {Node[]} shown
+   */
   #dock(shown) {
     const node = this.#graph.nodes.get(this.picked?.id ?? '')
     const [services, survey] = [this.#services, this.#survey]
@@ -328,7 +365,10 @@ class SystemMap extends View {
     </div>`
   }
 
-  /** @param {import('../../services/types.js').Services} services @param {string[]} vhosts */
+  /**
+   * @param {import('../../services/types.js').Services} services
+   * @param {string[]} vhosts
+   */
   async #clear(services, vhosts) {
     if (!(await clear(services, this.#graph))) return
     this.#endWalk()
@@ -347,7 +387,10 @@ class SystemMap extends View {
     navigate(`#/map/rabbitmq/${encodeURIComponent(vhost)}`)
   }
 
-  /** What there is to try with a pattern needs the detailed picture. @param {import('../presets/menu.js').Chosen} detail */
+  /**
+   * What there is to try with a pattern needs the detailed picture.
+   * @param {import('../presets/menu.js').Chosen} detail
+   */
   #showPattern(detail) {
     const main = this.parentElement
     if (!main) return
@@ -394,7 +437,10 @@ class SystemMap extends View {
     this.#endWalk()
   }
 
-  /** Scrolls parts of the map out from under the header and the dock. The last one wins. @param {string[]} selectors */
+  /**
+   * Scrolls parts of the map out from under the header and the dock. The last one wins.
+   * @param {string[]} selectors
+   */
   async #reveal(...selectors) {
     await this.updateComplete
     this.style.setProperty('--dock', `${this.querySelector('.map-foot')?.clientHeight}px`)

@@ -2,13 +2,22 @@
 
 /** @typedef {import('./types.js').Node} Node */
 
-/** The brackets around each kind of node. @type {Record<Node['kind'], [string, string]>} */
+/**
+ * The brackets around each kind of node.
+ * @type {Record<Node['kind'], [string, string]>}
+ */
 const SHAPES = { service: ['([', '])'], exchange: ['{{', '}}'], topic: ['[', ']'], queue: ['[', ']'] }
 
-/** Mermaid reads a label as HTML and Markdown, so signs become entity codes. @param {string} text */
+/**
+ * Mermaid reads a label as HTML and Markdown, so signs become entity codes.
+ * @param {string} text
+ */
 const quoted = (text) => `"${text.replace(/[^\p{L}\p{N} .,-]/gu, (char) => `#${char.codePointAt(0)};`) || ' '}"`
 
-/** All connected cards, with the places that are folded into them. @param {import('./graph.js').Graph} graph */
+/**
+ * All connected cards, with the places that are folded into them.
+ * @param {import('./graph.js').Graph} graph
+ */
 export function mermaidOf(graph) {
   const cards = [...graph.nodes.values()]
   const edges = [

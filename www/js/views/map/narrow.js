@@ -1,4 +1,5 @@
-// Fits a downward map into a narrow screen. Dagre has no limit of width, so cards move to further rows, and each row is squeezed.
+// Fits a downward map into a narrow screen. Dagre has no limit of width, so cards move to further rows, and each row is
+// squeezed.
 /** @import { Graph as DagreGraph } from '@dagrejs/dagre' */
 /** @import { Edge, Point } from './types.js' */
 
@@ -20,7 +21,8 @@ const EDGES_MAX = 30
 
 /**
  * Null if it can't be so narrow.
- * @param {(spans: Map<Edge, number>) => DagreGraph} arrange lays it out so that these edges lead at least so many rows on
+ * @param {(spans: Map<Edge, number>) => DagreGraph} arrange lays it out so that these edges lead at least so many rows
+ *   on
  * @param {Edge[]} edges
  * @param {number} width in em
  */
@@ -71,8 +73,8 @@ function rowsOf(graph, edges) {
 }
 
 /**
- * The edges that hold a card in its place. It is the one in the row that has the fewest, since it takes the least along.
- * A label moves with the card below it.
+ * The edges that hold a card in its place. It is the one in the row that has the fewest, since it takes the least
+ * along. A label moves with the card below it.
  * @param {DagreGraph} graph
  * @param {Edge[]} edges
  * @param {Item[]} row

@@ -12,7 +12,10 @@ import { routesByKey } from './graph.js'
  * @typedef {import('../../queues/traffic-types.js').Recorded} Recorded
  */
 
-/** What a message's drop counts as. A purge or a deletion is the user's wish. @type {Record<string, Loss['reason'] | undefined>} */
+/**
+ * What a message's drop counts as. A purge or a deletion is the user's wish.
+ * @type {Record<string, Loss['reason'] | undefined>}
+ */
 export const LOSSES = {
   expired: 'expired',
   maxlen: 'overflowed',
@@ -25,11 +28,18 @@ export const LOSSES = {
 const [SEARCHED_MAX, CHANGES_MAX] = [1000, 100]
 const COUNTED_MAX = 10_000
 
-/** @param {number} count @returns {Promise<import('../../queues/traffic-types.js').Changes>} */
+/**
+ * @param {number} count
+ * @returns {Promise<import('../../queues/traffic-types.js').Changes>}
+ */
 const changesAfter = (count, version = 0) =>
   server.api('GET', `tabmq/traffic/messages?after=${version}&count=${count}&truncate=0`)
 
-/** @param {string} vhost @param {boolean} jms @param {(message: Recorded) => unknown} isWanted */
+/**
+ * @param {string} vhost
+ * @param {boolean} jms
+ * @param {(message: Recorded) => unknown} isWanted
+ */
 async function find(vhost, jms, isWanted) {
   const found = (await changesAfter(SEARCHED_MAX)).messages.findLast((one) => one.vhost === vhost && isWanted(one))
   return found && { vhost, jms, id: found.id }
@@ -41,13 +51,21 @@ async function find(vhost, jms, isWanted) {
  */
 export const keyHeaderOf = (jms) => (jms ? 'JMSXGroupID' : 'tabmq_key')
 
-/** The exchanges, or the topic of JMS, that a message has passed. @param {Recorded} message @param {boolean} jms */
+/**
+ * The exchanges, or the topic of JMS, that a message has passed.
+ * @param {Recorded} message
+ * @param {boolean} jms
+ */
 export function exchangesOf({ origin, content }, jms) {
   if (!jms) return origin?.exchanges ?? []
   return content?.exchange && typeof content.routing_key === 'string' ? [content.routing_key] : []
 }
 
-/** @param {string} vhost @param {boolean} jms @param {Node} place */
+/**
+ * @param {string} vhost
+ * @param {boolean} jms
+ * @param {Node} place
+ */
 export const latestAt = (vhost, jms, { kind, name }) =>
   find(vhost, jms, (one) => (kind === 'queue' ? one.origin?.queues : exchangesOf(one, jms))?.includes(name))
 
@@ -89,9 +107,15 @@ export class Drops {
   #beganAt = 0
   #version = 0
   #isPartial = false
-  /** The drops that are counted, since a message is listed again after each change. @type {Set<string>} */ #counted =
-    new Set()
-  /** @type {Map<string, { vhost: string, queue: string, reason: Loss['reason'], count: number }>} */ #sums = new Map()
+
+  /**
+   * The drops that are counted, since a message is listed again after each change.
+   * @type {Set<string>}
+   */
+  #counted = new Set()
+
+  /** @type {Map<string, { vhost: string, queue: string, reason: Loss['reason'], count: number }>} */
+  #sums = new Map()
 
   /** @param {number} beganAt when the server's recording began */
   async update(beganAt) {
@@ -117,7 +141,11 @@ export class Drops {
     for (const key of this.#counted) if (this.#counted.size > COUNTED_MAX) this.#counted.delete(key)
   }
 
-  /** Forgets those of deleted queues. @param {string} vhost @param {{ has: (queue: string) => boolean }} queues */
+  /**
+   * Forgets those of deleted queues.
+   * @param {string} vhost
+   * @param {{ has: (queue: string) => boolean }} queues
+   */
   of(vhost, queues) {
     for (const [key, sum] of this.#sums) if (sum.vhost === vhost && !queues.has(sum.queue)) this.#sums.delete(key)
     return [...this.#sums.values()]

@@ -31,10 +31,14 @@ export class QueueTrail {
     return ref && first ? new QueueTrail(ref, first) : undefined
   }
 
-  /** @param {QueueRef} ref @param {Recorded} first */
+  /**
+   * @param {QueueRef} ref
+   * @param {Recorded} first
+   */
   constructor(ref, first) {
     this.#ref = ref
-    /** @type {Trace<Recorded>} */ this.trace = new Trace(carrierOf(first))
+    /** @type {Trace<Recorded>} */
+    this.trace = new Trace(carrierOf(first))
     this.trace.found.set(first.id, first)
   }
 
@@ -65,7 +69,8 @@ export class QueueTrail {
       text: (body && preview(body.bytes, body.size)) ?? '',
       ref: { vhost, jms, id },
     }
-    /** @type {Hop[]} */ const hops = []
+    /** @type {Hop[]} */
+    const hops = []
     /** @type {(kind: Hop['kind'], from: Node | undefined, to: Node | undefined, more?: Partial<Hop>) => unknown} */
     const add = (kind, from, to, more) =>
       to && hops.push({ ...shared, id: `${id} ${hops.length}`, at: origin?.at ?? message.at, kind, from, to, ...more })
@@ -95,7 +100,10 @@ export class QueueTrail {
     return hops
   }
 
-  /** A client has sent it, or the broker has made it of another. @type {(message: Recorded, cards: Cards) => Pick<Hop, 'kind' | 'from'>} */
+  /**
+   * A client has sent it, or the broker has made it of another.
+   * @type {(message: Recorded, cards: Cards) => Pick<Hop, 'kind' | 'from'>}
+   */
   #beginningOf({ origin }, cards) {
     const cause = this.trace.found.get(origin?.cause ?? -1)
     if (cause?.origin?.delayed) return { kind: 'due', from: cards.ofClient(cause.origin.sender) }

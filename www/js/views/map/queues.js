@@ -22,7 +22,10 @@ import { QueueTrail } from './queue-trail.js'
  * @typedef {import('../../queues/traffic-types.js').CountedClient} Client
  */
 
-/** Such a queue belongs to its consumer, so the map draws it as an edge. @param {Scene['queues'][number]} queue */
+/**
+ * Such a queue belongs to its consumer, so the map draws it as an edge.
+ * @param {Scene['queues'][number]} queue
+ */
 const isPrivate = ({ name, subscription }) => Boolean(subscription) || isGenerated(name)
 
 export class QueueSurvey {
@@ -62,7 +65,11 @@ export class QueueSurvey {
   /** @type {import('./follow.js').Messages['latest']} */
   latest = (place) => latestAt(this.vhost, this.#isJms, place).then(QueueTrail.of)
 
-  /** Asks for a binding's key. @param {string} source @param {import('../queues/dialogs.js').Target} to */
+  /**
+   * Asks for a binding's key.
+   * @param {string} source
+   * @param {import('../queues/dialogs.js').Target} to
+   */
   async bind(source, to) {
     if (this.poll.value) await addBinding(this.vhost, this.poll.value.scene, [to], { source, to })
     this.poll.refresh()
@@ -76,7 +83,8 @@ export class QueueSurvey {
     counts.clients.forEach(shortenName)
     await this.#drops.update(counts.began_at)
     if (this.#isJms) {
-      /** @type {Scene} */ const scene = await server.api('GET', 'tabmq/jms/scene?messages=0')
+      /** @type {Scene} */
+      const scene = await server.api('GET', 'tabmq/jms/scene?messages=0')
       return { counts, scene, vhost: VHOST, vhosts: [] }
     }
     const vhosts = /** @type {{ name: string }[]} */ (await server.api('GET', 'vhosts')).map(({ name }) => name)
@@ -87,7 +95,11 @@ export class QueueSurvey {
     return { counts, scene, vhost, vhosts }
   }
 
-  /** Returns the hops of the followed message. @param {Graph} graph @param {import('./types.js').Trail} [trail] */
+  /**
+   * Returns the hops of the followed message.
+   * @param {Graph} graph
+   * @param {import('./types.js').Trail} [trail]
+   */
   addTo(graph, trail) {
     if (!this.poll.value) return []
     const { scene, counts, vhost } = this.poll.value
@@ -97,11 +109,18 @@ export class QueueSurvey {
     const counted = new Map(counts.queues.filter((one) => one.vhost === vhost).map((one) => [one.name, one]))
     const clients = counts.clients.filter((one) => one.protocol && one.vhost === vhost && one.jms === this.#isJms)
 
-    /** The card of each connection, and of each private queue's reader. @type {Map<number | string, Node>} */
+    /**
+     * The card of each connection, and of each private queue's reader.
+     * @type {Map<number | string, Node>}
+     */
     const cards = new Map()
     const cardOfQueue = (/** @type {string} */ name) => graph.nodes.get(`queue:${name}`) ?? cards.get(name)
 
-    /** The edges by which a service reads a queue. @param {Node} node @param {Scene['queues'][number]} queue */
+    /**
+     * The edges by which a service reads a queue.
+     * @param {Node} node
+     * @param {Scene['queues'][number]} queue
+     */
     const reads = (node, queue) => {
       if (isPrivate(queue)) cards.set(queue.name, node)
       const edges = isPrivate(queue)
@@ -144,7 +163,8 @@ export class QueueSurvey {
       if (from.delayMs && from.backlog && to.kind !== 'service')
         totals.set('due', (counted.get(from.name)?.published ?? 0) - from.backlog.count)
 
-    /** @type {Map<number, Set<string>>} */ const consumed = new Map(clients.map(({ id }) => [id, new Set()]))
+    /** @type {Map<number, Set<string>>} */
+    const consumed = new Map(clients.map(({ id }) => [id, new Set()]))
     for (const { connection, queue } of scene.consumers) consumed.get(connection)?.add(queue)
     for (const client of clients) {
       const { id, flows, closed_at: closedAt } = client
@@ -192,7 +212,10 @@ export class QueueSurvey {
   }
 }
 
-/** A virtual topic and its queues outlast the system that has made them. @param {Graph} graph */
+/**
+ * A virtual topic and its queues outlast the system that has made them.
+ * @param {Graph} graph
+ */
 function cutUnusedTopics(graph) {
   for (const { kind, ins, outs } of graph.nodes.values())
     if (
@@ -203,14 +226,23 @@ function cutUnusedTopics(graph) {
       for (const edge of outs) graph.cut(edge)
 }
 
-/** A stream keeps what was read, and its consumers' offsets are not reported. @param {Scene['queues'][number]} queue */
+/**
+ * A stream keeps what was read, and its consumers' offsets are not reported.
+ * @param {Scene['queues'][number]} queue
+ */
 const backlogOf = ({ type, ready, unacked }) =>
   type === 'stream' ? { count: 0, isPartial: true } : { count: ready + unacked, isPartial: false }
 
-/** A key that is not UTF-8 is no string. @param {Scene['bindings'][number]} binding */
+/**
+ * A key that is not UTF-8 is no string.
+ * @param {Scene['bindings'][number]} binding
+ */
 const keyOf = ({ routing_key: key }) => (typeof key === 'string' ? key : '')
 
-/** @param {Graph} graph @param {Pick<Client, 'name'>} client */
+/**
+ * @param {Graph} graph
+ * @param {Pick<Client, 'name'>} client
+ */
 const ownerOf = (graph, { name }) =>
   graph.ownerOf(name) ??
   // The name has a suffix if another tab runs the service.
@@ -219,10 +251,12 @@ const ownerOf = (graph, { name }) =>
 
 /**
  * Links each queue to its dead-letter exchange, or past it if it only leads to one queue that nobody reads.
- * @param {Graph} graph @param {Map<string, Scene['queues'][number]>} queues
+ * @param {Graph} graph
+ * @param {Map<string, Scene['queues'][number]>} queues
  */
 function addDeadLetters(graph, queues) {
-  /** @type {import('./types.js').Edge[]} */ const passed = []
+  /** @type {import('./types.js').Edge[]} */
+  const passed = []
   for (const { name, dead_letter_exchange: exchange, dead_letter_routing_key: key } of queues.values()) {
     const [from, via] = [`queue:${name}`, exchange ? `exchange:${exchange}` : `queue:${key}`].map((id) =>
       graph.nodes.get(id),

@@ -5,7 +5,10 @@
 export const heldAt = ({ to, own }) =>
   own ?? to.backlog ?? { count: to.stored ?? 0, isPartial: to.stored === undefined }
 
-/** Those that have a line on the card. One that has not been needed has none. @param {Node} node */
+/**
+ * Those that have a line on the card. One that has not been needed has none.
+ * @param {Node} node
+ */
 export const sidesOf = ({ folded }) =>
   folded.filter((edge) => {
     const { count, isPartial } = heldAt(edge)

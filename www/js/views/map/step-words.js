@@ -7,7 +7,10 @@ import { html } from 'lit'
 import { duration, rich, t } from '../../i18n/index.js'
 import { named } from './words.js'
 
-/** The end of its text's key. @type {(step: Step, broker: string) => string} */
+/**
+ * The end of its text's key.
+ * @type {(step: Step, broker: string) => string}
+ */
 function kindOf({ kind, from, to, attempt = 1, run }, broker) {
   if (kind === 'due') return `${broker}Due`
   if (kind === 'got' && attempt > 1) return 'again'

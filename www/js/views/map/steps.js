@@ -11,7 +11,10 @@ const SKEW_MS = 5
 /** Any client can write the count of a dead letter. A service tries once, and retries up to 100 times. */
 const ATTEMPTS_MAX = 101
 
-/** The delivery that a handler's run belongs to: the last one before it. @type {(hops: Hop[], run: Handled) => Hop | undefined} */
+/**
+ * The delivery that a handler's run belongs to: the last one before it.
+ * @type {(hops: Hop[], run: Handled) => Hop | undefined}
+ */
 function deliveryOf(hops, { service, traceparent, input, at }) {
   const all = hops
     .filter(({ kind }) => kind === 'got' || kind === 'committed')
@@ -32,7 +35,8 @@ function attemptsOf(hop, runs, hops) {
   const copy = hops.find(
     ({ from, traceparent, at }) => from === hop.to && traceparent === hop.traceparent && at >= hop.at,
   )
-  /** @type {Step[]} */ const steps = []
+  /** @type {Step[]} */
+  const steps = []
   // The page may hear of a failed attempt after the next one has begun, or the dead letter is stored.
   let latest = copy?.at ?? Infinity
   for (const run of runs.toReversed()) {
@@ -70,14 +74,20 @@ export function stepsOf(hops, runs) {
   return steps.sort((a, b) => Math.floor(a.at) - Math.floor(b.at))
 }
 
-/** The card that shows a node. Several may show one dead-letter queue. @type {(graph: Graph, node?: Node, near?: Node) => Node | undefined} */
+/**
+ * The card that shows a node. Several may show one dead-letter queue.
+ * @type {(graph: Graph, node?: Node, near?: Node) => Node | undefined}
+ */
 function cardOf({ nodes }, node, near) {
   if (!node || nodes.has(node.id)) return node
   const cards = [...nodes.values()].filter(({ folded }) => folded.some(({ to }) => to === node))
   return cards.find((card) => card === near) ?? cards[0]
 }
 
-/** Numbers the arrows of a folded graph, and lights the current one. @type {(graph: Graph, steps: Step[], current?: Step) => void} */
+/**
+ * Numbers the arrows of a folded graph, and lights the current one.
+ * @type {(graph: Graph, steps: Step[], current?: Step) => void}
+ */
 export function mark(graph, steps, current) {
   steps.forEach((step, index) => {
     const from = cardOf(graph, step.from, step.to)

@@ -2,7 +2,9 @@ import type { Handled, Place, Service, Status } from '../../services/types.js'
 import type { QueueRef, RecordRef } from '../messages/open.js'
 import type { Trace } from '../messages/trace.js'
 
-/** The messages that are not yet acknowledged or committed. If `isPartial`, an unknown number is missing from `count`. */
+/**
+ * The messages that are not yet acknowledged or committed. If `isPartial`, an unknown number is missing from `count`.
+ */
 export interface Backlog {
   count: number
   isPartial: boolean
@@ -11,7 +13,10 @@ export interface Backlog {
 /** `queue`: a subscriber's own queue. */
 export type Side = 'retry' | 'dead' | 'queue'
 
-/** Messages that are gone for good. `map.loss.REASON` labels them on the card, and `map.say.lost.REASON` is their sentence. */
+/**
+ * Messages that are gone for good. `map.loss.REASON` labels them on the card, and `map.say.lost.REASON` is their
+ * sentence.
+ */
 export interface Loss extends Backlog {
   reason: 'unroutable' | 'expired' | 'overflowed' | 'discarded' | 'deleted' | 'runaway' | 'removed'
   /** More were lost in the last seconds. */

@@ -17,12 +17,17 @@ const EVERY_MS = 500
 
 export class Walk {
   #view
-  /** @type {Step[]} */ #steps = []
-  /** Steps may turn up before the current one, so it is kept by its id. '' is the first. */ #id = ''
+  /** @type {Step[]} */
+  #steps = []
+  /** Steps may turn up before the current one, so it is kept by its id. '' is the first. */
+  #id = ''
   #isRefreshing = false
   #ends
 
-  /** @param {View & { broker: string }} view @param {Trail} trail */
+  /**
+   * @param {View & { broker: string }} view
+   * @param {Trail} trail
+   */
   constructor(view, trail) {
     this.#view = view
     this.trail = trail
@@ -72,7 +77,10 @@ export class Walk {
   bar(close) {
     const index = this.#index
     const step = this.#steps[index]
-    /** A disabled button would lose the focus. @type {(name: string, sign: string, by: number) => unknown} */
+    /**
+     * A disabled button would lose the focus.
+     * @type {(name: string, sign: string, by: number) => unknown}
+     */
     const button = (name, sign, by) =>
       html`<button
         type="button"

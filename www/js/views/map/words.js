@@ -10,7 +10,10 @@ import { isDown, isUnread } from './graph.js'
 export const nameOf = ({ kind, name }) =>
   visible(name) || t(kind === 'service' ? 'map.unnamed' : 'queues.defaultExchange')
 
-/** '' for what would read as 0. @param {number | null} rate */
+/**
+ * '' for what would read as 0.
+ * @param {number | null} rate
+ */
 export const perSecond = (rate) =>
   rate === null || rate < 0.05 ? '' : t('charts.aSecond', { value: number(rate, rate < 3 ? 1 : 0) })
 
@@ -18,7 +21,11 @@ export const perSecond = (rate) =>
 export const countOf = (backlog) =>
   backlog && (backlog.count || !backlog.isPartial) ? `${backlog.isPartial ? '≥' : ''}${number(backlog.count)}` : '?'
 
-/** The further lines of a card. The layout makes room for them. @param {Node} node @returns {import('./types.js').Line[]} */
+/**
+ * The further lines of a card. The layout makes room for them.
+ * @param {Node} node
+ * @returns {import('./types.js').Line[]}
+ */
 export function linesOf({ idle, losses, status, groups, figures = [] }) {
   /** @type {import('./types.js').Line[]} */
   const lines = losses.map((loss) => ({
@@ -46,20 +53,30 @@ export function linesOf({ idle, losses, status, groups, figures = [] }) {
 /** @param {Node} node */
 export const named = (node) => html`<b><bdi>${nameOf(node)}</bdi></b>`
 
-/** How its broker delays the messages that wait at a node. @param {Node} node */
+/**
+ * How its broker delays the messages that wait at a node.
+ * @param {Node} node
+ */
 export function howItWaits(node) {
   const broker = node.kind === 'topic' ? 'kafka' : 'rabbitmq'
   return rich(`map.delay.how.${broker}`, { name: named(node), time: duration(node.delayMs ?? 0) })
 }
 
-/** Where the followed message stands; '' if none is on the map. @param {Node[]} nodes */
+/**
+ * Where the followed message stands; '' if none is on the map.
+ * @param {Node[]} nodes
+ */
 function following(nodes) {
   const end = nodes.find(({ endsRoute }) => endsRoute)
   if (end) return html`<span class="bad">${rich('map.say.routeEnds', { place: named(end) })}</span>`
   return nodes.some(({ isOnRoute }) => isOnRoute) ? t('map.say.route') : ''
 }
 
-/** The largest of some losses; '' without any. @param {Node[]} nodes @param {(loss: import('./types.js').Loss, node: Node) => unknown} counts */
+/**
+ * The largest of some losses; '' without any.
+ * @param {Node[]} nodes
+ * @param {(loss: import('./types.js').Loss, node: Node) => unknown} counts
+ */
 function worstLoss(nodes, counts) {
   const all = nodes.flatMap((node) => node.losses.filter((loss) => counts(loss, node)).map((loss) => ({ node, loss })))
   const [worst] = all.sort((a, b) => b.loss.count - a.loss.count)
@@ -69,7 +86,10 @@ function worstLoss(nodes, counts) {
   return html`<span class="bad">${lost}</span> ${rich(`map.say.lost.${loss.reason}`, { place: named(node) })}`
 }
 
-/** '' if there is nothing to point at. @param {import('./graph.js').Graph} graph */
+/**
+ * '' if there is nothing to point at.
+ * @param {import('./graph.js').Graph} graph
+ */
 export function finding(graph) {
   const [nodes, edges] = [[...graph.nodes.values()], [...graph.edges.values()]]
   const unseen = nodes.find(({ status }) => status?.needsConsent)
@@ -91,7 +111,10 @@ export function finding(graph) {
   )
 }
 
-/** @param {Node | undefined} unread @param {import('./types.js').Edge[]} edges */
+/**
+ * @param {Node | undefined} unread
+ * @param {import('./types.js').Edge[]} edges
+ */
 function backlogFinding(unread, edges) {
   const [worst] = edges
     .filter(({ isBehind }) => isBehind)

@@ -7,7 +7,10 @@ import { schemas } from '../../state/schemas.js'
 import './list.js'
 import { Search } from './search-form.js'
 
-/** @abstract @template Ref */
+/**
+ * @abstract
+ * @template Ref
+ */
 export class MessageBrowser extends View {
   /** @type {import('lit').PropertyDeclarations} */
   static properties = { side: { attribute: false }, sources: { state: true }, picked: { state: true } }
@@ -16,9 +19,18 @@ export class MessageBrowser extends View {
   /** @param {string[]} fields of a filter */
   constructor(fields) {
     super()
-    /** @type {unknown} */ this.side = ''
-    /** By their names. @type {Record<string, import('./list.js').Source<{ id: number }>> | null} */ this.sources = null
-    /** The open message, and the list that it is from. @type {{ list: string, ref: Ref } | null} */ this.picked = null
+    /** @type {unknown} */
+    this.side = ''
+    /**
+     * By their names.
+     * @type {Record<string, import('./list.js').Source<{ id: number }>> | null}
+     */
+    this.sources = null
+    /**
+     * The open message, and the list that it is from.
+     * @type {{ list: string, ref: Ref } | null}
+     */
+    this.picked = null
     this.search = new Search(this, fields, () => this.restart())
   }
 
@@ -32,17 +44,28 @@ export class MessageBrowser extends View {
     this.sources = this.picked = null
   }
 
-  /** @abstract @param {import('./filter.js').Test | null} _test @returns {NonNullable<typeof this.sources>} */
+  /**
+   * @abstract
+   * @param {import('./filter.js').Test | null} _test
+   * @returns {NonNullable<typeof this.sources>}
+   */
   sourcesOf(_test) {
     return {}
   }
 
-  /** @abstract @param {Ref} _ref @returns {unknown} */
+  /**
+   * @abstract
+   * @param {Ref} _ref
+   * @returns {unknown}
+   */
   viewer(_ref) {
     return ''
   }
 
-  /** The controls around the search form. @returns {{ before?: unknown, after?: unknown }} */
+  /**
+   * The controls around the search form.
+   * @returns {{ before?: unknown, after?: unknown }}
+   */
   tools() {
     return {}
   }
@@ -53,7 +76,10 @@ export class MessageBrowser extends View {
     this.sources ??= this.sourcesOf(this.search.current.test)
   }
 
-  /** @param {string} list @param {Ref} ref */
+  /**
+   * @param {string} list
+   * @param {Ref} ref
+   */
   async #open(list, ref) {
     this.picked = { list, ref }
     await this.updateComplete

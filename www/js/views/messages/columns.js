@@ -12,7 +12,11 @@ const [OFFERED_MAX, CHOSEN_MAX] = [100, 4]
 /** The rows from which the first column is suggested. Later rows don't change it. */
 const SAMPLE_ROWS = 12
 
-/** The beginning of a JSON object; '' for another value. @param {Uint8Array | null} bytes @param {number} [size] of the whole */
+/**
+ * The beginning of a JSON object; '' for another value.
+ * @param {Uint8Array | null} bytes
+ * @param {number} [size] of the whole
+ */
 export const jsonOf = (bytes, size = bytes?.length ?? 0) =>
   bytes && /^\s*\{/.test(loosely(bytes.subarray(0, 16)))
     ? loosely(bytes.subarray(0, FIELD_BYTES)) + (size > FIELD_BYTES ? '…' : '')
@@ -20,11 +24,29 @@ export const jsonOf = (bytes, size = bytes?.length ?? 0) =>
 
 export class Columns {
   #host
-  /** Each field with an example. @type {Map<string, string>} */ #offered = new Map()
-  /** @type {Set<string>} */ #sample = new Set()
-  /** @type {string[]} */ #suggested = []
-  /** By column. @type {Map<string, Starts>} */ #starts = new Map()
-  /** Null until the reader chooses. @type {string[] | null} */ chosen = null
+
+  /**
+   * Each field with an example.
+   * @type {Map<string, string>}
+   */
+  #offered = new Map()
+
+  /** @type {Set<string>} */
+  #sample = new Set()
+  /** @type {string[]} */
+  #suggested = []
+
+  /**
+   * By column.
+   * @type {Map<string, Starts>}
+   */
+  #starts = new Map()
+
+  /**
+   * Null until the reader chooses.
+   * @type {string[] | null}
+   */
+  chosen = null
 
   /** @param {{ requestUpdate: () => void }} host */
   constructor(host) {
@@ -59,7 +81,11 @@ export class Columns {
     return this.shown.map((name) => cell(jsonFields(json).get(name) ?? (json.endsWith('…') ? '…' : '–')))
   }
 
-  /** A cell's text, which keeps what tells it from the others of its column. @param {string} column @param {string} text */
+  /**
+   * A cell's text, which keeps what tells it from the others of its column.
+   * @param {string} column
+   * @param {string} text
+   */
   text(column, text) {
     const starts = this.#starts.get(column) ?? new Starts()
     this.#starts.set(column, starts)

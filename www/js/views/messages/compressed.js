@@ -1,7 +1,9 @@
 // Bodies that their sender has compressed, as their `content_encoding` says. Runs without a browser.
 import { Decompress } from 'fflate'
 
-/** @typedef {{ bytes: Uint8Array, size: number }} Inflated size: one more than its bytes, if they are only its beginning */
+/**
+ * @typedef {{ bytes: Uint8Array, size: number }} Inflated size: one more than its bytes, if they are only its beginning
+ */
 
 /** The most bytes that are decompressed of one body, since a few kilobytes may hold gigabytes. */
 export const INFLATED_MAX = 1 << 20
@@ -15,7 +17,10 @@ const SILENT_MAX = 128 * 1024
 /** Where a protocol without the property names the encoding. */
 export const ENCODING_HEADER = /^content[-_]?encoding$/i
 
-/** `gzip`, `deflate` or undefined. Spring appends the text's encoding. @param {unknown} encoding */
+/**
+ * `gzip`, `deflate` or undefined. Spring appends the text's encoding.
+ * @param {unknown} encoding
+ */
 export const compressionNamed = (encoding) =>
   typeof encoding === 'string' ? /^(?:x-)?(gzip|deflate)\b/.exec(encoding.toLowerCase())?.[1] : undefined
 
@@ -28,10 +33,13 @@ export function compressionOf({ headers, properties }) {
 
 /**
  * Reads gzip, and deflate with or without zlib's wrapper. Undefined if the data is damaged.
- * @param {Uint8Array} data @param {boolean} [isCut] it is only the beginning @returns {Inflated | undefined}
+ * @param {Uint8Array} data
+ * @param {boolean} [isCut] it is only the beginning
+ * @returns {Inflated | undefined}
  */
 export function inflated(data, isCut = false, bytesMax = INFLATED_MAX) {
-  /** @type {Uint8Array[]} */ const pieces = []
+  /** @type {Uint8Array[]} */
+  const pieces = []
   let [size, at, silent] = [0, 0, 0]
   const stream = new Decompress((piece) => {
     pieces.push(piece)
@@ -57,10 +65,17 @@ export function inflated(data, isCut = false, bytesMax = INFLATED_MAX) {
   return { bytes, size: bytes.length + Number(isCut || size > bytesMax) }
 }
 
-/** Lists draw the same rows again and again. @type {WeakMap<Uint8Array, Inflated | undefined>} */
+/**
+ * Lists draw the same rows again and again.
+ * @type {WeakMap<Uint8Array, Inflated | undefined>}
+ */
 const starts = new WeakMap()
 
-/** @param {Uint8Array} data @param {string | undefined} compression @param {boolean} [isCut] */
+/**
+ * @param {Uint8Array} data
+ * @param {string | undefined} compression
+ * @param {boolean} [isCut]
+ */
 export function inflatedStart(data, compression, isCut) {
   if (compression && !starts.has(data)) starts.set(data, inflated(data, isCut, START_BYTES))
   return starts.get(data)

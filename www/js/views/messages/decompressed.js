@@ -4,10 +4,16 @@ import { INFLATED_MAX, inflated } from './compressed.js'
 
 /** @typedef {import('./viewer.js').Part} Part */
 
-/** The viewer draws again with each step of a history. @type {WeakMap<Uint8Array, ReturnType<typeof inflated>>} */
+/**
+ * The viewer draws again with each step of a history.
+ * @type {WeakMap<Uint8Array, ReturnType<typeof inflated>>}
+ */
 const known = new WeakMap()
 
-/** @param {Part} part @returns {Part} */
+/**
+ * @param {Part} part
+ * @returns {Part}
+ */
 export function decompressed(part) {
   const { bytes, stored, size = bytes?.length ?? 0 } = part
   if (!bytes || !stored?.compression) return part

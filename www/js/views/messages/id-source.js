@@ -13,22 +13,48 @@ const SLICE_IDS = 500
 const ANCHOR_ROWS = 40
 
 /**
- * @abstract @template Item what is read of a message
+ * @abstract
+ * @template Item what is read of a message
  * @extends {Source<{ id: number }>}
  */
 export class IdSource extends Source {
   #test
-  /** All ids that there are, those that the list has taken, and those that it shows. @type {number[] | null} */
+
+  /**
+   * All ids that there are, those that the list has taken, and those that it shows.
+   * @type {number[] | null}
+   */
   #latest = null
-  /** @type {number[] | null} */ #taken = null
-  /** @type {number[]} */ ids = []
-  /** Null for a message that is gone. @type {Map<number, Item | null>} */ #items = new Map()
-  /** The items that were read since the last change. @type {Set<number>} */ #fresh = new Set()
-  /** Whether each message matches. @type {Map<number, boolean>} */ #verdicts = new Map()
-  /** @type {'due' | 'running' | 'done'} */ #search = 'due'
+
+  /** @type {number[] | null} */
+  #taken = null
+  /** @type {number[]} */
+  ids = []
+
+  /**
+   * Null for a message that is gone.
+   * @type {Map<number, Item | null>}
+   */
+  #items = new Map()
+
+  /**
+   * The items that were read since the last change.
+   * @type {Set<number>}
+   */
+  #fresh = new Set()
+
+  /**
+   * Whether each message matches.
+   * @type {Map<number, boolean>}
+   */
+  #verdicts = new Map()
+
+  /** @type {'due' | 'running' | 'done'} */
+  #search = 'due'
   #isReading = false
   #abort = new AbortController()
-  /** @type {unknown} */ failure = null
+  /** @type {unknown} */
+  failure = null
 
   /** @param {import('./filter.js').Test | null} test */
   constructor(test) {
@@ -38,29 +64,46 @@ export class IdSource extends Source {
 
   /**
    * The messages that are still there, in any order.
-   * @abstract @param {number[]} _ids @param {boolean} _isWhole false: a row's worth of each body is enough
+   * @abstract
+   * @param {number[]} _ids
+   * @param {boolean} _isWhole false: a row's worth of each body is enough
    * @returns {Promise<Map<number, Item>>}
    */
   async read(_ids, _isWhole) {
     return new Map()
   }
 
-  /** An item that needs no reading. @param {number} _id @returns {Item | undefined} */
+  /**
+   * An item that needs no reading.
+   * @param {number} _id
+   * @returns {Item | undefined}
+   */
   known(_id) {
     return undefined
   }
 
-  /** @abstract @param {Item} _item @returns {import('./filter.js').Row} */
+  /**
+   * @abstract
+   * @param {Item} _item
+   * @returns {import('./filter.js').Row}
+   */
   rowOf(_item) {
     return { key: null, value: null, headers: {}, timestamp: null }
   }
 
-  /** What a schema may decode. @abstract @param {Item} _item @returns {Parameters<typeof withDecoded>[0]} */
+  /**
+   * What a schema may decode. @abstract
+   * @param {Item} _item
+   * @returns {Parameters<typeof withDecoded>[0]}
+   */
   partsOf(_item) {
     return {}
   }
 
-  /** @param {number[]} ids @param {number[]} [changed] those that a search must look at again */
+  /**
+   * @param {number[]} ids
+   * @param {number[]} [changed] those that a search must look at again
+   */
   setIds(ids, changed = []) {
     this.#latest = ids
     for (const id of changed) this.#verdicts.delete(id)
@@ -83,7 +126,10 @@ export class IdSource extends Source {
     if (this.#test && this.#taken && this.#search === 'due') this.#searchAll()
   }
 
-  /** Keeps the visible rows in their places. @param {number[]} ids */
+  /**
+   * Keeps the visible rows in their places.
+   * @param {number[]} ids
+   */
   #show(ids) {
     const { virtual, unseen, ids: before } = this
     this.ids = ids
@@ -122,7 +168,11 @@ export class IdSource extends Source {
     this.requestUpdate()
   }
 
-  /** Tests the messages that are new. @param {AbortSignal} signal @param {(done: number, of: number) => void} [progress] */
+  /**
+   * Tests the messages that are new.
+   * @param {AbortSignal} signal
+   * @param {(done: number, of: number) => void} [progress]
+   */
   async #judge(signal, progress) {
     const [all, verdicts] = [this.#taken ?? [], this.#verdicts]
     const open = all.filter((id) => !verdicts.has(id))
@@ -143,7 +193,10 @@ export class IdSource extends Source {
     this.#show(all.filter((id) => verdicts.get(id)))
   }
 
-  /** @param {number[]} all @param {AbortSignal} signal */
+  /**
+   * @param {number[]} all
+   * @param {AbortSignal} signal
+   */
   async *#slices(all, signal) {
     for (let at = 0; at < all.length; at += SLICE_IDS) {
       signal.throwIfAborted()
@@ -154,7 +207,10 @@ export class IdSource extends Source {
     }
   }
 
-  /** Undefined while it is being read, and null if it is gone. @param {number} index */
+  /**
+   * Undefined while it is being read, and null if it is gone.
+   * @param {number} index
+   */
   #itemAt(index) {
     const id = this.ids[index]
     const known = this.known(id)
@@ -187,9 +243,9 @@ export class IdSource extends Source {
 
   /**
    * The list's content, from what differs between such sources.
-   * @param {{ label: string, name: string, count: string, empty: string, note?: unknown, columns: unknown,
-   *   line: (item: Item, id: number) => unknown, refOf: (id: number) => { id: number }, isNewestFirst?: boolean,
-   *   formats: Record<import('./save.js').Format, { head: string, line: (item: Item, position: number) => string }> }} own
+   * @param {{ label: string, name: string, count: string, empty: string, note?: unknown, columns: unknown, line: (item:
+   *   Item, id: number) => unknown, refOf: (id: number) => { id: number }, isNewestFirst?: boolean, formats:
+   *   Record<import('./save.js').Format, { head: string, line: (item: Item, position: number) => string }> }} own
    * @returns {import('./list.js').Content<{ id: number }> | null}
    */
   contentOf({ label, name, count, empty, note = '', columns, line, refOf, formats, isNewestFirst = false }) {

@@ -36,12 +36,21 @@ await addTexts('messages')
  * @property {() => import('./save.js').Saving} saving
  */
 
-/** The messages of one list. Another search or selection is another source. @abstract @template Ref */
+/**
+ * The messages of one list. Another search or selection is another source. @abstract
+ * @template Ref
+ */
 export class Source {
-  /** The element that draws it. @type {MessageList | null} */ list = null
+  /**
+   * The element that draws it.
+   * @type {MessageList | null}
+   */
+  list = null
+
   searching = new Job(this)
   columns = new Columns(this)
-  /** The number of new rows above the visible ones. */ unseen = 0
+  /** The number of new rows above the visible ones. */
+  unseen = 0
 
   get virtual() {
     return /** @type {import('../../kit/virtual.js').VirtualList | null} */ (
@@ -71,7 +80,10 @@ export class Source {
     virtual?.scrollToIndex((virtual.active = 0))
   }
 
-  /** Follows changes while the list is on the page. Returns the function that ends it. @returns {() => void} */
+  /**
+   * Follows changes while the list is on the page. Returns the function that ends it.
+   * @returns {() => void}
+   */
   watch() {
     return () => {}
   }
@@ -85,7 +97,10 @@ export class Source {
 
   updated() {}
 
-  /** @abstract @returns {Content<Ref> | null} */
+  /**
+   * @abstract
+   * @returns {Content<Ref> | null}
+   */
   content() {
     return null
   }
@@ -94,8 +109,10 @@ export class Source {
 export class MessageList extends View {
   static properties = { source: { attribute: false }, picked: { attribute: false }, isLive: { state: true } }
 
-  /** @type {Source<unknown> | null} */ #drawn = null
-  /** @type {(() => void) | null} */ #unwatch = null
+  /** @type {Source<unknown> | null} */
+  #drawn = null
+  /** @type {(() => void) | null} */
+  #unwatch = null
   #saving = new Job(this)
   /** The most rows so far. A list whose height follows its rows only grows, so that the page below it stays still. */
   #rowsMost = 0
@@ -104,8 +121,10 @@ export class MessageList extends View {
 
   constructor() {
     super()
-    /** @type {Source<unknown>} */ this.source = new Source()
-    /** @type {unknown} */ this.picked = null
+    /** @type {Source<unknown>} */
+    this.source = new Source()
+    /** @type {unknown} */
+    this.picked = null
     this.isLive = true
   }
 

@@ -5,7 +5,8 @@ import { randomHex } from '../../services/messages.js'
 export const newTraceparent = () => `00-${randomHex(32)}-${randomHex(16)}-01`
 
 /**
- * True if a service passes messages on, or is stopped and lets them wait. Otherwise Play sends only what the user has typed.
+ * True if a service passes messages on, or is stopped and lets them wait. Otherwise Play sends only what the user has
+ * typed.
  * @param {import('../../services/types.js').Service[]} services
  */
 export const needsTrace = (services) =>

@@ -8,9 +8,9 @@ import { attempt } from '../../kit/toasts.js'
 /**
  * @typedef {{ topic: string, partition: number, offset: number, isLost?: boolean }} RecordRef `isLost`: the offset now
  *   belongs to another record
- * @typedef {{ vhost: string, id: number, queue?: string, jms?: boolean, text?: string | null,
- *   labelOf?: (queue: string) => string | undefined }} QueueRef `text`: the beginning of its body, which is shown if nothing
- *   else is left of it. `labelOf`: what the picture calls a queue with a generated name
+ * @typedef {{ vhost: string, id: number, queue?: string, jms?: boolean, text?: string | null, labelOf?: (queue:
+ *   string) => string | undefined }} QueueRef `text`: the beginning of its body, which is shown if nothing else is left
+ *   of it. `labelOf`: what the picture calls a queue with a generated name
  * @typedef {object} ReadyMade a message that no broker has, such as one of the Lab
  * @property {string} title
  * @property {string} [lead]
@@ -24,7 +24,10 @@ let isOpening = false
 /** @type {ReturnType<typeof openDialog> | undefined} */
 let shown
 
-/** Resolves when the viewer is closed. @param {RecordRef | QueueRef | ReadyMade} ref */
+/**
+ * Resolves when the viewer is closed.
+ * @param {RecordRef | QueueRef | ReadyMade} ref
+ */
 export async function openMessage(ref) {
   if (isOpening) return
   isOpening = true

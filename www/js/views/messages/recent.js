@@ -9,7 +9,11 @@ import { stylesReady } from '../../kit/styles.js'
  * @typedef {(test: import('./filter.js').Test | null) => import('./list.js').Source<{ id: number }>} SourceOf
  */
 
-/** Loads only what this broker needs. @param {string} broker @returns {Promise<SourceOf>} */
+/**
+ * Loads only what this broker needs.
+ * @param {string} broker
+ * @returns {Promise<SourceOf>}
+ */
 async function load(broker) {
   if (broker === 'kafka') {
     const [{ RecentRecords }] = await Promise.all([import('../records/recent.js'), import('../records/record.js')])
@@ -22,7 +26,8 @@ async function load(broker) {
 /** @extends {MessageBrowser<Ref>} */
 class RecentMessages extends MessageBrowser {
   static properties = { broker: {} }
-  /** @type {SourceOf | null} */ #sourceOf = null
+  /** @type {SourceOf | null} */
+  #sourceOf = null
 
   constructor() {
     super(FIELDS.record)
@@ -47,7 +52,10 @@ class RecentMessages extends MessageBrowser {
     this.restart()
   }
 
-  /** @param {import('./filter.js').Test | null} test @returns {NonNullable<typeof this.sources>} */
+  /**
+   * @param {import('./filter.js').Test | null} test
+   * @returns {NonNullable<typeof this.sources>}
+   */
   sourcesOf(test) {
     return this.#sourceOf ? { recent: this.#sourceOf(test) } : {}
   }

@@ -16,14 +16,21 @@ import { asHex, asText, fromHex } from './bytes.js'
 /** The largest key or body that is put into a field. */
 const EDITED_BYTES_MAX = 256 * 1024
 
-/** Bytes as a field shows them. @param {Uint8Array | null} bytes */
+/**
+ * Bytes as a field shows them.
+ * @param {Uint8Array | null} bytes
+ */
 export function editable(bytes) {
   if (bytes === null) return { type: 'null', text: '' }
   if (asText(bytes) === null) return { type: 'hex', text: asHex(bytes) }
   return { type: 'text', text: new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes) }
 }
 
-/** The reverse of `editable`. Throws what is wrong. @param {string} type @param {string} text */
+/**
+ * The reverse of `editable`. Throws what is wrong.
+ * @param {string} type
+ * @param {string} text
+ */
 export function bytesOf(type, text) {
   if (type === 'null') return null
   const bytes = type === 'hex' ? fromHex(text) : new TextEncoder().encode(text)
@@ -31,7 +38,11 @@ export function bytesOf(type, text) {
   return bytes
 }
 
-/** A rule that gives the message of what `parse` throws. @param {(values: Record<string, string>) => unknown} parse @returns {import('../../kit/field.js').Rule} */
+/**
+ * A rule that gives the message of what `parse` throws.
+ * @param {(values: Record<string, string>) => unknown} parse
+ * @returns {import('../../kit/field.js').Rule}
+ */
 const parsing = (parse) => (_, values) => {
   try {
     parse(values)
@@ -45,10 +56,16 @@ const parsing = (parse) => (_, values) => {
 export class Data {
   #part
   #types
-  /** `kept`: it is too large for a field. `cut`: its end is unknown, so the user must enter another one. */ #state
-  /** The content of the field as long as the user has changed nothing. */ #unchanged
+  /** `kept`: it is too large for a field. `cut`: its end is unknown, so the user must enter another one. */
+  #state
+  /** The content of the field as long as the user has changed nothing. */
+  #unchanged
 
-  /** Waits for the part's schema. @param {Part} part @param {{ isNullable?: boolean }} [options] */
+  /**
+   * Waits for the part's schema.
+   * @param {Part} part
+   * @param {{ isNullable?: boolean }} [options]
+   */
   static async of(part, options) {
     const isDecodable = mayBeEncoded(part) && (part.bytes?.length ?? 0) <= EDITED_BYTES_MAX
     const decoded = isDecodable
@@ -57,7 +74,11 @@ export class Data {
     return new Data(part, options, (decoded?.json?.length ?? 0) > EDITED_BYTES_MAX ? undefined : decoded)
   }
 
-  /** @param {Part} part @param {{ isNullable?: boolean }} [options] @param {import('../schemas/decode.js').Decoded} [decoded] */
+  /**
+   * @param {Part} part
+   * @param {{ isNullable?: boolean }} [options]
+   * @param {import('../schemas/decode.js').Decoded} [decoded]
+   */
   constructor(part, { isNullable = false } = {}, decoded = undefined) {
     const { name, bytes, size = 0 } = part
     const length = bytes?.length ?? 0
@@ -81,7 +102,10 @@ export class Data {
     return bytesOf(type, hasCrLf ? text.replace(/\r?\n/g, '\r\n') : text)
   }
 
-  /** @param {Form} form @param {'text' | 'textarea'} control */
+  /**
+   * @param {Form} form
+   * @param {'text' | 'textarea'} control
+   */
   view(form, control) {
     const { name, label, bytes, size = bytes?.length ?? 0 } = this.#part
     const { encoder } = this
@@ -113,7 +137,10 @@ export class Data {
   }
 }
 
-/** @template T @param {() => T} work */
+/**
+ * @template T
+ * @param {() => T} work
+ */
 function tried(work) {
   try {
     return work()
@@ -134,16 +161,19 @@ function tried(work) {
 
 /**
  * @template Header
- * @param {{ title?: string, values: Record<string, string>, rules?: Record<string, import('../../kit/field.js').Rule>, data: Data[],
- *   headers: Headers<Header>, fields: (form: Form, headers: unknown) => unknown,
- *   send: (values: Record<string, string>, headers: Header[], signal: AbortSignal) => Promise<{ text: string, isBad?: boolean }> }} message
- *   `send` resolves with the sentence that says where the message went
+ * @param {{ title?: string, values: Record<string, string>, rules?: Record<string, import('../../kit/field.js').Rule>,
+ *   data: Data[], headers: Headers<Header>, fields: (form: Form, headers: unknown) => unknown, send: (values:
+ *   Record<string, string>, headers: Header[], signal: AbortSignal) => Promise<{ text: string, isBad?: boolean }> }}
+ *   message `send` resolves with the sentence that says where the message went
  */
 export async function resend({ title, values: given, rules: givenRules, data, headers, fields, send }) {
   const values = Object.assign({ ...given }, ...data.map((one) => one.values))
   /** @type {Record<string, import('../../kit/field.js').Rule>} */
   const rules = Object.assign({ ...givenRules }, ...data.map((one) => one.rules))
-  /** The numbers of the headers that are in the form. @type {number[]} */
+  /**
+   * The numbers of the headers that are in the form.
+   * @type {number[]}
+   */
   let listed = []
   let added = 0
   const headerAt = (/** @type {number} */ at, /** @type {Record<string, string>} */ now) => {

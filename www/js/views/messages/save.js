@@ -19,11 +19,15 @@ const FORMATS = { jsonl: { name: 'JSON Lines', type: 'application/jsonl' }, csv:
  * @typedef {object} Saving
  * @property {string} title
  * @property {string} name of the file, without its ending
- * @property {(format: Format, writer: Writer) => Promise<(file: { name: string, size: { bytes: number } }) => string>} write
- *   resolves with a function that says what was saved
+ * @property {(format: Format, writer: Writer) => Promise<(file: { name: string, size: { bytes: number } }) => string>}
+ *   write resolves with a function that says what was saved
  */
 
-/** Asks for the format, and saves. @param {import('../../kit/job.js').Job} job @param {Saving} saving */
+/**
+ * Asks for the format, and saves.
+ * @param {import('../../kit/job.js').Job} job
+ * @param {Saving} saving
+ */
 export async function save(job, { title, name: base, write }) {
   /** @type {Format | undefined} */
   const format = await openDialog({
@@ -44,7 +48,8 @@ export async function save(job, { title, name: base, write }) {
       if ((chars += line.length) > CHARS_MAX) throw new Error(t('records.tooLarge', { size: { bytes: CHARS_MAX } }))
       return line
     }
-    /** @type {Blob[]} */ const parts = []
+    /** @type {Blob[]} */
+    const parts = []
     const saved = await write(format, { signal, progress, measured, add: (lines) => parts.push(new Blob(lines)) })
     signal.throwIfAborted()
     const file = new Blob(parts)

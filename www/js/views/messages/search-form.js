@@ -5,22 +5,37 @@ import { Form, field } from '../../kit/field.js'
 import { CHARS_MAX, DEPTH_MAX, FilterError, compile } from './filter.js'
 import { containing } from './search.js'
 
-/** @typedef {{ text: string, kind?: string, test: import('./filter.js').Test | null }} Entered kind: `text` or `filter` */
+/**
+ * @typedef {{ text: string, kind?: string, test: import('./filter.js').Test | null }} Entered kind: `text` or `filter`
+ */
 
 export const NO_SEARCH = { test: null, text: '' }
 
 export class Search {
   #changed
-  /** The search that the list shows. @type {Entered} */ current = NO_SEARCH
 
-  /** @param {{ requestUpdate: () => void }} host @param {string[]} fields of a filter @param {(search: Entered) => void} changed */
+  /**
+   * The search that the list shows.
+   * @type {Entered}
+   */
+  current = NO_SEARCH
+
+  /**
+   * @param {{ requestUpdate: () => void }} host
+   * @param {string[]} fields of a filter
+   * @param {(search: Entered) => void} changed
+   */
   constructor(host, fields, changed) {
     this.fields = fields
     this.#changed = changed
     this.form = new Form(host, { kind: 'text', text: '' }, { text: (text, { kind }) => this.#wrong(text, kind) })
   }
 
-  /** Fills the form, and returns its search. A wrong filter shows its error, and searches nothing. @param {string} text @param {string} kind */
+  /**
+   * Fills the form, and returns its search. A wrong filter shows its error, and searches nothing.
+   * @param {string} text
+   * @param {string} kind
+   */
   enter(text, kind) {
     Object.assign(this.form.values, { text, kind })
     const wrong = (this.form.errors.text = this.#wrong(text, kind))
@@ -32,7 +47,11 @@ export class Search {
     this.#changed(this.enter('', this.form.values.kind))
   }
 
-  /** What is wrong with a filter; '' if nothing is. @param {string} text @param {string} kind */
+  /**
+   * What is wrong with a filter; '' if nothing is.
+   * @param {string} text
+   * @param {string} kind
+   */
   #wrong(text, kind) {
     try {
       if (kind === 'filter' && text.trim() !== '') compile(text, this.fields)

@@ -4,12 +4,18 @@ import { laidOut } from '../../formats/json-text.js'
 import { asInteger, asText, fromHex, headersOf, looksLikeJson, loosely, readable, withLetters } from './bytes.js'
 import { composed } from './filter.js'
 
-/** Without case. In lower case, Greek's sigma would depend on its place in the word. @param {string} text */
+/**
+ * Without case. In lower case, Greek's sigma would depend on its place in the word.
+ * @param {string} text
+ */
 const folded = (text) => composed(text).toLowerCase().replaceAll('ς', 'σ')
 /** @param {string} text */
 const singleSpaced = (text) => text.replace(/\s+/g, ' ')
 
-/** @param {string} text @returns {import('./filter.js').Test} */
+/**
+ * @param {string} text
+ * @returns {import('./filter.js').Test}
+ */
 export function containing(text) {
   const wanted = singleSpaced(folded(text))
   const hasSpace = wanted.includes(' ')
@@ -40,7 +46,10 @@ export function containing(text) {
     Boolean(stored && (isIn(stored.value) || isIn(stored.key)))
 }
 
-/** @param {Uint8Array} whole @param {Uint8Array} part */
+/**
+ * @param {Uint8Array} whole
+ * @param {Uint8Array} part
+ */
 function includes(whole, part) {
   for (let at = whole.indexOf(part[0]); at >= 0; at = whole.indexOf(part[0], at + 1))
     if (part.every((byte, next) => whole[at + next] === byte)) return true

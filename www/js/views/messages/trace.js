@@ -9,14 +9,21 @@ const HOPS_MAX = 50
 
 /**
  * @typedef {Pick<import('./filter.js').Row, 'headers' | 'properties'>} Carrier
- * @typedef {{ trace?: string, correlation?: string }} Ids
- * @typedef {{ at: number, from: string | null, to: string, outcome?: string, text: string, ref: object | null }} Hop one message of a
- *   trace. `ref` opens it, and is null for the one that is open
+ * @typedef {object} Ids
+ * @property {string} [trace]
+ * @property {string} [correlation]
+ *
+ * @typedef {{ at: number, from: string | null, to: string, outcome?: string, text: string, ref: object | null }} Hop
+ *   one message of a trace. `ref` opens it, and is null for the one that is open
  */
 
-/** @param {Carrier} message @returns {Ids} */
+/**
+ * @param {Carrier} message
+ * @returns {Ids}
+ */
 function idsOf({ headers, properties = {} }) {
-  /** @type {Ids} */ const ids = {}
+  /** @type {Ids} */
+  const ids = {}
   for (const [name, bytes] of [...Object.entries(properties), ...headersOf(headers)]) {
     if (!bytes?.length) continue
     if (name.toLowerCase() === 'traceparent') ids.trace = TRACEPARENT.exec(asText(bytes) ?? '')?.[1]
@@ -25,18 +32,28 @@ function idsOf({ headers, properties = {} }) {
   return ids
 }
 
-/** Collects the messages of one trace. They stay when recent traffic moves on. @template {object} Message */
+/**
+ * Collects the messages of one trace. They stay when recent traffic moves on.
+ * @template {object} Message
+ */
 export class Trace {
-  /** @type {Map<string | number, Message>} */ found = new Map()
-  /** @type {WeakSet<Message>} */ #seen = new WeakSet()
+  /** @type {Map<string | number, Message>} */
+  found = new Map()
+  /** @type {WeakSet<Message>} */
+  #seen = new WeakSet()
 
   /** @param {Carrier} message */
   constructor(message) {
     this.ids = idsOf(message)
-    /** Undefined if the message belongs to no trace. */ this.id = this.ids.trace ?? this.ids.correlation
+    /** Undefined if the message belongs to no trace. */
+    this.id = this.ids.trace ?? this.ids.correlation
   }
 
-  /** @param {string | number} key @param {Message} message @param {() => Carrier} carrier */
+  /**
+   * @param {string | number} key
+   * @param {Message} message
+   * @param {() => Carrier} carrier
+   */
   offer(key, message, carrier) {
     if (this.#seen.has(message) || (this.isFull && !this.found.has(key))) return
     this.#seen.add(message)

@@ -36,7 +36,11 @@ await addTexts('messages')
  * @property {boolean} [isBad]
  *
  * @typedef {{ steps: Step[], notes: unknown[] }} History notes: what the steps leave out
- * @typedef {{ name: string, label: string, run: () => unknown, isDangerous?: boolean }} Action
+ * @typedef {object} Action
+ * @property {string} name
+ * @property {string} label
+ * @property {() => unknown} run
+ * @property {boolean} [isDangerous]
  *
  * @typedef {object} Message
  * @property {string} title
@@ -54,7 +58,11 @@ await addTexts('messages')
 
 /** @typedef {{ name: string, text: string | null, type?: string, table?: string[][] }} Fact a header or a property */
 
-/** Each row begins with its name. @param {string} name @param {string[][]} rows */
+/**
+ * Each row begins with its name.
+ * @param {string} name
+ * @param {string[][]} rows
+ */
 const factTable = (name, rows) =>
   html`<div class="scroll" tabindex="0" role="group" aria-label=${name}>
     <table>
@@ -68,7 +76,11 @@ const factTable = (name, rows) =>
     </table>
   </div>`
 
-/** @param {string} name @param {string} label @param {Fact[]} facts */
+/**
+ * @param {string} name
+ * @param {string} label
+ * @param {Fact[]} facts
+ */
 export function factList(name, label, facts) {
   const fact = (/** @type {Fact} */ { name, text, type, table }) =>
     html`<dt><code class="wrap" dir="auto">${name}</code></dt>
@@ -84,15 +96,28 @@ export function factList(name, label, facts) {
 
 class Viewer extends View {
   static properties = { message: { attribute: false }, chosen: { state: true } }
-  /** The texts that were shown last, since the history changes more often. @type {WeakMap<Uint8Array, { form: string, text: string, ascii: string }>} */
+
+  /**
+   * The texts that were shown last, since the history changes more often.
+   * @type {WeakMap<Uint8Array, { form: string, text: string, ascii: string }>}
+   */
   #texts = new WeakMap()
-  /** @type {WeakMap<Uint8Array, { version: number, decoded?: import('../schemas/decode.js').Decoded, json?: Uint8Array }>} */
+
+  /**
+   * @type {WeakMap<Uint8Array, { version: number, decoded?: import('../schemas/decode.js').Decoded, json?: Uint8Array
+   *   }>}
+   */
   #decodings = new WeakMap()
 
   constructor() {
     super()
-    /** @type {Message} */ this.message = { title: '' }
-    /** The user's choice of how to show each part. @type {Record<string, string>} */ this.chosen = {}
+    /** @type {Message} */
+    this.message = { title: '' }
+    /**
+     * The user's choice of how to show each part.
+     * @type {Record<string, string>}
+     */
+    this.chosen = {}
   }
 
   connectedCallback() {
@@ -145,7 +170,10 @@ class Viewer extends View {
     </div>`
   }
 
-  /** Undefined for text and numbers without a schema. @param {Part} part */
+  /**
+   * Undefined for text and numbers without a schema.
+   * @param {Part} part
+   */
   #decoding({ bytes: data, stored, size = 0 }) {
     if (!data || !stored || stored.hasNoSchema) return undefined
     if (!mayBeEncoded(stored) && (forms(data, size > data.length)[0] !== 'hex' || asInteger(data))) return undefined
@@ -246,7 +274,10 @@ class Viewer extends View {
 }
 customElements.define('tabmq-message', Viewer)
 
-/** @param {import('../schemas/decode.js').Decoded} decoded @param {import('../../state/schemas.js').Scope[]} scopes */
+/**
+ * @param {import('../schemas/decode.js').Decoded} decoded
+ * @param {import('../../state/schemas.js').Scope[]} scopes
+ */
 function schemaNote(decoded, scopes) {
   const { state, schema, file } = decoded
   return html`<div class="inline message-schema" data-schema=${state}>
@@ -256,7 +287,11 @@ function schemaNote(decoded, scopes) {
   </div>`
 }
 
-/** The first time is a time of day, and the later ones count from it. @param {string} label @param {Step[]} steps */
+/**
+ * The first time is a time of day, and the later ones count from it.
+ * @param {string} label
+ * @param {Step[]} steps
+ */
 function stepList(label, steps) {
   const first = steps.find(({ at }) => at !== undefined)
   const timeOf = (/** @type {Step} */ step) => {

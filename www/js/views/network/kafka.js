@@ -1,4 +1,5 @@
-// The view Network for a Kafka cluster that tabmq does not run: its brokers, its quorum, and the changes that the page saw.
+// The view Network for a Kafka cluster that tabmq does not run: its brokers, its quorum, and the changes that the page
+// saw.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { app } from '../../app.js'

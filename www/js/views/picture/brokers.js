@@ -35,22 +35,37 @@ const EXPLAINED = /** @type {const} */ ([
   'twice',
 ])
 
-/** The place of an offset in a lane. A pinned record takes the first one. @param {Partition} known @param {number} offset */
+/**
+ * The place of an offset in a lane. A pinned record takes the first one.
+ * @param {Partition} known
+ * @param {number} offset
+ */
 const at = ({ first, pinned }, offset) => css({ '--at': String(Math.max(0, offset - first) + (pinned ? 1 : 0)) })
 
-/** The broker in which a partition is drawn as a whole: its leader, or else the one that it waits for. @param {Scene} scene @param {Partition} known */
+/**
+ * The broker in which a partition is drawn as a whole: its leader, or else the one that it waits for.
+ * @param {Scene} scene
+ * @param {Partition} known
+ */
 export function homeOf({ brokers }, { leader, ledBy, replicas }) {
   const isDown = (/** @type {Replica} */ { broker }) => brokers.find(({ id }) => id === broker)?.state !== 'running'
   return leader ?? ledBy ?? (replicas.find(isDown) ?? replicas[0])?.broker
 }
 
-/** @param {Scene} scene @param {Partition} known */
+/**
+ * @param {Scene} scene
+ * @param {Partition} known
+ */
 const titleOf = ({ partitions }, known) =>
   partitions.every(({ topic }) => topic === known.topic)
     ? t('picture.partition', { partition: String(known.partition) })
     : partitionName(known)
 
-/** True if the topic has consumers, but no running one has the partition. @param {Scene} scene @param {Partition} known */
+/**
+ * True if the topic has consumers, but no running one has the partition.
+ * @param {Scene} scene
+ * @param {Partition} known
+ */
 function isUnread({ clients }, { topic, partition }) {
   const members = clients.filter((client) => client.group !== null && client.topic === topic)
   return (
@@ -59,7 +74,10 @@ function isUnread({ clients }, { topic, partition }) {
   )
 }
 
-/** The sets of brokers between which all links are cut. A network that is not split has one. @param {Scene} scene */
+/**
+ * The sets of brokers between which all links are cut. A network that is not split has one.
+ * @param {Scene} scene
+ */
 export function sidesOf({ brokers, links }) {
   const cuts = new Set(links.flatMap(({ from, to, cut }) => (cut ? `${from} ${to}` : [])))
   const left = new Set(brokers)
@@ -73,7 +91,10 @@ export function sidesOf({ brokers, links }) {
   })
 }
 
-/** The brokers, with a cut between the sides of a split network. @param {Drawing} drawing */
+/**
+ * The brokers, with a cut between the sides of a split network.
+ * @param {Drawing} drawing
+ */
 export const brokerCards = (drawing) =>
   repeat(
     sidesOf(drawing.scene).flatMap((side, index) => side.map((broker, at) => ({ broker, isCutOff: index && !at }))),
@@ -82,7 +103,10 @@ export const brokerCards = (drawing) =>
       html`${isCutOff ? html`<em class="pic-cut">${t('picture.split')}</em>` : ''}${brokerCard(drawing, broker)}`,
   )
 
-/** @param {Drawing} drawing @param {import('../../lab/types.js').Broker} broker */
+/**
+ * @param {Drawing} drawing
+ * @param {import('../../lab/types.js').Broker} broker
+ */
 function brokerCard(drawing, broker) {
   const { scene, has, parts } = drawing
   const { id, state, isVoter, isController } = broker
@@ -118,7 +142,11 @@ function brokerCard(drawing, broker) {
   </div>`
 }
 
-/** A follower's replica in small: a mark for each record. @param {Partition} known @param {Replica} replica */
+/**
+ * A follower's replica in small: a mark for each record.
+ * @param {Partition} known
+ * @param {Replica} replica
+ */
 function copy(known, { broker, cells, end }) {
   const name = partitionName(known)
   return html`<span
@@ -134,7 +162,11 @@ function copy(known, { broker, cells, end }) {
   >`
 }
 
-/** @param {Drawing} drawing @param {Partition} known @param {Replica} replica */
+/**
+ * @param {Drawing} drawing
+ * @param {Partition} known
+ * @param {Replica} replica
+ */
 function lane(drawing, known, { broker, start, end, cells, segments }) {
   const { scene, has } = drawing
   const { topic, partition, leader, isr, first, highWatermark, committed, pinned } = known
@@ -204,7 +236,12 @@ function whoWaits({ awaitedBy = [] }) {
   return [...part('picture.cell.waits', true), ...part('picture.cell.uncommitted', false)].join('; ')
 }
 
-/** @param {Drawing} drawing @param {Partition} known @param {Cell} cell @param {unknown} place */
+/**
+ * @param {Drawing} drawing
+ * @param {Partition} known
+ * @param {Cell} cell
+ * @param {unknown} place
+ */
 function cellOf({ has, selection, caption }, { topic, partition }, cell, place, kind = '') {
   const { offset, state, record, number, key, label, isOwn, mark, awaitedBy, content = 'plain' } = cell
   const reading = state === 'committed' && awaitedBy && (awaitedBy.length ? 'waits' : 'read')
@@ -233,7 +270,10 @@ function cellOf({ has, selection, caption }, { topic, partition }, cell, place, 
   </button>`
 }
 
-/** The records that no log has any more. @param {Drawing} drawing */
+/**
+ * The records that no log has any more.
+ * @param {Drawing} drawing
+ */
 export function lostRecords(drawing) {
   const cells = drawing.scene.partitions.flatMap(
     (known) => known.lost?.map((cell) => cellOf(drawing, known, cell, nothing)) ?? [],
@@ -242,7 +282,10 @@ export function lostRecords(drawing) {
   return html`<div class="pic-lost"><b>${t('picture.lost')}</b>${cells}</div>`
 }
 
-/** Explains the signs that can be seen. @param {Drawing} drawing */
+/**
+ * Explains the signs that can be seen.
+ * @param {Drawing} drawing
+ */
 export function legend({ scene, has }) {
   const replicas = scene.partitions.flatMap((partition) => partition.replicas)
   const seen = new Set(

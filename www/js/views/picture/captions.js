@@ -2,16 +2,22 @@
 import { SHORT_CHARS, jsonFields, rankedFields } from '../../formats/json-fields.js'
 import { Starts } from './starts.js'
 
-/** @typedef {(text: string, key?: string | null) => { text: string, field?: string, start?: number }} Caption
- *   start: the length of the beginning that the text shares with another */
+/**
+ * @typedef {(text: string, key?: string | null) => { text: string, field?: string, start?: number }} Caption
+ *   start: the length of the beginning that the text shares with another
+ */
 
-/** Browsers draw control characters, and bytes that are not UTF-8, as boxes. @param {string} text */
+/**
+ * Browsers draw control characters, and bytes that are not UTF-8, as boxes.
+ * @param {string} text
+ */
 export const printable = (text) => text.replace(/\s/g, ' ').replace(/[\p{Cc}\uFFFD]+/gu, '·')
 
 /**
  * JSON is shown by the field that differs most among the drawn messages. If none differs, or the value is binary, the
  * key is shown.
- * @param {(string | null | undefined)[]} texts the beginnings of their values @returns {Caption}
+ * @param {(string | null | undefined)[]} texts the beginnings of their values
+ * @returns {Caption}
  */
 export function captionAmong(texts) {
   const ranked = rankedFields(new Set(texts.map((text) => text ?? '')))
@@ -26,7 +32,11 @@ export function captionAmong(texts) {
   }
 }
 
-/** Leaves out the beginning that a long value shares with all others. @param {string} value @param {string[]} values */
+/**
+ * Leaves out the beginning that a long value shares with all others.
+ * @param {string} value
+ * @param {string[]} values
+ */
 function distinctEnd(value, values) {
   if (value.length <= SHORT_CHARS || values.length < 2) return value
   let shared = 0

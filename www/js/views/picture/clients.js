@@ -19,7 +19,11 @@ const CHIPS_MAX = 6
 /** @type {Record<string, string>} */
 const TONES = { acked: 'good', waiting: 'warn', failed: 'bad', missing: 'bad', lost: 'bad' }
 
-/** The cards of a group's consumers, or of the producers. @param {Drawing} drawing @param {string | null} group */
+/**
+ * The cards of a group's consumers, or of the producers.
+ * @param {Drawing} drawing
+ * @param {string | null} group
+ */
 export const clientCards = (drawing, group) =>
   repeat(
     drawing.scene.clients.filter((client) => client.group === group),
@@ -27,7 +31,10 @@ export const clientCards = (drawing, group) =>
     (client) => clientCard(drawing, client),
   )
 
-/** @param {Drawing} drawing @param {string} group */
+/**
+ * @param {Drawing} drawing
+ * @param {string} group
+ */
 export function groupCard(drawing, group) {
   const given = drawing.scene.lags?.[group]
   const lag = typeof given === 'number' ? { total: given, uncounted: 0, isBehind: false } : given
@@ -45,7 +52,10 @@ export function groupCard(drawing, group) {
   </div>`
 }
 
-/** @param {Drawing} drawing @param {Client & { settings?: string }} client */
+/**
+ * @param {Drawing} drawing
+ * @param {Client & { settings?: string }} client
+ */
 function clientCard(drawing, client) {
   const { name, id = name, remark, settings, state, group } = client
   const title = html`<b><bdi>${wrapped(name)}</bdi></b>
@@ -60,7 +70,10 @@ function clientCard(drawing, client) {
   </div>`
 }
 
-/** @param {Drawing} drawing @param {Client} consumer */
+/**
+ * @param {Drawing} drawing
+ * @param {Client} consumer
+ */
 function receivedBy({ caption }, { name, topic, received = [] }) {
   /** @type {(NonNullable<Client['received']>[0] & { offset?: number })[]} */
   const oldestFirst = received.toReversed()
@@ -81,7 +94,10 @@ function receivedBy({ caption }, { name, topic, received = [] }) {
   </ol>`
 }
 
-/** @param {Drawing} drawing @param {Client} producer */
+/**
+ * @param {Drawing} drawing
+ * @param {Client} producer
+ */
 function ofProducer({ has }, { done, acks, fates = {}, hindrance }) {
   const counts = Object.entries(fates).filter(
     ([fate]) => fate !== 'acked' && TONES[fate] && (has('acks') || fate !== 'waiting'),
@@ -95,7 +111,10 @@ function ofProducer({ has }, { done, acks, fates = {}, hindrance }) {
     >`
 }
 
-/** @param {Drawing} drawing @param {Client} consumer */
+/**
+ * @param {Drawing} drawing
+ * @param {Client} consumer
+ */
 function ofConsumer({ scene }, { state, isForeign, partitions, working }) {
   // Beside a single partition, its number would read as a count.
   const shown = scene.partitions.length > 1 ? '' : 'hidden'

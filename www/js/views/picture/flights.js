@@ -17,7 +17,12 @@ import { laneClass } from './names.js'
  * @typedef {Flight & { progress: number }} Flying progress: from 0 to 1
  */
 
-/** Where a flight begins or ends, on the screen. @param {Element} picture @param {Node} node @param {Flight} flight */
+/**
+ * Where a flight begins or ends, on the screen.
+ * @param {Element} picture
+ * @param {Node} node
+ * @param {Flight} flight
+ */
 function pointOf(picture, node, { record, lane }) {
   const head = picture.querySelector(`[data-node="${CSS.escape(String(node))}"]`)
   const card = head?.closest('.pic-broker, .pic-client') ?? head
@@ -36,7 +41,12 @@ function pointOf(picture, node, { record, lane }) {
   return { x, y, left, right }
 }
 
-/** Both ends, measured from the corner of `layer`. @param {Element} picture @param {Element} layer @param {Flight} flight */
+/**
+ * Both ends, measured from the corner of `layer`.
+ * @param {Element} picture
+ * @param {Element} layer
+ * @param {Flight} flight
+ */
 function wayOf(picture, layer, flight) {
   const [a, b] = [pointOf(picture, flight.from, flight), pointOf(picture, flight.to, flight)]
   const { x, y } = layer.getBoundingClientRect()
@@ -52,7 +62,12 @@ const classOf = (/** @type {Flight} */ { kind, lane, isOwn }) =>
   `pic-flight ${kind} ${laneClass(lane)} ${isOwn ? 'own' : ''}`
 const textOf = (/** @type {Flight} */ { kind, label = '' }) => (kind === 'ack' ? '✓' : label)
 
-/** Draws flights where they are on a clock that may stand still. @param {Element} picture @param {HTMLElement} layer @param {Flying[]} flights */
+/**
+ * Draws flights where they are on a clock that may stand still.
+ * @param {Element} picture
+ * @param {HTMLElement} layer
+ * @param {Flying[]} flights
+ */
 export function drawFlights(picture, layer, flights) {
   const drawn = flights.map((flight) => {
     const way = wayOf(picture, layer, flight)
@@ -61,7 +76,13 @@ export function drawFlights(picture, layer, flights) {
   render(drawn, layer)
 }
 
-/** Moves a chip along its way. Resolves when it has arrived. @param {Element} picture @param {HTMLElement} layer @param {Flight} flight @param {number} ms */
+/**
+ * Moves a chip along its way. Resolves when it has arrived.
+ * @param {Element} picture
+ * @param {HTMLElement} layer
+ * @param {Flight} flight
+ * @param {number} ms
+ */
 export async function fly(picture, layer, flight, ms) {
   const way = !isStill() && !document.hidden && wayOf(picture, layer, flight)
   if (!way) return

@@ -2,7 +2,8 @@
 import { html, nothing } from 'lit'
 
 /**
- * In the Lab it is a button that selects its subject. Play keeps its controls few, so there it is a text unless Play asks.
+ * In the Lab it is a button that selects its subject. Play keeps its controls few, so there it is a text unless Play
+ * asks.
  * @param {import('./picture.js').Drawing} drawing
  * @param {import('../../lab/types.js').Selection} selection
  * @param {string | number | null} node at which lines and chips end; null for a lane, which the Tab key skips

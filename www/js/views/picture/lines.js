@@ -2,7 +2,9 @@
 import { homeOf } from './brokers.js'
 import { laneClass, partitionName } from './names.js'
 
-/** @typedef {{ from: string, to: string, kind: string }} Line the selectors of its left and right end, and its classes */
+/**
+ * @typedef {{ from: string, to: string, kind: string }} Line the selectors of its left and right end, and its classes
+ */
 
 const FADE_MS = 400
 /** More lines than these can't be told apart. */
@@ -10,7 +12,11 @@ const LINES_MAX = 60
 
 export const isStill = () => matchMedia('(prefers-reduced-motion: reduce)').matches
 
-/** @param {import('../../lab/types.js').Scene} scene @param {import('./route.js').RecordRoute} [open] @returns {Line[]} */
+/**
+ * @param {import('../../lab/types.js').Scene} scene
+ * @param {import('./route.js').RecordRoute} [open]
+ * @returns {Line[]}
+ */
 export function linesOf(scene, open) {
   const lines = scene.partitions.flatMap((known) => {
     const lane = `[data-lane="${CSS.escape(`${homeOf(scene, known)}/${partitionName(known)}`)}"]`
@@ -34,7 +40,10 @@ export function linesOf(scene, open) {
   return lines.length > LINES_MAX ? reading.slice(0, LINES_MAX) : lines
 }
 
-/** A line ends at the side of a card, at the height of the element. @param {Element | null} element */
+/**
+ * A line ends at the side of a card, at the height of the element.
+ * @param {Element | null} element
+ */
 function boxOf(element) {
   const card = element?.closest('.pic-broker, .pic-client') ?? element
   if (!element || !card) return null
@@ -42,7 +51,11 @@ function boxOf(element) {
   return { left, right, y, height }
 }
 
-/** @param {Element} picture @param {SVGElement} canvas @param {Line[]} lines */
+/**
+ * @param {Element} picture
+ * @param {SVGElement} canvas
+ * @param {Line[]} lines
+ */
 export function drawLines(picture, canvas, lines) {
   const origin = canvas.getBoundingClientRect()
   const paths = new Map(

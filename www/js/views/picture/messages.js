@@ -7,14 +7,23 @@ const CARD_BUTTON = 'button.pic-head, div.pic-head + [data-menu]'
 /** @type {Record<string, number>} */
 const MOVES = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1, Home: -Infinity, End: Infinity }
 
-/** The listener of a message's button. @param {object} detail says which message it is */
+/**
+ * The listener of a message's button.
+ * @param {object} detail says which message it is
+ */
 export const opens = (detail) => (/** @type {Event} */ event) =>
   event.currentTarget?.dispatchEvent(new CustomEvent('open-message', { detail, bubbles: true }))
 
-/** @param {Element} within @param {string} selector */
+/**
+ * @param {Element} within
+ * @param {string} selector
+ */
 const all = (within, selector) => /** @type {HTMLElement[]} */ ([...within.querySelectorAll(selector)])
 
-/** The arrow keys lead from a card's name to its messages, and from message to message. @param {KeyboardEvent} event */
+/**
+ * The arrow keys lead from a card's name to its messages, and from message to message.
+ * @param {KeyboardEvent} event
+ */
 export function moveAmongMessages(event) {
   const [picture, from] = /** @type {HTMLElement[]} */ ([event.currentTarget, event.target])
   if (!Object.hasOwn(MOVES, event.key) || event.altKey || event.metaKey) return
@@ -36,17 +45,26 @@ function setTabStop(picture) {
   for (const one of shown) if (one.tabIndex !== (one === stop ? 0 : -1)) one.tabIndex = one === stop ? 0 : -1
 }
 
-/** The size and texts with which each list was last fitted. @type {WeakMap<Element, string>} */
+/**
+ * The size and texts with which each list was last fitted.
+ * @type {WeakMap<Element, string>}
+ */
 const fitted = new WeakMap()
 
-/** What a full list leaves out next: the oldest message that is done with, or else the last one that waits. @param {HTMLElement} list */
+/**
+ * What a full list leaves out next: the oldest message that is done with, or else the last one that waits.
+ * @param {HTMLElement} list
+ */
 function spareOf(list) {
   const shown = all(list, 'li:not([hidden])')
   const past = shown.filter((one) => one.matches('.past, .done'))
   return shown.length > 1 ? (past.find((one) => !one.matches('.own')) ?? past[0] ?? shown.at(-1)) : undefined
 }
 
-/** Hides the messages for which their list has no room. Call it after each drawing. @param {Element} picture */
+/**
+ * Hides the messages for which their list has no room. Call it after each drawing.
+ * @param {Element} picture
+ */
 export function fitMessages(picture) {
   const stateOf = (/** @type {HTMLElement} */ list) =>
     `${list.clientWidth} ${list.clientHeight} ${list.textContent} ${all(list, '[hidden]').length}`
@@ -76,8 +94,8 @@ export function keepFocus(picture) {
 }
 
 /**
- * A message must not move away between the two halves of a click. The result tells whether one is pressed, and the picture
- * is drawn when it is released.
+ * A message must not move away between the two halves of a click. The result tells whether one is pressed, and the
+ * picture is drawn when it is released.
  * @param {import('lit').LitElement} picture
  */
 export function watchPresses(picture) {

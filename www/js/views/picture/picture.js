@@ -1,7 +1,8 @@
-// The one picture of Play, the lessons and the Lab: producers, brokers and groups, from left to right. It draws a `Scene`.
-// Its events: `pick` with a `Selection`, and `room` with the number of records that fit a lane. A message
-// dispatches a bubbling `open-message` with its `topic`, `partition`, `offset` and `record`, and `isLost` if no log has it there.
-// The columns, lines and flights know nothing of partitions: a picture of other brokers replaces brokers.js and `linesOf`.
+// The one picture of Play, the lessons and the Lab: producers, brokers and groups, from left to right. It draws a
+// `Scene`. Its events: `pick` with a `Selection`, and `room` with the number of records that fit a lane. A message
+// dispatches a bubbling `open-message` with its `topic`, `partition`, `offset` and `record`, and `isLost` if no log has
+// it there. The columns, lines and flights know nothing of partitions: a picture of other brokers replaces brokers.js
+// and `linesOf`.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { t } from '../../i18n/index.js'
@@ -54,11 +55,16 @@ export class Picture extends View {
 
   constructor() {
     super()
-    /** @type {Scene} */ this.scene = { brokers: [], links: [], partitions: [], clients: [] }
-    /** @type {Layer[]} */ this.layers = []
-    /** @type {Parts} */ this.parts = {}
-    /** @type {import('./flights.js').Flying[]} */ this.flights = []
-    /** @type {Selection | null} */ this.selection = null
+    /** @type {Scene} */
+    this.scene = { brokers: [], links: [], partitions: [], clients: [] }
+    /** @type {Layer[]} */
+    this.layers = []
+    /** @type {Parts} */
+    this.parts = {}
+    /** @type {import('./flights.js').Flying[]} */
+    this.flights = []
+    /** @type {Selection | null} */
+    this.selection = null
     this.addEventListener('keydown', moveAmongMessages)
   }
 
@@ -140,7 +146,11 @@ export class Picture extends View {
     this.#restoreFocus()
   }
 
-  /** Moves a chip from node to node. @param {import('./flights.js').Flight} flight @param {number} ms */
+  /**
+   * Moves a chip from node to node.
+   * @param {import('./flights.js').Flight} flight
+   * @param {number} ms
+   */
   async fly(flight, ms) {
     const layer = /** @type {HTMLElement | null} */ (this.querySelector('.pic-flights'))
     const label = this.#caption(flight.label ?? '').text
@@ -160,7 +170,10 @@ export class Picture extends View {
       : ''
   }
 
-  /** About how high the picture is, in em. The type is as large as lets it fit the window. @param {number} groups */
+  /**
+   * About how high the picture is, in em. The type is as large as lets it fit the window.
+   * @param {number} groups
+   */
   #height(groups) {
     const { brokers, partitions, clients } = this.scene
     const [hasReplicas, hasCopies] = [this.layers.includes('replicas'), this.layers.includes('copies')]
@@ -194,7 +207,10 @@ export class Picture extends View {
     )
   }
 
-  /** @param {string} type @param {unknown} detail */
+  /**
+   * @param {string} type
+   * @param {unknown} detail
+   */
   #emit(type, detail) {
     this.dispatchEvent(new CustomEvent(type, { detail }))
   }

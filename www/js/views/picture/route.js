@@ -6,11 +6,14 @@ import { Notifier } from '../../notifier.js'
  *   groups?: string[] }} RecordRoute clients: those that are known to have sent or received it. groups:
  *   those that have committed it
  * @typedef {import('../../queues/traffic-types.js').Recorded} Recorded
- * @typedef {{ record?: RecordRoute, messages?: Recorded[] }} Shown
+ * @typedef {object} Shown
+ * @property {RecordRoute} [record]
+ * @property {Recorded[]} [messages]
  */
 
 class Route extends Notifier {
-  /** @type {Shown} */ shown = {}
+  /** @type {Shown} */
+  shown = {}
 
   /** @param {Shown} shown */
   show(shown) {

@@ -7,9 +7,16 @@ const TEXTS_MAX = 300
 const START_MIN = 3
 
 export class Starts {
-  /** The most characters that each text shares with another. @type {Map<string, number>} */ #shared = new Map()
+  /**
+   * The most characters that each text shares with another.
+   * @type {Map<string, number>}
+   */
+  #shared = new Map()
 
-  /** True if it changes the start of an earlier text. @param {string} text */
+  /**
+   * True if it changes the start of an earlier text.
+   * @param {string} text
+   */
   add(text) {
     if (this.#shared.has(text)) return false
     let [most, hasChanged] = [0, false]
@@ -25,13 +32,20 @@ export class Starts {
     return hasChanged
   }
 
-  /** The length of its common start. @param {string} text */
+  /**
+   * The length of its common start.
+   * @param {string} text
+   */
   of(text) {
     return startOf(text, this.#shared.get(text) ?? 0)
   }
 }
 
-/** The start ends before the word that differs, or before the last digits of a number. @param {string} text @param {number} shared */
+/**
+ * The start ends before the word that differs, or before the last digits of a number.
+ * @param {string} text
+ * @param {number} shared
+ */
 function startOf(text, shared) {
   const length = Math.min(shared, text.length - 1)
   const rest = /\d/.test(text[length]) ? /\d{1,4}$/ : /[^\s!-/:-@[-`{-~]+$/
@@ -39,7 +53,10 @@ function startOf(text, shared) {
   return start < START_MIN ? 0 : start
 }
 
-/** @param {string} text @param {number} [start] from `Starts` */
+/**
+ * @param {string} text
+ * @param {number} [start] from `Starts`
+ */
 export const squeezed = (text, start = 0) =>
   start
     ? html`<bdi class="squeezed"><span>${text.slice(0, start)}</span><span>${text.slice(start)}</span></bdi>`

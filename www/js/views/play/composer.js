@@ -10,7 +10,11 @@ import * as messages from './messages.js'
 import { OWN } from './scene.js'
 import { quoted } from './sentence.js'
 
-/** @typedef {{ key: string, value: string }} Draft */
+/**
+ * @typedef {object} Draft
+ * @property {string} key
+ * @property {string} value
+ */
 
 /** The most messages that wait or have failed. */
 const UNSENT_MAX = 20
@@ -18,17 +22,34 @@ const UNSENT_MAX = 20
 export class Composer {
   #host
   #waiting
-  /** @type {Set<Draft>} */ #unsent = new Set()
-  /** The failed ones for which the field was not free. @type {Draft[]} */ #failed = []
-  /** @type {() => string} */ #error = () => ''
-  /** Ends the note on the wait, when no message is left. */ #endWait = () => {}
-  #abort = new AbortController()
-  /** Rejects at Cancel. @type {Promise<never>} */ #cancelled = new Promise(() => {})
-  /** Keeps the order of messages that wait for their topic. */ #prepared = Promise.resolve('')
+  /** @type {Set<Draft>} */
+  #unsent = new Set()
 
   /**
-   * @param {HTMLElement & { topic: string, requestUpdate: () => void, prepare: (signal: AbortSignal) => Promise<string>,
-   *   sent: (message: import('./messages.js').Message | null) => void }} host `prepare` resolves with the topic
+   * The failed ones for which the field was not free.
+   * @type {Draft[]}
+   */
+  #failed = []
+
+  /** @type {() => string} */
+  #error = () => ''
+  /** Ends the note on the wait, when no message is left. */
+  #endWait = () => {}
+  #abort = new AbortController()
+
+  /**
+   * Rejects at Cancel.
+   * @type {Promise<never>}
+   */
+  #cancelled = new Promise(() => {})
+
+  /** Keeps the order of messages that wait for their topic. */
+  #prepared = Promise.resolve('')
+
+  /**
+   * @param {HTMLElement & { topic: string, requestUpdate: () => void, prepare: (signal: AbortSignal) =>
+   *   Promise<string>, sent: (message: import('./messages.js').Message | null) => void }} host `prepare` resolves with
+   *   the topic
    */
   constructor(host) {
     this.#host = host
@@ -40,7 +61,10 @@ export class Composer {
     return /** @type {HTMLInputElement | null} */ (this.#host.querySelector(`.play-form [name=${name}]`))
   }
 
-  /** Only `submit` sends: the Enter that ends a composition of an input method does not cause it. @param {Event} event */
+  /**
+   * Only `submit` sends: the Enter that ends a composition of an input method does not cause it.
+   * @param {Event} event
+   */
   #submit(event) {
     event.preventDefault()
     const field = /** @type {HTMLInputElement} */ (this.field('message'))

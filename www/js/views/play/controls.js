@@ -33,7 +33,10 @@ export function controlBroker(action, id) {
   attempt(labelOf(action, id), () => app.source[action](id))
 }
 
-/** One button for both, so that it keeps the focus. @param {import('../../lab/types.js').Broker} broker */
+/**
+ * One button for both, so that it keeps the focus.
+ * @param {import('../../lab/types.js').Broker} broker
+ */
 export function brokerButton({ id }) {
   const broker = app.store.model.brokers.get(id)
   if (!broker || !app.source.can('controlBrokers')) return ''
@@ -83,7 +86,8 @@ export function groupButton(group, topic, act) {
 
 /**
  * What can be done to a client.
- * @param {string} topic @param {string} id
+ * @param {string} topic
+ * @param {string} id
  * @param {(client: import('../../work/clients.js').Own, action: Action) => void} done
  */
 export function clientButtons(topic, id, done) {
@@ -108,7 +112,8 @@ export function clientButtons(topic, id, done) {
 
 /**
  * A group that no member is in, so that a new one gets all partitions.
- * @param {string} topic @param {boolean} isNew it must not have read the topic, so that it begins with the first message
+ * @param {string} topic
+ * @param {boolean} isNew it must not have read the topic, so that it begins with the first message
  */
 export function freeGroup(topic, isNew) {
   for (let number = 1; ; number++) {

@@ -1,5 +1,5 @@
-// In one column, the picture is higher than the window. The page scrolls to what the sentence is about, and so it follows a
-// message from top to bottom.
+// In one column, the picture is higher than the window. The page scrolls to what the sentence is about, and so it
+// follows a message from top to bottom.
 import { isStill } from '../picture/lines.js'
 import { clientId } from './scene.js'
 

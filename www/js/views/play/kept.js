@@ -1,4 +1,5 @@
-// What a topic has kept through a reload. The page saves only where the user's messages are, and asks the brokers for the rest.
+// What a topic has kept through a reload. The page saves only where the user's messages are, and asks the brokers for
+// the rest.
 import { app } from '../../app.js'
 import { fingerprint } from '../../source/receipts.js'
 import { endOf } from '../../state/lag.js'
@@ -106,8 +107,8 @@ export function restoreMessages(topic) {
 }
 
 /**
- * For each partition: the end of the records from before this page was loaded. A search by time stops at a record that is
- * dated in the future, so a partition that has one counts as a whole.
+ * For each partition: the end of the records from before this page was loaded. A search by time stops at a record that
+ * is dated in the future, so a partition that has one counts as a whole.
  * @param {string} topic
  */
 async function endsAtLoad(topic) {

@@ -98,7 +98,8 @@ export function hasOtherMembers(group, topic) {
 }
 
 /**
- * True if all consumers of a group are this tab's, so that the page knows what it reads. Of others it knows only the commits.
+ * True if all consumers of a group are this tab's, so that the page knows what it reads. Of others it knows only the
+ * commits.
  * @param {string} group
  * @param {string} topic
  */

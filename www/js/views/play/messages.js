@@ -11,21 +11,34 @@ import { needsTrace, newTraceparent } from '../messages/new-trace.js'
  * @typedef {import('../../work/members.js').Entry} Member
  * @typedef {import('../../work/members.js').Arrival} Arrival
  * @typedef {Omit<Arrival, 'order'> & { arrivals: Map<Member, Arrival>, stage: 'acked' | 'sent' | 'stored' | 'copied',
- *   leader: number | null, followers: number[], isLost?: boolean, showsTurns?: boolean }} Message `stage`: how far the picture
- *   has shown it; `leader` and `followers`: the brokers that had it then; `showsTurns`: its sentence explains round robin
+ *   leader: number | null, followers: number[], isLost?: boolean, showsTurns?: boolean }} Message `stage`: how far the
+ *   picture has shown it; `leader` and `followers`: the brokers that had it then; `showsTurns`: its sentence explains
+ *   round robin
  */
 
 export const MESSAGES_MAX = 50
 /** The most deliveries that are kept while an acknowledgement is on its way. */
 const EARLY_MAX = 1000
 
-/** The acknowledged ones, oldest first. @type {Message[]} */
+/**
+ * The acknowledged ones, oldest first.
+ * @type {Message[]}
+ */
 let messages = []
-/** When each send that is not answered began. @type {Set<{ at: number }>} */
+/**
+ * When each send that is not answered began.
+ * @type {Set<{ at: number }>}
+ */
 const open = new Set()
-/** A consumer may get a message before its producer learns the offset. @type {Parameters<typeof match>[]} */
+/**
+ * A consumer may get a message before its producer learns the offset.
+ * @type {Parameters<typeof match>[]}
+ */
 let early = []
-/** The last send, unless it is acknowledged. @type {{ at: number, topic: string, label: string, hasFailed: boolean } | null} */
+/**
+ * The last send, unless it is acknowledged.
+ * @type {{ at: number, topic: string, label: string, hasFailed: boolean } | null}
+ */
 let last = null
 /** @type {import('../../../sdk/index.js').Producer | null} */
 let producer = null
@@ -43,7 +56,11 @@ app.source.subscribe((event) => {
     messages = messages.filter(({ topic }) => topic !== event.topic)
 })
 
-/** @param {Member} member @param {import('../../work/members.js').Delivery} delivery @param {number} lastOrder the order of its last record */
+/**
+ * @param {Member} member
+ * @param {import('../../work/members.js').Delivery} delivery
+ * @param {number} lastOrder the order of its last record
+ */
 function match(member, { topic, partition, from, to, labels }, lastOrder) {
   for (const { arrivals, offset, ...sent } of messages) {
     if (sent.topic !== topic || sent.partition !== partition || offset < from || offset >= to) continue
@@ -67,16 +84,25 @@ export function restore(found) {
   messages = [...earlier, ...messages].slice(-MESSAGES_MAX)
 }
 
-/** Takes back a message whose offset another record has now. @param {Message} lost */
+/**
+ * Takes back a message whose offset another record has now.
+ * @param {Message} lost
+ */
 export function forget(lost) {
   lost.isLost = true
   messages = messages.filter((message) => message !== lost)
 }
 
-/** The user's last message, if it was sent to this topic and is not acknowledged. @param {string} topic */
+/**
+ * The user's last message, if it was sent to this topic and is not acknowledged.
+ * @param {string} topic
+ */
 export const unacknowledged = (topic) => (last?.topic === topic ? last : null)
 
-/** True while a send that began in the last `ms` is not answered. @param {number} ms */
+/**
+ * True while a send that began in the last `ms` is not answered.
+ * @param {number} ms
+ */
 export const isSending = (ms) => [...open].some(({ at }) => performance.now() - at < ms)
 
 export const waiting = () => producer?.waiting() ?? null
@@ -89,7 +115,10 @@ export function cancel() {
 
 /**
  * Resolves with null if the acknowledgement names no offset, as for a batch that was sent twice.
- * @param {string} topic @param {string} key none if empty @param {string} value @param {boolean} isTraced
+ * @param {string} topic
+ * @param {string} key none if empty
+ * @param {string} value
+ * @param {boolean} isTraced
  */
 export async function send(topic, key, value, isTraced = needsTrace(kafkaServices().list())) {
   /** @type {typeof last} */

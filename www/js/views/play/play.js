@@ -56,35 +56,56 @@ class Play extends View {
   #chooser = new TopicChooser(this)
   #follower = new Follower(this)
   #playback = this.#newPlayback('')
-  /** @type {import('./sentence.js').Subject | null} */ #subject = null
-  /** The partitions that each broker leads; null while it is down. @type {Map<number, number[] | null>} */
+  /** @type {import('./sentence.js').Subject | null} */
+  #subject = null
+
+  /**
+   * The partitions that each broker leads; null while it is down.
+   * @type {Map<number, number[] | null>}
+   */
   #leading = new Map()
-  /** The topics that have had a consumer. One that the user has removed is not put back. @type {Set<string>} */
+
+  /**
+   * The topics that have had a consumer. One that the user has removed is not put back.
+   * @type {Set<string>}
+   */
   #consumed = new Set()
+
   /** What was shown before a reload, until a broker reports that topic. */
   #lastShown = app.store.selectedTopic ? '' : kafkaRegistry().shown
-  /** A sentence that stands while nothing else is the subject. @type {(() => string) | null} */ #hint = null
+
+  /**
+   * A sentence that stands while nothing else is the subject.
+   * @type {(() => string) | null}
+   */
+  #hint = null
+
   /** True while the hint says what to try, so that the tour must not say something else. */
   #hasPreset = false
+
   /**
    * The subject after a reload, until the user does something.
    * @type {(import('./sentence.js').Subject & { kind: 'kept' }) | null}
    */
   #kept = null
+
   /** The positions of the groups at the last drawing. */
   #positions = ''
   #timer = { id: 0, due: Infinity }
-  /** A record must not move away between the two halves of a click. */ #isPressed = false
+  /** A record must not move away between the two halves of a click. */
+  #isPressed = false
 
   constructor() {
     super()
     this.param = ''
     this.topic = ''
-    /** The first partition that is drawn. */ this.from = 0
+    /** The first partition that is drawn. */
+    this.from = 0
     this.room = 6
-    /** @type {Selection | null} */ this.selection = null
-    /** @type {Layer[]} */ this.layers =
-      host?.mode === 'devtools' ? ['commits'] : ['copies', ...layersIn(route().query)]
+    /** @type {Selection | null} */
+    this.selection = null
+    /** @type {Layer[]} */
+    this.layers = host?.mode === 'devtools' ? ['commits'] : ['copies', ...layersIn(route().query)]
     for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'pointerleave'])
       this.addEventListener(type, ({ target }) => {
         if (this.#isPressed) this.#changed()
@@ -242,11 +263,20 @@ class Play extends View {
     this.requestUpdate()
   }
 
-  /** @param {number} from @param {number} count of partitions @returns {import('../picture/picture.js').Parts} */
+  /**
+   * @param {number} from
+   * @param {number} count of partitions
+   * @returns {import('../picture/picture.js').Parts}
+   */
   #parts(from, count) {
     const { topic, selection } = this
     const own = clientsOf(topic).filter(({ member }) => member)
-    /** @param {string} action @param {string} text @param {() => string} group @param {string} label */
+    /**
+     * @param {string} action
+     * @param {string} text
+     * @param {() => string} group
+     * @param {string} label
+     */
     const adds = (action, text, group, label) =>
       html`<button
         type="button"
@@ -312,7 +342,10 @@ class Play extends View {
     </button>`
   }
 
-  /** @param {import('../../services/types.js').Draft | undefined} service @param {string} sentence its key */
+  /**
+   * @param {import('../../services/types.js').Draft | undefined} service
+   * @param {string} sentence its key
+   */
   async #edit(service, sentence) {
     const edited = await editService({
       broker: 'kafka',
@@ -352,7 +385,10 @@ class Play extends View {
     </div>`
   }
 
-  /** @param {number} from @param {number} count */
+  /**
+   * @param {number} from
+   * @param {number} count
+   */
   #pager(from, count) {
     const move = (/** @type {Event} */ { target }) =>
       (this.from = Math.floor(/** @type {HTMLInputElement} */ (target).valueAsNumber) || 0)
@@ -362,7 +398,10 @@ class Play extends View {
     /></label>`
   }
 
-  /** Shows a topic that the user has chosen, also after a reload. @param {string} topic */
+  /**
+   * Shows a topic that the user has chosen, also after a reload.
+   * @param {string} topic
+   */
   choose(topic) {
     this.#lastShown = ''
     this.#kept = null
@@ -373,7 +412,12 @@ class Play extends View {
       history.replaceState(history.state, '', `#/play/${encodeURIComponent(topic)}${query && `?${query}`}`)
   }
 
-  /** Creates a topic unless it exists, shows it, and gives it a consumer. @param {string} topic @param {AbortSignal} signal @param {number} [partitions] */
+  /**
+   * Creates a topic unless it exists, shows it, and gives it a consumer.
+   * @param {string} topic
+   * @param {AbortSignal} signal
+   * @param {number} [partitions]
+   */
   async create(topic, signal, partitions) {
     app.store.pause(false)
     const isNew = await ensureTopic(topic, { signal, partitions })
@@ -388,7 +432,10 @@ class Play extends View {
     this.#subject = { kind: 'topic' }
   }
 
-  /** Sees to it that a message has a topic and someone to receive it. Resolves with the topic. @param {AbortSignal} signal */
+  /**
+   * Sees to it that a message has a topic and someone to receive it. Resolves with the topic.
+   * @param {AbortSignal} signal
+   */
   async prepare(signal) {
     await app.demo.begun
     if (!this.topic) {
@@ -482,7 +529,10 @@ class Play extends View {
     this.requestUpdate()
   }
 
-  /** Keeps what later sentences and lines need. @param {import('../../state/sources.js').Known[]} partitions */
+  /**
+   * Keeps what later sentences and lines need.
+   * @param {import('../../state/sources.js').Known[]} partitions
+   */
   #note(partitions) {
     for (const broker of app.store.brokers()) {
       const led = partitions.flatMap(({ ledBy }, index) => (ledBy === broker.id ? [index] : []))
@@ -492,7 +542,10 @@ class Play extends View {
       if (Date.now() - joinedAt < REBALANCE_MS) this.#changed(joinedAt + REBALANCE_MS + 1 - Date.now())
   }
 
-  /** A broker that goes down or returns is the subject, whoever caused it. @param {import('../../source/cluster-source.js').ClusterEvent} event */
+  /**
+   * A broker that goes down or returns is the subject, whoever caused it.
+   * @param {import('../../source/cluster-source.js').ClusterEvent} event
+   */
   #heard(event) {
     if (event.type !== 'workerState' || event.broker === null) return
     const { broker: id, facts } = event
@@ -503,7 +556,10 @@ class Play extends View {
     this.#leading.set(id, goesDown ? null : [])
   }
 
-  /** Draws within this time. @param {number} ms */
+  /**
+   * Draws within this time.
+   * @param {number} ms
+   */
   #changed(ms = EVERY_MS) {
     const due = performance.now() + ms
     if (due >= this.#timer.due || document.hidden) return
@@ -547,7 +603,10 @@ class Play extends View {
     this.requestUpdate()
   }
 
-  /** Opens or closes a client's menu. @param {Selection} selection */
+  /**
+   * Opens or closes a client's menu.
+   * @param {Selection} selection
+   */
   #pick(selection) {
     if (JSON.stringify(selection) === JSON.stringify(this.selection)) this.#close()
     else this.selection = selection

@@ -38,15 +38,33 @@ const RECEIVED_MAX = 4
 const OWN_MAX = 3
 
 export class Playback {
-  /** By partition. @type {Map<number, Lane>} */ lanes = new Map()
-  /** What each consumer shows, oldest first. @type {WeakMap<Member, Arrival[]>} */ #shown = new WeakMap()
-  /** @type {WeakMap<Arrival, 'flying' | 'landed'>} */ #states = new WeakMap()
-  /** The chip on its way to each member from each partition. @type {Map<string, Promise<void>>} */ #flights = new Map()
+  /**
+   * By partition.
+   * @type {Map<number, Lane>}
+   */
+  lanes = new Map()
+
+  /**
+   * What each consumer shows, oldest first.
+   * @type {WeakMap<Member, Arrival[]>}
+   */
+  #shown = new WeakMap()
+
+  /** @type {WeakMap<Arrival, 'flying' | 'landed'>} */
+  #states = new WeakMap()
+
+  /**
+   * The chip on its way to each member from each partition.
+   * @type {Map<string, Promise<void>>}
+   */
+  #flights = new Map()
+
   /**
    * For each member: the end of what it has received of each partition, since it last joined its group.
    * @type {WeakMap<Member, { joinedAt: number, ends: Map<number, number> }>}
    */
   #receivedTo = new WeakMap()
+
   #view
 
   /**
@@ -73,7 +91,11 @@ export class Playback {
     return this.awaitsDemo && this.#members().some(({ arrivals }) => arrivals.length > 0)
   }
 
-  /** Starts the chips for what is new. @param {[number, Known][]} shown partitions @param {number} room cells in a lane */
+  /**
+   * Starts the chips for what is new.
+   * @param {[number, Known][]} shown partitions
+   * @param {number} room cells in a lane
+   */
   advance(shown, room) {
     this.lanes = new Map(shown.map(([index, known]) => [index, this.#lane(index, known)]))
     for (const [index, known] of shown) this.#follow(index, known, room)
@@ -82,7 +104,10 @@ export class Playback {
     for (const member of this.#members()) this.#deliver(member, leaders)
   }
 
-  /** What a consumer shows, newest first: the user's latest messages, and as many others as there is room for. @param {Member} member */
+  /**
+   * What a consumer shows, newest first: the user's latest messages, and as many others as there is room for.
+   * @param {Member} member
+   */
   received(member) {
     const own = this.#own(member).filter((arrival) => this.hasLanded(arrival))
     const others = (this.#shown.get(member) ?? []).filter((arrival) => !own.some((one) => isSame(one, arrival)))
@@ -100,8 +125,8 @@ export class Playback {
   }
 
   /**
-   * The end of the records that a group is seen to have read. Its running consumers may be ahead of its commit, and a record
-   * whose chip is still on its way has not arrived.
+   * The end of the records that a group is seen to have read. Its running consumers may be ahead of its commit, and a
+   * record whose chip is still on its way has not arrived.
    * @param {string} group
    * @param {number} partition
    * @param {number} committed
@@ -188,7 +213,11 @@ export class Playback {
     return this.#arrivals(member).filter((arrival) => !this.#states.has(arrival))
   }
 
-  /** @param {number} index @param {Known} known @returns {Lane} */
+  /**
+   * @param {number} index
+   * @param {Known} known
+   * @returns {Lane}
+   */
   #lane(index, known) {
     const lane = this.lanes.get(index)
     const epoch = known.leaderEpoch
@@ -211,7 +240,11 @@ export class Playback {
     }
   }
 
-  /** @param {number} index @param {Known} known @param {number} room */
+  /**
+   * @param {number} index
+   * @param {Known} known
+   * @param {number} room
+   */
   #follow(index, known, room) {
     const lane = /** @type {Lane} */ (this.lanes.get(index))
     for (const message of messagesTo(this.topic)) {
@@ -239,13 +272,20 @@ export class Playback {
 
   /**
    * Shows the records up to `end`, with one chip for the last of them.
-   * @param {Lane} lane @param {Known} known @param {number} end @param {Message | null} own @param {unknown} [reading]
+   * @param {Lane} lane
+   * @param {Known} known
+   * @param {number} end
+   * @param {Message | null} own
+   * @param {unknown} [reading]
    */
   async #store(lane, { leader, isr }, end, own, reading) {
     const { partition, contents } = lane.tail
     const followers = isr.filter((id) => id !== leader)
     const hasChip = leader !== null && (own || !isFlooding(lane))
-    /** @param {number | string | undefined} from @param {number} to */
+    /**
+     * @param {number | string | undefined} from
+     * @param {number} to
+     */
     const fly = (from, to) => {
       const label = own?.label ?? contents.get(end - 1)?.label
       return from !== undefined && this.#fly(from, to, { partition, offset: end - 1, label }, !!own)
@@ -270,8 +310,10 @@ export class Playback {
   }
 
   /**
-   * @param {Flight['from']} from @param {Flight['to']} to
-   * @param {{ partition: number, offset: number, label?: string }} record @param {boolean} isOwn
+   * @param {Flight['from']} from
+   * @param {Flight['to']} to
+   * @param {{ partition: number, offset: number, label?: string }} record
+   * @param {boolean} isOwn
    */
   #fly(from, to, { partition, offset, label }, isOwn) {
     if (!isOwn && this.awaitsDemo) return Promise.resolve()
@@ -291,14 +333,21 @@ export class Playback {
     )
   }
 
-  /** Known only for this page's producers. @param {number} partition @param {number} offset */
+  /**
+   * Known only for this page's producers.
+   * @param {number} partition
+   * @param {number} offset
+   */
   #producerOf(partition, offset) {
     const producers = app.ledger?.find(this.topic, partition)?.producers ?? []
     for (const [name, { acked }] of producers)
       if (acked.list.some(({ from, to }) => from <= offset && offset < to)) return clientId({ name })
   }
 
-  /** @param {Member} member @param {Map<number, number | null>} leaders of the partitions that are drawn */
+  /**
+   * @param {Member} member
+   * @param {Map<number, number | null>} leaders of the partitions that are drawn
+   */
   #deliver(member, leaders) {
     for (const arrival of this.#news(member).reverse()) {
       const { partition, offset } = arrival
@@ -319,7 +368,10 @@ export class Playback {
     }
   }
 
-  /** @param {Member} member @param {Arrival[]} arrivals */
+  /**
+   * @param {Member} member
+   * @param {Arrival[]} arrivals
+   */
   #land(member, arrivals) {
     if (arrivals.length && this.awaitsDemo) app.demo.firstShownAt = Date.now()
 
@@ -334,8 +386,14 @@ export class Playback {
   }
 }
 
-/** @param {Arrival} a @param {Arrival} b */
+/**
+ * @param {Arrival} a
+ * @param {Arrival} b
+ */
 const isSame = (a, b) => a.partition === b.partition && a.offset === b.offset
 
-/** A flood is shown without chips and values. @param {Lane} lane */
+/**
+ * A flood is shown without chips and values.
+ * @param {Lane} lane
+ */
 const isFlooding = ({ floodedAt }) => performance.now() - floodedAt < PATIENCE_MS

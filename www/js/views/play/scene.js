@@ -29,16 +29,25 @@ const ABSENT_GROUPS_MAX = 3
 /** A running group that keeps up may be a record or two behind. */
 const BEHIND_FROM = 3
 
-/** The id of a record in the picture. @param {number} partition @param {number} offset */
+/**
+ * The id of a record in the picture.
+ * @param {number} partition
+ * @param {number} offset
+ */
 export const recordId = (partition, offset) => offset * STRIDE + partition
-/** Members of two groups may have the same name. @param {{ name: string, group?: string | null }} client */
+/**
+ * Members of two groups may have the same name.
+ * @param {{ name: string, group?: string | null }} client
+ */
 export const clientId = ({ name, group }) => `${group ?? ''}/${name}`
 /** The node of the user's own producer. */
 export const OWN = clientId({ name: 'page' })
 
 /**
- * @param {Playback} playback @param {[number, Known][]} shown partitions with their numbers
- * @param {number} room records in a lane @returns {import('../../lab/types.js').Scene}
+ * @param {Playback} playback
+ * @param {[number, Known][]} shown partitions with their numbers
+ * @param {number} room records in a lane
+ * @returns {import('../../lab/types.js').Scene}
  */
 export function sceneOf(playback, shown, room) {
   const { store } = app
@@ -115,7 +124,11 @@ function partitionOf(playback, partition, known, room, groups) {
     isBehind && lags[partition] > 0 ? { group, lag: lags[partition] } : [],
   )
 
-  /** @param {number} offset @param {Cell['state']} state @returns {Cell} */
+  /**
+   * @param {number} offset
+   * @param {Cell['state']} state
+   * @returns {Cell}
+   */
   const cell = (offset, state) => {
     const { label, key, integer, marker } = tail.contents.get(offset) ?? {}
     const message = own.find((one) => one.offset === offset)
@@ -137,7 +150,8 @@ function partitionOf(playback, partition, known, room, groups) {
       broker === leader ? Math.min(stored, Math.max(logEnd, (own.at(-1)?.offset ?? -1) + 1)) : Math.min(logEnd, copied)
     // Above its own high watermark, a replica that is not in sync may have other records than the leader.
     const committedTo = isr.includes(broker) ? highWatermark : itsOwn
-    /** @type {Cell[]} */ const cells = []
+    /** @type {Cell[]} */
+    const cells = []
     for (let offset = Math.max(first, start); offset < end; offset++)
       if (!tail.contents.get(offset)?.isGone) cells.push(cell(offset, offset < committedTo ? 'committed' : 'pending'))
     const bases = segments.map(([base]) => base).filter((base) => base > first && base <= end)
@@ -157,7 +171,11 @@ function partitionOf(playback, partition, known, room, groups) {
   }
 }
 
-/** @param {string} topic @param {number} partition @returns {Cell[]} */
+/**
+ * @param {string} topic
+ * @param {number} partition
+ * @returns {Cell[]}
+ */
 function lostIn(topic, partition) {
   const producers = app.ledger?.find(topic, partition)?.producers.values() ?? []
   return [...producers]
@@ -167,7 +185,12 @@ function lostIn(topic, partition) {
     .map((offset) => ({ offset, state: 'lost', record: recordId(partition, offset) }))
 }
 
-/** @param {string} topic @param {string} name @param {string | null} group @returns {Client} */
+/**
+ * @param {string} topic
+ * @param {string} name
+ * @param {string | null} group
+ * @returns {Client}
+ */
 function blank(topic, name, group) {
   const id = clientId({ name, group })
   return {
@@ -184,14 +207,21 @@ function blank(topic, name, group) {
   }
 }
 
-/** The partitions that a member is seen to read. @param {import('./messages.js').Member} member @param {string} topic */
+/**
+ * The partitions that a member is seen to read.
+ * @param {import('./messages.js').Member} member
+ * @param {string} topic
+ */
 export function partitionsOf({ state, assignment, joinedAt }, topic) {
   // A consumer that shows the demo's first message must also show its partition.
   const isJoinShown = Date.now() - joinedAt >= REBALANCE_MS || joinedAt <= app.demo.firstShownAt
   return (state === 'running' && isJoinShown && assignment[topic]) || []
 }
 
-/** @param {Playback} playback @returns {Client[]} */
+/**
+ * @param {Playback} playback
+ * @returns {Client[]}
+ */
 function ownClients(playback) {
   const { topic } = playback
   return clientsOf(topic).map(({ name, group, state, instance, member }) => {
@@ -219,14 +249,19 @@ function ownClients(playback) {
   })
 }
 
-/** The clients of programs and of other tabs that have written the most, as the brokers report it. @param {string} topic @returns {Client[]} */
+/**
+ * The clients of programs and of other tabs that have written the most, as the brokers report it.
+ * @param {string} topic
+ * @returns {Client[]}
+ */
 export function foreignProducers(topic) {
   const own = new Set([
     'page',
     ...(app.ledger?.accounts(topic).keys() ?? []),
     ...clientsOf(topic).map(({ name }) => name),
   ])
-  /** @type {Map<string, number>} */ const sums = new Map()
+  /** @type {Map<string, number>} */
+  const sums = new Map()
   for (const { clientId, records, ...one } of producers())
     if (one.topic === topic && !own.has(clientId)) sums.set(clientId, (sums.get(clientId) ?? 0) + records)
   return [...sums]
@@ -242,7 +277,12 @@ export function foreignProducers(topic) {
     }))
 }
 
-/** Members that run elsewhere. @param {string} topic @param {[number, Known][]} shown @returns {Client[]} */
+/**
+ * Members that run elsewhere.
+ * @param {string} topic
+ * @param {[number, Known][]} shown
+ * @returns {Client[]}
+ */
 export function foreignClients(topic, shown) {
   const own = new Set(clientsOf(topic).map(clientId))
   return [...app.store.model.groups].flatMap(([group, { kind, members, committed, shared }]) => {

@@ -1,5 +1,5 @@
-// The sentence under the picture. It has one subject, the latest thing that the user did or that befell a broker, and is
-// made from the present state, so that it stays true. The demo's messages are never its subject.
+// The sentence under the picture. It has one subject, the latest thing that the user did or that befell a broker, and
+// is made from the present state, so that it stays true. The demo's messages are never its subject.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { host } from '../../host.js'
@@ -37,7 +37,10 @@ function listed(all) {
   return lang() === 'ko' ? some.join(', ') : new Intl.ListFormat(lang()).format(some)
 }
 
-/** A user's text within a sentence. @param {string} text */
+/**
+ * A user's text within a sentence.
+ * @param {string} text
+ */
 export function quoted(text) {
   const letters = [...text.slice(0, 2 * QUOTED_MAX + 1)]
   return html`<bdi class="play-quote"
@@ -45,7 +48,10 @@ export function quoted(text) {
   >`
 }
 
-/** @param {Subject | null} subject @param {Playback} playback */
+/**
+ * @param {Subject | null} subject
+ * @param {Playback} playback
+ */
 export function sentence(subject, playback) {
   const { topic } = playback
   const silence = app.store.sources.controller()
@@ -86,7 +92,10 @@ function withoutQuorum() {
   return t(brokers.length > 1 ? 'picture.say.onlyController' : 'picture.say.onlyBroker', { id: String(voters[0]) })
 }
 
-/** @param {import('./messages.js').Message} message @param {Playback} playback */
+/**
+ * @param {import('./messages.js').Message} message
+ * @param {Playback} playback
+ */
 function ofMessage({ label, partition, stage, leader, followers, arrivals, isLost, showsTurns }, playback) {
   const place = { text: quoted(label), partition: String(partition) }
   if (isLost) return rich('picture.say.lost', place)
@@ -110,7 +119,11 @@ function ofMessage({ label, partition, stage, leader, followers, arrivals, isLos
   ].flatMap((part) => (part ? [part, ' '] : []))
 }
 
-/** @param {number} broker @param {number[]} led @param {string} topic */
+/**
+ * @param {number} broker
+ * @param {number[]} led
+ * @param {string} topic
+ */
 function ofBroker(broker, led, topic) {
   const id = String(broker)
   const { state = 'stopped', reason = '', coded = undefined } = app.store.model.brokers.get(broker) ?? {}
@@ -142,7 +155,10 @@ function ofBroker(broker, led, topic) {
   return `${down} ${taken} ${harm}`
 }
 
-/** @param {Subject & { kind: 'member' }} subject @param {string} topic */
+/**
+ * @param {Subject & { kind: 'member' }} subject
+ * @param {string} topic
+ */
 function ofMember({ did, name, group, resumption }, topic) {
   if (did === 'slow' || did === 'fast') return t(`play.say.pace.${did}`, { name })
   const all = consumersIn(group, topic)

@@ -5,7 +5,10 @@ import { keyLabelOf, labelOf } from '../../source/receipts.js'
 import { asInteger } from '../messages/bytes.js'
 import { prepareLabel } from '../schemas/labels.js'
 
-/** @typedef {{ label?: string, key?: string | null, integer?: string | null, marker?: 'commit' | 'abort', isGone?: boolean }} Content `integer`: the key as a number */
+/**
+ * @typedef {{ label?: string, key?: string | null, integer?: string | null, marker?: 'commit' | 'abort', isGone?:
+ *   boolean }} Content `integer`: the key as a number
+ */
 
 /** An answer has at least one whole batch, however large. */
 const READ_BYTES = 16 << 10
@@ -13,11 +16,20 @@ const READ_TIMEOUT_MS = 2000
 const DECODE_WAIT_MS = 1000
 
 export class Tail {
-  /** By offset. @type {Map<number, Content>} */ contents = new Map()
-  #isReading = false
-  /** The last read has failed, or found another under way. */ hasMissed = false
+  /**
+   * By offset.
+   * @type {Map<number, Content>}
+   */
+  contents = new Map()
 
-  /** @param {string} topic @param {number} partition */
+  #isReading = false
+  /** The last read has failed, or found another under way. */
+  hasMissed = false
+
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   */
   constructor(topic, partition) {
     this.topic = topic
     this.partition = partition
@@ -25,7 +37,8 @@ export class Tail {
 
   /**
    * Reads what it lacks of these offsets, and forgets those before them. True if it has learnt something.
-   * @param {number} from @param {number} to exclusive, at most the high watermark
+   * @param {number} from
+   * @param {number} to exclusive, at most the high watermark
    */
   async read(from, to) {
     const { topic, partition, contents } = this
@@ -57,7 +70,11 @@ export class Tail {
     return contents.size > before
   }
 
-  /** @param {ReturnType<typeof decodeBatches>[0]} batch @param {number} from @param {number} to */
+  /**
+   * @param {ReturnType<typeof decodeBatches>[0]} batch
+   * @param {number} from
+   * @param {number} to
+   */
   #take({ control, messages }, from, to) {
     const decoding = []
     for (const message of messages) {

@@ -9,19 +9,26 @@ import { endOf } from '../../state/lag.js'
 import { clientsOf } from '../../work/clients.js'
 import { isActive } from '../../work/members.js'
 
-/** The sum of a topic's end offsets. @param {string} topic */
+/**
+ * The sum of a topic's end offsets.
+ * @param {string} topic
+ */
 const sizeOf = (topic) => app.store.sources.partitions(topic).reduce((sum, known) => sum + endOf(known), 0)
 
 export class TopicChooser {
   #host
   #form
   #isNaming = false
-  /** The size of each topic when Play was left; Infinity while it grows by itself. @type {Map<string, number>} */
+
+  /**
+   * The size of each topic when Play was left; Infinity while it grows by itself.
+   * @type {Map<string, number>}
+   */
   #sizes = new Map()
 
   /**
-   * @param {HTMLElement & { topic: string, requestUpdate: () => void, updateComplete: Promise<unknown>,
-   *   choose: (topic: string) => void, create: (topic: string, signal: AbortSignal, partitions: number) => Promise<void> }} host
+   * @param {HTMLElement & { topic: string, requestUpdate: () => void, updateComplete: Promise<unknown>, choose: (topic:
+   *   string) => void, create: (topic: string, signal: AbortSignal, partitions: number) => Promise<void> }} host
    */
   constructor(host) {
     this.#host = host
@@ -47,7 +54,10 @@ export class TopicChooser {
     return changed.find((topic) => !this.#sizes.has(topic)) ?? changed[0] ?? chosen ?? topics[0] ?? ''
   }
 
-  /** @param {boolean} isNaming @param {string} focused */
+  /**
+   * @param {boolean} isNaming
+   * @param {string} focused
+   */
   async #name(isNaming, focused) {
     this.#isNaming = isNaming
     this.#form.errors = {}

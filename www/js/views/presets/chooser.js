@@ -16,7 +16,11 @@ useStyles('./presets.css', import.meta.url)
 
 /**
  * @typedef {import('../../setups/scenario.js').Scenario} Scenario
- * @typedef {{ id: string, scenario: Scenario, isSystem?: boolean }} Preset
+ * @typedef {object} Preset
+ * @property {string} id
+ * @property {Scenario} scenario
+ * @property {boolean} [isSystem]
+ *
  * @typedef {import('../../queues/types.js').RabbitSetup | import('../../queues/types.js').ActiveSetup} Setup
  */
 
@@ -41,10 +45,16 @@ const hintOf = (preset) => t(`preset.${groupOf(preset)}.${preset.id}`)
 export async function choosePreset(broker, id) {
   await stylesReady()
   const job = new Job({ requestUpdate: () => dialog.update() })
-  /** The preset whose place is taken, and the names of what is there. @type {{ preset: Preset, names: string[] } | null} */
+  /**
+   * The preset whose place is taken, and the names of what is there.
+   * @type {{ preset: Preset, names: string[] } | null}
+   */
   let conflict = null
 
-  /** @param {Preset} preset @param {'add' | 'replace' | 'open'} [answer] */
+  /**
+   * @param {Preset} preset
+   * @param {'add' | 'replace' | 'open'} [answer]
+   */
   async function choose(preset, answer) {
     await job.run(t('share.applying'), async ({ signal }) => {
       app.store.pause(false)
@@ -121,7 +131,10 @@ export async function choosePreset(broker, id) {
   return chosen
 }
 
-/** The names of what the user has where the preset would go. Kafka's presets only add. @param {Scenario} scenario */
+/**
+ * The names of what the user has where the preset would go. Kafka's presets only add.
+ * @param {Scenario} scenario
+ */
 async function namesInTheWay({ broker, rabbitmq }) {
   if (broker === 'kafka') return []
   const { describe } = await import('../../queues/setup.js')

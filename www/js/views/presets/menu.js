@@ -1,5 +1,5 @@
-// The button that each Play shows for its presets: `<tabmq-presets broker="rabbitmq"></tabmq-presets>`. When a preset has
-// been set up, it dispatches a bubbling `preset` event, whose detail is a `Chosen`. The presets load on demand.
+// The button that each Play shows for its presets: `<tabmq-presets broker="rabbitmq"></tabmq-presets>`. When a preset
+// has been set up, it dispatches a bubbling `preset` event, whose detail is a `Chosen`. The presets load on demand.
 // An address such as `#/map?preset=saga` chooses one.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
@@ -20,7 +20,8 @@ class PresetMenu extends View {
 
   constructor() {
     super()
-    /** @type {'kafka' | 'rabbitmq' | 'activemq'} */ this.broker = 'kafka'
+    /** @type {'kafka' | 'rabbitmq' | 'activemq'} */
+    this.broker = 'kafka'
   }
 
   render() {

@@ -7,7 +7,11 @@ import { preview as brief } from '../messages/bytes.js'
 export const PREVIEW_ROWS = 5
 const [SHOWN_CHARS, HEADER_CHARS] = [500, 80]
 
-/** @param {import('../../formats/rows.js').Row[]} rows @param {string} key the column; '' for none @param {number} count */
+/**
+ * @param {import('../../formats/rows.js').Row[]} rows
+ * @param {string} key the column; '' for none
+ * @param {number} count
+ */
 export function preview(rows, key, count) {
   const cell = (/** @type {string | null} */ text) => {
     const shown = text?.slice(0, SHOWN_CHARS) ?? t('produce.noKeyShort')
@@ -40,7 +44,10 @@ export function preview(rows, key, count) {
   </table>`
 }
 
-/** A first row of only words may be data, and nothing in the file tells. @param {string[]} columns */
+/**
+ * A first row of only words may be data, and nothing in the file tells.
+ * @param {string[]} columns
+ */
 export function header(columns) {
   const text = columns.join(', ')
   const shown = text.length > HEADER_CHARS ? `${text.slice(0, HEADER_CHARS)}…` : text
@@ -68,7 +75,10 @@ export const skipped = (reading) =>
     </div>`
   })
 
-/** @param {string} name @param {unknown} error */
+/**
+ * @param {string} name
+ * @param {unknown} error
+ */
 export function whyNot(name, error) {
   if (!(error instanceof ParseError)) return `${name}: ${explain(error)}`
   const why = t(`produce.unread.${error.code}`, error.params)

@@ -20,7 +20,10 @@ export function topicOf(name) {
   )
 }
 
-/** @param {{ topic: string, partition?: number, offset?: string }} place @param {string} text */
+/**
+ * @param {{ topic: string, partition?: number, offset?: string }} place
+ * @param {string} text
+ */
 export function recordsLink(place, text) {
   const query = new URLSearchParams(Object.entries(place).map(([name, value]) => [name, String(value)]))
   return html`<a href="#/records?${query}">${text}</a>`

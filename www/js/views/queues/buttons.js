@@ -15,7 +15,12 @@ import { addProducer, edit, say } from './client-dialogs.js'
  * @typedef {[action: string, text: string, run: () => unknown]} Entry
  */
 
-/** @param {Stage} play @param {string} kind @param {string} label @param {() => unknown} run */
+/**
+ * @param {Stage} play
+ * @param {string} kind
+ * @param {string} label
+ * @param {() => unknown} run
+ */
 export const addButton = (play, kind, label, run, isPossible = true) =>
   html`<button
     type="button"
@@ -28,13 +33,22 @@ export const addButton = (play, kind, label, run, isPossible = true) =>
     + <span>${t(kind === 'consumer' ? 'play.consumer' : 'queues.add')}</span>
   </button>`
 
-/** Stands where a queue has no consumer. @param {Stage} play @param {() => unknown} run */
+/**
+ * Stands where a queue has no consumer.
+ * @param {Stage} play
+ * @param {() => unknown} run
+ */
 export const readerButton = (play, run) =>
   html`<button type="button" class="quiet queue-reader" ?disabled=${!server.isUp} @click=${() => play.act(run)}>
     + ${t('play.consumer')}
   </button>`
 
-/** @param {Stage} play @param {import('./stage.js').Selection} selection @param {string} name @param {(Entry | false)[]} entries */
+/**
+ * @param {Stage} play
+ * @param {import('./stage.js').Selection} selection
+ * @param {string} name
+ * @param {(Entry | false)[]} entries
+ */
 export function menu(play, selection, name, entries) {
   const isOpen = JSON.stringify(play.selection) === JSON.stringify(selection)
   const button = (/** @type {Entry} */ [action, text, run]) =>
@@ -62,7 +76,11 @@ export function stopConsumers(play, consumers) {
   return Promise.all(consumers.map(({ service, name }) => play.services.stop(service.name, name)))
 }
 
-/** @param {Stage} play @param {'consumer' | 'producer'} kind @param {Consumer} own */
+/**
+ * @param {Stage} play
+ * @param {'consumer' | 'producer'} kind
+ * @param {Consumer} own
+ */
 function clientMenu(play, kind, own) {
   const { name, service, isWanted } = own
   const { services } = play
@@ -90,7 +108,11 @@ function clientMenu(play, kind, own) {
   ])
 }
 
-/** @param {Stage} play @param {Consumer} own @param {Outcome} outcome */
+/**
+ * @param {Stage} play
+ * @param {Consumer} own
+ * @param {Outcome} outcome
+ */
 function settle(play, own, outcome) {
   if (!own.held.length) return
   say(play, outcome, own.name)
@@ -101,7 +123,10 @@ function settle(play, own, outcome) {
 const manualConsumers = ({ clients, vhost }) =>
   clients.isElsewhere ? [] : clients.consumers(vhost).filter(({ service }) => service.options.ack === 'manual')
 
-/** Acks the message that has waited longest for the user. It is seen only while it has the focus. @param {Stage} play */
+/**
+ * Acks the message that has waited longest for the user. It is seen only while it has the focus.
+ * @param {Stage} play
+ */
 export function nextAckButton(play) {
   const all = manualConsumers(play)
   const [own] = all.filter(({ held }) => held.length).sort((a, b) => a.held[0].id - b.held[0].id)
@@ -119,7 +144,8 @@ export function nextAckButton(play) {
 
 /**
  * The parts of the picture that are the same for both brokers.
- * @param {Stage} play @param {Outcome[]} outcomes
+ * @param {Stage} play
+ * @param {Outcome[]} outcomes
  * @returns {import('../picture/queues/types.js').Parts}
  */
 export function clientParts(play, outcomes) {

@@ -6,7 +6,12 @@ import { markDone } from '../../state/tour.js'
 
 /** @typedef {import('./stage.js').Stage} Stage */
 
-/** Tells the sentence what the user does to a consumer. @param {Stage} play @param {import('../../queues/types.js').Outcome | 'kill' | 'start'} action @param {string} [name] */
+/**
+ * Tells the sentence what the user does to a consumer.
+ * @param {Stage} play
+ * @param {import('../../queues/types.js').Outcome | 'kill' | 'start'} action
+ * @param {string} [name]
+ */
 export function say(play, action, name) {
   const drawn = play.drawn.consumers.find((one) => one.label === name && !one.isCaller)
   if (drawn) play.sentence.did(action, drawn)
@@ -38,13 +43,19 @@ export function consumerDraft(play, scene, input) {
   }
 }
 
-/** @param {Stage} play @param {import('../../services/types.js').Place} [chosen] */
+/**
+ * @param {Stage} play
+ * @param {import('../../services/types.js').Place} [chosen]
+ */
 export const addConsumer = (play, chosen) =>
   play.ask(async (scene) => {
     if (await edit(play, consumerDraft(play, scene, chosen ?? play.firstInput(scene)), 'consumer')) markDone('add')
   })
 
-/** Adds a source that repeats the form's message. @param {Stage} play */
+/**
+ * Adds a source that repeats the form's message.
+ * @param {Stage} play
+ */
 export const addProducer = (play) =>
   play.ask(() => {
     const { message } = play.composer

@@ -10,7 +10,12 @@ import { markDone } from '../../state/tour.js'
 /** The management API's name of the default exchange. */
 const DEFAULT_EXCHANGE = 'amq.default'
 
-/** The page of a queue or an exchange in Inspect. @param {string} kind @param {string} vhost @param {string} name */
+/**
+ * The page of a queue or an exchange in Inspect.
+ * @param {string} kind
+ * @param {string} vhost
+ * @param {string} name
+ */
 export const hrefOf = (kind, vhost, name) => path`#/${kind}s/${name || DEFAULT_EXCHANGE}?vhost=${vhost}`
 
 /** @param {'kill' | 'start'} action */
@@ -38,7 +43,10 @@ export function serverNotice() {
   </div>`
 }
 
-/** Stands for a value that has not come. @param {{ error: Error | null }} poll */
+/**
+ * Stands for a value that has not come.
+ * @param {{ error: Error | null }} poll
+ */
 export function withoutValue({ error }) {
   if (server.absence) return emptyState(server.absence, html`<a href="#/learn">${t('nav.learn')}</a>`)
   if (host?.lease && server.state === 'closed') return emptyState(t('queues.notInApp'), serverButton())

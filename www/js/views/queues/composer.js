@@ -1,4 +1,5 @@
-// The form from which the user sends a message. It shows only the fields that matter for what is built, and folds the others.
+// The form from which the user sends a message. It shows only the fields that matter for what is built, and folds the
+// others.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { Form } from '../../kit/field.js'
@@ -11,7 +12,10 @@ import { Outbox } from './outbox.js'
 const CALLS_SHOWN = 3
 const LABEL_MAX = 24
 
-/** A section with the rarely used fields. Its summary names those that are set. @param {{ folded: unknown, notes: string[] }} fields */
+/**
+ * A section with the rarely used fields. Its summary names those that are set.
+ * @param {{ folded: unknown, notes: string[] }} fields
+ */
 function options({ folded, notes }) {
   const set = notes.filter(Boolean).join(', ')
   return html`<details class="queue-options" data-more="options">
@@ -24,8 +28,10 @@ export class Composer {
   #stage
   #outbox
   #form
-  /** The JSON of the message from which the form has its values. */ #source = ''
-  /** True once the user has typed in the routing key, which may then be empty. */ #hasOwnKey = false
+  /** The JSON of the message from which the form has its values. */
+  #source = ''
+  /** True once the user has typed in the routing key, which may then be empty. */
+  #hasOwnKey = false
 
   /** @param {import('./stage.js').Stage} stage */
   constructor(stage) {
@@ -38,7 +44,10 @@ export class Composer {
     return formsOf(this.#stage.broker).of(this.#stage.vhost)
   }
 
-  /** What Send would send while the field is empty. Null if there is nowhere to send it. @returns {Message | null} */
+  /**
+   * What Send would send while the field is empty. Null if there is nowhere to send it.
+   * @returns {Message | null}
+   */
   get message() {
     const { fields, offered, poll, vhost } = this.#stage
     const { composer, samples } = this.#saved
@@ -51,7 +60,10 @@ export class Composer {
     return { ...message, text: sample?.text || message.text }
   }
 
-  /** Null lets Play choose. @param {Message | null} message */
+  /**
+   * Null lets Play choose.
+   * @param {Message | null} message
+   */
   choose(message) {
     formsOf(this.#stage.broker).set(this.#stage.vhost, { composer: message })
     this.reset()
@@ -63,7 +75,10 @@ export class Composer {
     this.#stage.requestUpdate()
   }
 
-  /** The message with another address. @param {Partial<Message>} address */
+  /**
+   * The message with another address.
+   * @param {Partial<Message>} address
+   */
   sendTo(address) {
     const before = this.message
     if (before) this.choose(/** @type {Message} */ ({ ...before, text: '', ...address }))

@@ -21,7 +21,11 @@ import { temporaryOwner } from './own-clients.js'
  * @typedef {import('./drag.js').End} End
  */
 
-/** Where a binding can lead. Another connection's exclusive queue is locked. @param {Scene} scene @returns {Target[]} */
+/**
+ * Where a binding can lead. Another connection's exclusive queue is locked.
+ * @param {Scene} scene
+ * @returns {Target[]}
+ */
 function targetsOf(scene) {
   const queues = scene.queues.flatMap(({ name, exclusive }) => {
     const owner = exclusive ? temporaryOwner(scene, name) : undefined
@@ -30,10 +34,19 @@ function targetsOf(scene) {
   return [...queues, ...exchangesOf(scene).map((name) => /** @type {const} */ ({ kind: 'exchange', name }))]
 }
 
-/** @param {Play} play @param {Parameters<typeof addBinding>[3]} chosen */
+/**
+ * @param {Play} play
+ * @param {Parameters<typeof addBinding>[3]} chosen
+ */
 const askBinding = (play, chosen) => play.ask((scene) => addBinding(play.vhost, scene, targetsOf(scene), chosen))
 
-/** @param {Play} play @param {Scene} scene @param {End} from @param {End} to @returns {import('./drag.js').Drop | null} */
+/**
+ * @param {Play} play
+ * @param {Scene} scene
+ * @param {End} from
+ * @param {End} to
+ * @returns {import('./drag.js').Drop | null}
+ */
 export function dropOf(play, scene, from, to) {
   const queue = scene.queues.find(({ name }) => name === (from.kind === 'queue' ? from : to).name)
   if (to.kind === 'consumers') {
@@ -58,7 +71,11 @@ export function dropOf(play, scene, from, to) {
   return { label, run: isFanout ? bindNow : () => askBinding(play, { source: source.name, to: target }) }
 }
 
-/** @param {Play} play @param {Scene} scene @returns {import('../picture/queues/types.js').Parts} */
+/**
+ * @param {Play} play
+ * @param {Scene} scene
+ * @returns {import('../picture/queues/types.js').Parts}
+ */
 export function partsOf(play, scene) {
   const { vhost, composer } = play
   /** @type {(kind: string, name: string) => Entry} */

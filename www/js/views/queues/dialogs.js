@@ -1,4 +1,5 @@
-// The dialogs that change exchanges, queues and bindings, for Play and Inspect. Each resolves with a true value after a change.
+// The dialogs that change exchanges, queues and bindings, for Play and Inspect. Each resolves with a true value after a
+// change.
 import { html } from 'lit'
 import { spelled } from '../../formats/exact-json.js'
 import { t } from '../../i18n/index.js'
@@ -28,17 +29,26 @@ import { exchangeName, keyText } from '../picture/queues/cards.js'
 export const shortText = (text) =>
   byteLength(text) > LIMITS.nameBytes ? t('queues.long', { max: LIMITS.nameBytes }) : ''
 
-/** @param {{ name: string }[]} taken @returns {Rule} */
+/**
+ * @param {{ name: string }[]} taken
+ * @returns {Rule}
+ */
 const newName = (taken) => (text, values) =>
   needed()(text, values) ||
   shortText(text, values) ||
   (text.startsWith('amq.') ? t('queues.reserved') : '') ||
   (taken.some(({ name }) => name === text) ? t('queues.taken') : '')
 
-/** @param {number} min @returns {Rule} */
+/**
+ * @param {number} min
+ * @returns {Rule}
+ */
 export const optionalNumber = (min) => (text, values) => text && wholeNumber(min, 2 ** 31 - 1)(text, values)
 
-/** The exchanges that can be bound, the user's first. @param {Scene} scene */
+/**
+ * The exchanges that can be bound, the user's first.
+ * @param {Scene} scene
+ */
 export const exchangesOf = ({ exchanges }) =>
   exchanges
     .map(({ name }) => name)
@@ -59,7 +69,10 @@ export const addVhost = (vhosts) =>
     work: ({ name }) => server.api('PUT', path`vhosts/${name}`, {}).then(() => name),
   }).closed
 
-/** @param {string} vhost @param {Scene} scene */
+/**
+ * @param {string} vhost
+ * @param {Scene} scene
+ */
 export const addExchange = (vhost, scene) =>
   openForm({
     title: () => t('queues.newExchange'),
@@ -73,12 +86,17 @@ export const addExchange = (vhost, scene) =>
       server.api('PUT', path`exchanges/${vhost}/${name}`, { type, durable: true }).then(() => name),
   }).closed
 
-/** @param {Scene} scene @param {string} exchange */
+/**
+ * @param {Scene} scene
+ * @param {string} exchange
+ */
 const typeOf = (scene, exchange) => scene.exchanges.find(({ name }) => name && name === exchange)?.type
 
 /**
  * The fields `source` and `key` of a binding, as the type of its source needs them.
- * @param {Form} form @param {Scene} scene @param {{ isOptional?: boolean }} [look]
+ * @param {Form} form
+ * @param {Scene} scene
+ * @param {{ isOptional?: boolean }} [look]
  */
 function bindingFields(form, scene, { isOptional = false } = {}) {
   const type = typeOf(scene, form.values.source)
@@ -95,13 +113,22 @@ function bindingFields(form, scene, { isOptional = false } = {}) {
     ${hint ? html`<p class="hint">${hint} ${type === 'headers' ? t('build.typesHint') : ''}</p>` : ''}`
 }
 
-/** For the field `key`. @param {Scene} scene @returns {Rule} */
+/**
+ * For the field `key`.
+ * @param {Scene} scene
+ * @returns {Rule}
+ */
 const bindingRule = (scene) => (text, values) => {
   const type = typeOf(scene, values.source)
   return !type || type === 'fanout' ? '' : type === 'headers' ? headersFault(text) : shortText(text, values)
 }
 
-/** @param {Scene} scene @param {string} exchange @param {string} key as it was typed @returns {import('../../queues/types.js').TemporaryBinding} */
+/**
+ * @param {Scene} scene
+ * @param {string} exchange
+ * @param {string} key as it was typed
+ * @returns {import('../../queues/types.js').TemporaryBinding}
+ */
 export function bindingOf(scene, exchange, key) {
   const type = typeOf(scene, exchange)
   return {
@@ -111,7 +138,13 @@ export function bindingOf(scene, exchange, key) {
   }
 }
 
-/** Only its own connection can bind a temporary queue, and it does so at each start. @param {string} vhost @param {string} owner @param {(all: import('../../queues/types.js').TemporaryBinding[]) => import('../../queues/types.js').TemporaryBinding[]} change */
+/**
+ * Only its own connection can bind a temporary queue, and it does so at each start.
+ * @param {string} vhost
+ * @param {string} owner
+ * @param {(all: import('../../queues/types.js').TemporaryBinding[]) =>
+ *   import('../../queues/types.js').TemporaryBinding[]} change
+ */
 async function changeTemporary(vhost, owner, change) {
   const clients = clientsOf('rabbitmq')
   const instance = clients.find(vhost, owner)
@@ -129,11 +162,18 @@ async function changeTemporary(vhost, owner, change) {
 /** @param {Record<string, unknown>} table */
 const sorted = (table) => JSON.stringify(Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1)))
 
-/** @param {import('../../queues/types.js').TemporaryBinding[]} all @param {{ exchange: string, key: string, arguments: Record<string, unknown> }} binding */
+/**
+ * @param {import('../../queues/types.js').TemporaryBinding[]} all
+ * @param {{ exchange: string, key: string, arguments: Record<string, unknown> }} binding
+ */
 const without = (all, { exchange, key, arguments: given }) =>
   all.filter((one) => one.exchange !== exchange || one.key !== key || sorted(one.arguments) !== sorted(given))
 
-/** @param {string} vhost @param {import('../../queues/types.js').TemporaryBinding} binding @param {Target} to */
+/**
+ * @param {string} vhost
+ * @param {import('../../queues/types.js').TemporaryBinding} binding
+ * @param {Target} to
+ */
 export async function bind(vhost, binding, { kind, name, owner }) {
   if (owner) return changeTemporary(vhost, owner, (all) => [...without(all, binding), binding])
   const given = { routing_key: binding.key, arguments: binding.arguments }
@@ -143,7 +183,12 @@ export async function bind(vhost, binding, { kind, name, owner }) {
 /** Stands for the default exchange in a select, where '' is none. */
 const DEFAULT_EXCHANGE = 'amq.default'
 
-/** Adds a queue, or changes one. @param {string} vhost @param {Scene} scene @param {string} [edited] its name */
+/**
+ * Adds a queue, or changes one.
+ * @param {string} vhost
+ * @param {Scene} scene
+ * @param {string} [edited] its name
+ */
 export function addQueue(vhost, scene, edited) {
   const queue = scene.queues.find(({ name }) => name === edited)
   const had = (/** @type {string} */ name) => spelled(queue?.arguments[name] ?? '')
@@ -206,7 +251,10 @@ export function addQueue(vhost, scene, edited) {
 
 /**
  * Resolves with the name of the binding's source.
- * @param {string} vhost @param {Scene} scene @param {Target[]} targets @param {{ source?: string, to?: Omit<Target, 'owner'> }} chosen
+ * @param {string} vhost
+ * @param {Scene} scene
+ * @param {Target[]} targets
+ * @param {{ source?: string, to?: Omit<Target, 'owner'> }} chosen
  */
 export function addBinding(vhost, scene, targets, { source, to }) {
   const valueOf = (/** @type {Target} */ { kind, name }) => `${kind}:${name}`
@@ -232,7 +280,11 @@ export function addBinding(vhost, scene, targets, { source, to }) {
   }).closed
 }
 
-/** @param {string} vhost @param {Binding} binding @param {string} [owner] as in `Target` */
+/**
+ * @param {string} vhost
+ * @param {Binding} binding
+ * @param {string} [owner] as in `Target`
+ */
 export async function unbind(vhost, binding, owner) {
   const { source, destination, destination_type, routing_key } = binding
   owner ??= clientsOf('rabbitmq')
@@ -260,13 +312,22 @@ export async function unbind(vhost, binding, owner) {
   })
 }
 
-/** A confirmation's text, and the page's services that go with what is deleted. @param {string} text @param {{ name: string }[]} producers */
+/**
+ * A confirmation's text, and the page's services that go with what is deleted.
+ * @param {string} text
+ * @param {{ name: string }[]} producers
+ */
 export const withProducers = (text, producers) =>
   producers.length
     ? `${text} ${t('share.ownProducers', { names: producers.map(({ name }) => name).join(', ') })}`
     : text
 
-/** @param {string} vhost @param {Kind} kind @param {string} name @param {string} [type] */
+/**
+ * @param {string} vhost
+ * @param {Kind} kind
+ * @param {string} name
+ * @param {string} [type]
+ */
 export async function remove(vhost, kind, name, type) {
   const [title, action] = [t('queues.deleteTitle', { name }), t('topics.delete')]
   const producers = clientsOf('rabbitmq')
@@ -288,13 +349,20 @@ export async function removeVhost(vhost) {
   return isSure && attempt(action, () => deleteWithClients(vhost, path`vhosts/${vhost}`))
 }
 
-/** @param {string} vhost @param {string} address in the management API */
+/**
+ * @param {string} vhost
+ * @param {string} address in the management API
+ */
 async function deleteWithClients(vhost, address) {
   await server.api('DELETE', address)
   await clientsOf('rabbitmq').prune(vhost)
 }
 
-/** @param {string} vhost @param {string} name @param {string} [shown] its name for the user */
+/**
+ * @param {string} vhost
+ * @param {string} name
+ * @param {string} [shown] its name for the user
+ */
 export async function purge(vhost, name, shown = name) {
   const [title, action] = [t('queues.purgeTitle', { name: shown }), t('queues.purge')]
   const isSure = await confirm({ title, text: t('queues.purgeText'), action, danger: true })

@@ -1,13 +1,18 @@
-// Dragging from one card of Play's picture to another. A mouse can start anywhere on a card, and a finger on its handle, so
-// that the page still scrolls. The handle is also a button, whose dialog does the same.
+// Dragging from one card of Play's picture to another. A mouse can start anywhere on a card, and a finger on its
+// handle, so that the page still scrolls. The handle is also a button, whose dialog does the same.
 import { html, render, svg } from 'lit'
 import { css } from '../../kit/css.js'
 
 /**
  * @typedef {import('./stage.js').Stage} Stage
  * @typedef {{ kind: 'exchange' | 'queue' | 'consumers', name: string }} End `consumers` is their column
- * @typedef {{ label: string, run: () => unknown }} Drop
- * @typedef {{ x: number, y: number }} Point
+ * @typedef {object} Drop
+ * @property {string} label
+ * @property {() => unknown} run
+ *
+ * @typedef {object} Point
+ * @property {number} x
+ * @property {number} y
  */
 
 /** A press becomes a drag after so many px. */
@@ -17,7 +22,11 @@ const [EDGE_PX, STEP_PX] = [60, 10]
 const CARDS = '[data-node^="exchange:"], [data-node^="queue:"]'
 const CONSUMERS = '.qp-consumers, .qp-of-consumer'
 
-/** @param {Stage} stage @param {string} label @param {() => unknown} run its dialog */
+/**
+ * @param {Stage} stage
+ * @param {string} label
+ * @param {() => unknown} run its dialog
+ */
 export const handle = (stage, label, run) =>
   html`<button
     type="button"
@@ -28,7 +37,10 @@ export const handle = (stage, label, run) =>
     @click=${() => stage.act(run)}
   ></button>`
 
-/** @param {Element} card @returns {End} */
+/**
+ * @param {Element} card
+ * @returns {End}
+ */
 function endOf(card) {
   const [kind, ...name] = (card.getAttribute('data-node') ?? '').split(':')
   return { kind: kind === 'queue' ? kind : 'exchange', name: name.join(':') }
@@ -51,13 +63,25 @@ class Drag {
   #card
   #from
   #start
-  /** @type {Point} */ #pointer
+  /** @type {Point} */
+  #pointer
   #listening = new AbortController()
-  /** Has the line; null until the pointer has moved. @type {HTMLElement | null} */ #layer = null
-  /** @type {Drop | null} */ #drop = null
+
+  /**
+   * Has the line; null until the pointer has moved.
+   * @type {HTMLElement | null}
+   */
+  #layer = null
+
+  /** @type {Drop | null} */
+  #drop = null
   #frame = 0
 
-  /** @param {Stage} stage @param {Element} card @param {PointerEvent} start */
+  /**
+   * @param {Stage} stage
+   * @param {Element} card
+   * @param {PointerEvent} start
+   */
   constructor(stage, card, start) {
     this.#stage = stage
     this.#card = card

@@ -12,14 +12,21 @@ class Exchanges extends Inspector {
     super('exchange')
   }
 
-  /** @param {string} address @returns {Promise<Binding[][]>} */
+  /**
+   * @param {string} address
+   * @returns {Promise<Binding[][]>}
+   */
   loadDetails(address) {
     /** @type {(end: string) => Promise<Binding[]>} */
     const at = (end) => server.api('GET', `${address}/bindings/${end}`)
     return Promise.all([at('source'), at('destination')])
   }
 
-  /** @param {import('./inspector.js').Entry} entry @param {Binding[][]} bindings @param {unknown} features */
+  /**
+   * @param {import('./inspector.js').Entry} entry
+   * @param {Binding[][]} bindings
+   * @param {unknown} features
+   */
   page({ name, type }, [outgoing, incoming], features) {
     const isPlain = /^(direct|topic|fanout|headers)$/.test(type)
     return {

@@ -10,7 +10,11 @@ export class QueueRates {
   #subject = ''
   #rates = new Rates({ startsAtZero: false })
 
-  /** @param {string} subject the queue @param {Record<string, number>} totals @returns {PerSecond} */
+  /**
+   * @param {string} subject the queue
+   * @param {Record<string, number>} totals
+   * @returns {PerSecond}
+   */
   take(subject, totals) {
     if (subject !== this.#subject) this.#rates.restart()
     this.#subject = subject
@@ -19,7 +23,10 @@ export class QueueRates {
   }
 }
 
-/** @param {{ id: string, label: string, count: number, rate?: number | null }[]} all @param {string} hint */
+/**
+ * @param {{ id: string, label: string, count: number, rate?: number | null }[]} all
+ * @param {string} hint
+ */
 export function figures(all, hint) {
   const figure = (/** @type {(typeof all)[0]} */ { id, label, count, rate }) =>
     html`<div data-figure=${id}>

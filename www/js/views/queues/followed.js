@@ -1,5 +1,5 @@
-// What is known of the one message that Play's sentence is about. For the page's own consumers, only their logs count: the
-// server's trace tells what it has sent, but not what has arrived.
+// What is known of the one message that Play's sentence is about. For the page's own consumers, only their logs count:
+// the server's trace tells what it has sent, but not what has arrived.
 import { consumerName } from '../picture/queues/names.js'
 
 /**
@@ -9,7 +9,8 @@ import { consumerName } from '../picture/queues/names.js'
  * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
  * @typedef {{ name: string, isOwn: boolean, needsAck: boolean }} Receiver `name` is '' if it is not known
  * @typedef {object} Fate what has become of the message in one queue
- * @property {'held' | 'received' | 'acked' | 'sent' | 'dropped' | 'pending' | 'waits'} kind `received`: without a need to ack
+ * @property {'held' | 'received' | 'acked' | 'sent' | 'dropped' | 'pending' | 'waits'} kind `received`: without a need
+ *   to ack
  * @property {string} queue
  * @property {string} [name] of the consumer
  * @property {boolean} [isAgain] it was delivered before
@@ -18,14 +19,34 @@ import { consumerName } from '../picture/queues/names.js'
  */
 
 export class Followed {
-  /** The last step in each queue. @type {Map<string, TraceEvent>} */ #steps = new Map()
-  /** The queues to which it has come back from a consumer. @type {Set<string>} */ #returned = new Set()
-  /** The last delivery from each queue. @type {Map<string, { consumer: number | null, known?: Receiver }>} */
+  /**
+   * The last step in each queue.
+   * @type {Map<string, TraceEvent>}
+   */
+  #steps = new Map()
+
+  /**
+   * The queues to which it has come back from a consumer.
+   * @type {Set<string>}
+   */
+  #returned = new Set()
+
+  /**
+   * The last delivery from each queue.
+   * @type {Map<string, { consumer: number | null, known?: Receiver }>}
+   */
   #sentTo = new Map()
-  /** They are kept, since a log forgets and a consumer may be removed. @type {Map<Delivery, Receiver & { queue: string }>} */
+
+  /**
+   * They are kept, since a log forgets and a consumer may be removed.
+   * @type {Map<Delivery, Receiver & { queue: string }>}
+   */
   deliveries = new Map()
 
-  /** @param {number} id @param {string[]} queues */
+  /**
+   * @param {number} id
+   * @param {string[]} queues
+   */
   constructor(id, queues) {
     this.id = id
     this.queues = queues
@@ -38,7 +59,10 @@ export class Followed {
     if (event.type === 'delivered') this.#sentTo.set(event.queue, { consumer: event.consumer })
   }
 
-  /** The last step in a queue that was heard. @param {string} queue */
+  /**
+   * The last step in a queue that was heard.
+   * @param {string} queue
+   */
   stepIn(queue) {
     return this.#steps.get(queue)
   }
@@ -48,7 +72,11 @@ export class Followed {
     this.#sentTo.clear()
   }
 
-  /** Its fate in each queue of which something is known. @param {Scene} scene @returns {Fate[]} */
+  /**
+   * Its fate in each queue of which something is known.
+   * @param {Scene} scene
+   * @returns {Fate[]}
+   */
   fates(scene) {
     for (const consumer of scene.consumers) {
       const { id, queue, log } = consumer
@@ -62,7 +90,11 @@ export class Followed {
     return this.queues.flatMap((queue) => this.#fatesIn(queue, queues.get(queue)))
   }
 
-  /** @param {string} queue @param {Scene['queues'][0] | undefined} drawn @returns {Fate[]} */
+  /**
+   * @param {string} queue
+   * @param {Scene['queues'][0] | undefined} drawn
+   * @returns {Fate[]}
+   */
   #fatesIn(queue, drawn) {
     const step = this.#steps.get(queue)
     const isStream = drawn?.type === 'stream'

@@ -8,7 +8,9 @@ import { path, server } from '../../queues/server.js'
 
 /**
  * Marks the queues or exchanges that RabbitMQ's picture leaves out.
- * @template {{ vhost: string, name: string }} Entry @param {'queue' | 'exchange'} kind @param {Entry[]} entries
+ * @template {{ vhost: string, name: string }} Entry
+ * @param {'queue' | 'exchange'} kind
+ * @param {Entry[]} entries
  * @returns {Promise<(Entry & { isForeign?: boolean })[]>}
  */
 export async function markForeign(kind, entries) {
@@ -18,11 +20,17 @@ export async function markForeign(kind, entries) {
   return entries.map((entry) => ({ ...entry, isForeign: entry.vhost === VHOST && !own.has(entry.name) }))
 }
 
-/** True for a queue that only RabbitMQ's clients can make. @param {import('../picture/queues/types.js').Queue} queue */
+/**
+ * True for a queue that only RabbitMQ's clients can make.
+ * @param {import('../picture/queues/types.js').Queue} queue
+ */
 export const isForeignToActiveMq = ({ name, type, exclusive }) =>
   !name.includes('://') && (name.startsWith('amq.') || type !== 'classic' || Boolean(exclusive))
 
-/** @param {number} count of the foreign entries @param {{ showsForeign: boolean }} view */
+/**
+ * @param {number} count of the foreign entries
+ * @param {{ showsForeign: boolean }} view
+ */
 export const foreignSwitch = (count, view) =>
   count
     ? html`<label class="check"

@@ -27,7 +27,10 @@ await addTexts('messages')
 
 const FLAGS = /** @type {const} */ (['durable', 'exclusive', 'auto_delete', 'internal'])
 
-/** A table of AMQP, such as arguments or headers. @param {Record<string, unknown>} table */
+/**
+ * A table of AMQP, such as arguments or headers.
+ * @param {Record<string, unknown>} table
+ */
 const facts = (table) =>
   html`<dl class="facts-list mono">
     ${Object.entries(table).map(
@@ -37,7 +40,10 @@ const facts = (table) =>
     )}
   </dl>`
 
-/** @template {Entry} Row @template Details */
+/**
+ * @template {Entry} Row
+ * @template Details
+ */
 export class Inspector extends View {
   static slices = ['page']
   static properties = { param: {}, query: { attribute: false }, filter: { state: true }, showsForeign: { state: true } }
@@ -70,17 +76,31 @@ export class Inspector extends View {
     return this.param
   }
 
-  /** @abstract @param {string} _address of the entry in the management API @param {Row} _entry @returns {Promise<Details | undefined>} */
+  /**
+   * @abstract
+   * @param {string} _address of the entry in the management API
+   * @param {Row} _entry
+   * @returns {Promise<Details | undefined>}
+   */
   async loadDetails(_address, _entry) {
     return undefined
   }
 
-  /** @abstract The list's columns after name, virtual host and type. @returns {import('../../kit/table.js').Column<Row>[]} */
+  /**
+   * @abstract The list's columns after name, virtual host and type.
+   * @returns {import('../../kit/table.js').Column<Row>[]}
+   */
   columns() {
     return []
   }
 
-  /** @abstract @param {Row} _entry @param {Details} _details @param {unknown} _features its panel @returns {{ lead?: unknown, buttons?: unknown, main: unknown }} */
+  /**
+   * @abstract
+   * @param {Row} _entry
+   * @param {Details} _details
+   * @param {unknown} _features its panel
+   * @returns {{ lead?: unknown, buttons?: unknown, main: unknown }}
+   */
   page(_entry, _details, _features) {
     return { main: '' }
   }
@@ -154,7 +174,10 @@ export class Inspector extends View {
     </section>`
   }
 
-  /** @param {Row} entry @param {Details} details */
+  /**
+   * @param {Row} entry
+   * @param {Details} details
+   */
   #entry(entry, details) {
     const { name, vhost, type } = entry
     const { lead, buttons, main } = this.page(entry, details, features(entry))
@@ -171,7 +194,11 @@ export class Inspector extends View {
       ${main}`
   }
 
-  /** @param {string} title @param {Binding[]} bindings @param {'source' | 'destination'} end the one that is named */
+  /**
+   * @param {string} title
+   * @param {Binding[]} bindings
+   * @param {'source' | 'destination'} end the one that is named
+   */
   bindings(title, bindings, end) {
     const { vhost } = this
     /** @type {import('../../kit/table.js').Column<Binding>[]} */
@@ -216,7 +243,10 @@ export class Inspector extends View {
     </section>`
   }
 
-  /** Shows the outcome of a change. @param {Promise<unknown>} change */
+  /**
+   * Shows the outcome of a change.
+   * @param {Promise<unknown>} change
+   */
   async act(change) {
     await change
     this.poll.refresh()
@@ -228,7 +258,11 @@ const tag = (text) => html`<span class="tag">${text}</span> `
 /** @param {Entry} entry */
 const flags = (entry) => FLAGS.filter((flag) => entry[flag]).map((flag) => tag(flag.replace('_', '-')))
 
-/** @param {string} kind @param {string} vhost @param {string} name */
+/**
+ * @param {string} kind
+ * @param {string} vhost
+ * @param {string} name
+ */
 const link = (kind, vhost, name) =>
   html`<a class="inspect-link" title=${name} href=${hrefOf(kind, vhost, name)}>${exchangeName(name)}</a>`
 

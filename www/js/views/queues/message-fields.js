@@ -23,7 +23,8 @@ import { exchangesOf, shortText } from './dialogs.js'
  *   else one that Play chooses; null if there is nowhere to send it
  * @property {(scene: Scene, message: Message) => { label: string, message: Message }[]} suggestions
  * @property {(message: Message) => string} routeOf the same for messages that take the same route
- * @property {(message: Message) => { exchange: string } | { queue: string }} targetOf where its line leads in the picture
+ * @property {(message: Message) => { exchange: string } | { queue: string }} targetOf where its line leads in the
+ *   picture
  * @property {(form: Form, scene: Scene) => { shown: unknown, folded: unknown, notes: string[] }} fields `notes` name
  *   the folded fields that the user has set
  */
@@ -40,13 +41,19 @@ export const SHARED = {
     ...{ replyTo, correlationId },
   }),
 
-  /** @param {Values} values @param {string} text */
+  /**
+   * @param {Values} values
+   * @param {string} text
+   */
   messageOf: ({ persistent, awaitsReply, replyTo, correlationId }, text) => ({
     ...{ text, persistent: Boolean(persistent), awaitsReply: Boolean(awaitsReply) },
     ...{ replyTo, correlationId },
   }),
 
-  /** @param {Form} form @param {[replyTo: string, correlationId: string]} names as the broker's clients call them */
+  /**
+   * @param {Form} form
+   * @param {[replyTo: string, correlationId: string]} names as the broker's clients call them
+   */
   fields(form, [replyTo, correlationId]) {
     const { awaitsReply } = form.values
     return html`${field(form, 'persistent', { label: t('build.persistent'), type: 'checkbox' })}
@@ -55,7 +62,10 @@ export const SHARED = {
     ${field(form, 'correlationId', { label: correlationId, mono: true, placeholder: awaitsReply ? t('build.newId') : '' })}`
   },
 
-  /** @param {Values} values @param {[replyTo: string, correlationId: string]} names */
+  /**
+   * @param {Values} values
+   * @param {[replyTo: string, correlationId: string]} names
+   */
   notes: (values, [replyTo, correlationId]) => [
     values.persistent ? '' : t('build.transient'),
     values.awaitsReply ? t('build.request') : values.replyTo && replyTo,
@@ -66,10 +76,17 @@ export const SHARED = {
 /** @type {[string, string]} */
 const NAMES = ['reply_to', 'correlation_id']
 
-/** @param {Scene} scene @param {string} exchange */
+/**
+ * @param {Scene} scene
+ * @param {string} exchange
+ */
 const typeOf = (scene, exchange) => scene.exchanges.find(({ name }) => name === exchange)?.type ?? 'direct'
 
-/** Keys that have a route. A pattern gives one only if no word has to be made up for it. @param {Scene} scene @param {string} exchange */
+/**
+ * Keys that have a route. A pattern gives one only if no word has to be made up for it.
+ * @param {Scene} scene
+ * @param {string} exchange
+ */
 function keysOf(scene, exchange) {
   const type = typeOf(scene, exchange)
   if (type === 'fanout' || type === 'headers') return []
@@ -83,7 +100,11 @@ function keysOf(scene, exchange) {
   return [...new Set(keys)].filter(Boolean).slice(0, SUGGESTIONS_MAX)
 }
 
-/** True for a queue that gets dead letters, and passes them on after a time. @param {Scene} scene @param {Scene['queues'][number]} queue */
+/**
+ * True for a queue that gets dead letters, and passes them on after a time.
+ * @param {Scene} scene
+ * @param {Scene['queues'][number]} queue
+ */
 const isDelay = ({ queues, bindings }, { name, arguments: given }) =>
   'x-message-ttl' in given &&
   queues.some(({ dead_letter_exchange: exchange, dead_letter_routing_key: key }) =>
@@ -92,7 +113,10 @@ const isDelay = ({ queues, bindings }, { name, arguments: given }) =>
       : bindings.some(({ source, destination }) => source === exchange && destination === name),
   )
 
-/** The first exchange that has bindings and takes no dead letters, or else the default one. @param {Scene} scene */
+/**
+ * The first exchange that has bindings and takes no dead letters, or else the default one.
+ * @param {Scene} scene
+ */
 function firstExchange(scene) {
   const sources = new Set(scene.bindings.map(({ source }) => source))
   // In a retry loop, the queue in which messages wait sends them back to the exchange where they begin.

@@ -1,5 +1,5 @@
-// The steps of the tour on RabbitMQ and ActiveMQ. A queue deletes what is acked, so the new consumer comes last: the messages
-// that wait for it first show that they survive the kill and the reload.
+// The steps of the tour on RabbitMQ and ActiveMQ. A queue deletes what is acked, so the new consumer comes last: the
+// messages that wait for it first show that they survive the kill and the reload.
 import { t } from '../../i18n/index.js'
 import { attempt } from '../../kit/toasts.js'
 import { server } from '../../queues/server.js'

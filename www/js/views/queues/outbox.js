@@ -12,19 +12,28 @@ const UNSENT_MAX = 20
 
 export class Outbox {
   #stage
+
   /**
    * A wait for each message that is not confirmed, the oldest first.
    * @type {Set<Waiting>}
    */
   #waits = new Set()
-  /** Why the last message was not sent. @type {() => string} */ error = () => ''
+
+  /**
+   * Why the last message was not sent.
+   * @type {() => string}
+   */
+  error = () => ''
 
   /** @param {import('./stage.js').Stage} stage */
   constructor(stage) {
     this.#stage = stage
   }
 
-  /** @param {import('../../queues/producer.js').Sender} sender @param {(text: string) => import('../../queues/types.js').Message} messageOf */
+  /**
+   * @param {import('../../queues/producer.js').Sender} sender
+   * @param {(text: string) => import('../../queues/types.js').Message} messageOf
+   */
   async send(sender, messageOf) {
     const stage = this.#stage
     const field = /** @type {HTMLInputElement} */ (stage.messageField)

@@ -1,5 +1,5 @@
-// Puts the page's own clients into the picture. Their messages are those that they have really received, so the server's
-// view of them counts only if they run in another tab.
+// Puts the page's own clients into the picture. Their messages are those that they have really received, so the
+// server's view of them counts only if they run in another tab.
 import { t } from '../../i18n/index.js'
 import { ownerOf } from '../../queues/client.js'
 import { clientName } from '../../queues/jms/clients.js'
@@ -20,10 +20,17 @@ import { withEndedSubscriptions } from '../picture/queues/jms.js'
 const HELD_SHOWN = 8
 const DONE_SHOWN = 4
 
-/** Stands for a temporary queue that is not there. @param {string} consumer */
+/**
+ * Stands for a temporary queue that is not there.
+ * @param {string} consumer
+ */
 const placeOf = (consumer) => `temporary://${consumer}`
 
-/** The name of the own consumer whose temporary queue this is, or was. @param {Scene} scene @param {string} queue */
+/**
+ * The name of the own consumer whose temporary queue this is, or was.
+ * @param {Scene} scene
+ * @param {string} queue
+ */
 export function temporaryOwner({ queues, consumers }, queue) {
   const reader = queues.find(({ name }) => name === queue)?.exclusive && consumers.find((one) => one.queue === queue)
   return reader && !reader.isCaller ? reader.label : undefined
@@ -36,7 +43,12 @@ export function temporaryOwner({ queues, consumers }, queue) {
 const stateOf = ({ state, status, isWanted }) =>
   state === 'crashed' && (isWanted || status === 'stopped') ? 'stopped' : state
 
-/** @param {string} name @param {import('../../queues/types.js').Subscription} setup @param {Scene} scene @param {Drawn | undefined} known */
+/**
+ * @param {string} name
+ * @param {import('../../queues/types.js').Subscription} setup
+ * @param {Scene} scene
+ * @param {Drawn | undefined} known
+ */
 function queueOf(name, setup, scene, known) {
   if (known) return known.queue
   if ('queue' in setup) return setup.queue ?? placeOf(name)
@@ -44,7 +56,14 @@ function queueOf(name, setup, scene, known) {
   return scene.queues.find((queue) => readsDestination(setup, queue))?.name ?? `subscription://${name}`
 }
 
-/** @param {Consumer} consumer @param {number} at its subscription @param {Scene} scene @param {Drawn | undefined} known the server's view @param {boolean} isElsewhere @returns {Drawn} */
+/**
+ * @param {Consumer} consumer
+ * @param {number} at its subscription
+ * @param {Scene} scene
+ * @param {Drawn | undefined} known the server's view
+ * @param {boolean} isElsewhere
+ * @returns {Drawn}
+ */
 function drawnOf(consumer, at, scene, known, isElsewhere) {
   const { service, name: label, subscriptions } = consumer
   const [setup, tag = '', state] = [subscriptions[at], consumer.tags[at], stateOf(consumer)]
@@ -70,13 +89,23 @@ function drawnOf(consumer, at, scene, known, isElsewhere) {
   }
 }
 
-/** The consumer of a producer's replies. @param {Sender} sender @param {Drawn} known @returns {Drawn} */
+/**
+ * The consumer of a producer's replies.
+ * @param {Sender} sender
+ * @param {Drawn} known
+ * @returns {Drawn}
+ */
 const callerOf = ({ name, log }, known) => ({
   ...known,
   ...{ label: name || t('build.caller'), isCaller: true, log, messages: [], done: log.slice(-DONE_SHOWN).reverse() },
 })
 
-/** An empty place for a temporary queue, with the bindings that it will have again. @param {Scene} scene @param {Consumer} consumer @returns {Scene} */
+/**
+ * An empty place for a temporary queue, with the bindings that it will have again.
+ * @param {Scene} scene
+ * @param {Consumer} consumer
+ * @returns {Scene}
+ */
 function withPlace(scene, { name: owner, subscriptions }) {
   const name = placeOf(owner)
   const bindings = subscriptions
@@ -92,12 +121,21 @@ function withPlace(scene, { name: owner, subscriptions }) {
   return { ...scene, queues: [...scene.queues, queue], bindings: [...scene.bindings, ...bindings] }
 }
 
-/** @param {Scene} scene @param {Clients} clients @param {string} vhost @returns {Scene} */
+/**
+ * @param {Scene} scene
+ * @param {Clients} clients
+ * @param {string} vhost
+ * @returns {Scene}
+ */
 export function withOwnConsumers(scene, clients, vhost) {
   const { isElsewhere } = clients
   const theirs = server.isUp ? scene.consumers : []
   const own = clients.consumers(vhost)
-  /** @param {Sender | Consumer} client @param {string} tag @param {number} at among its consumers, if it runs elsewhere */
+  /**
+   * @param {Sender | Consumer} client
+   * @param {string} tag
+   * @param {number} at among its consumers, if it runs elsewhere
+   */
   const knownOf = (client, tag, at) =>
     isElsewhere && 'isWanted' in client
       ? theirs.filter((one) => ownerOf(one.tag)?.name === client.name && client.isWanted).sort((a, b) => a.id - b.id)[
@@ -145,8 +183,11 @@ export function withOwnConsumers(scene, clients, vhost) {
 }
 
 /**
- * @param {Scene} scene @param {Clients} clients @param {string} vhost
- * @param {import('./stage.js').Stage['fields']} fields @returns {import('../picture/queues/types.js').Producer[]}
+ * @param {Scene} scene
+ * @param {Clients} clients
+ * @param {string} vhost
+ * @param {import('./stage.js').Stage['fields']} fields
+ * @returns {import('../picture/queues/types.js').Producer[]}
  */
 export function ownProducers(scene, clients, vhost, fields) {
   const { isElsewhere } = clients

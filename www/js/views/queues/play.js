@@ -1,5 +1,5 @@
-// Play for RabbitMQ's clients: build a setup, publish a message, and watch it take its route. `#/rabbitmq/VHOST` names the
-// virtual host.
+// Play for RabbitMQ's clients: build a setup, publish a message, and watch it take its route. `#/rabbitmq/VHOST` names
+// the virtual host.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { app } from '../../app.js'
@@ -23,11 +23,15 @@ import { Stage } from './stage.js'
  * @typedef {import('../../kit/field.js').Entered} Entered
  */
 
-/** @param {string} vhost @returns {Promise<Scene>} */
+/**
+ * @param {string} vhost
+ * @returns {Promise<Scene>}
+ */
 const loadScene = (vhost) => getScene(path`tabmq/scene/${vhost}?messages=8`)
 
 export class QueuePlay extends Stage {
-  /** '' until the first answer has told which ones exist. */ vhost = ''
+  /** '' until the first answer has told which ones exist. */
+  vhost = ''
 
   constructor() {
     super('rabbitmq', AMQP_FIELDS)
@@ -69,7 +73,10 @@ export class QueuePlay extends Stage {
     return t(this.exchange ? 'queues.say.begin' : 'build.say.default')
   }
 
-  /** @param {import('./drag.js').End} from @param {import('./drag.js').End} to */
+  /**
+   * @param {import('./drag.js').End} from
+   * @param {import('./drag.js').End} to
+   */
   dropOf(from, to) {
     return dropOf(this, this.picture?.scene ?? this.drawn, from, to)
   }
@@ -80,7 +87,10 @@ export class QueuePlay extends Stage {
     super.showPreset(preset)
   }
 
-  /** @param {Scene} scene @returns {import('../../services/types.js').Place} */
+  /**
+   * @param {Scene} scene
+   * @returns {import('../../services/types.js').Place}
+   */
   firstInput({ queues }) {
     const queue = queues.find(({ exclusive }) => !exclusive)
     return queue || !this.exchange
@@ -144,7 +154,10 @@ export class QueuePlay extends Stage {
     this.poll.restart({ keepsValue: true })
   }
 
-  /** The one that was shown last, or else the first with a queue. @param {string[]} vhosts */
+  /**
+   * The one that was shown last, or else the first with a queue.
+   * @param {string[]} vhosts
+   */
   async #chooseVhost(vhosts) {
     const saved = formsOf('rabbitmq').vhost
     if (vhosts.includes(saved)) return saved

@@ -13,17 +13,28 @@ import { QueueRates, figures } from './figures.js'
 import { Inspector } from './inspector.js'
 
 /**
- * @typedef {{ consumer_tag: string, prefetch_count: number, ack_required: boolean, active: boolean,
- *   channel_details?: { user_provided_name?: string | null, connection_name: string } | null }} Consumer
- * @typedef {import('./inspector.js').Entry & { messages_ready: number, messages_unacknowledged: number, consumers: number,
- *   message_stats: Record<string, number>, consumer_details?: Consumer[], kafka_topic?: string }} Queue
- * @typedef {{ bindings: import('./inspector.js').Binding[], ids: import('../messages/queues/api.js').Ids | null,
- *   hasDeadLetters: boolean, rates: import('./figures.js').PerSecond }} Details
+ * @typedef {object} Consumer
+ * @property {string} consumer_tag
+ * @property {number} prefetch_count
+ * @property {boolean} ack_required
+ * @property {boolean} active
+ * @property {{ user_provided_name?: string | null, connection_name: string } | null} [channel_details]
+ *
+ * @typedef {import('./inspector.js').Entry & { messages_ready: number, messages_unacknowledged: number, consumers:
+ *   number, message_stats: Record<string, number>, consumer_details?: Consumer[], kafka_topic?: string }} Queue
+ * @typedef {object} Details
+ * @property {import('./inspector.js').Binding[]} bindings
+ * @property {import('../messages/queues/api.js').Ids | null} ids
+ * @property {boolean} hasDeadLetters
+ * @property {import('./figures.js').PerSecond} rates
  */
 
 const TOTALS = ['publish', 'deliver_get', 'ack', 'redeliver']
 
-/** The name of its connection, or else the client's address. @param {Consumer} consumer */
+/**
+ * The name of its connection, or else the client's address.
+ * @param {Consumer} consumer
+ */
 const nameOf = ({ channel_details: channel }) =>
   shortName(channel?.user_provided_name || channel?.connection_name || '')
 
@@ -35,7 +46,11 @@ class Queues extends Inspector {
     super('queue')
   }
 
-  /** @param {string} address @param {Queue} queue @returns {Promise<Details>} */
+  /**
+   * @param {string} address
+   * @param {Queue} queue
+   * @returns {Promise<Details>}
+   */
   async loadDetails(address, { vhost, name, type, message_stats: stats }) {
     const rates = this.#rates.take(address, Object.fromEntries(TOTALS.map((total) => [total, stats[total]])))
     /** @type {Promise<import('./inspector.js').Binding[]>} */
@@ -54,7 +69,11 @@ class Queues extends Inspector {
     ]
   }
 
-  /** @param {Queue} queue @param {Details} details @param {unknown} features */
+  /**
+   * @param {Queue} queue
+   * @param {Details} details
+   * @param {unknown} features
+   */
   page(queue, { bindings, ids, hasDeadLetters, rates }, features) {
     const { vhost, name, type, message_stats: stats, consumer_details: consumers = [] } = queue
     const counts = [

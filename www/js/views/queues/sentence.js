@@ -1,5 +1,5 @@
-// The sentence below the picture: what the user has done, and what has then become of the message that this concerned. It is
-// made from the present state at each drawing, so that it stays true.
+// The sentence below the picture: what the user has done, and what has then become of the message that this concerned.
+// It is made from the present state at each drawing, so that it stays true.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { addTexts, lang, rich, t } from '../../i18n/index.js'
@@ -34,7 +34,10 @@ const UNBROKEN_MAX = 20
 /** The most messages that are remembered until their route is heard. */
 const UNROUTED_MAX = 50
 
-/** A user's text within a sentence. @param {string} text */
+/**
+ * A user's text within a sentence.
+ * @param {string} text
+ */
 const quoted = (text) => html`<bdi class="play-quote">${clipped(text, TEXT_MAX)}</bdi>`
 
 /** @param {Consumer} consumer */
@@ -47,19 +50,42 @@ function canStore() {
 }
 
 export class Sentence {
-  /** Says what the user has done, and what became of it. @type {(() => unknown[]) | null} */ #subject = null
-  /** The user's last message, while that is the subject. @type {{ sent: Sent, routed?: Routed } | null} */ #own = null
-  /** The user's messages whose routes are not heard yet, the oldest first. @type {Sent[]} */ #unrouted = []
-  /** @type {Followed | null} */ #followed = null
-  /** How the followed message was made from an earlier one. @type {{ routed: Routed, death?: TraceEvent } | null} */
+  /**
+   * Says what the user has done, and what became of it.
+   * @type {(() => unknown[]) | null}
+   */
+  #subject = null
+
+  /**
+   * The user's last message, while that is the subject.
+   * @type {{ sent: Sent, routed?: Routed } | null}
+   */
+  #own = null
+
+  /**
+   * The user's messages whose routes are not heard yet, the oldest first.
+   * @type {Sent[]}
+   */
+  #unrouted = []
+
+  /** @type {Followed | null} */
+  #followed = null
+
+  /**
+   * How the followed message was made from an earlier one.
+   * @type {{ routed: Routed, death?: TraceEvent } | null}
+   */
   #origin = null
+
   #whyUnroutable = ''
-  /** Differs after each step of the followed message. */ version = 0
+  /** Differs after each step of the followed message. */
+  version = 0
 
   /** @param {Stage} stage */
   constructor(stage) {
     this.stage = stage
-    /** The scene of the last drawing. */ this.scene = EMPTY_SCENE
+    /** The scene of the last drawing. */
+    this.scene = EMPTY_SCENE
     let [wasUp, hasRun] = [server.isUp, server.isUp]
     server.onChange(() => {
       if (server.isUp && !wasUp && hasRun) this.begin(stage.isConnected ? () => t('queues.say.back') : null)
@@ -74,7 +100,10 @@ export class Sentence {
     return !this.#subject
   }
 
-  /** Says something that follows no message. @param {(() => unknown) | null} text */
+  /**
+   * Says something that follows no message.
+   * @param {(() => unknown) | null} text
+   */
   begin(text) {
     this.#subject = text && (() => [text()])
     this.#own = this.#followed = this.#origin = null
@@ -82,7 +111,10 @@ export class Sentence {
     this.version++
   }
 
-  /** Call it just before the user's message is published. @param {Sent} sent */
+  /**
+   * Call it just before the user's message is published.
+   * @param {Sent} sent
+   */
   sent(sent) {
     this.begin(null)
     const own = (this.#own = { sent })
@@ -90,7 +122,11 @@ export class Sentence {
     this.#subject = () => this.#ofSent(own)
   }
 
-  /** Call it just before a consumer acts, or is started or killed. @param {Action} action @param {Consumer} consumer */
+  /**
+   * Call it just before a consumer acts, or is started or killed.
+   * @param {Action} action
+   * @param {Consumer} consumer
+   */
   did(action, consumer) {
     this.begin(null)
     this.scene = this.stage.drawn
@@ -175,7 +211,10 @@ export class Sentence {
     }
   }
 
-  /** A name within a sentence, in its colour of the picture. @param {string | undefined} name none for an unknown consumer */
+  /**
+   * A name within a sentence, in its colour of the picture.
+   * @param {string | undefined} name none for an unknown consumer
+   */
   named(name) {
     if (!name) return t('queues.aConsumer')
     const colour = this.stage.picture?.colours.get(name) ?? ''
@@ -187,7 +226,11 @@ export class Sentence {
     return this.named(queueLabel(this.scene, queue))
   }
 
-  /** @template T @param {T[]} all @param {(one: T) => unknown} nameOf */
+  /**
+   * @template T
+   * @param {T[]} all
+   * @param {(one: T) => unknown} nameOf
+   */
   #listed(all, nameOf) {
     const some = all.slice(0, NAMES_MAX).map(nameOf)
     if (all.length > NAMES_MAX) some.push(t('queues.say.more', { count: all.length - NAMES_MAX }))
@@ -202,7 +245,10 @@ export class Sentence {
     this.#unrouted = this.#unrouted.filter(({ state }) => state === 'unconfirmed')
   }
 
-  /** @param {TraceEvent} event @param {number | undefined} producer the user's connection */
+  /**
+   * @param {TraceEvent} event
+   * @param {number | undefined} producer the user's connection
+   */
   hear(event, producer) {
     const followed = this.#followed
     if (event.type !== 'routed') {
@@ -255,7 +301,11 @@ export class Sentence {
     return [route, ...effects, notStored || awaits]
   }
 
-  /** Where the user's message went. @param {Routed} routed @param {unknown} text */
+  /**
+   * Where the user's message went.
+   * @param {Routed} routed
+   * @param {unknown} text
+   */
   ofRoute({ routingKey: key, exchanges: [exchange = ''], queues }, text) {
     const params = { text, key: clipped(key, TEXT_MAX), exchange: this.named(exchange), ...this.names(queues) }
     // “hello” may well go to a queue of that name.
@@ -268,7 +318,11 @@ export class Sentence {
     return rich(`queues.say.unroutable.${this.#whyUnroutable}`, params)
   }
 
-  /** Where a dead letter or a delayed message went. @param {Routed} routed @param {boolean} isDead */
+  /**
+   * Where a dead letter or a delayed message went.
+   * @param {Routed} routed
+   * @param {boolean} isDead
+   */
   ofSuccessor({ exchanges: [exchange = ''], queues }, isDead) {
     const params = { exchange: this.named(exchange), ...this.names(queues) }
     if (!queues.length) return rich(isDead ? 'queues.say.notForwarded' : 'queues.say.dueUnroutable')
@@ -288,8 +342,10 @@ export class Sentence {
   }
 
   /**
-   * @param {Consumer} consumer @param {Scene['queues'][0] | undefined} queue both as they were
-   * @param {Record<string, unknown> | undefined} held the names for a sentence about its oldest message @returns {unknown[]}
+   * @param {Consumer} consumer
+   * @param {Scene['queues'][0] | undefined} queue both as they were
+   * @param {Record<string, unknown> | undefined} held the names for a sentence about its oldest message
+   * @returns {unknown[]}
    */
   ofKill({ label, no_ack }, queue, held) {
     const name = this.named(label)
@@ -307,7 +363,8 @@ export class Sentence {
 
   /**
    * What has become of the followed message.
-   * @param {boolean} [isRejected] the sentence has said so @param {boolean} [isInDoubt] it may not be stored
+   * @param {boolean} [isRejected] the sentence has said so
+   * @param {boolean} [isInDoubt] it may not be stored
    */
   effects(isRejected = false, isInDoubt = false) {
     const fates = this.#followed?.fates(this.scene) ?? []
@@ -360,12 +417,18 @@ export class Sentence {
     return rich('queues.say.waitsIn', this.names(queues))
   }
 
-  /** The consumers of a queue that run. @param {string} queue */
+  /**
+   * The consumers of a queue that run.
+   * @param {string} queue
+   */
   readersOf(queue) {
     return this.scene.consumers.filter((one) => one.queue === queue && (one.state ?? 'running') === 'running')
   }
 
-  /** @param {string} name of the queue @param {number} _id of the message */
+  /**
+   * @param {string} name of the queue
+   * @param {number} _id of the message
+   */
   whyItWaits(name, _id) {
     const queue = this.queueName(name)
     const { type, limits } = this.scene.queues.find((one) => one.name === name) ?? {}
@@ -380,6 +443,10 @@ export class Sentence {
   }
 }
 
-/** The trace has only the first 64 bytes of a body. @param {string} traced @param {string} text */
+/**
+ * The trace has only the first 64 bytes of a body.
+ * @param {string} traced
+ * @param {string} text
+ */
 const isBeginningOf = (traced, text) =>
   traced === text || (text.startsWith(traced) && new TextEncoder().encode(traced).length > 60)

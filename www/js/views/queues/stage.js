@@ -35,8 +35,8 @@ await addTexts('queues-sentences')
 
 /**
  * @typedef {import('../picture/queues/types.js').Scene} Scene
- * @typedef {import('../picture/queues/types.js').Selection | { kind: 'server' } | { kind: 'own', name: string }} Selection
- *   `own` is a client of the page, whose id changes with each connection
+ * @typedef {import('../picture/queues/types.js').Selection | { kind: 'server' } | { kind: 'own', name: string }}
+ *   Selection `own` is a client of the page, whose id changes with each connection
  * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
  * @typedef {import('./message-fields.js').MessageFields<import('../../queues/types.js').Message>} Fields
  */
@@ -51,22 +51,44 @@ const NARROW_PX = 940
 export class Stage extends View {
   static slices = ['page', 'topics', 'brokers', 'links']
   static everyMs = 200
-  /** @type {import('lit').PropertyDeclarations} */ static properties = { param: {}, selection: { state: true } }
+  /** @type {import('lit').PropertyDeclarations} */
+  static properties = { param: {}, selection: { state: true } }
   vhost = '/'
-  /** @type {Sentence} */ sentence = new Sentence(this)
+  /** @type {Sentence} */
+  sentence = new Sentence(this)
   poll = new Poll(
     this,
     () => this.load(),
     () => this.#readKept(),
   )
-  /** The id of the user's connection. @type {number | undefined} */ producer
-  /** The connections of other programs that have published, the latest last. @type {Set<number>} */ #others = new Set()
-  /** @type {(() => void) | null} */ #endTrace = null
-  /** @type {Promise<unknown> | undefined} */ #begun
-  /** The connection of which `producer` is the id. @type {unknown} */ #identified
+
+  /**
+   * The id of the user's connection.
+   * @type {number | undefined}
+   */
+  producer
+
+  /**
+   * The connections of other programs that have published, the latest last.
+   * @type {Set<number>}
+   */
+  #others = new Set()
+
+  /** @type {(() => void) | null} */
+  #endTrace = null
+  /** @type {Promise<unknown> | undefined} */
+  #begun
+
+  /**
+   * The connection of which `producer` is the id.
+   * @type {unknown}
+   */
+  #identified
+
   #frame = 0
   #isAsking = false
-  /** The queue or exchange that the map has opened, until the picture is there. */ #sought = ''
+  /** The queue or exchange that the map has opened, until the picture is there. */
+  #sought = ''
   /** True if this is the first view of queues since the page was loaded, so that no client has run yet. */
   #isFirst = !server.queues
   /** @type {Promise<Scene | null> | undefined} */
@@ -74,14 +96,18 @@ export class Stage extends View {
   /** The sentence's version while it is a preset's, which says what to try by itself. */
   #presetVersion = -1
 
-  /** @param {import('../../queues/types.js').Broker} broker @param {unknown} fields its `MessageFields` */
+  /**
+   * @param {import('../../queues/types.js').Broker} broker
+   * @param {unknown} fields its `MessageFields`
+   */
   constructor(broker, fields) {
     super()
     this.broker = broker
     this.fields = /** @type {Fields} */ (fields)
     this.composer = new Composer(this)
     this.param = ''
-    /** @type {Selection | null} */ this.selection = null
+    /** @type {Selection | null} */
+    this.selection = null
     this.addEventListener('click', ({ target }) => {
       if (!(/** @type {Element} */ (target).closest('.pic-head, .qp-key, [data-menu]'))) this.selection = null
     })
@@ -98,17 +124,29 @@ export class Stage extends View {
     this.changed()
   }
 
-  /** @abstract Asks the server for the scene of `vhost`. @returns {Promise<{ scene: Scene, vhost?: string, vhosts?: string[] }>} */
+  /**
+   * @abstract Asks the server for the scene of `vhost`.
+   * @returns {Promise<{ scene: Scene, vhost?: string, vhosts?: string[] }>}
+   */
   async fetch() {
     return { scene: EMPTY_SCENE }
   }
 
-  /** @abstract What dragging from one card to another does; null if nothing. @param {import('./drag.js').End} _from @param {import('./drag.js').End} _to @returns {import('./drag.js').Drop | null} */
+  /**
+   * @abstract What dragging from one card to another does; null if nothing.
+   * @param {import('./drag.js').End} _from
+   * @param {import('./drag.js').End} _to
+   * @returns {import('./drag.js').Drop | null}
+   */
   dropOf(_from, _to) {
     return null
   }
 
-  /** @abstract What a new consumer reads. @param {Scene} _scene @returns {import('../../services/types.js').Place | undefined} */
+  /**
+   * @abstract What a new consumer reads.
+   * @param {Scene} _scene
+   * @returns {import('../../services/types.js').Place | undefined}
+   */
   firstInput(_scene) {
     return undefined
   }
@@ -229,7 +267,11 @@ export class Stage extends View {
       this.picture?.updateComplete.then(() => this.messageField?.focus({ preventScroll: true }))
   }
 
-  /** @param {string} title @param {(scene: Scene) => { parts: import('../picture/queues/types.js').Parts, hint: string }} shown hint: the sentence while nothing has happened */
+  /**
+   * @param {string} title
+   * @param {(scene: Scene) => { parts: import('../picture/queues/types.js').Parts, hint: string }} shown hint: the
+   *   sentence while nothing has happened
+   */
   draw(title, shown) {
     const heading = html`<h1 class="hidden">${title}</h1>`
     if (!this.poll.value)
@@ -300,7 +342,10 @@ export class Stage extends View {
     </p>`
   }
 
-  /** Does what the user has chosen, and shows the outcome. @param {() => unknown} run */
+  /**
+   * Does what the user has chosen, and shows the outcome.
+   * @param {() => unknown} run
+   */
   async act(run) {
     app.store.pause(false)
     this.#trace()
@@ -309,7 +354,11 @@ export class Stage extends View {
     this.changed()
   }
 
-  /** The scene as the server has it now, for a dialog that must offer what was added a moment ago. @template Result @param {(scene: Scene) => Result} open */
+  /**
+   * The scene as the server has it now, for a dialog that must offer what was added a moment ago.
+   * @template Result
+   * @param {(scene: Scene) => Result} open
+   */
   async ask(open) {
     if (this.#isAsking) return
     this.#isAsking = true
@@ -319,7 +368,10 @@ export class Stage extends View {
     return vhost === this.vhost ? open(withOwnConsumers(scene, this.clients, vhost)) : undefined
   }
 
-  /** Moves the focus away from a card that is about to go. @param {string} action of a button that stays */
+  /**
+   * Moves the focus away from a card that is about to go.
+   * @param {string} action of a button that stays
+   */
   focusOn(action) {
     const button = /** @type {HTMLElement | null} */ (this.querySelector(`[data-do=${action}]:enabled`))
     ;(button ?? this.messageField)?.focus({ preventScroll: true })

@@ -11,7 +11,10 @@ import { Reader } from './reader.js'
 
 /** @typedef {import('./merge.js').Place} Place */
 
-/** Resolves with the record's place; undefined after Cancel. @param {import('./source.js').Selection} selection */
+/**
+ * Resolves with the record's place; undefined after Cancel.
+ * @param {import('./source.js').Selection} selection
+ */
 export function goTo(selection) {
   // Each partition has its own offsets.
   const isSingle = selection.partition !== null || app.store.sources.partitions(selection.topic).length === 1
@@ -41,7 +44,11 @@ export function goTo(selection) {
   }).closed
 }
 
-/** @param {import('./source.js').Selection} selection @param {number} time @param {AbortSignal} signal */
+/**
+ * @param {import('./source.js').Selection} selection
+ * @param {number} time
+ * @param {AbortSignal} signal
+ */
 async function firstSince(selection, time, signal) {
   const reader = new Reader(selection.topic, signal)
   const [, since] = await cutAtTime(reader, rangesOf(selection), time)

@@ -19,7 +19,10 @@ const [PIECES_MAX, SEARCH_MS] = [16, 15_000]
 /** The order of steps within one ms. */
 const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 'delivered', 'committed', 'lost']
 
-/** The steps that can happen only after a step of the leader. @type {Record<string, string[]>} */
+/**
+ * The steps that can happen only after a step of the leader.
+ * @type {Record<string, string[]>}
+ */
 const EFFECTS = { appended: ['copied', 'watermark', 'delivered'], watermark: ['delivered'] }
 
 /**
@@ -37,21 +40,42 @@ function causesFirst(steps) {
 export class RecordHistory {
   #topic
   #place
-  /** They stay when the journal forgets them. @type {import('../../state/ledger/journal.js').Step[]} */ #steps = []
-  /** The client id that a broker has reported. @type {string | null} */ #sender = null
+
+  /**
+   * They stay when the journal forgets them.
+   * @type {import('../../state/ledger/journal.js').Step[]}
+   */
+  #steps = []
+
+  /**
+   * The client id that a broker has reported.
+   * @type {string | null}
+   */
+  #sender = null
+
   #seen = 0
   #isCut = false
   #isSearching = false
-  /** How the record's transaction ended, and the high watermark up to which that was looked for. @type {{ outcome: string, to: number }} */
+
+  /**
+   * How the record's transaction ended, and the high watermark up to which that was looked for.
+   * @type {{ outcome: string, to: number }}
+   */
   #transaction = { outcome: 'unknown', to: -1 }
 
-  /** @param {string} topic @param {import('./merge.js').Place & { isLost?: boolean }} place */
+  /**
+   * @param {string} topic
+   * @param {import('./merge.js').Place & { isLost?: boolean }} place
+   */
   constructor(topic, place) {
     this.#topic = topic
     this.#place = place
   }
 
-  /** @param {import('./reader.js').Row | null} row @returns {import('../messages/viewer.js').History} */
+  /**
+   * @param {import('./reader.js').Row | null} row
+   * @returns {import('../messages/viewer.js').History}
+   */
   now(row) {
     this.#catchUp()
     const count = (/** @type {string} */ kind) => this.#steps.filter((step) => step.kind === kind).length
@@ -126,7 +150,10 @@ export class RecordHistory {
       .slice(0, STEPS_MAX)
   }
 
-  /** The producer's next marker tells. @param {import('./reader.js').Row} row */
+  /**
+   * The producer's next marker tells.
+   * @param {import('./reader.js').Row} row
+   */
   async #findMarker(row) {
     const { partition, offset, batch } = row
     const [{ to } = { to: -1 }] = rangesOf({ topic: this.#topic, partition })
@@ -148,7 +175,11 @@ export class RecordHistory {
     }
   }
 
-  /** A record does not tell how its partition was chosen, so this only compares. @param {import('./reader.js').Row} row @returns {Step} */
+  /**
+   * A record does not tell how its partition was chosen, so this only compares.
+   * @param {import('./reader.js').Row} row
+   * @returns {Step}
+   */
   #partitioning({ key, partition }) {
     const count = app.store.sources.partitions(this.#topic).length
     const hashed = key && count ? partitionOfKey(key, count) : null
@@ -156,7 +187,10 @@ export class RecordHistory {
     return { kind: 'partitioned', text: t(`messages.partition.${how}`, { partition, hashed, count }) }
   }
 
-  /** Where each group stands now, unless its commit is among the steps. @returns {(Step & { group: string })[]} */
+  /**
+   * Where each group stands now, unless its commit is among the steps.
+   * @returns {(Step & { group: string })[]}
+   */
   #groups() {
     const { partition, offset } = this.#place
     const name = `${this.#topic}-${partition}`

@@ -24,7 +24,10 @@ const READ_MAX = 400
 /** New rows are listed when this many of them can be drawn at once. */
 const SCREEN_ROWS = 40
 
-/** @template {Stamped} R @template {Stamped} T */
+/**
+ * @template {Stamped} R
+ * @template {Stamped} T
+ */
 export class Listing {
   #log
   #merger
@@ -34,19 +37,32 @@ export class Listing {
   /** The offsets that are listed, and those that should be. */
   #listed
   #due
-  /** @type {Block<T>[]} */ #blocks
-  /** The blocks with rows, the least recently used first. @type {Set<Block<T>>} */ #read = new Set()
-  /** The latest timestamp that was read. */ #latest = -Infinity
-  /** True if records were listed in the order of their arrival, against their timestamps. */ #isUnsorted = false
-  /** @type {Promise<unknown>} */ #queue = Promise.resolve()
-  #isBusy = false
-  /** The first missing row of the last drawing. */ #wanted = -1
-  #isDrawing = false
-  count = 0
-  /** @type {unknown} */ failure = null
+  /** @type {Block<T>[]} */
+  #blocks
 
   /**
-   * @param {import('./merge.js').Log<R>} log @param {Range[]} ranges of all partitions, empty ones too
+   * The blocks with rows, the least recently used first.
+   * @type {Set<Block<T>>}
+   */
+  #read = new Set()
+
+  /** The latest timestamp that was read. */
+  #latest = -Infinity
+  /** True if records were listed in the order of their arrival, against their timestamps. */
+  #isUnsorted = false
+  /** @type {Promise<unknown>} */
+  #queue = Promise.resolve()
+  #isBusy = false
+  /** The first missing row of the last drawing. */
+  #wanted = -1
+  #isDrawing = false
+  count = 0
+  /** @type {unknown} */
+  failure = null
+
+  /**
+   * @param {import('./merge.js').Log<R>} log
+   * @param {Range[]} ranges of all partitions, empty ones too
    * @param {{ newestFirst: boolean, keep: (row: R) => T | Promise<T>, viewer: Viewer, blockRecords?: number }} options
    */
   constructor(log, ranges, { newestFirst, keep, viewer, blockRecords = BLOCK_RECORDS }) {
@@ -60,7 +76,10 @@ export class Listing {
     this.count = sizeOf(ranges)
   }
 
-  /** A row; undefined while it is being fetched. @param {number} index */
+  /**
+   * A row; undefined while it is being fetched.
+   * @param {number} index
+   */
   at(index) {
     const { block, start } = find(this.#blocks, index)
     if (block?.rows) {
@@ -78,14 +97,20 @@ export class Listing {
     return undefined
   }
 
-  /** The index of a record; -1 if it is not among the rows that are read. @param {Place} place */
+  /**
+   * The index of a record; -1 if it is not among the rows that are read.
+   * @param {Place} place
+   */
   indexOf(place) {
     const { block, start } = this.#findPlace(place)
     const index = block?.rows?.findIndex((row) => isAt(row, place)) ?? -1
     return index < 0 ? -1 : start + index
   }
 
-  /** Reads the rows around a record, so that `indexOf` finds it. @param {Place} place */
+  /**
+   * Reads the rows around a record, so that `indexOf` finds it.
+   * @param {Place} place
+   */
   locate(place) {
     return this.#inTurn(async () => {
       await this.#catchUp()
@@ -98,7 +123,10 @@ export class Listing {
     })
   }
 
-  /** Lists new records, and drops deleted ones. @param {Range[]} ranges the same partitions, with the same or later offsets */
+  /**
+   * Lists new records, and drops deleted ones.
+   * @param {Range[]} ranges the same partitions, with the same or later offsets
+   */
   update(ranges) {
     this.#due = ranges
     this.#work()
@@ -109,7 +137,10 @@ export class Listing {
     this.#viewer.changed()
   }
 
-  /** Only one task at a time changes the blocks. @param {() => Promise<void>} task */
+  /**
+   * Only one task at a time changes the blocks.
+   * @param {() => Promise<void>} task
+   */
   #inTurn(task) {
     const done = this.#queue.then(task)
     this.#queue = done.catch(() => {})
@@ -190,20 +221,30 @@ export class Listing {
     this.#blocks = this.#blocks.filter(({ size }) => size > 0)
   }
 
-  /** @param {Range[]} ranges @returns {Block<T>[]} */
+  /**
+   * @param {Range[]} ranges
+   * @returns {Block<T>[]}
+   */
   #blocksOf(ranges) {
     const size = sizeOf(ranges)
     return size ? [{ ranges: from(ranges, () => 0), size, rows: null }] : []
   }
 
-  /** Blocks whose first rows are read. @param {Range[]} ranges */
+  /**
+   * Blocks whose first rows are read.
+   * @param {Range[]} ranges
+   */
   async #withTop(ranges) {
     const blocks = this.#blocksOf(ranges)
     for (let index = 0; index < Math.min(SCREEN_ROWS, rowsIn(blocks));) if (await this.#fill(blocks, index)) index++
     return blocks
   }
 
-  /** One step towards a row. True if none was needed. @param {Block<T>[]} blocks @param {number} index */
+  /**
+   * One step towards a row. True if none was needed.
+   * @param {Block<T>[]} blocks
+   * @param {number} index
+   */
   async #fill(blocks, index) {
     const { block, start } = find(blocks, index)
     if (!block || block.rows) return true
@@ -212,7 +253,12 @@ export class Listing {
     return false
   }
 
-  /** Splits or reads a block. @param {Block<T>[]} blocks @param {Block<T>} block @param {number} rank from the oldest */
+  /**
+   * Splits or reads a block.
+   * @param {Block<T>[]} blocks
+   * @param {Block<T>} block
+   * @param {number} rank from the oldest
+   */
   async #step(blocks, block, rank) {
     const found = await this.#merger.step(block.ranges, rank, this.#keep)
     const at = blocks.indexOf(block)
@@ -230,7 +276,11 @@ export class Listing {
     if (this.#read.size > READ_MAX && this.#read.delete(oldest)) oldest.rows = null
   }
 
-  /** @param {Block<T>} block @param {number | null} start null: it is not listed yet @param {number} size */
+  /**
+   * @param {Block<T>} block
+   * @param {number | null} start null: it is not listed yet
+   * @param {number} size
+   */
   #resize(block, start, size) {
     const before = block.size
     block.size = size
@@ -255,12 +305,20 @@ export class Listing {
   }
 }
 
-/** @param {Place} a @param {Place} b */
+/**
+ * @param {Place} a
+ * @param {Place} b
+ */
 export const isAt = (a, b) => a.partition === b.partition && a.offset === b.offset
 
 const rowsIn = (/** @type {{ size: number }[]} */ blocks) => blocks.reduce((sum, { size }) => sum + size, 0)
 
-/** The block with a row, and the index of its first row. @template T @param {Block<T>[]} blocks @param {number} index */
+/**
+ * The block with a row, and the index of its first row.
+ * @template T
+ * @param {Block<T>[]} blocks
+ * @param {number} index
+ */
 function find(blocks, index) {
   let start = 0
   for (const block of blocks) {

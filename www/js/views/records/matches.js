@@ -11,21 +11,34 @@ import { Merger, from } from './merge.js'
 
 const MATCHES_MAX = 1000
 
-/** For a scan: slices are large enough that each fetch brings many records. @param {Reader} reader @param {Range[]} ranges */
+/**
+ * For a scan: slices are large enough that each fetch brings many records.
+ * @param {Reader} reader
+ * @param {Range[]} ranges
+ */
 export const scannerOf = (reader, ranges) => new Merger(reader, Math.max(5000, 200 * ranges.length))
 
 export class Matches {
   #reader
   #options
-  /** @type {import('./row.js').Brief[]} */ #rows = []
-  /** The offsets that are searched; null during a search, and after one that did not end. @type {Range[] | null} */
+  /** @type {import('./row.js').Brief[]} */
+  #rows = []
+
+  /**
+   * The offsets that are searched; null during a search, and after one that did not end.
+   * @type {Range[] | null}
+   */
   #searched = null
-  /** The number of records that were searched. */ #looked = 0
-  /** @type {unknown} */ failure = null
+
+  /** The number of records that were searched. */
+  #looked = 0
+  /** @type {unknown} */
+  failure = null
 
   /**
    * @param {Reader} reader for records that arrive after the search
-   * @param {{ keep: (row: import('./reader.js').Row) => Match | Promise<Match>, newestFirst: boolean, viewer: import('./listing.js').Viewer }} options
+   * @param {{ keep: (row: import('./reader.js').Row) => Match | Promise<Match>, newestFirst: boolean, viewer:
+   *   import('./listing.js').Viewer }} options
    */
   constructor(reader, options) {
     this.#reader = reader
@@ -52,7 +65,9 @@ export class Matches {
   }
 
   /**
-   * @param {Reader} reader @param {Range[]} ranges @param {(done: number, of: number, text: string) => void} progress
+   * @param {Reader} reader
+   * @param {Range[]} ranges
+   * @param {(done: number, of: number, text: string) => void} progress
    */
   async search(reader, ranges, progress) {
     await this.#scan(reader, ranges, this.#rows, (done, of) =>
@@ -61,7 +76,10 @@ export class Matches {
     this.#searched = ranges
   }
 
-  /** Searches the records that have arrived. @param {Range[]} ranges */
+  /**
+   * Searches the records that have arrived.
+   * @param {Range[]} ranges
+   */
   async update(ranges) {
     const { newestFirst, viewer } = this.#options
     const searched = this.#searched
@@ -71,7 +89,8 @@ export class Matches {
     if (!added.length || (!newestFirst && this.count >= MATCHES_MAX)) return
     this.#searched = null
     try {
-      /** @type {import('./row.js').Brief[]} */ const rows = []
+      /** @type {import('./row.js').Brief[]} */
+      const rows = []
       await this.#scan(this.#reader, added, rows)
       viewer.spliced(newestFirst ? 0 : this.count, 0, rows.length)
       this.#rows = (newestFirst ? [...rows, ...this.#rows] : [...this.#rows, ...rows]).slice(0, MATCHES_MAX)
@@ -88,7 +107,9 @@ export class Matches {
   }
 
   /**
-   * @param {Reader} reader @param {Range[]} ranges @param {import('./row.js').Brief[]} rows gets the matches
+   * @param {Reader} reader
+   * @param {Range[]} ranges
+   * @param {import('./row.js').Brief[]} rows gets the matches
    * @param {(done: number, of: number) => void} [progress]
    */
   async #scan(reader, ranges, rows, progress) {

@@ -6,7 +6,10 @@
 
 /**
  * @typedef {{ partition: number, from: number, to: number }} Range of offsets, without `to`
- * @typedef {{ partition: number, offset: number }} Place
+ * @typedef {object} Place
+ * @property {number} partition
+ * @property {number} offset
+ *
  * @typedef {Place & { timestamp: number }} Stamped
  */
 /**
@@ -26,10 +29,17 @@ const SAMPLES = 5
 /** The longest time of work before the page may draw, in ms. */
 const WORK_MS = 12
 
-/** The number of offsets. @param {Range[]} ranges */
+/**
+ * The number of offsets.
+ * @param {Range[]} ranges
+ */
 export const sizeOf = (ranges) => ranges.reduce((sum, { from, to }) => sum + to - from, 0)
 
-/** The parts of ranges from an offset on, and before one. @param {Range[]} ranges @param {(range: Range) => number} at */
+/**
+ * The parts of ranges from an offset on, and before one.
+ * @param {Range[]} ranges
+ * @param {(range: Range) => number} at
+ */
 export const from = (ranges, at) =>
   ranges.map((range) => ({ ...range, from: Math.max(range.from, at(range)) })).filter(hasOffsets)
 /** @type {typeof from} */
@@ -37,11 +47,18 @@ const before = (ranges, at) =>
   ranges.map((range) => ({ ...range, to: Math.min(range.to, at(range)) })).filter(hasOffsets)
 const hasOffsets = (/** @type {Range} */ range) => range.from < range.to
 
-/** The older and the newer part. @param {Range[]} ranges @param {Map<number, number>} cuts by partition */
+/**
+ * The older and the newer part.
+ * @param {Range[]} ranges
+ * @param {Map<number, number>} cuts by partition
+ */
 const cut = (ranges, cuts) =>
   [before, from].map((part) => part(ranges, ({ partition, to }) => cuts.get(partition) ?? to))
 
-/** @param {Range[]} ranges @param {(range: Range) => Promise<unknown>} work */
+/**
+ * @param {Range[]} ranges
+ * @param {(range: Range) => Promise<unknown>} work
+ */
 async function forEach(ranges, work) {
   const left = ranges.values()
   await Promise.all(
@@ -51,7 +68,11 @@ async function forEach(ranges, work) {
   )
 }
 
-/** The first record in a range. @param {Log} log @param {Range} range */
+/**
+ * The first record in a range.
+ * @param {Log} log
+ * @param {Range} range
+ */
 async function firstIn(log, { partition, from, to }) {
   while (from < to) {
     const piece = await log.piece(partition, from)
@@ -62,7 +83,12 @@ async function firstIn(log, { partition, from, to }) {
   return null
 }
 
-/** The parts before a time and since then. @param {Log} log @param {Range[]} ranges @param {number} time */
+/**
+ * The parts before a time and since then.
+ * @param {Log} log
+ * @param {Range[]} ranges
+ * @param {number} time
+ */
 export async function cutAtTime(log, ranges, time) {
   const known = await log.offsetsAt(time)
   const cuts = known ?? new Map()
@@ -81,15 +107,19 @@ export async function cutAtTime(log, ranges, time) {
 
 /**
  * Looks at one record in each of a few ranges. Large ranges are chosen more often.
- * @param {Log} log @param {Range[]} ranges @param {number} share how far into each range, from 0 to 1
+ * @param {Log} log
+ * @param {Range[]} ranges
+ * @param {number} share how far into each range, from 0 to 1
  * @returns {Promise<{ times: number[], empty: Range[] }>} times: ascending; empty: ranges without a record
  */
 export async function sample(log, ranges, share) {
   const step = sizeOf(ranges) / SAMPLES
   let passed = 0
   const chosen = ranges.filter(({ from, to }) => Math.round(passed / step) < Math.round((passed += to - from) / step))
-  /** @type {number[]} */ const times = []
-  /** @type {Range[]} */ const empty = []
+  /** @type {number[]} */
+  const times = []
+  /** @type {Range[]} */
+  const empty = []
   await forEach(chosen, async (range) => {
     for (let into = Math.floor((range.to - range.from) * share); ; into = Math.floor(into / 2)) {
       const row = await firstIn(log, { ...range, from: range.from + into })
@@ -102,7 +132,9 @@ export async function sample(log, ranges, share) {
 
 /**
  * Splits ranges into an older and a newer part, neither of them without offsets.
- * @param {Log} log @param {Range[]} ranges @param {number} rank about how many offsets the older part should have
+ * @param {Log} log
+ * @param {Range[]} ranges
+ * @param {number} rank about how many offsets the older part should have
  */
 async function split(log, ranges, rank) {
   const share = rank / sizeOf(ranges)
@@ -136,7 +168,10 @@ export class Merger {
   /** The most offsets that are read at once. It grows where compaction has left few records. */
   #reach
 
-  /** @param {Log<R>} log @param {number} records about how many are read at once, 2 or more */
+  /**
+   * @param {Log<R>} log
+   * @param {number} records about how many are read at once, 2 or more
+   */
   constructor(log, records) {
     this.#log = log
     this.#reach = this.#records = records
@@ -144,7 +179,8 @@ export class Merger {
 
   /**
    * Reads ranges if they are small, else splits them. Both results are oldest first.
-   * @template T @param {Range[]} ranges
+   * @template T
+   * @param {Range[]} ranges
    * @param {number} rank of the wanted offset, from the oldest
    * @param {(row: R) => T | null | Promise<T | null>} keep what to keep of a record; null: nothing
    * @param {(offsets: number) => void} [progress]
@@ -166,7 +202,10 @@ export class Merger {
 
   /**
    * All that is kept of the ranges' records, in order and in slices.
-   * @template T @param {Range[]} ranges @param {boolean} newestFirst @param {(row: R) => T | null | Promise<T | null>} keep
+   * @template T
+   * @param {Range[]} ranges
+   * @param {boolean} newestFirst
+   * @param {(row: R) => T | null | Promise<T | null>} keep
    * @param {(done: number, of: number) => void} [progress] in offsets
    */
   async *scan(ranges, newestFirst, keep, progress) {
@@ -187,10 +226,14 @@ export class Merger {
 
   /**
    * Null if there are far more records than expected.
-   * @template T @param {Range[]} ranges @param {(row: R) => T | null | Promise<T | null>} keep @param {(offsets: number) => void} [progress]
+   * @template T
+   * @param {Range[]} ranges
+   * @param {(row: R) => T | null | Promise<T | null>} keep
+   * @param {(offsets: number) => void} [progress]
    */
   async #read(ranges, keep, progress) {
-    /** @type {{ time: number, partition: number, item: T }[]} */ const found = []
+    /** @type {{ time: number, partition: number, item: T }[]} */
+    const found = []
     const limit = this.#records * 4
     let looked = 0
     let done = 0

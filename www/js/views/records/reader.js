@@ -22,15 +22,27 @@ const TIMEOUT_MS = 15000
 export class Reader {
   #topic
   #signal
-  /** The most recently used first. @type {Piece[]} */ #pieces = []
 
-  /** @param {string} topic @param {AbortSignal} signal ends all calls */
+  /**
+   * The most recently used first.
+   * @type {Piece[]}
+   */
+  #pieces = []
+
+  /**
+   * @param {string} topic
+   * @param {AbortSignal} signal ends all calls
+   */
   constructor(topic, signal) {
     this.#topic = topic
     this.#signal = signal
   }
 
-  /** The piece that covers an offset. @param {number} partition @param {number} offset */
+  /**
+   * The piece that covers an offset.
+   * @param {number} partition
+   * @param {number} offset
+   */
   async piece(partition, offset) {
     this.#signal.throwIfAborted()
     const piece = this.#kept(partition, offset) ?? (await this.#fetch(partition, offset))
@@ -41,7 +53,10 @@ export class Reader {
     return piece
   }
 
-  /** Null if there is no record at that offset. @param {import('./merge.js').Place} place */
+  /**
+   * Null if there is no record at that offset.
+   * @param {import('./merge.js').Place} place
+   */
   async get({ partition, offset }) {
     return (await this.piece(partition, offset)).rows.find((row) => row.offset === offset) ?? null
   }
@@ -65,7 +80,9 @@ export class Reader {
   /**
    * How a record's transaction has ended: the producer's next marker tells. Null if the records up to that marker are
    * not fetched.
-   * @param {import('./merge.js').Place} place @param {number} producerId @param {number} highWatermark
+   * @param {import('./merge.js').Place} place
+   * @param {number} producerId
+   * @param {number} highWatermark
    * @returns {'commit' | 'abort' | 'open' | null}
    */
   outcomeOf({ partition, offset }, producerId, highWatermark) {
@@ -79,12 +96,19 @@ export class Reader {
     return 'open'
   }
 
-  /** @param {number} partition @param {number} offset */
+  /**
+   * @param {number} partition
+   * @param {number} offset
+   */
   #kept(partition, offset) {
     return this.#pieces.find((one) => one.partition === partition && one.from <= offset && offset < one.to)
   }
 
-  /** @param {number} partition @param {number} offset @returns {Promise<Piece>} */
+  /**
+   * @param {number} partition
+   * @param {number} offset
+   * @returns {Promise<Piece>}
+   */
   async #fetch(partition, offset) {
     const call = { topic: this.#topic, partition, maxBytes: PIECE_BYTES, timeout: TIMEOUT_MS, signal: this.#signal }
     const { bytes, logStart, highWatermark } = await app.source.fetchBatches({ ...call, offset }).catch((error) => {
@@ -94,7 +118,8 @@ export class Reader {
     })
     if (offset >= highWatermark) throw new Error(t('records.noneYet', { partition, offset }))
     // Without a batch, compaction has removed all records up to the high watermark.
-    /** @type {Piece} */ const piece = { partition, from: offset, to: highWatermark, rows: [], markers: [], bytes: 0 }
+    /** @type {Piece} */
+    const piece = { partition, from: offset, to: highWatermark, rows: [], markers: [], bytes: 0 }
     for (const batch of decodeBatches(bytes)) {
       if (piece.bytes > ROWS_BYTES_MAX) break
       piece.from = Math.min(piece.from, batch.baseOffset)

@@ -17,7 +17,11 @@ import { rangesOf } from './source.js'
 /**
  * @typedef {import('./reader.js').Row & { topic: string, outcome?: 'commit' | 'abort' | 'open' | null }} Item
  *   outcome: of its transaction; null if the marker was among records that were not read
- * @typedef {{ id: number, topic: string, partition: number, offset: number }} Ref
+ * @typedef {object} Ref
+ * @property {number} id
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} offset
  */
 
 const EVERY_MS = 500
@@ -28,11 +32,20 @@ const [PARTITIONS_MAX, RECORDS_MAX] = [24, 50]
 /** So many of the newest records are searched for the marker of a kept record's transaction. */
 const SEARCHED_MAX = 5000
 
-/** The records stay while the view is hidden, and for the next search. Newest first. @type {Map<number, Item>} */
+/**
+ * The records stay while the view is hidden, and for the next search. Newest first.
+ * @type {Map<number, Item>}
+ */
 let kept = new Map()
-/** Where the next reading of each partition begins. The least recently read are first. @type {Map<string, number>} */
+/**
+ * Where the next reading of each partition begins. The least recently read are first.
+ * @type {Map<string, number>}
+ */
 const ends = new Map()
-/** Of each topic, when it was last read. @type {Map<string, unknown>} */
+/**
+ * Of each topic, when it was last read.
+ * @type {Map<string, unknown>}
+ */
 let incarnations = new Map()
 let lastId = 0
 let isPartial = false
@@ -76,13 +89,20 @@ export function recentRecords() {
   return kept.values()
 }
 
-/** Gives the records of a marker's producer their outcome. @param {Item[]} open @param {import('./reader.js').Row} marker */
+/**
+ * Gives the records of a marker's producer their outcome.
+ * @param {Item[]} open
+ * @param {import('./reader.js').Row} marker
+ */
 function stillOpen(open, { key, batch }) {
   for (const one of open) if (one.batch.producerId === batch.producerId) one.outcome = markerOf(key)
   return open.filter(({ outcome }) => outcome === 'open')
 }
 
-/** Reads what has arrived. @param {ReturnType<typeof dropDeleted>} ranges */
+/**
+ * Reads what has arrived.
+ * @param {ReturnType<typeof dropDeleted>} ranges
+ */
 async function readNews(ranges) {
   const due = ranges.filter(({ name, from, to }) => from < to && ends.get(name) !== to)
   const turns = new Map([...ends.keys()].map((name, turn) => [name, turn]))
@@ -90,7 +110,8 @@ async function readNews(ranges) {
   const read = async (/** @type {(typeof due)[0]} */ { topic, name, partition, from, to }) => {
     const start = Math.max(from, to - RECORDS_MAX, ends.get(name) ?? 0)
     const reader = new Reader(topic, AbortSignal.timeout(10 * EVERY_MS))
-    /** @type {Item[]} */ const rows = []
+    /** @type {Item[]} */
+    const rows = []
     let open = [...kept.values()].filter(
       (one) => one.outcome === 'open' && one.topic === topic && one.partition === partition,
     )
@@ -102,7 +123,8 @@ async function readNews(ranges) {
         if (row.offset < next || row.offset >= to) continue
         if (row.batch.control) open = stillOpen(open, row)
         else if (row.offset >= start) {
-          /** @type {Item} */ const item = { ...row, topic, outcome: row.batch.transactional ? 'open' : undefined }
+          /** @type {Item} */
+          const item = { ...row, topic, outcome: row.batch.transactional ? 'open' : undefined }
           rows.push(item)
           if (item.outcome) open.push(item)
         }
@@ -132,7 +154,8 @@ async function readNews(ranges) {
 
 /** @extends {IdSource<Item>} */
 export class RecentRecords extends IdSource {
-  /** @type {Map<number, Item> | null} */ #listed = null
+  /** @type {Map<number, Item> | null} */
+  #listed = null
 
   watch() {
     const turn = async () => {
@@ -165,7 +188,11 @@ export class RecentRecords extends IdSource {
 
   content() {
     const labels = [t('records.time'), t('topics.topic'), t('messages.place'), t('record.key')]
-    /** @param {string} column @param {string | null} text @param {unknown} fields */
+    /**
+     * @param {string} column
+     * @param {string | null} text
+     * @param {unknown} fields
+     */
     const data = (column, text, fields) =>
       html`<span class=${text === null ? 'none' : ''}>${fields}${this.columns.text(column, text ?? 'null')}</span>`
     return this.contentOf({

@@ -17,7 +17,8 @@ const DEAD = '__dlq.errors.'
 
 /**
  * A dead letter as it was before it failed, since it would otherwise go to its dead-letter topic again.
- * @param {string} topic @param {import('./reader.js').Row} row
+ * @param {string} topic
+ * @param {import('./reader.js').Row} row
  */
 function beforeFailure(topic, row) {
   const all = headersOf(row.headers)
@@ -29,7 +30,10 @@ function beforeFailure(topic, row) {
   return { topic: fact('topic'), partition: Number(fact('partition')), headers }
 }
 
-/** @param {string} storedIn its topic @param {import('./reader.js').Row} row */
+/**
+ * @param {string} storedIn its topic
+ * @param {import('./reader.js').Row} row
+ */
 export async function resendRecord(storedIn, row) {
   const { topic, partition, headers } = beforeFailure(storedIn, row)
   const key = await Data.of(

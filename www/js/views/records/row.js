@@ -11,7 +11,8 @@ import { markerOf } from './control.js'
 
 /**
  * A key and a value as a list shows them.
- * @param {Pick<import('./reader.js').Row, 'key' | 'value' | 'headers'>} row @param {(import('../schemas/previews.js').Preview | undefined)[]} previews of both
+ * @param {Pick<import('./reader.js').Row, 'key' | 'value' | 'headers'>} row
+ * @param {(import('../schemas/previews.js').Preview | undefined)[]} previews of both
  */
 export function textsOf(row, [key, value]) {
   const shown = value?.bytes ? value : row.value && inflatedStart(row.value, compressionOf(row))
@@ -25,7 +26,8 @@ export function textsOf(row, [key, value]) {
 
 /**
  * What a list keeps of a record.
- * @param {import('./reader.js').Row} row @param {import('../schemas/decode.js').DecodedParts} decoded
+ * @param {import('./reader.js').Row} row
+ * @param {import('../schemas/decode.js').DecodedParts} decoded
  */
 export const brief = ({ partition, offset, timestamp, key, value, headers, batch }, decoded) => ({
   partition,
@@ -53,7 +55,11 @@ export const columns = (fields) =>
 export const transactionTag = (outcome) =>
   html`<b class="tag ${outcome === 'abort' ? 'warn' : ''}">${outcome ? t(`records.tx.${outcome}`) : 'tx'}</b> `
 
-/** @param {Brief} row @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction @param {import('../messages/columns.js').Columns} fields */
+/**
+ * @param {Brief} row
+ * @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction
+ * @param {import('../messages/columns.js').Columns} fields
+ */
 export function line(
   { partition, offset, timestamp, key, value, json, headers, control, marker, transaction, tags },
   outcome,

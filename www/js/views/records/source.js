@@ -17,14 +17,17 @@ import { brief, columns, line } from './row.js'
 
 /**
  * @typedef {import('./merge.js').Place} Place
- * @typedef {{ topic: string, partition: number | null, newestFirst: boolean, test: import('../messages/filter.js').Test | null }}
- *   Selection partition: null for all
+ * @typedef {{ topic: string, partition: number | null, newestFirst: boolean, test:
+ *   import('../messages/filter.js').Test | null }} Selection partition: null for all
  */
 
 /** The most partitions that a sentence names. */
 const NAMED_MAX = 20
 
-/** The committed offsets of the partitions that have a leader. @param {Pick<Selection, 'topic' | 'partition'>} selection */
+/**
+ * The committed offsets of the partitions that have a leader.
+ * @param {Pick<Selection, 'topic' | 'partition'>} selection
+ */
 export const rangesOf = (selection) =>
   partitionsOf(selection).flatMap((partition) => {
     const { logStart, highWatermark: to } = leading(partition)
@@ -42,15 +45,28 @@ const partitionsOf = ({ topic, partition }) =>
 export class RecordSource extends Source {
   #selection
   #showAll
-  /** @type {Listing<import('./reader.js').Row, import('./row.js').Brief> | Matches | undefined} */ #rows
-  /** @type {Reader | undefined} */ #reader
+  /** @type {Listing<import('./reader.js').Row, import('./row.js').Brief> | Matches | undefined} */
+  #rows
+  /** @type {Reader | undefined} */
+  #reader
   #abort = new AbortController()
-  /** @type {import('./merge.js').Range[]} */ #ranges = []
-  /** The leaders' epochs and the schemas' version. When one changes, the list is read again. */ #epochs = ''
-  /** @type {unknown} */ #incarnation
-  /** The record to scroll to when it is listed. @type {Place | null} */ #due = null
+  /** @type {import('./merge.js').Range[]} */
+  #ranges = []
+  /** The leaders' epochs and the schemas' version. When one changes, the list is read again. */
+  #epochs = ''
+  /** @type {unknown} */
+  #incarnation
 
-  /** @param {Selection} selection @param {() => void} showAll called when the reader asks for all partitions */
+  /**
+   * The record to scroll to when it is listed.
+   * @type {Place | null}
+   */
+  #due = null
+
+  /**
+   * @param {Selection} selection
+   * @param {() => void} showAll called when the reader asks for all partitions
+   */
   constructor(selection, showAll) {
     super()
     this.#selection = selection
@@ -66,7 +82,10 @@ export class RecordSource extends Source {
     this.#abort.abort()
   }
 
-  /** Scrolls to a record. @param {Place} place */
+  /**
+   * Scrolls to a record.
+   * @param {Place} place
+   */
   reveal(place) {
     this.#due = place
     this.requestUpdate()
@@ -185,7 +204,11 @@ export class RecordSource extends Source {
     }
   }
 
-  /** Gives null for a record that does not match. @template T @param {(...given: Parameters<typeof brief>) => T} keep */
+  /**
+   * Gives null for a record that does not match.
+   * @template T
+   * @param {(...given: Parameters<typeof brief>) => T} keep
+   */
   #matching(keep) {
     const { topic, test } = this.#selection
     return (/** @type {import('./reader.js').Row} */ row) =>

@@ -3,18 +3,29 @@ import { app } from '../../app.js'
 import { delaysOf } from '../../services/delays.js'
 import { deadLettersOf, groupOf, isSamePlace, placesOf } from '../../services/model.js'
 
-/** @typedef {import('../../services/types.js').Services} Services @typedef {import('../../services/types.js').Service} Service */
+/**
+ * @typedef {import('../../services/types.js').Services} Services
+ * @typedef {import('../../services/types.js').Service} Service
+ */
 
 /** A killed member stays in its group until its session times out. In ms. */
 const [LEAVE_MS, LOOK_MS] = [20_000, 50]
 
 const SCHEDULED_MAX = 1000
 
-/** Where these services' delayed messages would wait, among existing topics or queues. @param {Services} system @param {Service[]} wanted @param {string[]} names */
+/**
+ * Where these services' delayed messages would wait, among existing topics or queues.
+ * @param {Services} system
+ * @param {Service[]} wanted
+ * @param {string[]} names
+ */
 const waitingPlaces = ({ broker }, wanted, names) =>
   wanted.flatMap((one) => delaysOf(broker, one, names)).map(({ name }) => name)
 
-/** The messages that services have had ActiveMQ schedule for these places, as queues. @param {import('../../services/types.js').Place[]} places */
+/**
+ * The messages that services have had ActiveMQ schedule for these places, as queues.
+ * @param {import('../../services/types.js').Place[]} places
+ */
 async function scheduledFor(places) {
   const { path, server } = await import('../../queues/server.js')
   /** @type {{ destination: string, properties: Record<string, string> }[]} */
@@ -30,7 +41,11 @@ async function scheduledFor(places) {
   })
 }
 
-/** The existing queues that these services use, other than for dead letters. Delayed messages come first. @param {Services} system @param {Service[]} wanted */
+/**
+ * The existing queues that these services use, other than for dead letters. Delayed messages come first.
+ * @param {Services} system
+ * @param {Service[]} wanted
+ */
 export async function queuesOf(system, wanted) {
   const { broker, vhost } = system
   if (broker === 'kafka') return []
@@ -54,13 +69,21 @@ export async function queuesOf(system, wanted) {
   return broker === 'activemq' ? [...(await scheduledFor(used)), ...queues] : queues
 }
 
-/** Kafka's groups that these services would join, with each topic that they read. @param {Services} system @param {Service[]} wanted */
+/**
+ * Kafka's groups that these services would join, with each topic that they read.
+ * @param {Services} system
+ * @param {Service[]} wanted
+ */
 const readsOf = (system, wanted) => [
   ...waitingPlaces(system, wanted, app.store.userTopics()).map((topic) => ({ groupId: topic, topic })),
   ...wanted.flatMap((one) => one.inputs.map(({ name }) => ({ groupId: groupOf(one), topic: name }))),
 ]
 
-/** The existing groups that these services would join. Any of them may be the user's. @param {Services} system @param {Service[]} wanted */
+/**
+ * The existing groups that these services would join. Any of them may be the user's.
+ * @param {Services} system
+ * @param {Service[]} wanted
+ */
 export async function groupsOf(system, wanted) {
   if (system.broker !== 'kafka') return []
   const { groups } = await app.admin.listGroups()
@@ -70,8 +93,11 @@ export async function groupsOf(system, wanted) {
 }
 
 /**
- * Call it only when the user has agreed to the queues and groups that exist. A group that still has members keeps its offsets.
- * @param {Services} system without services @param {Service[]} wanted @param {AbortSignal} signal
+ * Call it only when the user has agreed to the queues and groups that exist. A group that still has members keeps its
+ * offsets.
+ * @param {Services} system without services
+ * @param {Service[]} wanted
+ * @param {AbortSignal} signal
  */
 export async function dropBacklog(system, wanted, signal) {
   for (const { purge } of await queuesOf(system, wanted)) await purge()

@@ -15,7 +15,8 @@ import { MESSAGES, estimateOf, planOf, withNewDelays } from './plan.js'
  * @import { Delays } from './plan.js'
  * @typedef {object} Comparison
  * @property {(import('./trial.js').Trial & { notes: import('../../setups/translate.js').Note[] })[]} rows
- * @property {import('./outcomes.js').Difference[] | null} outcomes null if no service has a handler or passes messages on
+ * @property {import('./outcomes.js').Difference[] | null} outcomes null if no service has a handler or passes messages
+ *   on
  * @property {boolean} isFinal all messages of the rows have finished
  * @property {boolean} hasBaseline the outcomes include a run without the crash
  * @property {import('../../services/types.js').Broker[]} leftOut where that run has not finished
@@ -28,7 +29,11 @@ const [START_MS, LIMIT_MS] = [60_000, 300_000]
 /** A handler can work out new delays in every run. */
 const RESTARTS_MAX = 3
 
-/** The map in the frame, once its cluster is open. @param {HTMLIFrameElement} frame @param {AbortSignal} signal */
+/**
+ * The map in the frame, once its cluster is open.
+ * @param {HTMLIFrameElement} frame
+ * @param {AbortSignal} signal
+ */
 async function mapIn(frame, signal) {
   for (const began = performance.now(); performance.now() - began < START_MS && !signal.aborted;) {
     const page = frame.contentDocument
@@ -41,7 +46,11 @@ async function mapIn(frame, signal) {
   throw new Error(t('runs.noCluster'))
 }
 
-/** Its messages would only wait. @param {string} name @param {import('../../services/types.js').Status} [status] */
+/**
+ * Its messages would only wait.
+ * @param {string} name
+ * @param {import('../../services/types.js').Status} [status]
+ */
 function refuseSyntaxError(name, status) {
   if (status?.handlerError?.kind === 'syntax')
     throw new Error(t('runs.brokenHandler', { name, failure: status.failure }))
@@ -93,7 +102,8 @@ export async function compare(services, killed, { signal, progress }) {
 }
 
 /**
- * A handler's delays are known only once it has used them, so the trials begin again if a new one calls for another pace.
+ * A handler's delays are known only once it has used them, so the trials begin again if a new one calls for another
+ * pace.
  * @param {Parameters<typeof planOf>[0]} scenario
  * @param {Delays} delays those that are known
  * @param {number} victim

@@ -9,7 +9,10 @@ import { BROKER_NAMES } from '../../shell/broker.js'
  * @typedef {(row: Row) => { cause: string, names?: string[] }} Reason its text is `runs.why.COLUMN.CAUSE`
  */
 
-/** @param {Row} row @param {(service: Row['services'][number]) => unknown} isMeant */
+/**
+ * @param {Row} row
+ * @param {(service: Row['services'][number]) => unknown} isMeant
+ */
 const namesIn = ({ services }, isMeant) => services.filter(isMeant).map(({ name }) => name)
 
 /** @type {Record<'deadLettered' | 'lost' | 'waiting' | 'unchecked' | 'repeated' | 'reordered', Reason>} */
@@ -63,7 +66,10 @@ function killOf(rows, killed) {
   return [brokers ? t('runs.killMissed', { brokers, killed }) : t('runs.killHit', { killed })]
 }
 
-/** A sentence for each figure that is above another broker's, and for all that has not ended. @param {Comparison} comparison */
+/**
+ * A sentence for each figure that is above another broker's, and for all that has not ended.
+ * @param {Comparison} comparison
+ */
 export function differencesOf({ rows, killed }) {
   const columns = /** @type {(keyof typeof REASONS)[]} */ (Object.keys(REASONS))
   const sentences = rows.flatMap((row) => {

@@ -5,5 +5,8 @@
  * @property {(() => string) | null} [hint] what to try, until the map has got it
  */
 
-/** The latest run of one system on each broker. @type {Map<import('../../services/types.js').Broker, Run>} */
+/**
+ * The latest run of one system on each broker.
+ * @type {Map<import('../../services/types.js').Broker, Run>}
+ */
 export const runs = new Map()

@@ -28,10 +28,16 @@ await addTexts('runs')
  */
 
 const NAMES_CHARS = 200
-/** The services that presets and translations have made, as opposed to the user. @type {Record<Broker, Service[]>} */
+/**
+ * The services that presets and translations have made, as opposed to the user.
+ * @type {Record<Broker, Service[]>}
+ */
 const made = { kafka: [], rabbitmq: [], activemq: [] }
 
-/** @param {Service[]} services @param {Partial<Service>} [ignored] */
+/**
+ * @param {Service[]} services
+ * @param {Partial<Service>} [ignored]
+ */
 const printOf = (services, ignored) => JSON.stringify(services.map((one) => ({ ...one, running: true, ...ignored })))
 
 /** @param {Scenario} scenario */
@@ -42,7 +48,8 @@ const namesOf = (all) => clipped([...new Set(all.map(({ name }) => name))].join(
 
 /**
  * Runs a system on another broker, and stops it where it was. The user may choose to go there without it.
- * @param {import('../../services/types.js').Services} here @param {Broker} to
+ * @param {import('../../services/types.js').Services} here
+ * @param {Broker} to
  * @param {() => boolean} isWatched false once the user has left the map
  */
 export async function runOn(here, to, isWatched) {
@@ -59,7 +66,12 @@ export async function runOn(here, to, isWatched) {
   if (isWatched()) show(services)
 }
 
-/** What a move would do. @param {import('../../services/types.js').Services} here @param {Broker} to @param {AbortSignal} signal */
+/**
+ * What a move would do.
+ * @param {import('../../services/types.js').Services} here
+ * @param {Broker} to
+ * @param {AbortSignal} signal
+ */
 async function moveOf(here, to, signal) {
   const all = await present(here.broker, signal)
   // A setup also has services for the durable subscriptions of other clients.
@@ -78,7 +90,12 @@ async function moveOf(here, to, signal) {
   return { scenario, notes: kept, original, warnings: original ? [] : await warningsOf(scenario) }
 }
 
-/** False if the user declines. @param {Scenario} scenario @param {() => string} hint @param {AbortSignal} signal */
+/**
+ * False if the user declines.
+ * @param {Scenario} scenario
+ * @param {() => string} hint
+ * @param {AbortSignal} signal
+ */
 export async function runPreset(scenario, hint, signal) {
   const warnings = await warningsOf(scenario, true)
   const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
@@ -108,7 +125,10 @@ function show({ broker, vhost }) {
   )
 }
 
-/** @param {Scenario} candidate @param {Scenario} source */
+/**
+ * @param {Scenario} candidate
+ * @param {Scenario} source
+ */
 function isOrigin(candidate, source) {
   try {
     return printOf(systemOf(translate(candidate, source.broker).scenario)) === printOf(systemOf(source))
@@ -118,7 +138,10 @@ function isOrigin(candidate, source) {
   }
 }
 
-/** All services run, unless that would be a heavy load. @param {Scenario} scenario */
+/**
+ * All services run, unless that would be a heavy load.
+ * @param {Scenario} scenario
+ */
 function started(scenario) {
   const all = systemOf(scenario).map((one) => ({ ...one, running: true }))
   return isLight(all) ? all : systemOf(scenario)
@@ -132,7 +155,10 @@ async function restart(scenario) {
   return services
 }
 
-/** @param {Scenario} scenario @param {AbortSignal} signal */
+/**
+ * @param {Scenario} scenario
+ * @param {AbortSignal} signal
+ */
 async function replace(scenario, signal, { isClean = false } = {}) {
   const { broker } = scenario
   const services = await servicesAt(scenario)
@@ -149,7 +175,10 @@ async function replace(scenario, signal, { isClean = false } = {}) {
   return restart(scenario)
 }
 
-/** Says which of the user's services it would remove, and which of the user's places it would use. @param {Scenario} scenario */
+/**
+ * Says which of the user's services it would remove, and which of the user's places it would use.
+ * @param {Scenario} scenario
+ */
 async function warningsOf(scenario, isPreset = false) {
   await app.demo.begun
   const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
@@ -176,7 +205,10 @@ async function warningsOf(scenario, isPreset = false) {
 
 /**
  * Asks only if there is a warning. Resolves with nothing if the user cancels.
- * @param {Broker} to @param {string[]} warnings @param {('go' | 'anyway')[]} answers @returns {Promise<'go' | 'anyway' | undefined>}
+ * @param {Broker} to
+ * @param {string[]} warnings
+ * @param {('go' | 'anyway')[]} answers
+ * @returns {Promise<'go' | 'anyway' | undefined>}
  */
 async function ask(to, warnings, answers) {
   if (!warnings.length) return 'anyway'

@@ -9,7 +9,10 @@ import { BROKER_NAMES } from '../../shell/broker.js'
 const SHOWN_MAX = 6
 const TEXT_CHARS = 120
 
-/** JSON has no spaces, so it may wrap after a comma. @param {string} text */
+/**
+ * JSON has no spaces, so it may wrap after a comma.
+ * @param {string} text
+ */
 function code(text) {
   const parts = (clipped(text, TEXT_CHARS) || '""').split(/(?<=,)/)
   return html`<code><bdi>${parts.map((part) => html`${part}<wbr />`)}</bdi></code>`

@@ -12,8 +12,8 @@ import { groupBy } from '../picture/queues/layout.js'
  * @property {Result[]} results in the order of the system's services
  * @property {[id: string, source: number][]} series the random part of each source's ids, and that source's position
  * @property {number} endedAt
- * @typedef {{ key: string, values: { value: string | number | null, runs: Run[] }[] }} Example a value is the JSON of a key,
- *   null without the key, or how often a text was sent
+ * @typedef {{ key: string, values: { value: string | number | null, runs: Run[] }[] }} Example a value is the JSON of a
+ *   key, null without the key, or how often a text was sent
  * @typedef {{ service: string, output: string | null, count: number, examples: Example[] }} Difference no output: of
  *   `state`. It counts keys, or the messages that only some runs have sent
  */
@@ -34,7 +34,11 @@ function comparable(text, { series, endedAt }, names) {
   return text.replace(TIME, (time) => (Math.abs((Number(time) || Date.parse(time)) - endedAt) < NEAR_MS ? '⏱' : time))
 }
 
-/** The order in which a handler has set an object's fields says nothing. @param {string} json @param {(text: string) => string} plain */
+/**
+ * The order in which a handler has set an object's fields says nothing.
+ * @param {string} json
+ * @param {(text: string) => string} plain
+ */
 const sorted = (json, plain) =>
   JSON.stringify(JSON.parse(json), (_, value) =>
     value?.constructor === Object
@@ -102,7 +106,10 @@ function examplesOf(all, runs) {
   return [...new Set(examples)]
 }
 
-/** How many more of a text one run has sent than another. @param {Example} example */
+/**
+ * How many more of a text one run has sent than another.
+ * @param {Example} example
+ */
 function spreadOf({ values }) {
   const counts = values.map(({ value }) => Number(value))
   return Math.max(...counts) - Math.min(...counts)

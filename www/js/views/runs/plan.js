@@ -71,7 +71,11 @@ export function withNewDelays(known, seen) {
   return added.flat().length ? known.map((own, at) => [...own, ...added[at]]) : null
 }
 
-/** The sources share the messages, and wait for their start. @param {Service[]} services @param {number} pace */
+/**
+ * The sources share the messages, and wait for their start.
+ * @param {Service[]} services
+ * @param {number} pace
+ */
 function paced(services, pace) {
   const sources = services.filter(isSource)
   return services.map((one) => {

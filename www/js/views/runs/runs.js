@@ -19,7 +19,9 @@ useStyles('./runs.css', import.meta.url)
 
 /**
  * @typedef {import('../../services/types.js').Services} Services
- * @typedef {{ broker: Services['broker'], counts: import('../../services/types.js').Balance | null }} Row
+ * @typedef {object} Row
+ * @property {Services['broker']} broker
+ * @property {import('../../services/types.js').Balance | null} counts
  */
 
 const FATES = /** @type {const} */ (['completed', 'deadLettered', 'lost', 'waiting', 'unchecked'])
@@ -38,14 +40,20 @@ class Runs extends View {
   static properties = { broker: {}, vhost: {}, services: { state: true } }
   static tickMs = 500
   #job = new Job(this)
-  /** It is shown while the system is the same. @type {(import('./compare.js').Comparison & { print: string }) | null} */
+
+  /**
+   * It is shown while the system is the same.
+   * @type {(import('./compare.js').Comparison & { print: string }) | null}
+   */
   #compared = null
 
   constructor() {
     super()
-    /** @type {Services['broker']} */ this.broker = 'kafka'
+    /** @type {Services['broker']} */
+    this.broker = 'kafka'
     this.vhost = ''
-    /** @type {Services | undefined} */ this.services = undefined
+    /** @type {Services | undefined} */
+    this.services = undefined
   }
 
   connectedCallback() {
@@ -114,7 +122,10 @@ class Runs extends View {
 }
 customElements.define('tabmq-runs', Runs)
 
-/** Sent is the sum of the fates. @param {Row[]} rows */
+/**
+ * Sent is the sum of the fates.
+ * @param {Row[]} rows
+ */
 function table(rows) {
   const columns = COLUMNS.filter((name) => ALWAYS_SHOWN.includes(name) || rows.some(({ counts }) => counts?.[name]))
   const firstBeside = columns.find((name) => name === 'repeated' || name === 'reordered')

@@ -28,7 +28,10 @@ const JOIN_MS = 15_000
 
 const pause = () => new Promise((resolve) => setTimeout(resolve, LOOK_MS))
 
-/** A consumer that joins late would cause a rebalance, or miss the first records. @param {Service[]} services */
+/**
+ * A consumer that joins late would cause a rebalance, or miss the first records.
+ * @param {Service[]} services
+ */
 function haveJoined(services) {
   const readers = services.filter((one) => !isSource(one))
   const { groups, topics } = app.store.model
@@ -62,7 +65,10 @@ class Kill {
   awaitsKill = () => void (this.isDue = true)
 }
 
-/** @param {Services} system @returns {Outcome} */
+/**
+ * @param {Services} system
+ * @returns {Outcome}
+ */
 function outcomeOf(system) {
   const services = system.list().flatMap((one) => {
     const status = system.status(one.name)
@@ -79,7 +85,8 @@ function outcomeOf(system) {
  * @param {Kill} kill
  */
 function record(system, services, pace, { killAt, awaitsKill }) {
-  /** @type {Map<string, number>} */ const series = new Map()
+  /** @type {Map<string, number>} */
+  const series = new Map()
   const sent = services.map(() => /** @type {import('./outcomes.js').Result['sent']} */ ([]))
   system.resetCounts(SEED, {
     pace,
@@ -99,7 +106,10 @@ function record(system, services, pace, { killAt, awaitsKill }) {
   })
 }
 
-/** The setups share the queue server, so they take turns. @type {Promise<unknown>} */
+/**
+ * The setups share the queue server, so they take turns.
+ * @type {Promise<unknown>}
+ */
 let built = Promise.resolve()
 
 /**

@@ -12,11 +12,15 @@ await addTexts('schemas')
  * @typedef {import('../../state/schemas.js').Scope} Scope
  * @typedef {import('../messages/filter.js').Row} Row
  * @typedef {{ bytes: Uint8Array | null, scopes: Scope[], header?: Uint8Array, size?: number, compression?: string,
- *   hasNoSchema?: boolean }} Stored a key or a value. `header` names its schema. `size`: of the whole, if `bytes` are only its beginning
- * @typedef {{ key?: Decoded, value?: Decoded }} DecodedParts
+ *   hasNoSchema?: boolean }} Stored a key or a value. `header` names its schema. `size`: of the whole, if `bytes` are
+ *   only its beginning
+ * @typedef {object} DecodedParts
+ * @property {Decoded} [key]
+ * @property {Decoded} [value]
+ *
  * @typedef {object} Decoded
- * @property {'decoded' | 'misfit' | 'unknown' | 'unavailable' | 'cut' | 'plain'} state `unknown`: the registry lacks its
- *   schema. `plain`: it has none
+ * @property {'decoded' | 'misfit' | 'unknown' | 'unavailable' | 'cut' | 'plain'} state `unknown`: the registry lacks
+ *   its schema. `plain`: it has none
  * @property {string} [json] unless it is `decoded`, what is readable without a schema
  * @property {number | string} [id] the id or GUID that it names
  * @property {import('../../../sdk/registry/types.js').Schema} [schema]
@@ -47,7 +51,12 @@ function watchRegistry() {
 /** @param {'key' | 'value'} part */
 export const headerName = (part) => `__${part}_schema_id`
 
-/** @param {string} topic @param {Pick<Row, 'key' | 'value' | 'headers'>} record @param {'key' | 'value'} part @returns {Stored} */
+/**
+ * @param {string} topic
+ * @param {Pick<Row, 'key' | 'value' | 'headers'>} record
+ * @param {'key' | 'value'} part
+ * @returns {Stored}
+ */
 export function partOf(topic, record, part) {
   const header = record.headers[headerName(part)]
   const scopes = [{ part, name: topic }]
@@ -60,7 +69,10 @@ export function partOf(topic, record, part) {
   }
 }
 
-/** A 64-bit number begins with a zero too, and so does one in 256 hashes. @param {Stored} stored */
+/**
+ * A 64-bit number begins with a zero too, and so does one in 256 hashes.
+ * @param {Stored} stored
+ */
 const surelyHasId = ({ bytes, header }) => Boolean(header) || (bytes?.length !== LONG_BYTES && bytes?.[1] === 0)
 
 /** @param {Stored} stored */
@@ -71,11 +83,18 @@ function mayHaveId(stored) {
   return (surelyHasId(stored) || hasRegistry()) && !scopes.some(({ name }) => isReservedTopic(name))
 }
 
-/** False if there is no reason to load the codec. @param {Stored} stored */
+/**
+ * False if there is no reason to load the codec.
+ * @param {Stored} stored
+ */
 export const mayBeEncoded = (stored) =>
   stored.bytes !== null && !stored.hasNoSchema && (mayHaveId(stored) || Boolean(fileOf(stored.scopes)))
 
-/** Undefined if there is no such schema. @param {import('../../../sdk/registry/types.js').SchemaRef} ref @param {Stored} stored */
+/**
+ * Undefined if there is no such schema.
+ * @param {import('../../../sdk/registry/types.js').SchemaRef} ref
+ * @param {Stored} stored
+ */
 async function lookUp(ref, stored) {
   const { content, isDown } = registryState()
   let schema
@@ -97,7 +116,11 @@ async function lookUp(ref, stored) {
   }
 }
 
-/** Never rejects. @param {Stored} stored @returns {Promise<Decoded>} */
+/**
+ * Never rejects.
+ * @param {Stored} stored
+ * @returns {Promise<Decoded>}
+ */
 export async function decode(stored) {
   const { bytes, header, scopes, size = 0 } = stored
   if (!bytes) return { state: 'plain' }
@@ -114,7 +137,8 @@ export async function decode(stored) {
       ...(file && ref ? [{ schema: file.schema, id: named, file }] : []),
       ...(file ? [{ schema: file.schema, id: undefined, file }] : []),
     ]
-    /** @type {Decoded | undefined} */ let misfit
+    /** @type {Decoded | undefined} */
+    let misfit
     for (const way of ways) {
       try {
         const json = way.schema.decode(bytes, { header, message: way.file?.message, framed: way.id !== undefined })
@@ -132,26 +156,40 @@ export async function decode(stored) {
   }
 }
 
-/** What lists show and search instead of the bytes. A string loses its quotes, like any other text. @param {Decoded} [decoded] */
+/**
+ * What lists show and search instead of the bytes. A string loses its quotes, like any other text.
+ * @param {Decoded} [decoded]
+ */
 export function textOf(decoded) {
   if (!decoded?.json || decoded.state === 'plain') return undefined
   return new TextEncoder().encode(decoded.json.startsWith('"') ? JSON.parse(decoded.json) : decoded.json)
 }
 
 /**
- * Calls `use` with the decoded parts. It does so at once if none of them needs a schema, which keeps plain searches fast.
- * @template T @param {{ key?: Stored, value?: Stored }} parts @param {(decoded: DecodedParts) => T} use
+ * Calls `use` with the decoded parts. It does so at once if none of them needs a schema, which keeps plain searches
+ * fast.
+ * @template T
+ * @param {{ key?: Stored, value?: Stored }} parts
+ * @param {(decoded: DecodedParts) => T} use
  */
 export function withDecoded(parts, use) {
   const all = [parts.key, parts.value].map((one) => (one && mayBeEncoded(one) ? decode(one) : undefined))
   return all.some(Boolean) ? Promise.all(all).then(([key, value]) => use({ key, value })) : use({})
 }
 
-/** @param {string} topic @param {import('../records/reader.js').Row} row */
+/**
+ * @param {string} topic
+ * @param {import('../records/reader.js').Row} row
+ */
 export const partsOf = (topic, row) =>
   row.batch.control ? {} : { key: partOf(topic, row, 'key'), value: partOf(topic, row, 'value') }
 
-/** What a search sees. Throws instead of letting it miss a message. @param {Row} row @param {DecodedParts} decoded @returns {Row} */
+/**
+ * What a search sees. Throws instead of letting it miss a message.
+ * @param {Row} row
+ * @param {DecodedParts} decoded
+ * @returns {Row}
+ */
 export function searchable(row, { key, value }) {
   const plain = row.value && compressionOf(row) ? inflated(row.value)?.bytes : undefined
   if (!key && !value && !plain) return row

@@ -1,4 +1,5 @@
-// The form that checks and registers a schema. It dispatches `done` with the subject and version, or with null at Cancel.
+// The form that checks and registers a schema. It dispatches `done` with the subject and version, or with null at
+// Cancel.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
@@ -11,11 +12,21 @@ import { problemList } from './problems.js'
 import { TYPES, ask, versionsPath } from './registry.js'
 import { SAMPLES, isSample } from './samples.js'
 
-/** @typedef {{ subject: string, schemaType: string, schema: string, references?: object[] }} Draft */
+/**
+ * @typedef {object} Draft
+ * @property {string} subject
+ * @property {string} schemaType
+ * @property {string} schema
+ * @property {object[]} [references]
+ */
 
 const REFERENCES_EXAMPLE = '[{"name": "money.proto", "subject": "money", "version": 1}]'
 
-/** Undefined if the text is no list in JSON. The registry checks the rest. @param {string} text @returns {object[] | undefined} */
+/**
+ * Undefined if the text is no list in JSON. The registry checks the rest.
+ * @param {string} text
+ * @returns {object[] | undefined}
+ */
 function referencesIn(text) {
   try {
     const list = JSON.parse(text.trim() || '[]')
@@ -27,8 +38,13 @@ function referencesIn(text) {
 
 class SchemaEditor extends View {
   static properties = { base: { attribute: false }, level: {} }
-  /** The registry's objections, while the form and the level are as they were. @type {{ of: string, messages: string[] | null } | null} */
+
+  /**
+   * The registry's objections, while the form and the level are as they were.
+   * @type {{ of: string, messages: string[] | null } | null}
+   */
   #verdict = null
+
   #form = new Form(
     this,
     {},
@@ -41,7 +57,11 @@ class SchemaEditor extends View {
 
   constructor() {
     super()
-    /** The version to begin with; null for a new subject. @type {Draft | null} */ this.base = null
+    /**
+     * The version to begin with; null for a new subject.
+     * @type {Draft | null}
+     */
+    this.base = null
     this.level = ''
   }
 
@@ -61,7 +81,10 @@ class SchemaEditor extends View {
     this.querySelector(this.base ? 'textarea' : 'input')?.focus()
   }
 
-  /** @param {Event} event @param {boolean} registers */
+  /**
+   * @param {Event} event
+   * @param {boolean} registers
+   */
   async #submit(event, registers) {
     await this.#form.submit(
       event,

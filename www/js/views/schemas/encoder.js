@@ -18,18 +18,43 @@ export class Encoder {
   #stored
   #own
   #choice = NONE
-  /** @type {import('../../../sdk/registry/types.js').Schema | undefined} */ #schema
-  /** @type {string | undefined} */ #message
-  /** @type {string[]} */ #subjects = []
-  /** What the choices were made from. @type {{ content?: string, file?: object }} */ #seen = {}
-  #failure = ''
-  /** The field's text as long as the user has not changed it. */ untouched = ''
-  /** The subjects to choose unasked. With any, a file is chosen too. @type {string[]} */ preferred = []
-  /** True if the user has asked for a schema, so that one is chosen for typed text too. */ isWanted = false
-  /** Gives the field's text when the user chooses no schema. @type {(text: string) => string} */ toPlain = (text) =>
-    text
+  /** @type {import('../../../sdk/registry/types.js').Schema | undefined} */
+  #schema
+  /** @type {string | undefined} */
+  #message
+  /** @type {string[]} */
+  #subjects = []
 
-  /** @param {string} name of the field @param {import('./decode.js').Stored} stored @param {import('./decode.js').Decoded} [decoded] */
+  /**
+   * What the choices were made from.
+   * @type {{ content?: string, file?: object }}
+   */
+  #seen = {}
+
+  #failure = ''
+  /** The field's text as long as the user has not changed it. */
+  untouched = ''
+
+  /**
+   * The subjects to choose unasked. With any, a file is chosen too.
+   * @type {string[]}
+   */
+  preferred = []
+
+  /** True if the user has asked for a schema, so that one is chosen for typed text too. */
+  isWanted = false
+
+  /**
+   * Gives the field's text when the user chooses no schema.
+   * @type {(text: string) => string}
+   */
+  toPlain = (text) => text
+
+  /**
+   * @param {string} name of the field
+   * @param {import('./decode.js').Stored} stored
+   * @param {import('./decode.js').Decoded} [decoded]
+   */
   constructor(name, stored, decoded) {
     this.#name = name
     this.#stored = stored
@@ -48,12 +73,18 @@ export class Encoder {
     return this.isOn && this.#choice !== OWN
   }
 
-  /** A key's field has one line. @param {string} json */
+  /**
+   * A key's field has one line.
+   * @param {string} json
+   */
   #layOut(json) {
     return this.#name === 'key' ? oneLine(json) : laidOut(json)
   }
 
-  /** Throws what is wrong. @param {string} text */
+  /**
+   * Throws what is wrong.
+   * @param {string} text
+   */
   encode(text) {
     const schema = this.#schema
     if (!schema) throw new Error(this.#failure || t('schemas.loading'))
@@ -68,7 +99,10 @@ export class Encoder {
     }
   }
 
-  /** What its JSON Schema says against a text, which is sent all the same. @param {string} text */
+  /**
+   * What its JSON Schema says against a text, which is sent all the same.
+   * @param {string} text
+   */
   #objection(text) {
     try {
       const { problem, unchecked = [] } = this.#schema?.check(text) ?? {}
@@ -80,7 +114,10 @@ export class Encoder {
     }
   }
 
-  /** @param {Form} form @param {boolean} [isAsked] false: what the user has typed stays */
+  /**
+   * @param {Form} form
+   * @param {boolean} [isAsked] false: what the user has typed stays
+   */
   #fill(form, isAsked = false) {
     const text = form.values[this.#name]
     const mayReplace = isAsked || !text || (text === this.untouched && !this.#own)
@@ -89,7 +126,10 @@ export class Encoder {
     form.set(this.#name, (this.untouched = this.#layOut(example)))
   }
 
-  /** @param {Form} form @param {string} choice */
+  /**
+   * @param {Form} form
+   * @param {string} choice
+   */
   async #choose(form, choice) {
     if (choice === NONE) form.values[this.#name] = this.toPlain(form.values[this.#name])
     const file = choice === FILE ? fileOf(this.#stored.scopes) : undefined
@@ -111,7 +151,10 @@ export class Encoder {
     this.#fill(form)
   }
 
-  /** Follows the registry and the file. Text that the user has typed is never encoded unasked. @param {Form} form */
+  /**
+   * Follows the registry and the file. Text that the user has typed is never encoded unasked.
+   * @param {Form} form
+   */
   async #refresh(form) {
     const [before, { content }, file] = [this.#seen, registryState(), fileOf(this.#stored.scopes)]
     if (before.content === content && before.file === file) return
@@ -132,7 +175,10 @@ export class Encoder {
     ;[this.#seen, this.#choice] = [{}, NONE]
   }
 
-  /** Empty while there is no schema to choose. @param {Form} form */
+  /**
+   * Empty while there is no schema to choose.
+   * @param {Form} form
+   */
   view(form) {
     this.#refresh(form)
     const [file, own, schema] = [fileOf(this.#stored.scopes), this.#own, this.#schema]

@@ -12,7 +12,10 @@ import { openCodec } from './registry.js'
 
 /** @typedef {import('../../state/schemas.js').Scope} Scope */
 
-/** All of the chosen broker. @returns {Promise<Scope[]>} */
+/**
+ * All of the chosen broker.
+ * @returns {Promise<Scope[]>}
+ */
 async function allScopes() {
   const isShown = (/** @type {string} */ topic) => Number(topic === app.store.selectedTopic)
   const topics = app.store.userTopics().sort((a, b) => isShown(b) - isShown(a))
@@ -27,7 +30,11 @@ async function allScopes() {
 const nameOf = ({ part, name, vhost = '/' }) =>
   t(`schemas.scope.${part}`, { name: vhost === '/' ? name : `${name} (${vhost})` })
 
-/** @param {Scope[]} offered none: all @param {File[]} dropped @param {AbortSignal} signal */
+/**
+ * @param {Scope[]} offered none: all
+ * @param {File[]} dropped
+ * @param {AbortSignal} signal
+ */
 export async function openFiles(offered, dropped, signal) {
   const scopes = offered.length || !app.store ? offered : await allScopes()
   if (!scopes.length) throw new Error(t('schemas.noScope'))
@@ -59,7 +66,10 @@ export async function openFiles(offered, dropped, signal) {
     dialog.update()
   }
 
-  /** @type {(id: string, options: string[], value: string, set: (value: string) => void, textOf?: (value: string) => string) => unknown} */
+  /**
+   * @type {(id: string, options: string[], value: string, set: (value: string) => void, textOf?: (value: string) =>
+   *   string) => unknown}
+   */
   const choice = (id, options, value, set, textOf) => {
     const choose = (/** @type {string} */ one) => {
       set(one)

@@ -6,7 +6,11 @@ import { t } from '../../i18n/index.js'
 export const ACCEPTED = '.avsc,.proto,.json'
 const [FILES_MAX, BYTES_MAX] = [50, 1 << 20]
 
-/** @param {File[]} files @param {SchemaText[]} [earlier] stay, unless a new file has their name @returns {Promise<SchemaText[]>} */
+/**
+ * @param {File[]} files
+ * @param {SchemaText[]} [earlier] stay, unless a new file has their name
+ * @returns {Promise<SchemaText[]>}
+ */
 export async function readFiles(files, earlier = []) {
   const kept = earlier.filter(({ name }) => !files.some((file) => file.name === name))
   if (kept.length + files.length > FILES_MAX || files.some(({ size }) => size > BYTES_MAX))
@@ -16,7 +20,8 @@ export async function readFiles(files, earlier = []) {
 
 /**
  * Each file's schema or error by its name. A file comes after those that it needs, and the invalid ones come last.
- * @param {import('../../../sdk/registry/types.js').Codec} codec @param {SchemaText[]} texts
+ * @param {import('../../../sdk/registry/types.js').Codec} codec
+ * @param {SchemaText[]} texts
  */
 export function parseAll(codec, texts) {
   const paths = texts.flatMap(({ text }) =>
@@ -25,8 +30,10 @@ export function parseAll(codec, texts) {
   const pathOf = (/** @type {string} */ name) =>
     paths.find((path) => !path.startsWith('google/protobuf/') && path.endsWith(`/${name}`)) ?? name
   const extension = (/** @type {SchemaText} */ { name }) => name.toLowerCase().split('.').at(-1)
-  /** @type {Map<string, { schema?: ReturnType<typeof codec.fromFiles>, error?: string }>} */ const results = new Map()
-  /** @type {SchemaText[]} */ const valid = []
+  /** @type {Map<string, { schema?: ReturnType<typeof codec.fromFiles>, error?: string }>} */
+  const results = new Map()
+  /** @type {SchemaText[]} */
+  const valid = []
   // The first round is without imports, because files that don't belong together may define the same names.
   for (let count = -1; count < valid.length;) {
     count = valid.length

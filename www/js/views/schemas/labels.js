@@ -3,11 +3,20 @@ import { app } from '../../app.js'
 import { labelOf } from '../../source/receipts.js'
 import { fileOf, hasRegistry, schemas } from '../../state/schemas.js'
 
-/** @typedef {{ topic: string, partition: number, offset: number | string }} Place */
+/**
+ * @typedef {object} Place
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number | string} offset
+ */
 
-/** @template Module @param {() => Promise<Module>} load */
+/**
+ * @template Module
+ * @param {() => Promise<Module>} load
+ */
 function onDemand(load) {
-  /** @type {{ module?: Module, loading?: Promise<void> }} */ const state = {}
+  /** @type {{ module?: Module, loading?: Promise<void> }} */
+  const state = {}
   const loaded = (/** @type {Module} */ module) => {
     state.module = module
     schemas.changed()
@@ -20,7 +29,10 @@ function onDemand(load) {
 const records = onDemand(() => import('./record-previews.js'))
 const queues = onDemand(() => import('./queue-previews.js'))
 
-/** @param {string} label a message's first bytes as text @param {import('../../state/schemas.js').Scope} scope */
+/**
+ * @param {string} label a message's first bytes as text
+ * @param {import('../../state/schemas.js').Scope} scope
+ */
 const needsSchema = (label, scope) =>
   !app.source.can('rewind') &&
   (fileOf([scope]) || label.startsWith('\0\0') || (hasRegistry() && /[\p{Cc}\uFFFD]/u.test(label)))
@@ -33,7 +45,12 @@ function labelOfPreview(preview) {
   return `#${String(preview.id).slice(0, 8)} ${label?.replace(/["[\]]/g, '') ?? ''}`
 }
 
-/** @template {string | null | undefined} Label @param {Place} place @param {Label} label @param {'key' | 'value'} [part] */
+/**
+ * @template {string | null | undefined} Label
+ * @param {Place} place
+ * @param {Label} label
+ * @param {'key' | 'value'} [part]
+ */
 export function recordLabel(place, label, part = 'value') {
   if (typeof label !== 'string' || !needsSchema(label, { part, name: place.topic })) return label
   return labelOfPreview(records().module?.recordPreview(place, label, part).preview) ?? label
@@ -41,7 +58,10 @@ export function recordLabel(place, label, part = 'value') {
 
 /**
  * Decodes a record that is at hand, so that `recordLabel` need not fetch it.
- * @param {Place} place @param {string} label @param {'key' | 'value'} part @param {import('./record-previews.js').Record} record
+ * @param {Place} place
+ * @param {string} label
+ * @param {'key' | 'value'} part
+ * @param {import('./record-previews.js').Record} record
  */
 export async function prepareLabel(place, label, part, record) {
   if (!needsSchema(label, { part, name: place.topic })) return
@@ -49,7 +69,11 @@ export async function prepareLabel(place, label, part, record) {
   await records().module?.recordPreview(place, label, part, record).done
 }
 
-/** @param {string} vhost @param {string} name of the queue @param {{ id: number, text: string | null }} message */
+/**
+ * @param {string} vhost
+ * @param {string} name of the queue
+ * @param {{ id: number, text: string | null }} message
+ */
 export function queuedLabel(vhost, name, { id, text }) {
   if (text === null || !needsSchema(text, { part: 'body', name, vhost })) return text
   return labelOfPreview(queues().module?.queuePreview({ vhost, id, queues: [name] }, text.slice(0, 12))) ?? text

@@ -6,7 +6,10 @@ import { subjects } from './registry.js'
 
 await addTexts('schemas')
 
-/** @param {string} topic @param {{ key?: unknown, value?: unknown }} plain truthy for the parts that are sent as text */
+/**
+ * @param {string} topic
+ * @param {{ key?: unknown, value?: unknown }} plain truthy for the parts that are sent as text
+ */
 export function plainWarning(topic, plain) {
   const warningOf = (/** @type {Set<string>} */ names) => {
     const found = Object.entries(plain).filter(([part, isPlain]) => isPlain && names.has(`${topic}-${part}`))

@@ -17,7 +17,10 @@ const [KEPT_MAX, READING_MAX, RETRY_MS] = [2000, 32, 5000]
 const kept = new Map()
 let reading = 0
 
-/** @param {Decoded} decoded @returns {Preview} */
+/**
+ * @param {Decoded} decoded
+ * @returns {Preview}
+ */
 export function previewOf(decoded) {
   const { state, id, schema, file, message, reason } = decoded
   const text = textOf(decoded)
@@ -26,7 +29,8 @@ export function previewOf(decoded) {
 
 /**
  * `preview` is missing at first. `schemas` tells when it is there.
- * @param {string} key of the message @param {() => Stored | undefined | Promise<Stored | undefined>} read
+ * @param {string} key of the message
+ * @param {() => Stored | undefined | Promise<Stored | undefined>} read
  */
 export function previewing(key, read) {
   const entry = kept.get(key) ?? { version: -1 }
@@ -47,7 +51,10 @@ export function previewing(key, read) {
   return entry
 }
 
-/** The sentence that says how a key or value was read. @param {Preview} decoded */
+/**
+ * The sentence that says how a key or value was read.
+ * @param {Preview} decoded
+ */
 export function sentenceOf({ state, id = '', schema, file, message, reason = '' }) {
   const name = file
     ? [file.name, !id && !message && file.message].filter(Boolean).join(' · ')
@@ -56,7 +63,10 @@ export function sentenceOf({ state, id = '', schema, file, message, reason = '' 
   return t(`schemas.state.${state}`, { name, type, id: `${id}`, reason })
 }
 
-/** A list's mark for what could not be decoded. @param {Preview | undefined} preview */
+/**
+ * A list's mark for what could not be decoded.
+ * @param {Preview | undefined} preview
+ */
 export function schemaTag(preview) {
   if (!preview || preview.state === 'decoded' || preview.state === 'plain') return ''
   const text = t(`schemas.tag.${preview.state}`, { id: String(preview.id).slice(0, 8) })

@@ -6,7 +6,10 @@ const SHOWN_MAX = 20
 const MESSAGE =
   /^(\w+)(?: at (.*?))?, when (?:the new schema reads data of version (\d+)|version (\d+) reads data of the new schema) \(\w+\): (.*)$/s
 
-/** The common causes, by Confluent's codes. @type {[RegExp, string][]} */
+/**
+ * The common causes, by Confluent's codes.
+ * @type {[RegExp, string][]}
+ */
 const CAUSES = [
   [/MISSING_DEFAULT|^REQUIRED_.*ADDED/, 'missing'],
   [/^TYPE_|^FIELD_.*(KIND|TYPE)_CHANGED|UNION_BRANCH|FIXED_SIZE/, 'type'],

@@ -6,17 +6,28 @@ import { previewing } from './previews.js'
 
 /**
  * @typedef {import('../messages/queues/exact.js').Content} Content
- * @typedef {{ vhost: string, id: number, queues: string[] }} Place
+ * @typedef {object} Place
+ * @property {string} vhost
+ * @property {number} id
+ * @property {string[]} queues
  */
 
 /** Only a search and the viewer decode larger bodies. */
 const BODY_BYTES_MAX = 1 << 20
 
-/** The queues whose schema files apply. @param {import('../messages/queues/history.js').Recorded | undefined} message @param {string} [shown] */
+/**
+ * The queues whose schema files apply.
+ * @param {import('../messages/queues/history.js').Recorded | undefined} message
+ * @param {string} [shown]
+ */
 export const queuesOf = (message, shown) =>
   shown ? [shown] : (message?.origin?.queues ?? [...new Set(message?.steps.flatMap(({ queue }) => queue ?? []))])
 
-/** @param {Pick<Place, 'vhost' | 'queues'>} place @param {Content} content @returns {import('./decode.js').Stored} */
+/**
+ * @param {Pick<Place, 'vhost' | 'queues'>} place
+ * @param {Content} content
+ * @returns {import('./decode.js').Stored}
+ */
 export const storedBody = ({ vhost, queues }, content) => ({
   ...shownBody(content),
   compression: compressionIn(content),
@@ -24,7 +35,11 @@ export const storedBody = ({ vhost, queues }, content) => ({
   scopes: queues.map((name) => ({ part: 'body', name, vhost })),
 })
 
-/** @param {Place} place @param {string} start of the body, since a new cluster uses ids again @param {Content} [known] */
+/**
+ * @param {Place} place
+ * @param {string} start of the body, since a new cluster uses ids again
+ * @param {Content} [known]
+ */
 export const queuePreview = (place, start, known) =>
   previewing(JSON.stringify([place, start]), async () => {
     const { vhost, id, queues } = place

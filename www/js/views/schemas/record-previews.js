@@ -11,7 +11,12 @@ const TIMEOUT_MS = 2000
 const fetchRecord = ({ topic, partition, offset }) =>
   new Reader(topic, AbortSignal.timeout(TIMEOUT_MS)).get({ partition, offset: Number(offset) })
 
-/** @param {import('./labels.js').Place} place @param {string} label @param {'key' | 'value'} part @param {Record} [known] */
+/**
+ * @param {import('./labels.js').Place} place
+ * @param {string} label
+ * @param {'key' | 'value'} part
+ * @param {Record} [known]
+ */
 export const recordPreview = (place, label, part, known) =>
   previewing([part, place.topic, place.partition, place.offset, label].join(' '), async () => {
     const record = known ?? (await fetchRecord(place))

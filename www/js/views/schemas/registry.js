@@ -27,7 +27,12 @@ const opened = () =>
 
 export const openCodec = async () => (await opened()).codec
 
-/** Resolves with the answer's JSON, or rejects with its `status`. @param {string} method @param {string} path @param {object} [body] */
+/**
+ * Resolves with the answer's JSON, or rejects with its `status`.
+ * @param {string} method
+ * @param {string} path
+ * @param {object} [body]
+ */
 export async function ask(method, path, body) {
   const answer = await (await opened()).registry.fetch(path, { method, body: body && JSON.stringify(body) })
   const json = await answer.json()

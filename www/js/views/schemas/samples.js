@@ -29,5 +29,8 @@ message Order {
 }`,
 }
 
-/** @param {string} type @param {string} text */
+/**
+ * @param {string} type
+ * @param {string} text
+ */
 export const isSample = (type, text) => SAMPLES[type]('').replace(/\s/g, '') === text.replace(/\s/g, '')

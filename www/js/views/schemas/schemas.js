@@ -22,7 +22,10 @@ useStyles('./schemas.css', import.meta.url)
 await addTexts('schemas')
 
 /**
- * @typedef {{ subject: string, version: number | string }} Place
+ * @typedef {object} Place
+ * @property {string} subject
+ * @property {number | string} version
+ *
  * @typedef {Place & { id: number, schemaType: string, schema: string, references?: (Place & { name: string })[],
  *   versions: number[], level: string }} Shown
  */
@@ -34,10 +37,16 @@ const queryOf = ({ subject, version }) => new URLSearchParams({ subject, version
 /** @param {string} subject */
 const configPath = (subject) => `/config/${encodeURIComponent(subject)}`
 
-/** A field without nested parts takes one line, as people write it. @param {string} json */
+/**
+ * A field without nested parts takes one line, as people write it.
+ * @param {string} json
+ */
 const compact = (json) => laidOut(json).replace(/[[{]\n[^[\]{}]{1,120}\n *[\]}]/g, (part) => part.replace(/\n */g, ' '))
 
-/** @param {Place} place @returns {Promise<Shown>} */
+/**
+ * @param {Place} place
+ * @returns {Promise<Shown>}
+ */
 async function read({ subject, version }) {
   const [versions, { schemaType = 'AVRO', schema, ...rest }, { compatibilityLevel: level }] = await Promise.all([
     ask('GET', versionsPath(subject)),
@@ -51,19 +60,25 @@ class Schemas extends View {
   static slices = ['topics', 'progress', 'page']
   static everyMs = 500
   static properties = { query: { attribute: false }, filter: { state: true }, editing: { state: true } }
-  /** @type {string[] | null} */ #subjects = null
-  /** @type {Shown | null} */ #shown = null
-  /** @type {unknown} */ #failure = null
-  /** The address and the registry's content of the last reading. */ #read = ''
+  /** @type {string[] | null} */
+  #subjects = null
+  /** @type {Shown | null} */
+  #shown = null
+  /** @type {unknown} */
+  #failure = null
+  /** The address and the registry's content of the last reading. */
+  #read = ''
   #isReading = false
   #wanted = new URLSearchParams()
-  /** Counts the refused changes of the level, after which its select is made again. */ #refusals = 0
+  /** Counts the refused changes of the level, after which its select is made again. */
+  #refusals = 0
 
   constructor() {
     super()
     this.query = new URLSearchParams()
     this.filter = ''
-    /** @type {'' | 'subject' | 'version'} */ this.editing = ''
+    /** @type {'' | 'subject' | 'version'} */
+    this.editing = ''
   }
 
   /** @param {Map<string, unknown>} changed */
@@ -117,7 +132,10 @@ class Schemas extends View {
     this.querySelector('h1')?.focus()
   }
 
-  /** @param {string} subject @param {string} compatibility */
+  /**
+   * @param {string} subject
+   * @param {string} compatibility
+   */
   async #setLevel(subject, compatibility) {
     let isSet = false
     await attempt(
@@ -188,7 +206,10 @@ class Schemas extends View {
     </section>`
   }
 
-  /** @param {Shown} shown @param {boolean} canWrite */
+  /**
+   * @param {Shown} shown
+   * @param {boolean} canWrite
+   */
   #version(shown, canWrite) {
     const { subject, version, versions, id, schemaType, schema, level, references = [] } = shown
     const [direction, isTransitive] = level.split('_')

@@ -7,13 +7,18 @@ import { defaultText } from '../../services/check.js'
 
 /**
  * @typedef {Record<string, string>} Values
- * @typedef {Partial<Parameters<typeof field>[2]> & { name: string, when: unknown, row?: string, part?: 'retry' | 'options',
- *   key?: string, shown?: unknown, read?: (text: string) => unknown }} Field `key`: its name in the service, if that is
- *   another; `shown`: its first value, if that is not the service's
- * @typedef {{ reads: boolean, writes: boolean }} Role
+ * @typedef {Partial<Parameters<typeof field>[2]> & { name: string, when: unknown, row?: string, part?: 'retry' |
+ *   'options', key?: string, shown?: unknown, read?: (text: string) => unknown }} Field `key`: its name in the service,
+ *   if that is another; `shown`: its first value, if that is not the service's
+ * @typedef {object} Role
+ * @property {boolean} reads
+ * @property {boolean} writes
  */
 
-/** A decimal comma counts as a point, and nothing as 0. @param {string} text */
+/**
+ * A decimal comma counts as a point, and nothing as 0.
+ * @param {string} text
+ */
 const decimal = (text) => Number(text.replace(/,(?!\d{3}$)/, '.'))
 
 /** @type {(name: string, when: unknown, more?: Partial<Field>) => Field} */
@@ -22,7 +27,10 @@ const number = (name, when, more) => ({ name, when, type: 'number', width: 8, re
 const check = (name, when, more) => ({ name, when, type: 'checkbox', read: Boolean, ...more })
 /** @type {(name: string, when: unknown, options: Field['options'], more?: Partial<Field>) => Field} */
 const select = (name, when, options, more) => ({ name, when, type: 'select', options, ...more })
-/** @param {string} name @param {string[]} values */
+/**
+ * @param {string} name
+ * @param {string[]} values
+ */
 const choices = (name, ...values) => values.map((value) => ({ value, label: t(`service.choice.${name}.${value}`) }))
 /** @type {(row: string, part: Field['part'], fields: Field[]) => Field[]} */
 const inRow = (row, part, fields) => fields.map((one) => ({ ...one, row, part }))
@@ -33,7 +41,12 @@ function ratioOf(text) {
   throw new Error(t('setup.between', { min: 0, max: 100 }))
 }
 
-/** @param {import('../../services/types.js').Broker} broker @param {import('../../services/types.js').Service} before @param {Values} values @param {Role} role */
+/**
+ * @param {import('../../services/types.js').Broker} broker
+ * @param {import('../../services/types.js').Service} before
+ * @param {Values} values
+ * @param {Role} role
+ */
 export function fieldsOf(broker, before, values, role) {
   const { reads, writes } = role
   const [isSource, works] = [writes && !reads, reads && values.ack !== 'manual']
@@ -77,7 +90,10 @@ export function fieldsOf(broker, before, values, role) {
   ]
 }
 
-/** @param {Values} values @param {Role} role */
+/**
+ * @param {Values} values
+ * @param {Role} role
+ */
 function kafkaFields({ name, kind, commit, acks, key, keys }, { reads, writes }) {
   const [commits, isSource] = [reads && kind !== 'share', writes && !reads]
   const assignors = ['range', kind === 'consumer' ? 'uniform' : 'roundrobin']
@@ -114,7 +130,12 @@ function kafkaFields({ name, kind, commit, acks, key, keys }, { reads, writes })
   ]
 }
 
-/** @param {string} broker @param {import('../../services/types.js').QueueOptions} before @param {Values} values @param {Role} role */
+/**
+ * @param {string} broker
+ * @param {import('../../services/types.js').QueueOptions} before
+ * @param {Values} values
+ * @param {Role} role
+ */
 function queueFields(broker, before, values, { reads, writes }) {
   const { ack = 'work', awaitsReply } = values
   const [isJms, name] = [broker === 'activemq', values.name?.trim()]
@@ -171,11 +192,18 @@ function queueFields(broker, before, values, { reads, writes }) {
   ]
 }
 
-/** @param {import('../../kit/field.js').Form} form @param {Field} one */
+/**
+ * @param {import('../../kit/field.js').Form} form
+ * @param {Field} one
+ */
 export const fieldView = (form, one) =>
   field(form, one.name, { ...one, label: one.label ?? t(`service.field.${one.name}`) })
 
-/** @param {Pick<Field, 'name' | 'read'>} one @param {Values} values @throws an error that names the field */
+/**
+ * @param {Pick<Field, 'name' | 'read'>} one
+ * @param {Values} values
+ * @throws an error that names the field
+ */
 export function readField({ name, read = String }, values) {
   try {
     return read(values[name])

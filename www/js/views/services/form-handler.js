@@ -6,10 +6,16 @@ import { field, openWhen } from '../../kit/field.js'
 
 /** @typedef {{ inputs: string[], outputs: string[] }} Names as a handler knows them */
 
-/** @param {Names} names @param {string} [rest] the other arguments */
+/**
+ * @param {Names} names
+ * @param {string} [rest] the other arguments
+ */
 const toAll = ({ outputs }, rest = 'message.text') => outputs.map((name) => `send(${js(name)}, ${rest})`)
 
-/** The lines of each starting point. @type {Record<string, (names: Names) => string[]>} */
+/**
+ * The lines of each starting point.
+ * @type {Record<string, (names: Names) => string[]>}
+ */
 const STARTS = {
   route: ({ outputs: [first = 'first-output', second = 'second-output'] }) => [
     `if (message.json?.kind === 'express') send(${js(first)}, message.text)`,
@@ -34,7 +40,12 @@ const STARTS = {
   once: () => ['const seen = `seen ${input} ${message.sendId}`', 'if (state[seen]) return'],
 }
 
-/** The text after a starting point is chosen. It keeps what the user has written. @param {string} id @param {string} written @param {Names} names */
+/**
+ * The text after a starting point is chosen. It keeps what the user has written.
+ * @param {string} id
+ * @param {string} written
+ * @param {Names} names
+ */
 function started(id, written, names) {
   if (id !== 'once') return [written, ...STARTS[id](names)].filter(Boolean).join('\n')
   // An attempt that throws must not count as seen.
@@ -49,11 +60,15 @@ function reveal({ target }) {
   if (target.open) target.querySelector('textarea')?.scrollIntoView({ block: 'nearest' })
 }
 
-/** The text that each form has from its last starting point, and what the user had written before. @type {WeakMap<object, { text: string, written: string }>} */
+/**
+ * The text that each form has from its last starting point, and what the user had written before.
+ * @type {WeakMap<object, { text: string, written: string }>}
+ */
 const chosen = new WeakMap()
 
 /**
- * @param {import('../../kit/field.js').Form} form @param {unknown} editor
+ * @param {import('../../kit/field.js').Form} form
+ * @param {unknown} editor
  * @param {Names & { isOpen: boolean, isForeign: boolean, status?: import('../../services/types.js').Status }} facts
  */
 export function handlerView(form, editor, { isOpen, isForeign, status, ...names }) {

@@ -1,5 +1,5 @@
-// The inputs or the outputs in the service form. The first row has the fields `input`, `inputKind` and `inputKey`, the second
-// `input2` and so on. A row without a name counts for nothing.
+// The inputs or the outputs in the service form. The first row has the fields `input`, `inputKind` and `inputKey`, the
+// second `input2` and so on. A row without a name counts for nothing.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { field } from '../../kit/field.js'
@@ -18,10 +18,21 @@ export class PlaceRows {
   #broker
   #side
   #known
-  /** @type {Row[]} */ #rows = []
-  /** The first values of the fields. @type {Values} */ values = {}
+  /** @type {Row[]} */
+  #rows = []
 
-  /** @param {import('../../services/types.js').Broker} broker @param {'input' | 'output'} side @param {Place[]} places @param {(Place & { type?: string })[]} known */
+  /**
+   * The first values of the fields.
+   * @type {Values}
+   */
+  values = {}
+
+  /**
+   * @param {import('../../services/types.js').Broker} broker
+   * @param {'input' | 'output'} side
+   * @param {Place[]} places
+   * @param {(Place & { type?: string })[]} known
+   */
   constructor(broker, side, places, known) {
     this.#broker = broker
     this.#side = side
@@ -48,14 +59,21 @@ export class PlaceRows {
     })
   }
 
-  /** The names by which a handler knows them. @param {Values} values */
+  /**
+   * The names by which a handler knows them.
+   * @param {Values} values
+   */
   aliases(values) {
     return this.#used(values).map(({ name, first }) =>
       first?.name === values[name] ? aliasOf(first) : values[name].trim(),
     )
   }
 
-  /** The field for the place of an error, such as `.inputs[1].name`. @param {string} place @param {Values} values */
+  /**
+   * The field for the place of an error, such as `.inputs[1].name`.
+   * @param {string} place
+   * @param {Values} values
+   */
   fieldAt(place, values) {
     const [, side, at] = /^\.(\w+)s(?:\[(\d+))?/.exec(place) ?? []
     return side === this.#side ? (this.#used(values)[Number(at)] ?? this.#rows[0]).name : undefined
@@ -102,7 +120,12 @@ export class PlaceRows {
     return html`${this.#rows.map(view)} ${hint ? html`<p class="hint">${hint}</p>` : ''}`
   }
 
-  /** A name gets the kind of the place that has it, unless the user has chosen one. @param {Row} row @param {string} field @param {import('../../kit/field.js').Form} form */
+  /**
+   * A name gets the kind of the place that has it, unless the user has chosen one.
+   * @param {Row} row
+   * @param {string} field
+   * @param {import('../../kit/field.js').Form} form
+   */
   #entered(row, field, form) {
     const { values } = form
     row.isKindChosen ||= field === row.kind
@@ -114,7 +137,10 @@ export class PlaceRows {
     form.set(row.kind, values[row.kind])
   }
 
-  /** @param {Values} values @param {Place} [first] */
+  /**
+   * @param {Values} values
+   * @param {Place} [first]
+   */
   #add(values, first) {
     const [name, kind, key] = ['', 'Kind', 'Key'].map(
       (part) => `${this.#side}${part}${this.#rows.length ? this.#rows.length + 1 : ''}`,
@@ -126,14 +152,21 @@ export class PlaceRows {
     return { name }
   }
 
-  /** The default exchange has no name. @param {Values} values */
+  /**
+   * The default exchange has no name.
+   * @param {Values} values
+   */
   #used(values) {
     return this.#rows.filter(
       ({ name, kind, first }) => values[name] || (values[kind] === 'exchange' && first?.name === ''),
     )
   }
 
-  /** The type of an input's exchange, which decides what its binding needs. @param {Row} row @param {Values} values */
+  /**
+   * The type of an input's exchange, which decides what its binding needs.
+   * @param {Row} row
+   * @param {Values} values
+   */
   #typeOf({ name, kind, first }, values) {
     if (this.#side === 'output' || values[kind] !== 'exchange') return undefined
     return (

@@ -1,4 +1,5 @@
-// The one form that adds and changes services. It shows the fields that matter for what is filled in, and check.js judges them.
+// The one form that adds and changes services. It shows the fields that matter for what is filled in, and check.js
+// judges them.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { app } from '../../app.js'
@@ -25,7 +26,11 @@ useStyles('./form.css', import.meta.url)
  * @typedef {Record<string, string>} Values
  */
 
-/** @param {import('../../services/types.js').EditOptions} options @param {System | null} system @returns {Promise<Service | undefined>} */
+/**
+ * @param {import('../../services/types.js').EditOptions} options
+ * @param {System | null} system
+ * @returns {Promise<Service | undefined>}
+ */
 export async function openServiceForm({ broker, service: draft = {}, submit, fields: only, ...given }, system) {
   const isNew = given.isNew ?? !system?.get(draft.name ?? '')
   const defaults = defaultsOf(broker)
@@ -53,7 +58,10 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
       ({ name, when }) => when && isOffered(name),
     )
 
-  /** @param {Values} values @throws an error that names its field */
+  /**
+   * @param {Values} values
+   * @throws an error that names its field
+   */
   function serviceOf(values) {
     const shown = shownOf(values)
     const service = {
@@ -169,7 +177,12 @@ export async function openServiceForm({ broker, service: draft = {}, submit, fie
 /** @param {object} values */
 const defined = (values) => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined))
 
-/** False if the user declines. @param {System} system @param {Service} service @param {string | null} oldName */
+/**
+ * False if the user declines.
+ * @param {System} system
+ * @param {Service} service
+ * @param {string | null} oldName
+ */
 async function store(system, service, oldName) {
   const { name } = service
   if (name !== oldName && system.names.includes(name))

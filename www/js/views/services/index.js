@@ -2,7 +2,8 @@
 import { kafkaServices } from '../../work/services.js'
 
 /**
- * @param {import('../../services/types.js').Broker} broker @param {string} [vhost] RabbitMQ's; by default the one that its Play shows
+ * @param {import('../../services/types.js').Broker} broker
+ * @param {string} [vhost] RabbitMQ's; by default the one that its Play shows
  * @returns {Promise<import('../../services/system.js').System<import('../../services/types.js').Instance>>}
  */
 export async function servicesOf(broker, vhost) {

@@ -14,7 +14,10 @@ import './storage.js'
 
 useStyles('./share.css', import.meta.url)
 
-/** @param {string} title @param {import('lit').TemplateResult} content */
+/**
+ * @param {string} title
+ * @param {import('lit').TemplateResult} content
+ */
 const section = (title, content) =>
   html`<section>
     <h3>${title}</h3>

@@ -32,12 +32,26 @@ const shownView = () =>
 
 class LinkPanel extends View {
   #job = new Job(this)
-  /** As of the last time that it was read. @type {Scenario | null} */ #scenario = null
-  /** What that scenario lacks or has changed. @type {string[]} */ #warnings = []
+
+  /**
+   * As of the last time that it was read.
+   * @type {Scenario | null}
+   */
+  #scenario = null
+
+  /**
+   * What that scenario lacks or has changed.
+   * @type {string[]}
+   */
+  #warnings = []
+
   #link = ''
-  /** @type {unknown} */ #code = ''
-  /** With the other brokers and virtual hosts. */ #isWhole = false
-  /** @type {string | undefined} */ #program
+  /** @type {unknown} */
+  #code = ''
+  /** With the other brokers and virtual hosts. */
+  #isWhole = false
+  /** @type {string | undefined} */
+  #program
   #preview = () => {}
 
   connectedCallback() {
@@ -59,7 +73,12 @@ class LinkPanel extends View {
 
   render() {
     const hasLinks = hasUrl && (app.source.can('runInBrowser') || app.source.can('rewind'))
-    /** @param {string} name @param {string} label @param {string} hint @param {() => unknown} save */
+    /**
+     * @param {string} name
+     * @param {string} label
+     * @param {string} hint
+     * @param {() => unknown} save
+     */
     const file = (name, label, hint, save) =>
       html`<button type="button" data-do=${name} aria-describedby="hint-${name}" @click=${save}>${label}</button>
         <p class="hint" id="hint-${name}">${hint}</p>`
@@ -131,7 +150,8 @@ class LinkPanel extends View {
   }
 
   async #openInLab() {
-    /** @type {(() => unknown) | undefined} */ let open
+    /** @type {(() => unknown) | undefined} */
+    let open
     await this.#withScenario(async (scenario) => {
       const { openInLab } = await import('../lab/open.js')
       open = () => openInLab(scenario)
@@ -194,7 +214,10 @@ class LinkPanel extends View {
     this.querySelector(/** @type {'input'} */ ('[name=link]'))?.select()
   }
 
-  /** @param {string} name @param {(scenario: Scenario) => string | Promise<string>} write */
+  /**
+   * @param {string} name
+   * @param {(scenario: Scenario) => string | Promise<string>} write
+   */
   #save(name, write) {
     return this.#withScenario(async (scenario) => {
       download(name, new Blob([await write(scenario)]), name.endsWith('.json') ? 'application/json' : 'text/javascript')

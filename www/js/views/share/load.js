@@ -9,10 +9,17 @@ const DEFINITIONS_MAX = 1000
 /** If each message went to every queue. */
 const COPIES_PER_SECOND_MAX = 2000
 
-/** @template Item @param {Item[]} items @param {(item: Item) => number} amountOf */
+/**
+ * @template Item
+ * @param {Item[]} items
+ * @param {(item: Item) => number} amountOf
+ */
 const sum = (items, amountOf) => items.reduce((total, item) => total + amountOf(item), 0)
 
-/** A reply or an output may repeat its input's body many times. @param {import('../../services/types.js').Service} service */
+/**
+ * A reply or an output may repeat its input's body many times.
+ * @param {import('../../services/types.js').Service} service
+ */
 const extraBodies = ({ text, options }) =>
   Math.max(0, `${text}${'reply' in options ? options.reply : ''}`.split('{body}').length - 2)
 
@@ -41,9 +48,16 @@ export function isHeavy({ topics, rabbitmq, activemq, services }) {
   )
 }
 
-/** @param {Scenario} scenario @returns {Scenario} */
+/**
+ * @param {Scenario} scenario
+ * @returns {Scenario}
+ */
 export function withClientsStopped(scenario) {
-  /** @template {{ services: object[] }} Setup @param {Setup} setup @returns {Setup} */
+  /**
+   * @template {{ services: object[] }} Setup
+   * @param {Setup} setup
+   * @returns {Setup}
+   */
   const quiet = (setup) => ({ ...setup, services: setup.services.map((service) => ({ ...service, running: false })) })
   return { ...quiet(scenario), rabbitmq: scenario.rabbitmq.map(quiet), activemq: scenario.activemq.map(quiet) }
 }

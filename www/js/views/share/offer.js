@@ -45,7 +45,11 @@ const opensOnMap = () => route().query.get('view') === 'map'
 
 const canOpenLinks = () => app.source.can('runInBrowser') && !host?.lease
 
-/** Registers a cluster for a scenario, and returns its address. @param {Scenario} scenario @param {string} text */
+/**
+ * Registers a cluster for a scenario, and returns its address.
+ * @param {Scenario} scenario
+ * @param {string} text
+ */
 function newVisit({ brokers }, text) {
   const name = `link-${crypto.getRandomValues(new Uint32Array(1))[0].toString(36)}`
   const open = option('name') || FIRST
@@ -72,7 +76,10 @@ export function chooseCluster() {
   }
 }
 
-/** Builds the scenario if the open cluster was made for it, or else goes to a new cluster. @param {string} text of the link */
+/**
+ * Builds the scenario if the open cluster was made for it, or else goes to a new cluster.
+ * @param {string} text of the link
+ */
 export function offer(text) {
   dialog?.close()
   let given
@@ -108,7 +115,11 @@ export function offer(text) {
   )
 }
 
-/** The dialog takes the link out of the address when it closes. @param {() => string} title @param {() => unknown} body */
+/**
+ * The dialog takes the link out of the address when it closes.
+ * @param {() => string} title
+ * @param {() => unknown} body
+ */
 function show(title, body) {
   const own = (dialog = openDialog({ title, body }))
   const opened = location.hash
@@ -122,7 +133,10 @@ function show(title, body) {
   return own
 }
 
-/** @param {Scenario} scenario @param {string[]} unknown the places of what this page does not know */
+/**
+ * @param {Scenario} scenario
+ * @param {string[]} unknown the places of what this page does not know
+ */
 function build(scenario, unknown) {
   const job = new Job({ requestUpdate: () => own.update() })
   const coded = withHandlers(scenario)
@@ -141,7 +155,11 @@ function build(scenario, unknown) {
     own.close(addressOfShown(scenario))
     if (unknown.length) toast(t('share.unknown', { places: clipped(unknown.join(', '), MESSAGE_CHARS) }), 'bad')
   }
-  /** @param {string} name @param {string} label @param {Scenario} chosen */
+  /**
+   * @param {string} name
+   * @param {string} label
+   * @param {Scenario} chosen
+   */
   const button = (name, label, chosen, look = '') =>
     html`<button type="button" class=${look} data-do=${name} @click=${() => start(chosen)}>${label}</button>`
   const choices = () =>
@@ -177,11 +195,18 @@ function build(scenario, unknown) {
   removeOldVisits()
 }
 
-/** True if a broker has refused the setup itself, so that another try would fail too. @param {Error & { status?: number, type?: string }} error */
+/**
+ * True if a broker has refused the setup itself, so that another try would fail too.
+ * @param {Error & { status?: number, type?: string }} error
+ */
 const isPermanent = ({ status, type = '' }) =>
   status === 400 || status === 406 || /^INVALID_(CONFIG|PARTITIONS|TOPIC)/.test(type)
 
-/** @param {Scenario} scenario @param {Job} job @param {(error: Error) => void} failed */
+/**
+ * @param {Scenario} scenario
+ * @param {Job} job
+ * @param {(error: Error) => void} failed
+ */
 function run(scenario, job, failed) {
   const of = steps(scenario)
   let done = 0

@@ -18,11 +18,18 @@ const fault = ({ from, to, cut, delayMs, lossRatio }) =>
     .filter(Boolean)
     .join(' ')
 
-/** `3 queues`, or nothing for an empty list. @param {Record<string, unknown[]>} lists */
+/**
+ * `3 queues`, or nothing for an empty list.
+ * @param {Record<string, unknown[]>} lists
+ */
 const counted = (lists) =>
   Object.entries(lists).flatMap(([name, { length }]) => (length ? t(`share.count.${name}`, { count: length }) : []))
 
-/** A name keeps its own direction between these two marks. @param {string} name @param {string[]} parts */
+/**
+ * A name keeps its own direction between these two marks.
+ * @param {string} name
+ * @param {string[]} parts
+ */
 const named = (name, parts) => `\u2068${name}\u2069${parts.length ? ` (${parts.join(', ')})` : ''}`
 
 /** @param {import('../../setups/scenario.js').Scenario} scenario */

@@ -4,7 +4,11 @@ import { rich, t } from '../../i18n/index.js'
 import { hiddenIn, openIn } from '../../state/transactions.js'
 import { lasting } from '../last-known.js'
 
-/** @param {string} topic @param {number} index @param {import('../../../sdk/model.js').Replica} replica of the leader */
+/**
+ * @param {string} topic
+ * @param {number} index
+ * @param {import('../../../sdk/model.js').Replica} replica of the leader
+ */
 export function hidden(topic, index, replica) {
   const offsets = hiddenIn(replica)
   if (!offsets) return ''
@@ -20,7 +24,11 @@ export function hidden(topic, index, replica) {
   </p>`
 }
 
-/** A transaction, and how long it has been open. @param {ReturnType<typeof openIn>[number]} transaction @param {number} place */
+/**
+ * A transaction, and how long it has been open.
+ * @param {ReturnType<typeof openIn>[number]} transaction
+ * @param {number} place
+ */
 const named = ({ id, startedAt }, place) =>
   html`${place ? ', ' : ''}<a href="#/transactions">${id}</a
     >${startedAt === null ? '' : html` (${lasting(startedAt)})`}`

@@ -11,10 +11,15 @@ import { strip } from './strip.js'
 import { lastKnown } from '../last-known.js'
 
 /** @typedef {import('../../state/sources.js').Known} Known */
-/** @typedef {{ index: number, partition: Known }} Numbered */
+/**
+ * @typedef {object} Numbered
+ * @property {number} index
+ * @property {Known} partition
+ */
 
 /**
- * @param {string} topic @param {Numbered} numbered
+ * @param {string} topic
+ * @param {Numbered} numbered
  * @param {{ colours: Map<string, string>, isPointed: boolean, open: boolean, toggle: (open: boolean) => void }} look
  *   open: its table of replicas is shown
  */
@@ -95,7 +100,8 @@ export function card(topic, { index, partition }, { colours, isPointed, open, to
 
 /**
  * The columns of a table of partitions.
- * @param {number} chosen @param {(index: number) => void} choose
+ * @param {number} chosen
+ * @param {(index: number) => void} choose
  * @returns {import('../../kit/table.js').Column<Numbered>[]}
  */
 export const columns = (chosen, choose) => [
@@ -128,7 +134,10 @@ export const columns = (chosen, choose) => [
   },
 ]
 
-/** For facts that a real Kafka does not tell its clients. @param {import('lit').TemplateResult} part */
+/**
+ * For facts that a real Kafka does not tell its clients.
+ * @param {import('lit').TemplateResult} part
+ */
 const ifWatched = (part) => (app.source.can('watchBrokers') ? part : '')
 
 const roleOf = (/** @type {number} */ id, /** @type {Known} */ { leader, isr }) =>
@@ -141,7 +150,10 @@ const chip = (/** @type {number} */ id, /** @type {Known} */ partition) =>
     >${id}<span class="hidden"> ${t(`replica.${roleOf(id, partition)}`, { id })}</span></span
   >`
 
-/** @param {ReturnType<typeof readersOf>[number]} reader @param {Map<string, string>} colours */
+/**
+ * @param {ReturnType<typeof readersOf>[number]} reader
+ * @param {Map<string, string>} colours
+ */
 function readerLine({ name, group, shares, committed, position, lag }, colours) {
   return html`<li class="inline" data-reader=${name}>
     <i class="dot" ${css({ '--reader': colours.get(name) ?? '' })} aria-hidden="true"></i>
@@ -155,7 +167,11 @@ function readerLine({ name, group, shares, committed, position, lag }, colours) 
   </li>`
 }
 
-/** @param {Known} partition @param {number} index @param {number} logEnd */
+/**
+ * @param {Known} partition
+ * @param {number} index
+ * @param {number} logEnd
+ */
 function replicasTable(partition, index, logEnd) {
   const { replicas, progress, leaderEpoch } = partition
   /** @typedef {[string, (replica: import('../../../sdk/model.js').Replica) => unknown]} Figure */

@@ -3,10 +3,17 @@ import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { LISTED_MAX } from './facts.js'
 
-/** @typedef {{ done: number, of: number, text: string }} Bar */
+/**
+ * @typedef {object} Bar
+ * @property {number} done
+ * @property {number} of
+ * @property {string} text
+ */
 
 /**
- * @param {'moving' | 'compacting'} kind @param {string} title @param {unknown} button
+ * @param {'moving' | 'compacting'} kind
+ * @param {string} title
+ * @param {unknown} button
  * @param {{ index: number, text?: string, bars: Bar[] }[]} partitions
  */
 export function progressPanel(kind, title, button, partitions) {

@@ -6,13 +6,18 @@ import { endOf } from '../../state/lag.js'
 
 /** @typedef {import('../../shell/broker.js').Broker} Broker */
 
-/** How sure it is that the app uses a broker: it has data, had traffic earlier, has a client now, or has traffic now. */
+/**
+ * How sure it is that the app uses a broker: it has data, had traffic earlier, has a client now, or has traffic now.
+ */
 const [NOTHING, STORED, EARLIER, CONNECTED, ACTIVE] = [0, 1, 2, 3, 4]
 /** The first view does not wait longer for the queue server, in ms. */
 const WAIT_MS = 2000
 const EVERY_MS = 700
 
-/** It starts no queue server in a cluster that has none. @returns {Promise<Broker>} */
+/**
+ * It starts no queue server in a cluster that has none.
+ * @returns {Promise<Broker>}
+ */
 export async function brokerInUse() {
   return bestOf(await signs())
 }
@@ -44,7 +49,11 @@ export function followApp() {
   setTimeout(look, EVERY_MS)
 }
 
-/** Of equals, the queues win, because a stream's messages are also Kafka's records. @param {Record<Broker, number>} found @returns {Broker} */
+/**
+ * Of equals, the queues win, because a stream's messages are also Kafka's records.
+ * @param {Record<Broker, number>} found
+ * @returns {Broker}
+ */
 function bestOf(found) {
   const best = Math.max(...Object.values(found))
   if (best === NOTHING) return 'kafka'
@@ -55,7 +64,8 @@ function bestOf(found) {
 async function signs() {
   const none = { rabbitmq: NOTHING, activemq: NOTHING }
   const hasQueues = app.source.can('queues') && app.store.model.topics.has('__queues')
-  /** @type {Promise<typeof none>} */ const late = new Promise((resolve) => setTimeout(resolve, WAIT_MS, none))
+  /** @type {Promise<typeof none>} */
+  const late = new Promise((resolve) => setTimeout(resolve, WAIT_MS, none))
   const queues = hasQueues ? await Promise.race([queueSigns().catch(() => none), late]) : none
   return { ...queues, kafka: kafkaSign() }
 }

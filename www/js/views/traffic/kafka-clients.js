@@ -1,4 +1,5 @@
-// Kafka's rows of Traffic, from what the brokers report: the records of each client id, commits, and the fetches of clients.
+// Kafka's rows of Traffic, from what the brokers report: the records of each client id, commits, and the fetches of
+// clients.
 import { html } from 'lit'
 import { app, clusterTime } from '../../app.js'
 import { rich, t } from '../../i18n/index.js'
@@ -11,7 +12,8 @@ import { producers } from './producers.js'
 /**
  * @typedef {import('./types.js').Row} Row
  * @typedef {import('../../../sdk/model.js').Group} Group
- * @typedef {Omit<Row, 'rate' | 'activity'> & { kind: 'writes' | 'reads' | 'waits', topic: string, counts: [string, number][] }} Found
+ * @typedef {Omit<Row, 'rate' | 'activity'> & { kind: 'writes' | 'reads' | 'waits', topic: string, counts: [string,
+ *   number][] }} Found
  */
 
 /** The most client ids that are named beside a group. */
@@ -25,7 +27,8 @@ const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
 export class KafkaClients {
   /** A first commit may be at any offset, and is no traffic. */
   #rates = new Rates({ startsAtZero: false })
-  /** @type {Found[]} */ #found = []
+  /** @type {Found[]} */
+  #found = []
 
   /** @param {() => void} changed */
   watch(changed) {
@@ -90,10 +93,17 @@ export class KafkaClients {
   }
 }
 
-/** @param {string} topic @returns {import('../../state/sources.js').Known[]} */
+/**
+ * @param {string} topic
+ * @returns {import('../../state/sources.js').Known[]}
+ */
 const partitionsOf = (topic) => app.store.sources.partitions(topic)
 
-/** All producers of a topic together. @param {string} topic @returns {Found} */
+/**
+ * All producers of a topic together.
+ * @param {string} topic
+ * @returns {Found}
+ */
 function growth(topic) {
   const [key, ends] = [`topic ${topic}`, partitionsOf(topic).map(endOf)]
   const counts = ends.map((end, index) => /** @type {[string, number]} */ ([`${key} ${index}`, end]))
@@ -110,7 +120,12 @@ function growth(topic) {
   }
 }
 
-/** A row for each client id. @param {string} topic @param {import('./producers.js').Producer[]} reported @returns {Found[]} */
+/**
+ * A row for each client id.
+ * @param {string} topic
+ * @param {import('./producers.js').Producer[]} reported
+ * @returns {Found[]}
+ */
 function writers(topic, reported) {
   return [...new Set(reported.map(({ clientId }) => clientId))].sort().map((name) => {
     const [key, own] = [`producer ${topic} ${name}`, reported.filter(({ clientId }) => clientId === name)]
@@ -128,7 +143,12 @@ function writers(topic, reported) {
   })
 }
 
-/** A row for each topic of a group. @param {[string, Group]} named @param {OutboxErrors} errors @returns {Found[]} */
+/**
+ * A row for each topic of a group.
+ * @param {[string, Group]} named
+ * @param {OutboxErrors} errors
+ * @returns {Found[]}
+ */
 function members([name, { members }], errors) {
   const ids = [...new Set(members.map(({ clientId }) => clientId))].sort()
   const more = ids.length > MEMBERS_MAX ? [t('traffic.more', { count: ids.length - MEMBERS_MAX })] : []
@@ -163,9 +183,14 @@ function members([name, { members }], errors) {
   })
 }
 
-/** The clients that fetch a topic without a group. @param {string} topic @returns {Found[]} */
+/**
+ * The clients that fetch a topic without a group.
+ * @param {string} topic
+ * @returns {Found[]}
+ */
 function soleReaders(topic) {
-  /** @type {Map<string, Found>} */ const found = new Map()
+  /** @type {Map<string, Found>} */
+  const found = new Map()
   partitionsOf(topic).forEach((partition, index) => {
     for (const { name, group, position } of readersOf(topic, index, partition)) {
       if (group || position === null || name === QUEUE_SERVER) continue

@@ -3,7 +3,12 @@
 export class OutboxErrors {
   /** The window's class, so that the channel closes with the devtools' frame. */
   #channel = new window.BroadcastChannel('tabmq outbox errors 1')
-  /** By the id of the outbox's group member. @type {Map<string, string | undefined>} */ #messages = new Map()
+
+  /**
+   * By the id of the outbox's group member.
+   * @type {Map<string, string | undefined>}
+   */
+  #messages = new Map()
 
   constructor() {
     this.#channel.onmessage = ({ data }) => data?.memberId && this.#messages.set(data.memberId, data.message)

@@ -1,4 +1,5 @@
-// RabbitMQ's and ActiveMQ's rows of Traffic, from the queue server's counts. Connections with the same name are one client.
+// RabbitMQ's and ActiveMQ's rows of Traffic, from the queue server's counts. Connections with the same name are one
+// client.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { rich, t, time } from '../../i18n/index.js'
@@ -23,16 +24,28 @@ const GENERATED = /^(amq\.gen-|temp-queue:\/\/)/
 const REPLY_TO = 'amq.rabbitmq.reply-to'
 const NO_COUNTS = { published: 0, unroutable: 0, delivered: 0, acked: 0, rejected: 0 }
 
-/** @template T @param {T[]} items @param {(item: T) => number} count */
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => number} count
+ */
 const sum = (items, count) => items.reduce((all, item) => all + count(item), 0)
 
-/** @param {string} name @param {string} [href] */
+/**
+ * @param {string} name
+ * @param {string} [href]
+ */
 const named = (name, href) => (href ? html`<a href=${href}><bdi>${name}</bdi></a>` : html`<bdi>${name}</bdi>`)
 
 export class QueueClients {
   #broker
   #isJms
-  /** By virtual host and name. @type {Map<string, Queue>} */ #queues = new Map()
+
+  /**
+   * By virtual host and name.
+   * @type {Map<string, Queue>}
+   */
+  #queues = new Map()
 
   /** @param {'rabbitmq' | 'activemq'} broker */
   constructor(broker) {
@@ -64,11 +77,15 @@ export class QueueClients {
     return `${t('traffic.note.queues', { time: time(began) })} ${hint}`
   }
 
-  /** Producers first, then consumers, the queues that wait for one, and idle clients. @returns {Row[]} */
+  /**
+   * Producers first, then consumers, the queues that wait for one, and idle clients.
+   * @returns {Row[]}
+   */
   rows() {
     const { clients = [], queues = [] } = counts.value ?? {}
     this.#queues = new Map(queues.map((queue) => [JSON.stringify([queue.vhost, queue.name]), queue]))
-    /** @type {Map<string, Group>} */ const groups = new Map()
+    /** @type {Map<string, Group>} */
+    const groups = new Map()
     for (const client of clients) {
       // A program that connects for each message would have a row for each.
       const who = client.named || !client.closed_at ? client.name : null
@@ -100,7 +117,11 @@ export class QueueClients {
     return isJms(client) === this.#isJms
   }
 
-  /** With the queues that it consumes and has no message from. `[null]` for an idle client. @param {Client} client @returns {(Flow | null)[]} */
+  /**
+   * With the queues that it consumes and has no message from. `[null]` for an idle client.
+   * @param {Client} client
+   * @returns {(Flow | null)[]}
+   */
   #flowsOf(client) {
     if (!client.protocol) {
       const isOfJms = (/** @type {Flow} */ { exchange, name }) => Boolean(exchange && name)
@@ -119,7 +140,11 @@ export class QueueClients {
     return flows.length ? flows : client.closed_at ? [] : [null]
   }
 
-  /** @param {string} key @param {Group} group @returns {Row} */
+  /**
+   * @param {string} key
+   * @param {Group} group
+   * @returns {Row}
+   */
   #row(key, { clients, flow, flows, keys }) {
     const [{ vhost, protocol, name, named: isNamed, closed_at: closedAt }] = clients
     const open = clients.filter((client) => !client.closed_at)
@@ -157,7 +182,10 @@ export class QueueClients {
     return vhost === (this.#isJms ? JMS_VHOST : '/') ? [] : [{ text: t('traffic.vhost', { name: vhost }) }]
   }
 
-  /** @param {Flow} flow @param {string | null} vhost null if it is not known */
+  /**
+   * @param {Flow} flow
+   * @param {string | null} vhost null if it is not known
+   */
   #activity({ exchange, name }, vhost) {
     if (name.startsWith(REPLY_TO)) return t(exchange === null ? 'traffic.getsReplies' : 'traffic.replies')
     if (exchange === null) return rich('traffic.consumes', { place: this.#place(vhost, name) })
@@ -170,7 +198,11 @@ export class QueueClients {
     return rich(this.#isJms ? 'traffic.sends' : 'traffic.publishes', { place })
   }
 
-  /** A queue or a subscription, with a link if it exists. @param {string | null} vhost @param {string} name */
+  /**
+   * A queue or a subscription, with a link if it exists.
+   * @param {string | null} vhost
+   * @param {string} name
+   */
   #place(vhost, name) {
     const queue = this.#queues.get(JSON.stringify([vhost, name]))
     const href = queue && (this.#isJms ? path`#/destinations/${name}` : hrefOf('queue', queue.vhost, name))
@@ -180,7 +212,11 @@ export class QueueClients {
     return rich('traffic.topic', { name: named(queue.topics.replaceAll('topic://', ''), href) })
   }
 
-  /** The queues in which messages wait, and which no row of a consumer shows. @param {Client[]} clients @returns {Row[]} */
+  /**
+   * The queues in which messages wait, and which no row of a consumer shows.
+   * @param {Client[]} clients
+   * @returns {Row[]}
+   */
   #unconsumed(clients) {
     /** @type {(queue: Queue, ofJms: boolean) => boolean} */
     const isUsedBy = ({ vhost, name }, ofJms) =>

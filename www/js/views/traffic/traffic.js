@@ -29,12 +29,15 @@ const perSecond = (value) => t('charts.aSecond', { value: number(value, value < 
 class Traffic extends View {
   static slices = ['page']
   static properties = { broker: {}, param: {}, query: { attribute: false } }
-  /** @type {import('./types.js').Clients | null} */ #clients = null
-  /** @type {(() => void) | null} */ #endWatch = null
+  /** @type {import('./types.js').Clients | null} */
+  #clients = null
+  /** @type {(() => void) | null} */
+  #endWatch = null
 
   constructor() {
     super()
-    /** @type {import('../../shell/broker.js').Broker} */ this.broker = 'kafka'
+    /** @type {import('../../shell/broker.js').Broker} */
+    this.broker = 'kafka'
   }
 
   connectedCallback() {
@@ -109,9 +112,15 @@ customElements.define('tabmq-traffic', Traffic)
 /** @param {Row} row */
 const keyOf = ({ key }) => key
 
-/** @param {boolean} isKafka @returns {import('../../kit/table.js').Column<Row>[]} */
+/**
+ * @param {boolean} isKafka
+ * @returns {import('../../kit/table.js').Column<Row>[]}
+ */
 function columns(isKafka) {
-  /** @type {(id: 'rate' | 'total' | 'backlog', label: string, title: string, show?: (value: number) => string) => import('../../kit/table.js').Column<Row>} */
+  /**
+   * @type {(id: 'rate' | 'total' | 'backlog', label: string, title: string, show?: (value: number) => string) =>
+   *   import('../../kit/table.js').Column<Row>}
+   */
   const figure = (id, label, title, show = number) => ({
     id,
     label,

@@ -1,5 +1,5 @@
-// Hanging transactions: a partition has records of an open transaction, and no coordinator has that transaction open. So
-// nobody will end it, and `read_committed` consumers wait until a person aborts it.
+// Hanging transactions: a partition has records of an open transaction, and no coordinator has that transaction open.
+// So nobody will end it, and `read_committed` consumers wait until a person aborts it.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { copyAs } from '../../kit/parts.js'
@@ -15,23 +15,33 @@ const SETTLED_MS = 3000
 const EVERY_MS = 1000
 
 /**
- * @typedef {{ topic: string, partition: number, startOffset: string, producerId: number, producerEpoch: number,
- *   lastTimestamp: number }} Hanging
+ * @typedef {object} Hanging
+ * @property {string} topic
+ * @property {number} partition
+ * @property {string} startOffset
+ * @property {number} producerId
+ * @property {number} producerEpoch
+ * @property {number} lastTimestamp
  */
 
 class HangingView extends View {
   static slices = ['transactions', 'page']
   static everyMs = 500
   static properties = { found: { state: true } }
+
   /**
-   * When each partition became suspect, by `topic-partition@last stable offset`, and whether its leader was asked since.
+   * When each partition became suspect, by `topic-partition@last stable offset`, and whether its leader was asked
+   * since.
    * @type {Map<string, { since: number, isAsked: boolean }>}
    */
   #suspects = new Map()
 
   constructor() {
     super()
-    /** The hanging transactions, by suspect. @type {Map<string, Hanging[]>} */
+    /**
+     * The hanging transactions, by suspect.
+     * @type {Map<string, Hanging[]>}
+     */
     this.found = new Map()
   }
 

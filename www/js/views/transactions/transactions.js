@@ -27,7 +27,8 @@ class Transactions extends View {
   static slices = ['transactions', 'topics', 'page']
   static everyMs = 200
   static properties = { param: {}, query: { attribute: false } }
-  /** The transaction that the form's note calls open. */ #begun = ''
+  /** The transaction that the form's note calls open. */
+  #begun = ''
 
   constructor() {
     super()
@@ -163,7 +164,10 @@ const columns = () => [
   { id: 'actions', label: '', cell: actions },
 ]
 
-/** Links to the partitions of a transaction. @param {Row['partitions']} partitions */
+/**
+ * Links to the partitions of a transaction.
+ * @param {Row['partitions']} partitions
+ */
 function places(partitions) {
   /** @type {Map<string, number[]>} */
   const topics = new Map()
@@ -204,13 +208,19 @@ function actions({ id, state }) {
   </div>`
 }
 
-/** @param {string} id @param {boolean} isCommit */
+/**
+ * @param {string} id
+ * @param {boolean} isCommit
+ */
 async function finish(id, isCommit) {
   if (await attempt(t('transactions.ending', { id }), () => end(id, isCommit)))
     toast(t(isCommit ? 'transactions.committed' : 'transactions.aborted', { id }), 'good')
 }
 
-/** Aborts the transaction of another client. @param {string} id */
+/**
+ * Aborts the transaction of another client.
+ * @param {string} id
+ */
 async function terminate(id) {
   const title = t('transactions.terminate', { id })
   const text = t('transactions.terminateText')

@@ -20,17 +20,24 @@ export function useQueues(queues) {
 }
 
 export const net = {
-  /** @param {{ queues?: Queues }} options amqplib's socket options @param {() => void} connected */
+  /**
+   * @param {{ queues?: Queues }} options amqplib's socket options
+   * @param {() => void} connected
+   */
   connect: (options, connected) => new Socket(options.queues).once('connect', connected),
   /** amqplib asks this only to choose a name for TLS. */
   isIP: () => 0,
 }
 
 class Socket extends Duplex {
-  /** @type {PortStream | undefined} */ #stream
-  /** Received while the reader had enough. The server is told when it reads again. */ #unreadBytes = 0
-  /** @type {Done | undefined} */ #written
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {PortStream | undefined} */
+  #stream
+  /** Received while the reader had enough. The server is told when it reads again. */
+  #unreadBytes = 0
+  /** @type {Done | undefined} */
+  #written
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
 
   /** @param {Queues | undefined} queues */
   constructor(queues) {
@@ -71,7 +78,11 @@ class Socket extends Duplex {
     this.#unreadBytes = 0
   }
 
-  /** @param {Uint8Array} bytes @param {string} _encoding @param {Done} done */
+  /**
+   * @param {Uint8Array} bytes
+   * @param {string} _encoding
+   * @param {Done} done
+   */
   _write(bytes, _encoding, done) {
     this.#stream?.write(bytes)
     if (this.#stream?.isFull) this.#written = done
@@ -84,14 +95,21 @@ class Socket extends Duplex {
     done()
   }
 
-  /** @param {Error | null} error @param {Done} done */
+  /**
+   * @param {Error | null} error
+   * @param {Done} done
+   */
   _destroy(error, done) {
     clearTimeout(this.#timer)
     this.#stream?.end()
     done(error)
   }
 
-  /** amqplib limits only its handshake with this. @param {number} ms 0: no limit @param {() => void} [timedOut] */
+  /**
+   * amqplib limits only its handshake with this.
+   * @param {number} ms 0: no limit
+   * @param {() => void} [timedOut]
+   */
   setTimeout(ms, timedOut) {
     clearTimeout(this.#timer)
     if (ms > 0 && timedOut) this.#timer = setTimeout(timedOut, ms)

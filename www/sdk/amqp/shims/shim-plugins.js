@@ -39,14 +39,21 @@ export function shimPlugins({ name, files, shimsUrl, modules, globals }) {
 
   /** @type {Api['amqplibForVite']} */
   function forVite(options) {
-    /** @param {string} source @param {string} id @param {{ ssr?: boolean }} [target] */
+    /**
+     * @param {string} source
+     * @param {string} id
+     * @param {{ ssr?: boolean }} [target]
+     */
     const transform = (source, id, target) =>
       files.test(id) && !target?.ssr ? { code: withShims(source, options), map: null } : null
     return {
       name,
       enforce: 'pre',
       transform,
-      /** The dev server bundles packages by itself: with Rolldown from Vite 8, else with esbuild. @this {{ meta?: object } | undefined} */
+      /**
+       * The dev server bundles packages by itself: with Rolldown from Vite 8, else with esbuild.
+       * @this {{ meta?: object } | undefined}
+       */
       config() {
         const optimizeDeps =
           this?.meta && 'rolldownVersion' in this.meta

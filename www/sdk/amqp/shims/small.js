@@ -1,18 +1,27 @@
 // The parts of Node's assert, querystring, url, util and timers that amqplib uses.
 import { inNextTask } from '../next-task.js'
 
-/** @param {unknown} condition @param {string} [message] */
+/**
+ * @param {unknown} condition
+ * @param {string} [message]
+ */
 export function assert(condition, message = 'Assertion failed') {
   if (!condition) throw Object.assign(new Error(message), { name: 'AssertionError', code: 'ERR_ASSERTION' })
 }
 assert.ok = assert
 assert.equal = (/** @type {unknown} */ one, /** @type {unknown} */ other) => assert(one === other, `${one} == ${other}`)
 
-/** @param {(...given: unknown[]) => void} run @param {unknown[]} given */
+/**
+ * @param {(...given: unknown[]) => void} run
+ * @param {unknown[]} given
+ */
 export const setImmediate = (run, ...given) => inNextTask(() => run(...given))
 
 export const querystring = {
-  /** Of a name that occurs twice, amqplib takes the first value. @param {string} query */
+  /**
+   * Of a name that occurs twice, amqplib takes the first value.
+   * @param {string} query
+   */
   parse: (query) => Object.fromEntries([...new URLSearchParams(query)].reverse()),
   /** @param {string} text */
   unescape: (text) => new URLSearchParams(`v=${text.replace(/[+&]/g, encodeURIComponent)}`).get('v'),
@@ -37,7 +46,10 @@ export const url = {
 }
 
 export const util = {
-  /** @param {string} pattern @param {unknown[]} values */
+  /**
+   * @param {string} pattern
+   * @param {unknown[]} values
+   */
   format(pattern, ...values) {
     const text = pattern.replace(/%[sdj%]/g, (mark) => {
       if (mark === '%%' || values.length === 0) return mark === '%%' ? '%' : mark
@@ -46,11 +58,17 @@ export const util = {
     })
     return [text, ...values].join(' ')
   },
-  /** @param {Function} child @param {Function} parent */
+  /**
+   * @param {Function} child
+   * @param {Function} parent
+   */
   inherits: (child, parent) => void Object.setPrototypeOf(child.prototype, parent.prototype),
   /** @param {Function} call takes a callback last */
   promisify: (call) =>
-    /** @this {unknown} @param {unknown[]} given */
+    /**
+     * @this {unknown}
+     * @param {unknown[]} given
+     */
     function (...given) {
       return new Promise((resolve, reject) =>
         call.call(this, ...given, (/** @type {unknown} */ error, /** @type {unknown} */ value) =>

@@ -9,7 +9,8 @@ const PAUSE_MS = 10
 
 /**
  * Repeats a request to brokers until it resolves with true, for at most `WAIT_MS`. Resolves with false at the deadline.
- * @param {(deadline: AbortSignal) => Promise<boolean>} ask @param {number} pauseMs
+ * @param {(deadline: AbortSignal) => Promise<boolean>} ask
+ * @param {number} pauseMs
  */
 export async function askUntil(ask, pauseMs) {
   const deadline = AbortSignal.timeout(WAIT_MS)
@@ -23,7 +24,9 @@ export async function askUntil(ask, pauseMs) {
 /**
  * As `askUntil`, for all brokers that the cluster lists. The answer of a failed call is null. If an ACL forbids
  * the question, waiting would not help, and this resolves with false at once.
- * @template T @param {Admin} admin @param {(broker: Admin) => Promise<T>} ask
+ * @template T
+ * @param {Admin} admin
+ * @param {(broker: Admin) => Promise<T>} ask
  * @param {(answers: (T | null)[]) => boolean} areWanted
  */
 export async function askAllUntil(admin, ask, areWanted) {

@@ -11,15 +11,15 @@ const PAUSE_MS = 10
 
 /**
  * @typedef {import('../../index.js').TopicSpec} TopicSpec
- * @typedef {Pick<import('../../index.js').Admin, 'createTopics' | 'listTopics' | 'fetchTopicMetadata' | 'createPartitions' | 'alterConfigs'>}
- *   Admin
+ * @typedef {Pick<import('../../index.js').Admin, 'createTopics' | 'listTopics' | 'fetchTopicMetadata' |
+ *   'createPartitions' | 'alterConfigs'>} Admin
  */
 
 /**
  * Checks all topics before it changes any.
  * @param {Admin} admin
- * @param {{ topics: TopicSpec[], timeout: number, signal: AbortSignal | undefined }} wanted timeout: for brokers that are
- *   behind the controller, in ms
+ * @param {{ topics: TopicSpec[], timeout: number, signal: AbortSignal | undefined }} wanted timeout: for brokers that
+ *   are behind the controller, in ms
  */
 export async function ensureTopics(admin, { topics, timeout, signal }) {
   // Other tabs may do the same at this moment, so it is not asked first which topics exist.
@@ -43,7 +43,9 @@ export async function ensureTopics(admin, { topics, timeout, signal }) {
 
 /**
  * As `createTopics`, but a topic that exists needs no permission to create it.
- * @param {Admin} admin @param {TopicSpec[]} topics @param {AbortSignal | undefined} signal
+ * @param {Admin} admin
+ * @param {TopicSpec[]} topics
+ * @param {AbortSignal | undefined} signal
  */
 async function create(admin, topics, signal) {
   try {
@@ -58,7 +60,8 @@ async function create(admin, topics, signal) {
 
 /**
  * The topics that need more partitions, according to one of the brokers.
- * @param {Admin} admin @param {TopicSpec[]} topics
+ * @param {Admin} admin
+ * @param {TopicSpec[]} topics
  */
 async function growing(admin, topics) {
   const known = (await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })).topics
@@ -70,7 +73,10 @@ async function growing(admin, topics) {
   return grown.map(({ topic, numPartitions = 0 }) => ({ topic, count: numPartitions }))
 }
 
-/** @param {Admin} admin @param {TopicSpec[]} topics */
+/**
+ * @param {Admin} admin
+ * @param {TopicSpec[]} topics
+ */
 async function configure(admin, topics) {
   const resources = topics.flatMap(({ topic, configEntries }) =>
     configEntries?.length ? [{ type: TOPIC, name: topic, configEntries }] : [],
@@ -78,7 +84,10 @@ async function configure(admin, topics) {
   if (resources.length > 0) await admin.alterConfigs({ resources })
 }
 
-/** @param {TopicSpec} spec @param {number} partitions those that the topic has */
+/**
+ * @param {TopicSpec} spec
+ * @param {number} partitions those that the topic has
+ */
 function mustGrow({ topic, numPartitions = -1 }, partitions) {
   if (numPartitions !== -1 && numPartitions < partitions) {
     throw new TabmqOptionError(
@@ -89,7 +98,10 @@ function mustGrow({ topic, numPartitions = -1 }, partitions) {
   return numPartitions > partitions
 }
 
-/** @param {TopicSpec} spec @param {import('../../index.js').PartitionMetadata[]} partitions */
+/**
+ * @param {TopicSpec} spec
+ * @param {import('../../index.js').PartitionMetadata[]} partitions
+ */
 function checkReplicas({ topic, replicationFactor = -1, replicaAssignment }, partitions) {
   const different = partitions.find(({ partitionId, replicas }) => {
     const wanted = replicaAssignment?.find(({ partition }) => partition === partitionId)?.replicas

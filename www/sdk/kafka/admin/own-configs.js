@@ -2,7 +2,9 @@ import { ConfigSource } from '../../base/index.js'
 
 /**
  * The configs that are set on a topic or group itself.
- * @param {import('./admin.js').Admin} admin @param {number} type @param {string} name
+ * @param {import('./admin.js').Admin} admin
+ * @param {number} type
+ * @param {string} name
  */
 export async function ownConfigs(admin, type, name) {
   const {

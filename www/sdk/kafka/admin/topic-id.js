@@ -4,7 +4,11 @@ const NO_ID = '00000000-0000-0000-0000-000000000000'
 /** The admins that have said that their cluster has no topic ids. */
 const warned = new WeakSet()
 
-/** Rejects with UNKNOWN_TOPIC_OR_PARTITION. @param {import('./admin.js').Admin} admin @param {string} topic */
+/**
+ * Rejects with UNKNOWN_TOPIC_OR_PARTITION.
+ * @param {import('./admin.js').Admin} admin
+ * @param {string} topic
+ */
 export async function topicIdOf(admin, topic) {
   const { topics } = await admin.describeTopics({ topics: [topic] })
   if (topics[0].topicId === NO_ID && !warned.has(admin)) {

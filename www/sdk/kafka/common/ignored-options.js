@@ -6,7 +6,10 @@
  * @typedef {(where: string, given: object, reasons: Record<string, string | false>) => void} WarnOfIgnored
  */
 
-/** The warnings that each log has had. @type {WeakMap<object, Set<string>>} */
+/**
+ * The warnings that each log has had.
+ * @type {WeakMap<object, Set<string>>}
+ */
 const logged = new WeakMap()
 
 /** Of producers and consumers alike. */
@@ -15,12 +18,17 @@ export const NETWORK_OPTIONS = {
   metadataMaxAge: 'metadata is refreshed when a leader changes, and every ten seconds',
 }
 
-/** The same reason for several options. @param {string[]} names @param {string | false} reason */
+/**
+ * The same reason for several options.
+ * @param {string[]} names
+ * @param {string | false} reason
+ */
 export const allBecause = (names, reason) => (reason ? Object.fromEntries(names.map((name) => [name, reason])) : {})
 
 /**
  * Each warning comes once, because a program may create a client for each call.
- * @param {import('./logger.js').Logger} log @param {object} destination identifies the log among all Kafka objects
+ * @param {import('./logger.js').Logger} log
+ * @param {object} destination identifies the log among all Kafka objects
  * @returns {WarnOfIgnored}
  */
 export const warningsFor = (log, destination) => (where, given, reasons) => {

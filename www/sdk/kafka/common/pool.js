@@ -1,5 +1,5 @@
-// The Rust clients behind the producers and admins of one cluster. A program may create a producer for each record and never
-// disconnect it, so the pool owns the connections and producer ids, and limits their number.
+// The Rust clients behind the producers and admins of one cluster. A program may create a producer for each record and
+// never disconnect it, so the pool owns the connections and producer ids, and limits their number.
 //
 // The first clients with the same options get an engine each. Later ones reuse an idle engine, or share a busy one.
 import { coded, typed } from '../../base/index.js'
@@ -25,12 +25,22 @@ const [IDLE_MAX, IDLE_CEILING] = [64, 1024]
  * @property {'open' | 'closed' | 'evicted'} state
  */
 
-/** By the signal of a cluster. @type {WeakMap<AbortSignal, Pool>} */
+/**
+ * By the signal of a cluster.
+ * @type {WeakMap<AbortSignal, Pool>}
+ */
 const pools = new WeakMap()
 
 class Pool {
-  /** @type {Map<string, Slot[]>} */ #slots = new Map()
-  /** The one that has been idle longest comes first. @type {Set<Slot>} */ #idle = new Set()
+  /** @type {Map<string, Slot[]>} */
+  #slots = new Map()
+
+  /**
+   * The one that has been idle longest comes first.
+   * @type {Set<Slot>}
+   */
+  #idle = new Set()
+
   #idleMax = IDLE_MAX
 
   /** @param {AbortSignal} closed */
@@ -39,12 +49,18 @@ class Pool {
     endWith(closed, { end: (reason) => [...this.#slots.values()].flat().forEach((slot) => this.close(slot, reason)) })
   }
 
-  /** @param {string} key @param {unknown} route @param {() => Engine} open @returns {Slot} */
+  /**
+   * @param {string} key
+   * @param {unknown} route
+   * @param {() => Engine} open
+   * @returns {Slot}
+   */
   choose(key, route, open) {
     const all = this.#slots.get(key) ?? []
     const alike = all.filter((slot) => slot.route === route)
     if (alike.length < ALIKE_MAX) {
-      /** @type {Slot} */ const slot = { engine: open(), key, route, calls: 0, state: 'open' }
+      /** @type {Slot} */
+      const slot = { engine: open(), key, route, calls: 0, state: 'open' }
       this.#slots.set(key, [...all, slot])
       return slot
     }
@@ -74,7 +90,10 @@ class Pool {
     oldest.state = 'evicted'
   }
 
-  /** @param {Slot} slot @param {string} reason */
+  /**
+   * @param {Slot} slot
+   * @param {string} reason
+   */
   close(slot, reason) {
     if (slot.state !== 'open') return
     slot.state = 'closed'
@@ -86,7 +105,10 @@ class Pool {
     if (slot.calls === 0) slot.engine.free()
   }
 
-  /** Keeps new users away from an engine that is about to close. @param {Slot} slot */
+  /**
+   * Keeps new users away from an engine that is about to close.
+   * @param {Slot} slot
+   */
   retire(slot) {
     slot.route = slot
   }
@@ -101,14 +123,22 @@ export class Lease {
   #options
   #open
   #pool
-  /** @type {Slot | null} */ #slot = null
-  /** Rejects each pending call. @type {Set<(error: Error) => void>} */ #pending = new Set()
+  /** @type {Slot | null} */
+  #slot = null
+
+  /**
+   * Rejects each pending call.
+   * @type {Set<(error: Error) => void>}
+   */
+  #pending = new Set()
+
   #drained = () => {}
   /** While true, the next call uses the engine of the last one even if that is busy. */
   isPinned = false
 
   /**
-   * @param {import('../kafka.js').Shared} shared @param {object} options clients share engines only if these are equal
+   * @param {import('../kafka.js').Shared} shared
+   * @param {object} options clients share engines only if these are equal
    * @param {() => E} open
    */
   constructor(shared, options, open) {
@@ -134,7 +164,11 @@ export class Lease {
     return (this.#slot = this.#pool.choose(JSON.stringify([client, this.#options]), route, this.#open))
   }
 
-  /** @template T @param {(engine: E) => Promise<T>} call must reject instead of throwing @returns {Promise<T>} */
+  /**
+   * @template T
+   * @param {(engine: E) => Promise<T>} call must reject instead of throwing
+   * @returns {Promise<T>}
+   */
   use(call) {
     return new Promise((resolve, reject) => {
       const slot = this.#choose()
@@ -178,7 +212,10 @@ export class Lease {
     await drained
   }
 
-  /** Rejects the pending calls, and closes the engine unless another client is using it. @param {string} reason */
+  /**
+   * Rejects the pending calls, and closes the engine unless another client is using it.
+   * @param {string} reason
+   */
   end(reason) {
     for (const reject of this.#pending)
       reject(typed({ kind: 'closed', message: reason, coded: coded('closedFirst', reason) }))

@@ -2,7 +2,8 @@
 
 /**
  * Adds the problem to the error of a call that has run out of time.
- * @param {Pick<import('../kafka.js').Shared, 'storageProblem'>} shared @param {Error & { type?: string }} error
+ * @param {Pick<import('../kafka.js').Shared, 'storageProblem'>} shared
+ * @param {Error & { type?: string }} error
  * @param {string} outcome what may still happen
  */
 export function blameStorage(shared, error, outcome) {

@@ -1,8 +1,8 @@
 // Lets the thread draw, run timers and receive messages between handlers. A handler that awaits nothing continues in a
 // microtask, so a backlog would otherwise be one long task, and even the consumer's heartbeats would stop.
 //
-// All consumers of a thread share the slice. It ends with a message instead of a timer, because browsers slow down the timers
-// of a hidden tab, and tests replace them.
+// All consumers of a thread share the slice. It ends with a message instead of a timer, because browsers slow down the
+// timers of a hidden tab, and tests replace them.
 import { nextTask } from '../../platform/index.js'
 
 /** How long handlers may be started without a break, in ms. */

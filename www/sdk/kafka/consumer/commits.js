@@ -95,7 +95,8 @@ export class Commits {
     const offsets = this.uncommitted()
     if (offsets.length === 0) return
 
-    // A commit that fails because of a rebalance or a missing coordinator is repeated, or its records are delivered again.
+    // A commit that fails because of a rebalance or a missing coordinator is repeated, or its records are delivered
+    // again.
     await this.commit(offsets).catch((error) => {
       this.#parts.log[error.retriable ? 'debug' : 'error'](`A commit failed: ${error.message}`, { error })
     })

@@ -13,22 +13,31 @@ export const KEEP = [
 const HEADERS_BYTES = 64 * 1024
 const BATCH_BYTES = 'max.message.bytes'
 
-/** The topic for the dead letters of a topic, unless the program names one. @param {string} topic */
+/**
+ * The topic for the dead letters of a topic, unless the program names one.
+ * @param {string} topic
+ */
 export const letterTopicOf = (topic) => `dlq.${topic}`
 
 /**
  * Which record it was, and why it is a dead letter.
- * @typedef {{ topic: string, partition: number, group: string | undefined, tries: number, error: Error }} Facts tries: how
- *   often it was processed without success
+ * @typedef {{ topic: string, partition: number, group: string | undefined, tries: number, error: Error }} Facts tries:
+ *   how often it was processed without success
  */
 
 export class DeadLetters {
   #admin
   #producer
-  /** The topics that exist. @type {Set<string>} */ #topics = new Set()
 
   /**
-   * @param {Pick<import('../../index.js').Admin, 'createTopics' | 'describeConfigs' | 'listTopics' | 'disconnect'>} admin
+   * The topics that exist.
+   * @type {Set<string>}
+   */
+  #topics = new Set()
+
+  /**
+   * @param {Pick<import('../../index.js').Admin, 'createTopics' | 'describeConfigs' | 'listTopics' | 'disconnect'>}
+   *   admin
    * @param {Pick<import('../../index.js').Producer, 'send' | 'disconnect'>} producer
    */
   constructor(admin, producer) {
@@ -37,8 +46,10 @@ export class DeadLetters {
   }
 
   /**
-   * Creates a topic that takes the dead letters of a source. The configs of one that exists are the program's own decision.
-   * @param {string} topic @param {string} source
+   * Creates a topic that takes the dead letters of a source. The configs of one that exists are the program's own
+   * decision.
+   * @param {string} topic
+   * @param {string} source
    */
   async #prepare(topic, source) {
     if (this.#topics.has(topic)) return
@@ -58,7 +69,9 @@ export class DeadLetters {
 
   /**
    * Resolves when the letter is stored.
-   * @param {string} letterTopic @param {import('../../index.js').KafkaMessage} record @param {Facts} facts
+   * @param {string} letterTopic
+   * @param {import('../../index.js').KafkaMessage} record
+   * @param {Facts} facts
    */
   async write(letterTopic, { key, value, headers, offset, timestamp }, { topic, partition, group, tries, error }) {
     await this.#prepare(letterTopic, topic)

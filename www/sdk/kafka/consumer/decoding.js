@@ -12,7 +12,9 @@ export const decoder = {
 /**
  * The message as the program gets it. A value of null has nothing to decode. Throws a RejectError if the value can't be
  * decoded: that would not change with a retry.
- * @param {Decode} decode @param {{ topic: string, partition: number }} place @param {any} message
+ * @param {Decode} decode
+ * @param {{ topic: string, partition: number }} place
+ * @param {any} message
  */
 export function decoded(decode, { topic, partition }, message) {
   if (!decode || message.value === null) return message

@@ -1,8 +1,8 @@
 // The delivery loop of one run. It polls the Rust consumer, and passes the records to eachMessage, eachBatch or a
 // `for await` loop.
 //
-// - A commit never passes a record that the program has not finished. Such records are delivered again, to this member or
-//   another.
+// - A commit never passes a record that the program has not finished. Such records are delivered again, to this member
+//   or another.
 // - Partitions take turns (turn.js). The Rust consumer chooses the next one, and keeps the records that are given back.
 // - The thread gets a break between handlers (common/time-slice.js).
 import { KafkaJSProtocolError } from '../../base/index.js'
@@ -42,7 +42,10 @@ export class Delivery {
     return this.#retries.owedPause
   }
 
-  /** Calls eachMessage or eachBatch until the run stops, for up to `partitionsConsumedConcurrently` partitions at a time. */
+  /**
+   * Calls eachMessage or eachBatch until the run stops, for up to `partitionsConsumedConcurrently` partitions at a
+   * time.
+   */
   async consume() {
     const { parts, stopping } = this.#run
     let free = parts.options.partitionsConsumedConcurrently

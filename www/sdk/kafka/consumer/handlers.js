@@ -1,5 +1,5 @@
-// Tells whether a call comes from a consumer's handler. `stop` waits for the handlers, so a handler that awaits it would
-// wait for itself.
+// Tells whether a call comes from a consumer's handler. `stop` waits for the handlers, so a handler that awaits it
+// would wait for itself.
 //
 // Browsers have no AsyncLocalStorage. But V8's stack of an async function goes on with the functions that await it, so
 // each handler runs below a function whose name is its own. Other engines show only the calls since the last `await`.
@@ -17,9 +17,15 @@ const DOUBT_MS = 500
  * @property {number} waits the number of stops that it waits for
  */
 
-/** The handlers that work on a record, of all consumers. @type {Set<Handler>} */
+/**
+ * The handlers that work on a record, of all consumers.
+ * @type {Set<Handler>}
+ */
 const working = new Set()
-/** Stops whose callers have not waited for them, with their clusters' signals. @type {Map<Promise<unknown>, AbortSignal>} */
+/**
+ * Stops whose callers have not waited for them, with their clusters' signals.
+ * @type {Map<Promise<unknown>, AbortSignal>}
+ */
 const unfinished = new Map()
 let count = 0
 
@@ -28,15 +34,20 @@ export class Handlers {
   #parts
   /** True while the body of a loop begins a stop, and may go on to finish its record. */
   isLoopStopping = false
-  /** Resolves with false if the current stop takes all of `patienceMs`. @type {Promise<boolean> | null} */
+
+  /**
+   * Resolves with false if the current stop takes all of `patienceMs`.
+   * @type {Promise<boolean> | null}
+   */
   #isInTime = null
+
   /** True while a handler runs that has not reached its first `await`. */
   #isCalling = false
 
   /**
-   * @param {{ closed: AbortSignal, stop: () => Promise<void>, abandonLoop: () => void, patienceMs: number }} parts closed: the
-   *   cluster's; abandonLoop: gives back the record that the body of a loop has; patienceMs: how long a stop waits for a
-   *   handler if the engine does not show who has called it
+   * @param {{ closed: AbortSignal, stop: () => Promise<void>, abandonLoop: () => void, patienceMs: number }} parts
+   *   closed: the cluster's; abandonLoop: gives back the record that the body of a loop has; patienceMs: how long a
+   *   stop waits for a handler if the engine does not show who has called it
    */
   constructor(parts) {
     this.#parts = parts
@@ -44,7 +55,8 @@ export class Handlers {
 
   /**
    * The program's handler for the records of one partition, which it gets one at a time.
-   * @template Payload @param {(payload: Payload) => unknown} handle
+   * @template Payload
+   * @param {(payload: Payload) => unknown} handle
    */
   marked(handle) {
     const frame = `tabmqHandler${++count}_`
@@ -64,7 +76,9 @@ export class Handlers {
 
   /**
    * Calls a handler. A stop that it begins before its first `await` is recognized in every engine.
-   * @template Payload, Result @param {(payload: Payload) => Result} handle @param {Payload} payload
+   * @template Payload, Result
+   * @param {(payload: Payload) => Result} handle
+   * @param {Payload} payload
    */
   call(handle, payload) {
     this.#isCalling = true
@@ -76,8 +90,8 @@ export class Handlers {
   }
 
   /**
-   * For `[Symbol.asyncIterator]`. The body of a `for await` counts as a handler. A program that calls `next` itself does not,
-   * because it may never call it again.
+   * For `[Symbol.asyncIterator]`. The body of a `for await` counts as a handler. A program that calls `next` itself
+   * does not, because it may never call it again.
    * @template {AsyncGenerator} Records
    * @param {(inBody: (hasRecord: boolean) => void) => Records} iterate its records say when the program has one
    * @param {{ isAwaited?: boolean }} [stops] isAwaited: a stop waits for the program's record, so every caller counts
@@ -130,7 +144,10 @@ export class Handlers {
     }
   }
 
-  /** All calls during one stop share a deadline, so a handler can await several. @param {Promise<void>} done */
+  /**
+   * All calls during one stop share a deadline, so a handler can await several.
+   * @param {Promise<void>} done
+   */
   #endsInTime(done) {
     if (!this.#isInTime) {
       const forget = () => (this.#isInTime = null)
@@ -155,8 +172,10 @@ export class Handlers {
   }
 
   /**
-   * Closes a cluster. A handler that awaits this finishes its record first, and so does one that has stopped its consumer.
-   * @param {AbortSignal} closed the cluster's @param {() => void | Promise<void>} close
+   * Closes a cluster. A handler that awaits this finishes its record first, and so does one that has stopped its
+   * consumer.
+   * @param {AbortSignal} closed the cluster's
+   * @param {() => void | Promise<void>} close
    */
   static async close(closed, close) {
     const stops = () => [...unfinished].flatMap(([done, signal]) => (signal === closed ? [done] : []))
@@ -190,7 +209,10 @@ function frames() {
   }
 }
 
-/** The function, and after a space the place in it. @param {NodeJS.CallSite} site */
+/**
+ * The function, and after a space the place in it.
+ * @param {NodeJS.CallSite} site
+ */
 function frameOf(site) {
   const start = [site.getFileName(), site.getEnclosingLineNumber?.(), site.getEnclosingColumnNumber?.()].join(':')
   return `${site.getFunctionName()}@${start} ${site.getLineNumber()}:${site.getColumnNumber()}`
@@ -214,7 +236,10 @@ async function hasAsyncStacks() {
   return probe[name]()
 }
 
-/** True if the work ends within `ms`. @param {Promise<unknown>} work */
+/**
+ * True if the work ends within `ms`.
+ * @param {Promise<unknown>} work
+ */
 async function isSoon(work, ms = DOUBT_MS) {
   const ended = new AbortController()
   const end = () => ended.abort()

@@ -1,5 +1,5 @@
-// In a group of the new protocol (KIP-848), a member gets a partition with its first heartbeat after another member has given
-// the partition up. No event of the brokers reports that, so the members in one tab or process tell each other.
+// In a group of the new protocol (KIP-848), a member gets a partition with its first heartbeat after another member has
+// given the partition up. No event of the brokers reports that, so the members in one tab or process tell each other.
 
 /**
  * The members of each cluster, by the signal of its end.

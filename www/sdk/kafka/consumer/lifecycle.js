@@ -18,16 +18,18 @@ export const stoppedEarly = () =>
 
 /**
  * The error of a run that has not begun in time.
- * @param {import('../../base/coded.js').Coded} said @param {string | undefined} lastError that the consumer has retried
+ * @param {import('../../base/coded.js').Coded} said
+ * @param {string | undefined} lastError that the consumer has retried
  */
 export const startedLate = (said, lastError) =>
   new KafkaJSTimeout(lastError ? { ...said, text: `${said.text}. The last error was ${lastError}` } : said)
 
 /**
- * @template Run @template Options
+ * @template Run
+ * @template Options
  * @typedef {Object} Parts
- * @property {(options: Options, crashed: (error: any) => void, isRestart: boolean) => Run} make makes a run; it calls `crashed` when it
- *   can't continue
+ * @property {(options: Options, crashed: (error: any) => void, isRestart: boolean) => Run} make makes a run; it calls
+ *   `crashed` when it can't continue
  * @property {string | undefined} groupId
  * @property {ReturnType<typeof import('../common/retry.js').retryOptions>} retry
  * @property {number} patience the time until a run has its first assignment, in ms
@@ -44,9 +46,12 @@ export const startedLate = (said, lastError) =>
  */
 export class Runs {
   #parts
-  /** @type {Run | null} */ current = null
-  /** @type {Promise<void> | null} */ #stopping = null
-  /** @type {ReturnType<typeof setTimeout> | undefined} The next start after a crash. */ #restart
+  /** @type {Run | null} */
+  current = null
+  /** @type {Promise<void> | null} */
+  #stopping = null
+  /** @type {ReturnType<typeof setTimeout> | undefined} The next start after a crash. */
+  #restart
   /** The number of calls of `stop`. Each cancels the starts that wait. */
   #stops = 0
   /** True while listeners hear of a disconnect. */
@@ -66,7 +71,8 @@ export class Runs {
   }
 
   /**
-   * For `connect` and `subscribe`. Rejects if the consumer is stopped meanwhile, so that the caller does not go on to run it.
+   * For `connect` and `subscribe`. Rejects if the consumer is stopped meanwhile, so that the caller does not go on to
+   * run it.
    * @param {Promise<void> | void} step
    */
   unlessStopped(step) {
@@ -82,14 +88,21 @@ export class Runs {
     return finished
   }
 
-  /** Begins something when the current stop has ended, unless `stop` is called again. @param {() => Promise<void>} begin */
+  /**
+   * Begins something when the current stop has ended, unless `stop` is called again.
+   * @param {() => Promise<void>} begin
+   */
   async afterStop(begin) {
     const stops = this.#stops
     await this.#stopping
     if (this.#stops === stops) await begin()
   }
 
-  /** Resolves with the run when it has its first assignment. @param {Options} options @param {boolean} [isRestart] */
+  /**
+   * Resolves with the run when it has its first assignment.
+   * @param {Options} options
+   * @param {boolean} [isRestart]
+   */
   async begin(options, isRestart = false) {
     const { signal } = this.#parts
     signal?.throwIfAborted()
@@ -112,7 +125,8 @@ export class Runs {
 
   /**
    * For `for await`: a run that is as long as the loop.
-   * @param {Options} options @returns {AsyncGenerator<any, void, void>}
+   * @param {Options} options
+   * @returns {AsyncGenerator<any, void, void>}
    */
   async *iterate(options) {
     const stops = this.#stops
@@ -131,7 +145,9 @@ export class Runs {
 
   /**
    * Handles a crash as kafkajs does: the consumer leaves its group and, if the error may be temporary, starts again.
-   * @param {Run} run @param {Options} options @param {any} error
+   * @param {Run} run
+   * @param {Options} options
+   * @param {any} error
    */
   async #crashed(run, options, error) {
     if (this.current !== run) return
@@ -196,7 +212,8 @@ export class Runs {
 /**
  * @param {((error: Error) => Promise<boolean>) | undefined} restartOnFailure the program's function that decides about
  *   a restart
- * @param {Error} error @param {import('../common/logger.js').Logger} log
+ * @param {Error} error
+ * @param {import('../common/logger.js').Logger} log
  */
 async function mayRestart(restartOnFailure, error, log) {
   if (!restartOnFailure) return true

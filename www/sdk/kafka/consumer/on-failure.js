@@ -10,12 +10,14 @@ export class Failures {
   #options
   #log
   #events
-  /** @type {DeadLetters | null} */ #letters = null
+  /** @type {DeadLetters | null} */
+  #letters = null
 
   /**
    * @param {import('../kafka.js').Shared} shared
    * @param {Pick<import('./consumer.js').ConsumerOptions, 'groupId' | 'onFailure' | 'deadLetterTopic'>} options
-   * @param {{ log: import('../common/logger.js').Logger, events: import('../common/client-events.js').ClientEvents }} told
+   * @param {{ log: import('../common/logger.js').Logger, events: import('../common/client-events.js').ClientEvents }}
+   *   told
    */
   constructor(shared, options, { log, events }) {
     this.#shared = shared
@@ -29,7 +31,10 @@ export class Failures {
     return this.#options.onFailure !== 'retry'
   }
 
-  /** Checks that the letters of a topic have another topic. @param {string} topic */
+  /**
+   * Checks that the letters of a topic have another topic.
+   * @param {string} topic
+   */
   check(topic) {
     if (this.#options.onFailure === 'deadLetter' && this.#letterTopic(topic) === topic)
       throw new TabmqOptionError('deadLetterTopic', 'must be another topic')
@@ -42,8 +47,8 @@ export class Failures {
 
   /**
    * Skips the record, after its dead letter is stored. Returns false if the brokers did not take the letter.
-   * @param {{ topic: string, partition: number, message: import('../../index.js').KafkaMessage, error: any, tries: number }}
-   *   failure
+   * @param {{ topic: string, partition: number, message: import('../../index.js').KafkaMessage, error: any, tries:
+   *   number }} failure
    */
   async giveUp({ topic, partition, message, error, tries }) {
     const { groupId, onFailure } = this.#options

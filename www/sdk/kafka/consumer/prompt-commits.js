@@ -1,5 +1,5 @@
-// `drained` waits for a group's commit, which a consumer sends only after its interval. So while such a wait is under way, the
-// consumers of the same thread commit as soon as their handlers have finished.
+// `drained` waits for a group's commit, which a consumer sends only after its interval. So while such a wait is under
+// way, the consumers of the same thread commit as soon as their handlers have finished.
 
 /**
  * One for each consumer that has the default interval.

@@ -43,7 +43,8 @@ export class Retries {
   #failing = new Map()
 
   /**
-   * The partitions whose eachBatch has failed with records up to this offset. With `onFailure` it gets these one by one.
+   * The partitions whose eachBatch has failed with records up to this offset. With `onFailure` it gets these one by
+   * one.
    * @type {Map<string, number>}
    */
   #oneByOne = new Map()
@@ -94,8 +95,8 @@ export class Retries {
   }
 
   /**
-   * Decides about the first record that is not finished. Resolves with true if the handler is to get the rest of the batch
-   * at once. Otherwise the caller gives the batch back.
+   * Decides about the first record that is not finished. Resolves with true if the handler is to get the rest of the
+   * batch at once. Otherwise the caller gives the batch back.
    * @param {InHand} batch
    * @param {Thrown} error
    */

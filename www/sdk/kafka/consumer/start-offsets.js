@@ -8,7 +8,10 @@ const WORDS = ['earliest', 'latest', 'beginning', 'end']
 /** @typedef {import('../../index.js').ConsumerOptions['from']} From */
 /** @typedef {[topic: string, partition: number, offset: number]} Place */
 
-/** True if partitions for which `from` names no offset are read from their first record. @param {From} from */
+/**
+ * True if partitions for which `from` names no offset are read from their first record.
+ * @param {From} from
+ */
 export const isFromStart = (from) => from !== undefined && from !== 'latest' && from !== 'end'
 
 /** @param {any} from throws TabmqOptionError if it is none of the type `From` */
@@ -30,7 +33,10 @@ export function checkFrom(from) {
 /**
  * The offsets that `from` names. None for a word, which a consumer understands itself, and for a topic that does not
  * exist.
- * @param {import('../kafka.js').Shared} shared @param {string} topic @param {From} from @param {AbortSignal} signal
+ * @param {import('../kafka.js').Shared} shared
+ * @param {string} topic
+ * @param {From} from
+ * @param {AbortSignal} signal
  * @returns {Promise<Place[]>}
  */
 export async function beginnings(shared, topic, from, signal) {
@@ -51,7 +57,8 @@ export async function beginnings(shared, topic, from, signal) {
 
 /**
  * Offsets beyond the end become the end: otherwise the consumer would begin with the first record.
- * @param {Exclude<From, Date | undefined>} from @param {{ partition: number, high: string }[]} partitions
+ * @param {Exclude<From, Date | undefined>} from
+ * @param {{ partition: number, high: string }[]} partitions
  */
 function named(from, partitions) {
   return partitions.flatMap(({ partition, high }) => {

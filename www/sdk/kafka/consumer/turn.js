@@ -3,9 +3,13 @@ import { breakIfDue } from '../common/index.js'
 
 /** How long a turn lasts, in ms. Then the rest of its batch is given back, so that no other partition waits long. */
 const TURN_MS = 100
-/** With many partitions, the turns of a slow handler are shorter, so that a round over all takes about this long, in ms. */
+/**
+ * With many partitions, the turns of a slow handler are shorter, so that a round over all takes about this long, in ms.
+ */
 const ROUND_MS = 400
-/** A handler is slow until it has finished so many records. A fast one would spend its short turns on copying batches. */
+/**
+ * A handler is slow until it has finished so many records. A fast one would spend its short turns on copying batches.
+ */
 const SLOW_RECORDS_MAX = 100
 
 export class Turn {

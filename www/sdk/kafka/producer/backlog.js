@@ -15,11 +15,13 @@ export class Backlog {
    * @type {Map<string, Map<Slice, HeldSend>>}
    */
   ready = new Map()
+
   /**
    * The slices that wait for a lookup of their topic's partitions.
    * @type {Map<string, Map<Slice, HeldSend>>}
    */
   #unpartitioned = new Map()
+
   #partitionsOf
   #changed
 

@@ -1,5 +1,5 @@
-// While records wait for long, the log says once what they wait for. Otherwise a program whose partition has no leader seems
-// to hang.
+// While records wait for long, the log says once what they wait for. Otherwise a program whose partition has no leader
+// seems to hang.
 
 /** How long records may wait for their acknowledgement until the log says so, in ms. Many tests give up after 5 s. */
 const QUIET_MS = 3000
@@ -9,16 +9,24 @@ const QUIET_MS = 3000
 export class DelayWarning {
   #delay
   #deliveryTimeoutMs
-  /** @type {import('../common/logger.js').Logger | undefined} */ #log
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {import('../common/logger.js').Logger | undefined} */
+  #log
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
 
-  /** @param {() => Delay | null} delay the record that has waited longest @param {number} deliveryTimeoutMs */
+  /**
+   * @param {() => Delay | null} delay the record that has waited longest
+   * @param {number} deliveryTimeoutMs
+   */
   constructor(delay, deliveryTimeoutMs) {
     this.#delay = delay
     this.#deliveryTimeoutMs = deliveryTimeoutMs
   }
 
-  /** Watches until no record waits. @param {import('../common/logger.js').Logger} log of the producer that sends */
+  /**
+   * Watches until no record waits.
+   * @param {import('../common/logger.js').Logger} log of the producer that sends
+   */
   watch(log) {
     this.#log = log
     if (this.#timer === undefined) this.#checkAfter(QUIET_MS, false)
@@ -28,7 +36,10 @@ export class DelayWarning {
     clearTimeout(this.#timer)
   }
 
-  /** @param {number} pause in ms @param {boolean} hasWarned */
+  /**
+   * @param {number} pause in ms
+   * @param {boolean} hasWarned
+   */
   #checkAfter(pause, hasWarned) {
     const timer = setTimeout(() => {
       this.#timer = undefined

@@ -1,4 +1,5 @@
-// A send that waits outside the wasm. It enters the wasm in slices, so that a send larger than `bufferMemory` fits, too.
+// A send that waits outside the wasm. It enters the wasm in slices, so that a send larger than `bufferMemory` fits,
+// too.
 import { asBytes, tagOf, typed } from '../../base/index.js'
 
 /** @import { Message, RecordMetadata, SendOutcome } from '../../index.js' */
@@ -7,16 +8,19 @@ import { asBytes, tagOf, typed } from '../../base/index.js'
 export class HeldSend {
   /** On the clock of `performance.now`. */
   calledAt = performance.now()
+
   /**
    * The numbers of the slices that have entered the wasm.
    * @type {number[]}
    */
   ids = []
+
   /**
    * For the program's partitioner: the messages of all topics, as they were at the call.
    * @type {Message[]}
    */
   messages
+
   /** @type {Promise<RecordMetadata[]>} */
   sent
 
@@ -117,7 +121,8 @@ function snapshotOf(message) {
 }
 
 /**
- * A partitioner gets bytes as a Uint8Array, whatever held them. A Buffer stays a Buffer, whose own `slice` would not copy.
+ * A partitioner gets bytes as a Uint8Array, whatever held them. A Buffer stays a Buffer, whose own `slice` would not
+ * copy.
  * @param {Message['value']} value
  */
 function copyOf(value) {

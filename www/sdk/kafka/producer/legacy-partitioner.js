@@ -23,9 +23,13 @@ function hashOf(key) {
 
 const utf8 = new TextEncoder()
 
-/** Without a key: partitions that have a leader, in turn. @type {import('../../index.js').CreatePartitioner} */
+/**
+ * Without a key: partitions that have a leader, in turn.
+ * @type {import('../../index.js').CreatePartitioner}
+ */
 export function LegacyPartitioner() {
-  /** @type {Map<string, number>} */ const turns = new Map()
+  /** @type {Map<string, number>} */
+  const turns = new Map()
   return ({ topic, partitionMetadata, message: { key } }) => {
     if (key !== null && key !== undefined)
       return (hashOf(typeof key === 'string' ? utf8.encode(key) : key) & 0x7fffffff) % partitionMetadata.length

@@ -1,9 +1,11 @@
-// Fails the sends that wait for a topic which will not be created. Metadata says only that the topic is unknown; a dry run
-// of CreateTopics and the brokers' config say why.
+// Fails the sends that wait for a topic which will not be created. Metadata says only that the topic is unknown; a dry
+// run of CreateTopics and the brokers' config say why.
 import { ConfigResourceTypes } from '../../base/index.js'
 import { Admin } from '../admin/index.js'
 
-/** The pause between two looks at the topics that sends wait for, in ms. A topic that can be created exists by the next. */
+/**
+ * The pause between two looks at the topics that sends wait for, in ms. A topic that can be created exists by the next.
+ */
 const LOOK_MS = 100
 /** The pause between two checks of a topic, in ms. */
 const CHECK_MS = 1000
@@ -23,11 +25,16 @@ export class Creations {
   #mayCreate
   #sends
   #isWatching = false
-  /** The topics of the last look. `dueAt`: the time of the next check. @type {Map<string, { dueAt: number, checks: number }>} */
+
+  /**
+   * The topics of the last look. `dueAt`: the time of the next check.
+   * @type {Map<string, { dueAt: number, checks: number }>}
+   */
   #unknown = new Map()
 
   /**
-   * @param {import('../kafka.js').Shared} shared @param {boolean} mayCreate the producer's `allowAutoTopicCreation`
+   * @param {import('../kafka.js').Shared} shared
+   * @param {boolean} mayCreate the producer's `allowAutoTopicCreation`
    * @param {import('./sends.js').Sends} sends
    */
   constructor(shared, mayCreate, sends) {
@@ -57,7 +64,8 @@ export class Creations {
     const due = [...this.#unknown].filter(([, { dueAt }]) => dueAt < now)
     if (due.length === 0) return
     const admin = new Admin(this.#shared, { timeout: TIMEOUT_MS })
-    /** @type {Promise<string | null> | undefined} */ let off
+    /** @type {Promise<string | null> | undefined} */
+    let off
     const whyOff = () => (off ??= this.#whyOff(admin))
     const checks = due.map(async ([topic, state]) => {
       state.dueAt = now + CHECK_MS
@@ -69,7 +77,10 @@ export class Creations {
     admin.disconnect().catch(() => {})
   }
 
-  /** The setting that forbids automatic creation; null if there is none. @param {Admin} admin */
+  /**
+   * The setting that forbids automatic creation; null if there is none.
+   * @param {Admin} admin
+   */
   async #whyOff(admin) {
     if (!this.#mayCreate) return 'the producer has allowAutoTopicCreation: false'
     const [{ nodeId }] = (await admin.describeCluster()).brokers
@@ -81,7 +92,9 @@ export class Creations {
 
 /**
  * Why a topic will not be created; null if it exists, or may exist soon.
- * @param {Admin} admin @param {string} topic @param {() => Promise<string | null>} whyOff
+ * @param {Admin} admin
+ * @param {string} topic
+ * @param {() => Promise<string | null>} whyOff
  * @returns {Promise<{ code: number, message: string } | null>}
  */
 async function refusalOf(admin, topic, whyOff) {

@@ -27,7 +27,10 @@ const OFFSETS_OF_MEMBER = {
 /** The errors of a producer whose transaction the coordinator has ended. */
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE', 'INVALID_PRODUCER_ID_MAPPING']
 
-/** What each call takes and gives is declared there. @typedef {import('../../index.js').Transaction} Api */
+/**
+ * What each call takes and gives is declared there.
+ * @typedef {import('../../index.js').Transaction} Api
+ */
 /** @typedef {import('./sends.js').Sends} Sends */
 /** @typedef {(open: () => Sends, given: any) => ReturnType<Api['send']>} Send */
 
@@ -35,10 +38,27 @@ export class Transaction {
   #sends
   #producer
   #isActive = true
-  /** Calls that have no result yet. @type {Set<Promise<unknown>>} */ #calls = new Set()
-  /** Why the transaction can only be aborted. @type {unknown} */ #failure
-  /** True if a commit got no answer in time. It may have succeeded. */ #isInDoubt = false
-  /** Set from `commit` or `abort` until its result. @type {Promise<void> | null} */ #ending = null
+
+  /**
+   * Calls that have no result yet.
+   * @type {Set<Promise<unknown>>}
+   */
+  #calls = new Set()
+
+  /**
+   * Why the transaction can only be aborted.
+   * @type {unknown}
+   */
+  #failure
+
+  /** True if a commit got no answer in time. It may have succeeded. */
+  #isInDoubt = false
+
+  /**
+   * Set from `commit` or `abort` until its result.
+   * @type {Promise<void> | null}
+   */
+  #ending = null
 
   /**
    * @param {Sends} sends the sends of the transactional id, whose transaction is open
@@ -109,7 +129,11 @@ export class Transaction {
     return this.#sends
   }
 
-  /** Makes a call on which the commit depends. @template T @param {() => Promise<T>} call */
+  /**
+   * Makes a call on which the commit depends.
+   * @template T
+   * @param {() => Promise<T>} call
+   */
   async #include(call) {
     if (!this.#isActive || this.#ending) throw ended()
     const result = call().catch((error) => {
@@ -137,7 +161,11 @@ export class Transaction {
   }
 }
 
-/** Throws the error. If the producer is fenced, its message says what to do. @param {any} error @returns {never} */
+/**
+ * Throws the error. If the producer is fenced, its message says what to do.
+ * @param {any} error
+ * @returns {never}
+ */
 export function explain(error) {
   if (FENCED.includes(error?.type))
     error.message =
@@ -148,7 +176,10 @@ export function explain(error) {
 
 const ended = () => new KafkaJSNonRetriableError('This transaction has ended: begin a new one')
 
-/** With fewer acks, a commit could not know that the records are there. @param {any} given */
+/**
+ * With fewer acks, a commit could not know that the records are there.
+ * @param {any} given
+ */
 function withAllAcks(given) {
   if ((given?.acks ?? -1) !== -1) throw new TabmqOptionError('acks', 'must be -1 in a transaction')
   return given

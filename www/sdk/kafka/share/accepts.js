@@ -1,19 +1,23 @@
-// Passes the records that handlers have accepted to the Rust client. A call into wasm costs more than a fast handler, so
-// consecutive deliveries of the same millisecond share one.
+// Passes the records that handlers have accepted to the Rust client. A call into wasm costs more than a fast handler,
+// so consecutive deliveries of the same millisecond share one.
 
 export class Accepts {
   #host
   #first = 0
   #count = 0
   #passedAt = -Infinity
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer
 
   /** @param {{ accept: (first: number, count: number) => void }} host */
   constructor(host) {
     this.#host = host
   }
 
-  /** @param {number} delivery @param {number} now in ms */
+  /**
+   * @param {number} delivery
+   * @param {number} now in ms
+   */
   add(delivery, now) {
     if (delivery !== this.#first + this.#count) this.#pass()
     if (this.#count++ === 0) this.#first = delivery

@@ -1,5 +1,6 @@
 // Tells the program of the records that its share group gives up: those that it has rejected, and those that it has
-// released on their last delivery. The protocol does not say which delivery is the last, so this reads the group's configs.
+// released on their last delivery. The protocol does not say which delivery is the last, so this reads the group's
+// configs.
 import { ConfigResourceTypes } from '../../base/index.js'
 import { Admin } from '../admin/index.js'
 import { SHARE_EVENTS as EVENTS } from '../consumer/index.js'
@@ -14,15 +15,23 @@ const ASK_MS = 5000
 
 /**
  * A record that the program has not accepted. `error`: what its handler has thrown, or null.
- * @typedef {{ topic: string, partition: number, offset: string, tries: number, error: unknown }} Failure
+ * @typedef {object} Failure
+ * @property {string} topic
+ * @property {number} partition
+ * @property {string} offset
+ * @property {number} tries
+ * @property {unknown} error
  */
 
 export class ShareFailures {
   #parts
-  /** @type {Promise<Map<string, string | null>> | null} */ #configs = null
+  /** @type {Promise<Map<string, string | null>> | null} */
+  #configs = null
   #askedAt = 0
-  /** The limit that was read last; at first, the lowest possible one. */ #limit = 2
-  /** @type {Set<Promise<void>>} */ #pending = new Set()
+  /** The limit that was read last; at first, the lowest possible one. */
+  #limit = 2
+  /** @type {Set<Promise<void>>} */
+  #pending = new Set()
 
   /** @param {import('./run.js').ShareRunParts} parts */
   constructor(parts) {
@@ -31,7 +40,9 @@ export class ShareFailures {
 
   /**
    * Reports the record if it is given up.
-   * @param {Failure} failure @param {boolean} isRejected @param {Promise<unknown>} stored rejects if the broker has not
+   * @param {Failure} failure
+   * @param {boolean} isRejected
+   * @param {Promise<unknown>} stored rejects if the broker has not
    *   taken the acknowledgement: then the record may come again
    */
   add(failure, isRejected, stored) {
@@ -68,7 +79,10 @@ export class ShareFailures {
     await Promise.all(this.#pending)
   }
 
-  /** @param {Failure} failure @param {boolean} isRejected */
+  /**
+   * @param {Failure} failure
+   * @param {boolean} isRejected
+   */
   async #report(failure, isRejected) {
     const { events, log, consumer } = this.#parts
     const configs = await this.#groupConfigs()

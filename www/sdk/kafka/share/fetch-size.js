@@ -12,7 +12,10 @@ export class Pace {
   #ms = 0
   #fetched = 0
 
-  /** The program has handled records. @param {number} ms how long that took */
+  /**
+   * The program has handled records.
+   * @param {number} ms how long that took
+   */
   handled(ms, records = 1) {
     const room = Math.max(0, MOMENT_MS - ms)
     const kept = this.#ms > room ? room / this.#ms : 1
@@ -20,7 +23,10 @@ export class Pace {
     this.#ms = this.#ms * kept + ms
   }
 
-  /** A fetch has ended. @param {number} records how many it brought */
+  /**
+   * A fetch has ended.
+   * @param {number} records how many it brought
+   */
   fetched(records) {
     this.#fetched = records
   }

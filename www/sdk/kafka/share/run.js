@@ -23,7 +23,10 @@ import { beginAtEarliest, startOffsetsKnown } from './start-offsets.js'
 const POLL_MS = 1000
 /** After this many ms, records that were reserved for a fast handler and still wait are left to other members. */
 const RESERVED_MS = 5000
-/** Fast handlers are timed together, up to this many: in a browser, a look at the clock costs as much as the rest of a record. */
+/**
+ * Fast handlers are timed together, up to this many: in a browser, a look at the clock costs as much as the rest of a
+ * record.
+ */
 const STRIDE_MAX = 32
 /** What becomes of a record, with the numbers of the protocol. */
 const ACCEPT = 1
@@ -60,14 +63,20 @@ export class ShareRun {
   #pace = new Pace()
   /** @type {Delivery[]} Records that wait for the handler. A call into wasm for each would take most of the time. */
   #waiting = []
-  /** @type {any} Why the run has ended by itself. */ #failure
-  /** @type {Map<symbol, Delivery>} Messages that a loop has got and not acknowledged. */ #held = new Map()
-  /** The number of handlers that have not ended. */ #busy = 0
+  /** @type {any} Why the run has ended by itself. */
+  #failure
+  /** @type {Map<symbol, Delivery>} Messages that a loop has got and not acknowledged. */
+  #held = new Map()
+  /** The number of handlers that have not ended. */
+  #busy = 0
   #failures
   #accepts
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #giveBack
-  /** Tells `#consume` that a handler is free. */ #wake = () => {}
-  /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */ #joining = null
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #giveBack
+  /** Tells `#consume` that a handler is free. */
+  #wake = () => {}
+  /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */
+  #joining = null
   #unlisten
   #unhide
   #unwatch
@@ -111,7 +120,10 @@ export class ShareRun {
     })
   }
 
-  /** Joins the group. Resolves with the first assignment. @param {number} patience the time for that, in ms */
+  /**
+   * Joins the group. Resolves with the first assignment.
+   * @param {number} patience the time for that, in ms
+   */
   async start(patience) {
     const { groupId } = this.#parts.consumer
     if (this.#parts.fromBeginning) await beginAtEarliest(this.#parts.shared, groupId)
@@ -152,7 +164,10 @@ export class ShareRun {
     this.#releaseWaiting()
   }
 
-  /** Polls for the handlers. @param {number} free how many of them have no record */
+  /**
+   * Polls for the handlers.
+   * @param {number} free how many of them have no record
+   */
   async #refill(free) {
     clearTimeout(this.#giveBack)
     const reserve = this.#reserve(free)
@@ -199,7 +214,11 @@ export class ShareRun {
     if (this.#failure) throw this.#failure
   }
 
-  /** Resolves when the broker has the acknowledgement. @param {any} message @param {keyof typeof TYPES} type */
+  /**
+   * Resolves when the broker has the acknowledgement.
+   * @param {any} message
+   * @param {keyof typeof TYPES} type
+   */
   async acknowledge(message, type) {
     if (!Object.hasOwn(TYPES, type))
       throw new TabmqOptionError('type', "must be 'accept', 'release', 'reject' or 'renew'")
@@ -210,7 +229,12 @@ export class ShareRun {
     await this.#store(record, TYPES[type], null)
   }
 
-  /** Acknowledges a record, soon. @param {Delivery} record @param {number} outcome @param {unknown} [error] */
+  /**
+   * Acknowledges a record, soon.
+   * @param {Delivery} record
+   * @param {number} outcome
+   * @param {unknown} [error]
+   */
   #finish(record, outcome, error = null) {
     // A failure is reported as NOT_ACKNOWLEDGED.
     if (mayGiveUp(record, outcome)) this.#store(record, outcome, error).catch(() => {})
@@ -219,7 +243,9 @@ export class ShareRun {
 
   /**
    * Acknowledges a record at once, and resolves when the broker has stored that.
-   * @param {Delivery} record @param {number} outcome @param {unknown} error
+   * @param {Delivery} record
+   * @param {number} outcome
+   * @param {unknown} error
    */
   #store(record, outcome, error) {
     const { topic, partition, message, deliveryCount: tries, delivery } = record
@@ -229,13 +255,20 @@ export class ShareRun {
     return stored
   }
 
-  /** How many records a fetch is to acquire. @param {number} wanted how many the program could begin now */
+  /**
+   * How many records a fetch is to acquire.
+   * @param {number} wanted how many the program could begin now
+   */
   #reserve(wanted) {
     const { consumer, options } = this.#parts
     return consumer.maxRecords ?? Math.max(wanted, this.#pace.records(options.concurrency))
   }
 
-  /** Adds at most `records` to those that wait. @param {number} records @param {number} reserve */
+  /**
+   * Adds at most `records` to those that wait.
+   * @param {number} records
+   * @param {number} reserve
+   */
   async #poll(records, reserve) {
     const { events } = this.#parts
     const begun = performance.now()
@@ -265,7 +298,9 @@ export class ShareRun {
 
   /**
    * Drops the waiting records of a partition whose locks are lost: another member may have them by now.
-   * @param {string} topic @param {number} partition @returns {Set<string>} their offsets
+   * @param {string} topic
+   * @param {number} partition
+   * @returns {Set<string>} their offsets
    */
   #dropLost(topic, partition) {
     const lost = new Set()
@@ -291,8 +326,10 @@ export class ShareRun {
     const { eachMessage = () => {} } = this.#parts.options
     for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
       const { topic, partition, deliveryCount, delivery } = record
-      /** @type {number | undefined} */ let outcome
-      /** @type {unknown} */ let thrown
+      /** @type {number | undefined} */
+      let outcome
+      /** @type {unknown} */
+      let thrown
       try {
         await this.#parts.handlers.call(eachMessage, {
           topic,
@@ -328,7 +365,10 @@ export class ShareRun {
     this.#wake()
   }
 
-  /** @param {Omit<Delivery, 'delivery'>} record @param {any} error */
+  /**
+   * @param {Omit<Delivery, 'delivery'>} record
+   * @param {any} error
+   */
   #failed({ topic, partition, deliveryCount, message: { offset } }, error) {
     const facts = { topic, partition, offset, deliveryCount, stack: error?.stack, error }
     const words = messageOf(error)
@@ -336,7 +376,10 @@ export class ShareRun {
     else this.#parts.log.error(`eachMessage failed: ${words}`, facts)
   }
 
-  /** @param {string} type @param {any} payload */
+  /**
+   * @param {string} type
+   * @param {any} payload
+   */
   #heard(type, payload) {
     const { events, log, consumer } = this.#parts
     const group = { groupId: consumer.groupId, memberId: this.#memberId }
@@ -406,5 +449,9 @@ export class ShareRun {
   }
 }
 
-/** A group delivers each record at least twice. @param {Delivery} record @param {number} outcome */
+/**
+ * A group delivers each record at least twice.
+ * @param {Delivery} record
+ * @param {number} outcome
+ */
 const mayGiveUp = ({ deliveryCount }, outcome) => outcome === REJECT || (outcome === RELEASE && deliveryCount > 1)

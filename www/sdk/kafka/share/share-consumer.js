@@ -28,7 +28,10 @@ const OPTIONS = {
   signal: abortSignal,
 }
 
-/** A stop releases unfinished records after `requestTimeout`. A handler that awaits it gets this long before that, in ms. */
+/**
+ * A stop releases unfinished records after `requestTimeout`. A handler that awaits it gets this long before that, in
+ * ms.
+ */
 const FINISH_MS = 1000
 
 const SUBSCRIPTION = { topic: anything, topics: anything, fromBeginning: by(flag, false) }
@@ -40,15 +43,18 @@ const RUN = {
 
 /**
  * @typedef {import('../../index.js').ShareConsumer} Api what each call takes and gives is declared there
- * @typedef {import('../../base/options.js').OptionsOf<typeof RUN> & { inBody?: (hasRecord: boolean) => void }} ShareRunOptions
- *   of `run`, checked. A loop has `inBody` instead of eachMessage
+ * @typedef {import('../../base/options.js').OptionsOf<typeof RUN> & { inBody?: (hasRecord: boolean) => void }}
+ *   ShareRunOptions of `run`, checked. A loop has `inBody` instead of eachMessage
  * @typedef {import('../../base/options.js').OptionsOf<typeof OPTIONS>} ShareOptions checked
  */
 
 export class ShareConsumer {
-  /** @type {Set<string>} */ #topics = new Set()
-  /** @type {AbortSignal | undefined} */ #signal
-  /** @type {Runs<ShareRun, ShareRunOptions>} */ #runs
+  /** @type {Set<string>} */
+  #topics = new Set()
+  /** @type {AbortSignal | undefined} */
+  #signal
+  /** @type {Runs<ShareRun, ShareRunOptions>} */
+  #runs
   #fromBeginning = false
   #handlers
   #events
@@ -56,7 +62,10 @@ export class ShareConsumer {
   #warnOfIgnored
   events = EVENTS
 
-  /** @param {import('../kafka.js').Shared} shared @param {any} given */
+  /**
+   * @param {import('../kafka.js').Shared} shared
+   * @param {any} given
+   */
   constructor(shared, given) {
     const options = check(given ?? {}, OPTIONS)
     shared.warnOfIgnored('shareConsumer', given, {

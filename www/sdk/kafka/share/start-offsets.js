@@ -12,7 +12,9 @@ const EARLIEST = { name: 'share.auto.offset.reset', value: 'earliest' }
 /**
  * Resolves when the group has a start offset in each partition of those topics that exist, or after `WAIT_MS`. A record
  * that is sent before that may be skipped.
- * @param {import('../kafka.js').Shared} shared @param {string} groupId @param {string[]} names
+ * @param {import('../kafka.js').Shared} shared
+ * @param {string} groupId
+ * @param {string[]} names
  * @param {() => boolean} isStopping
  */
 export async function startOffsetsKnown(shared, groupId, names, isStopping) {
@@ -34,7 +36,10 @@ export async function startOffsetsKnown(shared, groupId, names, isStopping) {
   }
 }
 
-/** @param {import('../kafka.js').Shared} shared @param {string} groupId */
+/**
+ * @param {import('../kafka.js').Shared} shared
+ * @param {string} groupId
+ */
 export async function beginAtEarliest(shared, groupId) {
   const admin = new Admin(shared, {})
   const group = { type: ConfigResourceTypes.GROUP, name: groupId }

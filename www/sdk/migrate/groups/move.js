@@ -18,7 +18,9 @@ const { GROUP } = ConfigResourceTypes
 const PAUSE_MS = 20
 /** Kafka stores a group's name with a 16-bit length. */
 const NAME_BYTES_MAX = 32767
-/** Kafka's default of `offset.metadata.max.bytes`, which counts characters. Reading the target's needs a cluster ACL. */
+/**
+ * Kafka's default of `offset.metadata.max.bytes`, which counts characters. Reading the target's needs a cluster ACL.
+ */
 const METADATA_LENGTH = 4096
 const OR_LEAVE_OUT = 'or leave the group out with --group'
 
@@ -26,8 +28,17 @@ const OR_LEAVE_OUT = 'or leave the group out with --group'
  * @typedef {'group' | 'share group'} Kind
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../topics/move.js').Admins} Admins
- * @typedef {{ topic: string, partition: number, offset: number, metadata: string | null }} Commit
- * @typedef {{ offset: number, from?: unknown, replaces?: unknown }} Progress
+ * @typedef {object} Commit
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} offset
+ * @property {string | null} metadata
+ *
+ * @typedef {object} Progress
+ * @property {number} offset
+ * @property {unknown} [from]
+ * @property {unknown} [replaces]
+ *
  * @typedef {Object} Position of the group in one partition
  * @property {string} topic
  * @property {number} partition
@@ -46,13 +57,21 @@ export class GroupMove {
   #kind
   #progressGroup
   #hasBegun = false
-  /** Those that the target lacks. @type {import('../topics/configs.js').Configs} */ #configs = {}
-  /** @type {Position[]} */ positions = []
+
+  /**
+   * Those that the target lacks.
+   * @type {import('../topics/configs.js').Configs}
+   */
+  #configs = {}
+
+  /** @type {Position[]} */
+  positions = []
 
   /**
    * @param {{ isLive: boolean, topics: import('../step.js').MovedTopics, onTarget: Map<string, Kind>,
    *   needsAnotherRun: (warning: string) => void }} shared
-   * @param {string} name @param {Kind | undefined} kind undefined if the group has only configs
+   * @param {string} name
+   * @param {Kind | undefined} kind undefined if the group has only configs
    */
   constructor(shared, name, kind) {
     this.#shared = shared
@@ -79,7 +98,11 @@ export class GroupMove {
     if (new TextEncoder().encode(this.#progressGroup).length > NAME_BYTES_MAX) return 'its name is too long'
   }
 
-  /** Only reads. @param {Admins} admins @param {boolean} takesAny true if the group moves even without offsets */
+  /**
+   * Only reads.
+   * @param {Admins} admins
+   * @param {boolean} takesAny true if the group moves even without offsets
+   */
   async plan({ source, target }, takesAny) {
     const { isLive, onTarget, needsAnotherRun } = this.#shared
     const found = noFindings()
@@ -147,7 +170,10 @@ export class GroupMove {
     return found
   }
 
-  /** Resolves with true if it has set offsets. @param {Admins} admins */
+  /**
+   * Resolves with true if it has set offsets.
+   * @param {Admins} admins
+   */
   async run({ target }) {
     const groupId = this.name
     if (Object.keys(this.#configs).length > 0) await this.#alter(target, this.#configs)
@@ -193,7 +219,11 @@ export class GroupMove {
       throw new KafkaJSNonRetriableError(`Group '${this.name}' lacks ${listed(this.#configs)} on the target`)
   }
 
-  /** Looks for changes in a running source. @param {Admins} admins @param {Kind | undefined} kind the group's, by now */
+  /**
+   * Looks for changes in a running source.
+   * @param {Admins} admins
+   * @param {Kind | undefined} kind the group's, by now
+   */
   async checkSource({ source }, kind) {
     if (this.#whyUnusable()) return
     const planned = new Map(this.positions.map((position) => [keyOf(position), position.from]))
@@ -204,7 +234,11 @@ export class GroupMove {
       )
   }
 
-  /** The group's offsets in the topics that move. @param {Admin} admin @param {Kind | undefined} kind */
+  /**
+   * The group's offsets in the topics that move.
+   * @param {Admin} admin
+   * @param {Kind | undefined} kind
+   */
   async #movedCommits(admin, kind) {
     const commits = [...(await commitsOf(admin, this.name, kind)).values()]
     return commits.filter(({ topic }) => this.#shared.topics.names.has(topic))
@@ -212,7 +246,8 @@ export class GroupMove {
 
   /**
    * Finds the positions that are still to be set. Resolves with the conflict, if there is one.
-   * @param {Admin} target @param {Map<string, Kind>} [onTarget] its groups, which saves asking for those that it lacks
+   * @param {Admin} target
+   * @param {Map<string, Kind>} [onTarget] its groups, which saves asking for those that it lacks
    */
   async #compare(target, onTarget) {
     const kind = onTarget ? onTarget.get(this.name) : this.#kind
@@ -229,7 +264,8 @@ export class GroupMove {
     }
     const commits = await commitsOf(target, this.name, kind)
     const { topics } = this.#shared
-    /** @type {string | undefined} */ let conflict
+    /** @type {string | undefined} */
+    let conflict
     for (const position of this.positions) {
       const { topic, partition, from } = position
       const key = keyOf(position)
@@ -255,7 +291,10 @@ export class GroupMove {
       return `it has members on the target. Stop them, ${OR_LEAVE_OUT}`
   }
 
-  /** A cluster and each of its snapshots have their own progress groups. @param {Admin} target */
+  /**
+   * A cluster and each of its snapshots have their own progress groups.
+   * @param {Admin} target
+   */
   async #progressOfOthers(target) {
     const { topics, onTarget } = this.#shared
     const ids = topics.earlier.map(({ id }) => `${id}.${this.name}`).filter((id) => id !== this.#progressGroup)
@@ -269,7 +308,11 @@ export class GroupMove {
     return found
   }
 
-  /** @param {Admin} target @param {Position[]} positions @param {boolean} isPending */
+  /**
+   * @param {Admin} target
+   * @param {Position[]} positions
+   * @param {boolean} isPending
+   */
   async #record(target, positions, isPending) {
     const metadataOf = (/** @type {Position} */ { from, replaces }) =>
       JSON.stringify({ version: VERSION, from, ...(isPending && { replaces }) })
@@ -277,7 +320,11 @@ export class GroupMove {
       await target.setOffsets({ groupId: this.#progressGroup, topic, partitions })
   }
 
-  /** Resolves with a text for each config that does not move. @param {Admin} target @param {import('../topics/configs.js').Configs} wanted */
+  /**
+   * Resolves with a text for each config that does not move.
+   * @param {Admin} target
+   * @param {import('../topics/configs.js').Configs} wanted
+   */
   async #planConfigs(target, wanted) {
     const own = await ownConfigs(target, GROUP, this.name).catch(unlessLacking(undefined))
     if (!own) return [`the target has no group configs, such as ${listed(wanted)}`]
@@ -297,7 +344,10 @@ export class GroupMove {
     return texts
   }
 
-  /** @param {Admin} target @param {import('../topics/configs.js').Configs} configs */
+  /**
+   * @param {Admin} target
+   * @param {import('../topics/configs.js').Configs} configs
+   */
   #alter(target, configs, validateOnly = false) {
     return target.alterConfigs({
       resources: [{ type: GROUP, name: this.name, configEntries: entriesOf(configs) }],
@@ -306,13 +356,20 @@ export class GroupMove {
   }
 }
 
-/** For a call that an older Kafka refuses. @template T @param {T} otherwise */
+/**
+ * For a call that an older Kafka refuses.
+ * @template T
+ * @param {T} otherwise
+ */
 const unlessLacking = (otherwise) => (/** @type {{ retriable?: boolean }} */ error) => {
   if (error.retriable !== false) throw error
   return otherwise
 }
 
-/** @param {Admin} admin @param {string} groupId */
+/**
+ * @param {Admin} admin
+ * @param {string} groupId
+ */
 const whyNoShareGroups = (admin, groupId) =>
   admin.fetchShareOffsets({ groupId }).then(
     () => undefined,
@@ -322,9 +379,14 @@ const whyNoShareGroups = (admin, groupId) =>
     },
   )
 
-/** @param {Admin} admin @param {string} groupId @param {Kind | undefined} kind undefined if the group does not exist */
+/**
+ * @param {Admin} admin
+ * @param {string} groupId
+ * @param {Kind | undefined} kind undefined if the group does not exist
+ */
 async function commitsOf(admin, groupId, kind) {
-  /** @type {Map<string, Commit>} */ const commits = new Map()
+  /** @type {Map<string, Commit>} */
+  const commits = new Map()
   if (!kind) return commits
   /** @type {{ topic: string, partitions: { partition: number, offset: string, metadata?: string | null }[] }[]} */
   const found = await (kind === 'group'
@@ -340,18 +402,30 @@ async function commitsOf(admin, groupId, kind) {
   return commits
 }
 
-/** @param {Admin} admin @param {string} groupId of a progress group @param {Kind | undefined} kind */
+/**
+ * @param {Admin} admin
+ * @param {string} groupId of a progress group
+ * @param {Kind | undefined} kind
+ */
 async function progressIn(admin, groupId, kind) {
-  /** @type {Map<string, Progress>} */ const progress = new Map()
+  /** @type {Map<string, Progress>} */
+  const progress = new Map()
   for (const [key, { offset, metadata }] of await commitsOf(admin, groupId, kind))
     progress.set(key, { ...fieldsOf(metadata, VERSION, groupId), offset })
   return progress
 }
 
-/** True if that run may have left the group at this offset. @param {Progress | undefined} progress @param {number} offset */
+/**
+ * True if that run may have left the group at this offset.
+ * @param {Progress | undefined} progress
+ * @param {number} offset
+ */
 const explains = (progress, offset) => progress?.offset === offset || progress?.replaces === offset
 
-/** @param {Admin} admin @param {string} groupId */
+/**
+ * @param {Admin} admin
+ * @param {string} groupId
+ */
 const hasMembers = (admin, groupId) =>
   admin.describeGroups([groupId]).then(
     ({ groups }) => groups.some(({ members }) => members.length > 0),
@@ -361,9 +435,14 @@ const hasMembers = (admin, groupId) =>
     },
   )
 
-/** The positions as `setOffsets` takes them. @param {Position[]} positions @param {(position: Position) => string | null} metadataOf */
+/**
+ * The positions as `setOffsets` takes them.
+ * @param {Position[]} positions
+ * @param {(position: Position) => string | null} metadataOf
+ */
 function byTopic(positions, metadataOf) {
-  /** @type {Map<string, { partition: number, offset: string, metadata: string | null }[]>} */ const topics = new Map()
+  /** @type {Map<string, { partition: number, offset: string, metadata: string | null }[]>} */
+  const topics = new Map()
   for (const position of positions) {
     const commit = { partition: position.partition, offset: String(position.to), metadata: metadataOf(position) }
     if (!topics.get(position.topic)?.push(commit)) topics.set(position.topic, [commit])

@@ -15,7 +15,8 @@ const PROGRESS_GROUP = /^tabmq-migrate\.|^mirror\..+\.[\da-f]{8}(-[\da-f]{4}){3}
 
 /**
  * Reads the source's offsets. The records are copied later, so they include all that a group has read.
- * @param {import('../step.js').Context<import('../step.js').Kafka>} context @returns {Promise<import('../step.js').Step>}
+ * @param {import('../step.js').Context<import('../step.js').Kafka>} context
+ * @returns {Promise<import('../step.js').Step>}
  */
 export async function planGroups(context) {
   const { source, target, topics, options, signal } = context
@@ -46,7 +47,11 @@ export async function planGroups(context) {
     if (found[at].items.length + found[at].leftOut.length === 0)
       own.warnings.push(`Group '${name}' has no offsets in the topics that move`)
 
-  /** @template T @param {import('../step.js').Watching} watching @param {(move: GroupMove, admins: import('../topics/move.js').Admins) => Promise<T>} work */
+  /**
+   * @template T
+   * @param {import('../step.js').Watching} watching
+   * @param {(move: GroupMove, admins: import('../topics/move.js').Admins) => Promise<T>} work
+   */
   const forEach = ({ onProgress }, work) => {
     let done = 0
     return mapWithAdmins(context, moves, async (move, admins) => {
@@ -77,7 +82,10 @@ export async function planGroups(context) {
   }
 }
 
-/** @param {import('../admins.js').Admin} admin @returns {Promise<Map<string, import('./move.js').Kind>>} */
+/**
+ * @param {import('../admins.js').Admin} admin
+ * @returns {Promise<Map<string, import('./move.js').Kind>>}
+ */
 async function groupKinds(admin) {
   const { groups } = await admin.listGroups()
   return new Map(
@@ -85,7 +93,10 @@ async function groupKinds(admin) {
   )
 }
 
-/** No request tells of lost commits, so this reads their topics. @param {import('../step.js').Context<unknown>} context */
+/**
+ * No request tells of lost commits, so this reads their topics.
+ * @param {import('../step.js').Context<unknown>} context
+ */
 function findHoles({ source, signal }) {
   const reader = new BatchReader(source.kafka)
   return withAdmin(source.kafka, signal, async (admin) => {
@@ -97,7 +108,10 @@ function findHoles({ source, signal }) {
   }).finally(() => reader.close())
 }
 
-/** A group that has only configs has no kind. @param {import('../step.js').Context<unknown>} context */
+/**
+ * A group that has only configs has no kind.
+ * @param {import('../step.js').Context<unknown>} context
+ */
 function sourceGroups({ source, signal }) {
   return withAdmin(source.kafka, signal, async (admin) => {
     // Offsets that a transaction has committed appear with its markers. Another Kafka may lack or deny these calls.
@@ -116,10 +130,12 @@ function sourceGroups({ source, signal }) {
 
 /**
  * Sets each position's `to`, with one call for each partition.
- * @param {import('../step.js').MovedTopics} topics @param {import('./move.js').Position[]} positions
+ * @param {import('../step.js').MovedTopics} topics
+ * @param {import('./move.js').Position[]} positions
  */
 async function translate(topics, positions) {
-  /** @type {Map<string, typeof positions>} */ const byPartition = new Map()
+  /** @type {Map<string, typeof positions>} */
+  const byPartition = new Map()
   for (const position of positions) {
     const key = `${position.topic} ${position.partition}`
     if (!byPartition.get(key)?.push(position)) byPartition.set(key, [position])

@@ -12,11 +12,20 @@ const UNKNOWN =
   "transient messages (amqplib's default) and non-durable queues are only in the memory of the source's queue server, " +
   'and stay behind. Pass --source-management-url to check that there are none, or --no-queues to move the queues later'
 
-/** @typedef {{ vhost: string, name: string, type: string, durable: boolean, exclusive: boolean, messages: number }} Listed */
+/**
+ * @typedef {object} Listed
+ * @property {string} vhost
+ * @property {string} name
+ * @property {string} type
+ * @property {boolean} durable
+ * @property {boolean} exclusive
+ * @property {number} messages
+ */
 
 /**
  * Also reads what the journal has gained.
- * @param {import('./queues.js').Context} context @param {import('./reader.js').JournalReader} journal
+ * @param {import('./queues.js').Context} context
+ * @param {import('./reader.js').JournalReader} journal
  * @returns {Promise<import('../step.js').Omission[]>}
  */
 export async function onlyInMemory(context, journal) {
@@ -51,7 +60,10 @@ export async function onlyInMemory(context, journal) {
   })
 }
 
-/** Undefined if a server may be running that can't be asked. @param {import('./queues.js').Context} context */
+/**
+ * Undefined if a server may be running that can't be asked.
+ * @param {import('./queues.js').Context} context
+ */
 async function servedQueues({ source, options: { sourceManagementUrl: url, ca }, signal }) {
   if (url) return /** @type {Listed[]} */ (await listSourceQueues(url, ca, signal))
   const { queues } = /** @type {import('../source/open.js').OpenSource} */ (source)
@@ -60,7 +72,10 @@ async function servedQueues({ source, options: { sourceManagementUrl: url, ca },
   return (await mayBeServed({ source, signal })) ? undefined : []
 }
 
-/** False if a running source is known to have no queue server. @param {Pick<import('./queues.js').Context, 'source' | 'signal'>} context */
+/**
+ * False if a running source is known to have no queue server.
+ * @param {Pick<import('./queues.js').Context, 'source' | 'signal'>} context
+ */
 export async function mayBeServed({ source, signal }) {
   const { queues, isOnlyHere } = /** @type {import('../source/open.js').OpenSource} */ (source)
   const isOpen = !['killed', 'failed', 'closed'].includes(queues?.state ?? 'closed')

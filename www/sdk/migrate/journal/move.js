@@ -1,7 +1,7 @@
 // Gives the target's journal the state of the source's.
 //
-// 1. A marker keeps queue servers away (src/kafka/files/journal/marker.rs). Each run has its own, and deletes those of earlier
-//    runs, so a run that was only suspended notices its successor. The leader refuses its writes, too.
+// 1. A marker keeps queue servers away (src/kafka/files/journal/marker.rs). Each run has its own, and deletes those of
+//    earlier runs, so a run that was only suspended notices its successor. The leader refuses its writes, too.
 // 2. The copier appends the source's records. If a live source has deleted some meanwhile, the source's next state is
 //    taken, which has them again at later offsets or no longer needs them.
 // 3. Tombstones delete the keys that only the target has, and the positions in topics are translated.
@@ -36,8 +36,18 @@ const AGAIN = `Unless applications already use the target's queues, delete the t
 
 export class JournalMove {
   #parts
-  /** The name of this run's marker, once it is written. @type {string | undefined} */ #marker
-  /** What the target must have. @type {Position[]} */ #positions = []
+
+  /**
+   * The name of this run's marker, once it is written.
+   * @type {string | undefined}
+   */
+  #marker
+
+  /**
+   * What the target must have.
+   * @type {Position[]}
+   */
+  #positions = []
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -97,7 +107,10 @@ export class JournalMove {
     this.#marker = name
   }
 
-  /** Gives the journal back to a server that has written just before these markers. @param {{ name: string }[]} markers */
+  /**
+   * Gives the journal back to a server that has written just before these markers.
+   * @param {{ name: string }[]} markers
+   */
   async #withdraw(markers) {
     if (markers.length === 0) return
     // The fence tells the next run that the journal has been served.
@@ -139,7 +152,8 @@ export class JournalMove {
       ({ topic, positions }) => positions.length > 0 && context.topics.names.has(topic),
     )
     const ids = await mapWithAdmins(context, moved, ({ topic }, { target }) => topicIdOf(target, topic))
-    /** @type {Position[]} */ const translated = []
+    /** @type {Position[]} */
+    const translated = []
     for (const [at, { topic, positions }] of moved.entries())
       for (const { queue, partition, offset } of positions) {
         const [found] = await context.topics.translate(topic, partition, [offset])
@@ -166,7 +180,11 @@ export class JournalMove {
   }
 }
 
-/** A policy may have left the topic with defaults that a server refuses. @param {import('../admins.js').Admin} admin @param {import('../../index.js').TopicSpec} spec */
+/**
+ * A policy may have left the topic with defaults that a server refuses.
+ * @param {import('../admins.js').Admin} admin
+ * @param {import('../../index.js').TopicSpec} spec
+ */
 async function create(admin, spec) {
   await admin.createTopics({ topics: [spec] })
   // A broker may not know it yet, or still have a deleted topic of this name.

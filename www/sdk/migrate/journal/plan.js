@@ -23,7 +23,10 @@ const OR_DELETE = 'Leave the queues out, or delete this topic on the target'
  * @typedef {import('../step.js').Item['action']} Action
  */
 
-/** @param {Context} context @returns {Promise<Step>} */
+/**
+ * @param {Context} context
+ * @returns {Promise<Step>}
+ */
 export async function planJournal(context) {
   const step = new JournalStep(context)
   try {
@@ -37,15 +40,23 @@ export async function planJournal(context) {
 
 /** @implements {Step} */
 class JournalStep {
-  /** @type {Step['items']} */ items = []
-  /** @type {Step['conflicts']} */ conflicts = []
-  /** @type {Step['missingPermissions']} */ missingPermissions = []
-  /** @type {Step['leftOut']} */ leftOut = []
-  /** @type {string[]} */ warnings = []
+  /** @type {Step['items']} */
+  items = []
+  /** @type {Step['conflicts']} */
+  conflicts = []
+  /** @type {Step['missingPermissions']} */
+  missingPermissions = []
+  /** @type {Step['leftOut']} */
+  leftOut = []
+  /** @type {string[]} */
+  warnings = []
   #context
-  /** @type {{ close: () => unknown }[]} */ #open = []
-  /** @type {JournalReader | undefined} */ #source
-  /** @type {{ move: JournalMove, from: JournalReader, to: JournalReader, action: Action } | undefined} */ #work
+  /** @type {{ close: () => unknown }[]} */
+  #open = []
+  /** @type {JournalReader | undefined} */
+  #source
+  /** @type {{ move: JournalMove, from: JournalReader, to: JournalReader, action: Action } | undefined} */
+  #work
 
   /** @param {Context} context */
   constructor(context) {
@@ -163,7 +174,11 @@ class JournalStep {
     })
   }
 
-  /** Resolves with the topic to create, if any. @param {number} partitions on the target @param {boolean} isHidden it may exist */
+  /**
+   * Resolves with the topic to create, if any.
+   * @param {number} partitions on the target
+   * @param {boolean} isHidden it may exist
+   */
   #planTopic(partitions, isHidden) {
     const { target, signal } = this.#context
     return withAdmin(target, signal, async (admin) => {
@@ -191,7 +206,10 @@ class JournalStep {
     })
   }
 
-  /** @param {JournalReader} to @param {boolean} hasBegun */
+  /**
+   * @param {JournalReader} to
+   * @param {boolean} hasBegun
+   */
   async #checkTarget(to, hasBegun) {
     const { target, signal } = this.#context
     const { isNewer, markers, hasOnlyDefaults, isUnused } = to.status()
@@ -220,7 +238,10 @@ class JournalStep {
     this.conflicts.push({ kind: 'journal', name: JOURNAL_TOPIC, text })
   }
 
-  /** @template {{ close: () => unknown }} T @param {T} one */
+  /**
+   * @template {{ close: () => unknown }} T
+   * @param {T} one
+   */
   #keep(one) {
     this.#open.push(one)
     return one

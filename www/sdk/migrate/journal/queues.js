@@ -18,14 +18,21 @@ import { mapWithAdmins } from '../admins.js'
 
 /** @param {{ vhost: string, name: string }} queue */
 export const nameOf = ({ vhost, name }) => (vhost === '/' ? name : `${name} (vhost ${vhost})`)
-/** @param {number} count @param {string} noun */
+/**
+ * @param {number} count
+ * @param {string} noun
+ */
 export const counted = (count, noun) => `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 /** @param {Queue[]} queues */
 const messagesIn = (queues) => queues.reduce((sum, { messages }) => sum + messages, 0)
 /** @param {Error & { type?: string }} error */
 const unlessUnknown = (error) => (error.type === 'UNKNOWN_TOPIC_OR_PARTITION' ? undefined : Promise.reject(error))
 
-/** @param {Queue[]} queues @param {import('../step.js').Item['action']} action @returns {import('../step.js').Item[]} */
+/**
+ * @param {Queue[]} queues
+ * @param {import('../step.js').Item['action']} action
+ * @returns {import('../step.js').Item[]}
+ */
 export function itemsOf(queues, action) {
   const declared = queues.filter(({ kind }) => kind !== 'exchange')
   const counts = { queues: declared.length, messages: messagesIn(queues) }
@@ -42,9 +49,14 @@ export function itemsOf(queues, action) {
   ]
 }
 
-/** @param {Context} context @param {JournalReader} journal @returns {Promise<Reading[]>} */
+/**
+ * @param {Context} context
+ * @param {JournalReader} journal
+ * @returns {Promise<Reading[]>}
+ */
 export async function readingsOf(context, journal) {
-  /** @type {Map<number, import('./reader.js').Position[]>} */ const byQueue = new Map()
+  /** @type {Map<number, import('./reader.js').Position[]>} */
+  const byQueue = new Map()
   for (const position of journal.positions())
     byQueue.get(position.queue)?.push(position) ?? byQueue.set(position.queue, [position])
   const queues = journal.queues().flatMap((queue) => (queue.topic ? [{ queue, topic: queue.topic }] : []))
@@ -64,7 +76,12 @@ export async function readingsOf(context, journal) {
   return found.flat()
 }
 
-/** The queues whose topics stay behind. @param {Context} context @param {Reading[]} readings @returns {Promise<Omission[]>} */
+/**
+ * The queues whose topics stay behind.
+ * @param {Context} context
+ * @param {Reading[]} readings
+ * @returns {Promise<Omission[]>}
+ */
 export function withoutTopics(context, readings) {
   const left = readings.filter(({ topic }) => !context.topics.names.has(topic))
   return mapWithAdmins(context, left, async ({ queue, topic, positions, unread }, { target }) => {
@@ -80,14 +97,22 @@ export function withoutTopics(context, readings) {
   })
 }
 
-/** A browser keeps the files of jobs outside the journal. @param {JournalReader} journal @returns {Omission[]} */
+/**
+ * A browser keeps the files of jobs outside the journal.
+ * @param {JournalReader} journal
+ * @returns {Omission[]}
+ */
 export function withoutFiles(journal) {
   const { jobsWithFiles } = journal.status()
   const text = `the files of ${counted(jobsWithFiles, 'job')} are not in it, and would stay behind. Migrate a snapshot, which has them`
   return jobsWithFiles > 0 ? [{ kind: 'journal', name: JOURNAL_TOPIC, text, losesMessages: true }] : []
 }
 
-/** Nothing in the journal but positions names an offset, unless a user has put one there. @param {JournalReader} journal @param {Reading[]} readings */
+/**
+ * Nothing in the journal but positions names an offset, unless a user has put one there.
+ * @param {JournalReader} journal
+ * @param {Reading[]} readings
+ */
 export function offsetWarnings(journal, readings) {
   const streams = readings.filter(({ queue, startsLate }) => queue.kind === 'stream' && startsLate)
   return [
@@ -104,11 +129,18 @@ export function offsetWarnings(journal, readings) {
   ]
 }
 
-/** The length of each durable queue, by its name. @param {JournalReader} journal */
+/**
+ * The length of each durable queue, by its name.
+ * @param {JournalReader} journal
+ */
 export const lengthsOf = (journal) =>
   new Map(journal.queues().flatMap((one) => (one.kind === 'queue' ? [[nameOf(one), one.messages]] : [])))
 
-/** Names one difference between two journals that are not equal. @param {JournalReader} from @param {JournalReader} to */
+/**
+ * Names one difference between two journals that are not equal.
+ * @param {JournalReader} from
+ * @param {JournalReader} to
+ */
 export function differenceOf(from, to) {
   const [source, target] = [from, to].map(lengthsOf)
   const name = [...source.keys(), ...target.keys()].find((one) => source.get(one) !== target.get(one))

@@ -17,9 +17,20 @@ const FOLLOW_MS = 60_000
 /**
  * @typedef {{ id: number, vhost: string, name: string, kind: 'queue' | 'stream' | 'exchange', topic?: string,
  *   messages: number }} Queue `topic`: that of a stream, or `x-kafka-topic`
- * @typedef {{ queue: number, partition: number, offset: number, topicId?: string }} Position
- * @typedef {{ lastId: number, isUnused: boolean, isNewer: boolean, hasHoles: boolean, hasOnlyDefaults: boolean,
- *   jobsWithFiles: number, markers: { name: string, isValid: boolean }[] }} Status
+ * @typedef {object} Position
+ * @property {number} queue
+ * @property {number} partition
+ * @property {number} offset
+ * @property {string} [topicId]
+ *
+ * @typedef {object} Status
+ * @property {number} lastId
+ * @property {boolean} isUnused
+ * @property {boolean} isNewer
+ * @property {boolean} hasHoles
+ * @property {boolean} hasOnlyDefaults
+ * @property {number} jobsWithFiles
+ * @property {{ name: string, isValid: boolean }[]} markers
  */
 
 /** @param {'source' | 'target'} end */
@@ -35,11 +46,20 @@ export class JournalReader {
   #signal
   #tombstonesMs
   #index = new JournalIndex(0)
-  /** When the last read began. The index has all records that existed then. @type {number | undefined} */ #readAt
-  /** The log start offset when the index was begun. */ start = 0
 
   /**
-   * @param {import('../step.js').Kafka} kafka @param {'source' | 'target'} side @param {AbortSignal} signal
+   * When the last read began. The index has all records that existed then.
+   * @type {number | undefined}
+   */
+  #readAt
+
+  /** The log start offset when the index was begun. */
+  start = 0
+
+  /**
+   * @param {import('../step.js').Kafka} kafka
+   * @param {'source' | 'target'} side
+   * @param {AbortSignal} signal
    * @param {number} [tombstonesMs] the topic's `delete.retention.ms`, if a missed tombstone matters
    */
   constructor(kafka, side, signal, tombstonesMs = Infinity) {
@@ -74,14 +94,19 @@ export class JournalReader {
     return this.#index.shovelsWithOffsets()
   }
 
-  /** The values of positions don't count. @param {JournalReader} source @returns {{ missing: number, extra: Uint8Array[] }} */
+  /**
+   * The values of positions don't count.
+   * @param {JournalReader} source
+   * @returns {{ missing: number, extra: Uint8Array[] }}
+   */
   difference(source) {
     return this.#index.difference(source.#index)
   }
 
   /** Reads what the journal has gained. */
   async read() {
-    /** @type {string | undefined} */ let lastSlowPass
+    /** @type {string | undefined} */
+    let lastSlowPass
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const [began, since, gaps] = [Date.now(), this.#readAt, this.#index.gaps()]
       const isWhole = await this.#follow()
@@ -116,7 +141,10 @@ export class JournalReader {
     return false
   }
 
-  /** Resolves with undefined if the log no longer has the offset. @param {number | undefined} offset */
+  /**
+   * Resolves with undefined if the log no longer has the offset.
+   * @param {number | undefined} offset
+   */
   #fetch(offset) {
     return this.#batches.fetchWithEnd({ topic: JOURNAL_TOPIC, offset, signal: this.#signal }).catch((error) => {
       if (error?.type === 'OFFSET_OUT_OF_RANGE') return undefined

@@ -14,10 +14,15 @@ const OUTSIDER_TIMEOUT_MS = 1000
 /**
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../../index.js').TopicSpec} TopicSpec
- * @typedef {{ error?: string, warnings?: string[] }} Verdict
+ * @typedef {object} Verdict
+ * @property {string} [error]
+ * @property {string[]} [warnings]
  */
 
-/** The number of the journal's partitions, or 0 if the cluster has none. @param {Admin} admin */
+/**
+ * The number of the journal's partitions, or 0 if the cluster has none.
+ * @param {Admin} admin
+ */
 export async function partitionsOf(admin) {
   try {
     return (await admin.fetchTopicMetadata({ topics: [JOURNAL_TOPIC] })).topics[0].partitions.length
@@ -27,7 +32,11 @@ export async function partitionsOf(admin) {
   }
 }
 
-/** True if a source may have a journal that it does not list. @param {import('../step.js').Source} source @param {AbortSignal} signal */
+/**
+ * True if a source may have a journal that it does not list.
+ * @param {import('../step.js').Source} source
+ * @param {AbortSignal} signal
+ */
 export const hidesJournal = async ({ isLive, kafka }, signal) =>
   isLive &&
   withAdmin(kafka, signal, partitionsOf).then(
@@ -35,7 +44,11 @@ export const hidesJournal = async ({ isLive, kafka }, signal) =>
     (error) => error?.type === 'TOPIC_AUTHORIZATION_FAILED' || Promise.reject(error),
   )
 
-/** The configs in effect. @param {Admin} admin @returns {Promise<Map<string, string>>} */
+/**
+ * The configs in effect.
+ * @param {Admin} admin
+ * @returns {Promise<Map<string, string>>}
+ */
 export async function configsOf(admin) {
   const { resources } = await admin.describeConfigs({
     resources: [{ type: ConfigResourceTypes.TOPIC, name: JOURNAL_TOPIC }],
@@ -44,7 +57,12 @@ export async function configsOf(admin) {
   return new Map(known.map(({ configName, configValue }) => [configName, String(configValue)]))
 }
 
-/** What a queue server would say of the topic. @param {Admin} admin @param {number} partitions @returns {Promise<Verdict>} */
+/**
+ * What a queue server would say of the topic.
+ * @param {Admin} admin
+ * @param {number} partitions
+ * @returns {Promise<Verdict>}
+ */
 export async function checkTopic(admin, partitions) {
   const configs = await configsOf(admin)
   return checkJournalTopic(partitions, [...configs.keys()], [...configs.values()])
@@ -53,7 +71,8 @@ export async function checkTopic(admin, partitions) {
 /**
  * Finds the form in which a queue server would create the topic. Only validates.
  * If the cluster refuses only tuning, that is in `refused`, and there are no warnings.
- * @param {Admin} admin @returns {Promise<Verdict & { spec?: TopicSpec, refused?: string[] }>}
+ * @param {Admin} admin
+ * @returns {Promise<Verdict & { spec?: TopicSpec, refused?: string[] }>}
  */
 export async function negotiateTopic(admin) {
   const negotiation = TopicNegotiation.forJournal((await admin.describeCluster()).brokers.length)
@@ -66,7 +85,10 @@ export async function negotiateTopic(admin) {
   return { spec: topicSpecOf(spec), refused: refused.map(({ name, value }) => `${name}=${value}`) }
 }
 
-/** Whether a queue server runs on a cluster that has had one. Undefined if the cluster can't tell. @param {Admin} admin */
+/**
+ * Whether a queue server runs on a cluster that has had one. Undefined if the cluster can't tell.
+ * @param {Admin} admin
+ */
 export async function hasServer(admin) {
   try {
     const { groups } = await admin.describeGroups([SERVERS])

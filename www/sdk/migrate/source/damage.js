@@ -1,5 +1,5 @@
-// Decides what the damage that brokers report means for the migration of their data folder. Where records may be lost, it
-// fails. Brokers would go on without them, and `salvage` can save more and tells what is missing. The user may
+// Decides what the damage that brokers report means for the migration of their data folder. Where records may be lost,
+// it fails. Brokers would go on without them, and `salvage` can save more and tells what is missing. The user may
 // accept holes in a partition.
 import { TabmqStartError, pointToSalvage } from '../../base/index.js'
 
@@ -8,21 +8,51 @@ const LOSSES = ['onlyReplicaLost', 'storageEmpty', 'metadataDamaged', 'gap', 'ep
 /** One damaged file can concern thousands of partitions. */
 const WARNINGS_MAX = 20
 
-/** @typedef {{ topic: string, partition: number, from: number, to: number, brokers: Set<number | null> }} Hole */
+/**
+ * @typedef {object} Hole
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} from
+ * @property {number} to
+ * @property {Set<number | null>} brokers
+ */
 
 export class FolderDamage {
-  /** Set when the migration must fail. @type {Error | undefined} */ error
-  /** Those that the user has accepted. @type {import('../step.js').Hole[]} */ allowedHoles = []
+  /**
+   * Set when the migration must fail.
+   * @type {Error | undefined}
+   */
+  error
+
+  /**
+   * Those that the user has accepted.
+   * @type {import('../step.js').Hole[]}
+   */
+  allowedHoles = []
+
   #path
   #allowsHoles
   #warnings
   #warned = 0
-  /** By `topic-partition`. `brokers`: those whose replica is damaged. @type {Map<string, Hole>} */ #holes = new Map()
-  /** @type {import('../../events/model.js').ClusterModel | undefined} */ #model
-  /** Until then, it is not known which replicas are in sync. */ #hasLeaders = false
-  /** @type {((error: Error) => void) | undefined} */ #fail
 
-  /** @param {string} path of the folder @param {string[]} warnings gets those of the damage @param {boolean} allowsHoles */
+  /**
+   * By `topic-partition`. `brokers`: those whose replica is damaged.
+   * @type {Map<string, Hole>}
+   */
+  #holes = new Map()
+
+  /** @type {import('../../events/model.js').ClusterModel | undefined} */
+  #model
+  /** Until then, it is not known which replicas are in sync. */
+  #hasLeaders = false
+  /** @type {((error: Error) => void) | undefined} */
+  #fail
+
+  /**
+   * @param {string} path of the folder
+   * @param {string[]} warnings gets those of the damage
+   * @param {boolean} allowsHoles
+   */
   constructor(path, warnings, allowsHoles) {
     this.#allowsHoles = allowsHoles
     this.#path = path
@@ -49,7 +79,11 @@ export class FolderDamage {
     }
   }
 
-  /** Call it when the cluster has opened. @param {import('../../events/model.js').ClusterModel} model @param {(error: Error) => void} fail */
+  /**
+   * Call it when the cluster has opened.
+   * @param {import('../../events/model.js').ClusterModel} model
+   * @param {(error: Error) => void} fail
+   */
   watch(model, fail) {
     this.#model = model
     this.#fail = fail
@@ -57,13 +91,19 @@ export class FolderDamage {
     for (const hole of this.#holes.values()) this.#judge(hole)
   }
 
-  /** Call it when all partitions have leaders. @param {Map<string, number[]>} ends the high watermarks, by topic */
+  /**
+   * Call it when all partitions have leaders.
+   * @param {Map<string, number[]>} ends the high watermarks, by topic
+   */
   checkEnds(ends) {
     this.#hasLeaders = true
     for (const hole of this.#holes.values()) this.#judge(hole, ends.get(hole.topic)?.[hole.partition])
   }
 
-  /** @param {Hole} hole @param {number} [end] the partition's high watermark */
+  /**
+   * @param {Hole} hole
+   * @param {number} [end] the partition's high watermark
+   */
   #judge({ topic, partition, from, to, brokers }, end = Infinity) {
     const { isr = [], replicas = [] } = this.#model?.topics.get(topic)?.[partition] ?? {}
     const sources = this.#hasLeaders && isr.length > 0 ? isr : replicas

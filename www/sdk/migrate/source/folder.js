@@ -8,11 +8,13 @@ import { openTemporaryCluster } from './temporary-cluster.js'
 const WATCH_MS = 500
 
 /**
- * @param {import('../../node/migrate/source-folder.js').SourceFolder} source @param {import('./open.js').Opening} opening
+ * @param {import('../../node/migrate/source-folder.js').SourceFolder} source
+ * @param {import('./open.js').Opening} opening
  * @returns {Promise<import('./open.js').StoredSource>}
  */
 export async function openFolderSource(source, { signal, tell, allowLoss = false }) {
-  /** @type {string[]} */ const warnings = []
+  /** @type {string[]} */
+  const warnings = []
   const damage = new FolderDamage(source.path, warnings, allowLoss)
   tell('opening the data folder')
   const temporary = await openTemporaryCluster({ signal, source, onEvent: (event) => damage.note(event) }).catch(

@@ -6,17 +6,20 @@ import { openFolderSource } from './folder.js'
 import { openSnapshotSource } from './snapshot.js'
 
 /**
- * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>,
- *   queues?: Pick<import('../../amqp.js').Queues<string>, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open queue server
- *   of a live cluster. `isOnlyHere`: no other process or tab can have opened its queues. `failed` is
- *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source has
- *   changed. `warnings` can grow until the source is closed.
- * @typedef {{ signal?: AbortSignal | undefined, tell: (text: string) => void, allowLoss?: boolean }} Opening
+ * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>, queues?:
+ *   Pick<import('../../amqp.js').Queues<string>, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open
+ *   queue server of a live cluster. `isOnlyHere`: no other process or tab can have opened its queues. `failed` is
+ *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source
+ *   has changed. `warnings` can grow until the source is closed.
+ * @typedef {object} Opening
+ * @property {AbortSignal | undefined} [signal]
+ * @property {(text: string) => void} tell
+ * @property {boolean} [allowLoss]
  */
 /**
  * A folder or a snapshot. Without `id` and `topicId`, those of its cluster are the same in each run.
- * @typedef {Pick<OpenSource, 'description' | 'warnings' | 'failed' | 'check' | 'close'> & Partial<Pick<OpenSource, 'id' |
- *   'topicId' | 'holes'>> & { cluster: import('../../index.js').Cluster }} StoredSource
+ * @typedef {Pick<OpenSource, 'description' | 'warnings' | 'failed' | 'check' | 'close'> & Partial<Pick<OpenSource,
+ *   'id' | 'topicId' | 'holes'>> & { cluster: import('../../index.js').Cluster }} StoredSource
  */
 
 const CLIENT = { clientId: 'tabmq-migrate' }
@@ -32,7 +35,10 @@ export async function openSource(from, { signal, allowLoss = false, onProgress }
   const stored = await openStored(from, { signal, allowLoss, tell: (text) => onProgress?.({ phase: 'opening', text }) })
   try {
     const kafka = kafkaOf(stored?.cluster ?? from)
-    /** @template T @param {(admin: import('../../kafka/admin/admin.js').Admin) => Promise<T>} call */
+    /**
+     * @template T
+     * @param {(admin: import('../../kafka/admin/admin.js').Admin) => Promise<T>} call
+     */
     const ask = (call) => {
       const admin = kafka.admin({ signal })
       return call(admin).finally(() => admin.disconnect())
@@ -63,7 +69,11 @@ export async function openSource(from, { signal, allowLoss = false, onProgress }
   }
 }
 
-/** Undefined unless it is a folder or a snapshot. @param {unknown} from @param {Opening} opening */
+/**
+ * Undefined unless it is a folder or a snapshot.
+ * @param {unknown} from
+ * @param {Opening} opening
+ */
 async function openStored(from, opening) {
   const bytes = asBytes(from)
   if (bytes) return openSnapshotSource(bytes, opening)

@@ -6,7 +6,8 @@ import { decodeBatches } from '../../kafka/index.js'
 
 export class SourceRecords {
   #parts
-  /** @type {Promise<number> | undefined} */ #oldest
+  /** @type {Promise<number> | undefined} */
+  #oldest
 
   /**
    * @param {{ admin: import('../admins.js').Admin, reader: import('../../kafka/batches.js').BatchReader, topic: string,
@@ -36,7 +37,10 @@ export class SourceRecords {
     return oldest
   }
 
-  /** Reads the whole topic. @returns {Promise<import('../step.js').Hole[]>} */
+  /**
+   * Reads the whole topic.
+   * @returns {Promise<import('../step.js').Hole[]>}
+   */
   async holes() {
     const holes = []
     for (const { partition, low, high } of this.#filled)
@@ -54,7 +58,10 @@ export class SourceRecords {
     return found.some(({ partition, offset }) => Number(offset) < (ends.get(partition) ?? 0))
   }
 
-  /** Reads the rest of the topic, unless it finds one. @param {(partition: number) => number} firstOf the offset to begin at */
+  /**
+   * Reads the rest of the topic, unless it finds one.
+   * @param {(partition: number) => number} firstOf the offset to begin at
+   */
   hasKeyless(firstOf) {
     return this.#some(
       ({ messages }) => messages.some((/** @type {{ key: unknown }} */ { key }) => key === null),
@@ -62,7 +69,10 @@ export class SourceRecords {
     )
   }
 
-  /** True if a record exceeds the limit even in a batch of its own. Reads the whole topic. @param {number} bytes */
+  /**
+   * True if a record exceeds the limit even in a batch of its own. Reads the whole topic.
+   * @param {number} bytes
+   */
   hasLarger(bytes) {
     const isLarge = (/** @type {import('../../index.js').KafkaMessage} */ { key, value }) =>
       (key?.length ?? 0) + (value?.length ?? 0) > bytes
@@ -73,7 +83,10 @@ export class SourceRecords {
     )
   }
 
-  /** @param {(batch: Batch) => boolean} isWanted @param {(partition: number) => number} [firstOf] */
+  /**
+   * @param {(batch: Batch) => boolean} isWanted
+   * @param {(partition: number) => number} [firstOf]
+   */
   async #some(isWanted, firstOf = () => 0) {
     for (const { partition, low, high } of this.#filled)
       for await (const batch of this.#batches(partition, Math.max(Number(low), firstOf(partition)), Number(high)))
@@ -81,7 +94,12 @@ export class SourceRecords {
     return false
   }
 
-  /** @param {number} partition @param {number} from @param {number} end @param {number} [firstBytes] limits the first fetch */
+  /**
+   * @param {number} partition
+   * @param {number} from
+   * @param {number} end
+   * @param {number} [firstBytes] limits the first fetch
+   */
   async *#batches(partition, from, end, firstBytes) {
     const { reader, topic, signal } = this.#parts
     for (let offset = from; offset < end;) {

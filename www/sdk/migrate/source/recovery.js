@@ -1,5 +1,5 @@
-// Completes the start of a data folder's cluster, so that a reader sees all that was committed. The cluster may have been
-// killed at any moment, and none of its producers will come back.
+// Completes the start of a data folder's cluster, so that a reader sees all that was committed. The cluster may have
+// been killed at any moment, and none of its producers will come back.
 import { KafkaJSNonRetriableError, placeAt } from '../../base/index.js'
 import { asking, sleep } from '../../platform/index.js'
 import { removeQuotas } from '../../cluster/index.js'
@@ -15,17 +15,21 @@ const [PATIENCE_MS, LOOK_MS] = [60000, 5]
 export class Recovery {
   #cluster
   #opening
-  /** @type {string[]} */ #topics = []
+  /** @type {string[]} */
+  #topics = []
 
-  /** @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster @param {import('./open.js').Opening} opening */
+  /**
+   * @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster
+   * @param {import('./open.js').Opening} opening
+   */
   constructor(cluster, opening) {
     this.#cluster = cluster
     this.#opening = opening
   }
 
   /**
-   * Resolves with the high watermarks, by topic. A new leader names its own only when that has reached the end of its log.
-   * For that, a broker that was stopped may have to catch up.
+   * Resolves with the high watermarks, by topic. A new leader names its own only when that has reached the end of its
+   * log. For that, a broker that was stopped may have to catch up.
    */
   async highWatermarks() {
     const { topics } = await this.#ask((admin) => admin.describeTopics())
@@ -38,7 +42,8 @@ export class Recovery {
   /** Aborts the open transactions, and waits for the markers of all. Resolves with warnings. */
   async endTransactions() {
     if (!this.#topics.includes(TRANSACTIONS)) return []
-    /** @type {Set<string>} */ const aborted = new Set()
+    /** @type {Set<string>} */
+    const aborted = new Set()
     await this.#until('its transactions do not end', async () => {
       const states = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
       const { transactions } = await this.#ask((admin) => admin.listTransactions({ states }))
@@ -68,11 +73,12 @@ export class Recovery {
   }
 
   /**
-   * Waits for the events of all that has happened, which come later than the responses. A broker reports in order, and an
-   * invalid request makes it report without changing anything.
+   * Waits for the events of all that has happened, which come later than the responses. A broker reports in order, and
+   * an invalid request makes it report without changing anything.
    */
   async eventsReceived() {
-    /** @type {Set<number | null>} */ const reported = new Set()
+    /** @type {Set<number | null>} */
+    const reported = new Set()
     const unlisten = this.#cluster.on(
       'event',
       ({ type, broker }) => type === 'connectionRefused' && reported.add(broker),
@@ -91,7 +97,11 @@ export class Recovery {
     return this.#cluster.bootstrapServers().map((server) => /** @type {[string, number]} */ (placeAt(server)))
   }
 
-  /** No coordinator would end them, and they hide all later records. @param {string} topic @param {number} partition */
+  /**
+   * No coordinator would end them, and they hide all later records.
+   * @param {string} topic
+   * @param {number} partition
+   */
   async #abortHanging(topic, partition) {
     const { partitions } = await this.#ask((admin) => admin.describeProducers({ topic, partitions: [partition] }))
     const starts = partitions[0].activeProducers.flatMap((producer) => producer.currentTransactionStartOffset ?? [])
@@ -102,15 +112,23 @@ export class Recovery {
     )
   }
 
-  /** By topic and partition. @param {'highWatermark' | 'lastStable'} at */
+  /**
+   * By topic and partition.
+   * @param {'highWatermark' | 'lastStable'} at
+   */
   async #offsets(at) {
     const found = await this.#each(this.#topics, (admin, topic) => admin.listOffsets({ topic, at }))
     return new Map(found.map((offsets, index) => [this.#topics[index], offsets.map(({ offset }) => Number(offset))]))
   }
 
-  /** @template T, R @param {T[]} items @param {(admin: Admin, item: T) => Promise<R>} call */
+  /**
+   * @template T, R
+   * @param {T[]} items
+   * @param {(admin: Admin, item: T) => Promise<R>} call
+   */
   async #each(items, call) {
-    /** @type {R[]} */ const results = []
+    /** @type {R[]} */
+    const results = []
     for (let first = 0; first < items.length; first += CALLS_AT_ONCE) {
       const some = items.slice(first, first + CALLS_AT_ONCE)
       results.push(...(await this.#ask((admin) => Promise.all(some.map((item) => call(admin, item))))))
@@ -118,7 +136,11 @@ export class Recovery {
     return results
   }
 
-  /** Repeats a call that times out, as long as the logs grow. @template R @param {(admin: Admin) => Promise<R>} call */
+  /**
+   * Repeats a call that times out, as long as the logs grow.
+   * @template R
+   * @param {(admin: Admin) => Promise<R>} call
+   */
   async #ask(call) {
     const { signal, tell } = this.#opening
     for (;;) {
@@ -137,7 +159,10 @@ export class Recovery {
     }
   }
 
-  /** @param {string} problem if it takes too long @param {() => Promise<boolean>} condition */
+  /**
+   * @param {string} problem if it takes too long
+   * @param {() => Promise<boolean>} condition
+   */
   async #until(problem, condition) {
     const [{ closed }, deadline] = [this.#cluster, performance.now() + PATIENCE_MS]
     while (!(await condition())) {
@@ -165,7 +190,10 @@ function leftOut(ids) {
   return `The records of transactions that were open when the cluster stopped are left out: ${names}.`
 }
 
-/** @param {string} problem @param {Error} [cause] */
+/**
+ * @param {string} problem
+ * @param {Error} [cause]
+ */
 const notRecovered = (problem, cause) =>
   new KafkaJSNonRetriableError(
     `The cluster of the data folder does not recover: ${problem}. \`npx tabmq salvage\` saves its data as a snapshot, which can be migrated.`,

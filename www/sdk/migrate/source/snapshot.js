@@ -11,11 +11,13 @@ const [BASIS, PRIME] = [0x6c62272e07bb014262b821756295c58dn, (1n << 88n) + 0x13b
 
 /**
  * @param {Uint8Array | import('../../node/migrate/snapshot-file.js').SnapshotFile} snapshot
- * @param {import('./open.js').Opening} opening @returns {Promise<import('./open.js').StoredSource>}
+ * @param {import('./open.js').Opening} opening
+ * @returns {Promise<import('./open.js').StoredSource>}
  */
 export async function openSnapshotSource(snapshot, { signal, tell }) {
   const [file, bytes] = 'unpack' in snapshot ? [snapshot] : [undefined, snapshot]
-  /** @type {import('./temporary-cluster.js').TemporaryCluster | undefined} */ let temporary
+  /** @type {import('./temporary-cluster.js').TemporaryCluster | undefined} */
+  let temporary
   try {
     const ids = idsOf(file?.entries ?? entriesOf(/** @type {Uint8Array} */ (bytes)))
     tell('checking the snapshot')
@@ -73,7 +75,10 @@ function idsOf(entries) {
   return { id: textOf(digest), topicId }
 }
 
-/** @param {bigint} digest @param {number} number */
+/**
+ * @param {bigint} digest
+ * @param {number} number
+ */
 const mixed = (digest, number) => BigInt.asUintN(128, (digest ^ BigInt(number)) * PRIME)
 
 /** @param {bigint} digest */

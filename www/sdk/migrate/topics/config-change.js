@@ -5,16 +5,49 @@ import { differing, listed, picked } from './configs.js'
 import { readReplaceable, writeReplaceable } from './replaceable.js'
 import { alterTopic, mayAlterTopic } from './target.js'
 
-/** @typedef {import('./configs.js').Configs} Configs @typedef {import('../admins.js').Admin} Admin */
+/**
+ * @typedef {import('./configs.js').Configs} Configs
+ * @typedef {import('../admins.js').Admin} Admin
+ */
 
 export class ConfigChange {
   #topic
-  /** The source's values of the configs that are compared. @type {Configs} */ #wanted = {}
-  /** The names of those to which an administrator has given another value. @type {string[]} */ #foreign = []
-  /** What the topic has now. @type {Configs} */ actual = {}
-  /** The names of the configs that are set on the topic itself. @type {string[]} */ own = []
-  /** What the topic has at the end. @type {Configs} */ final = {}
-  /** The other values that the copy needs. @type {Configs} */ temporary = {}
+
+  /**
+   * The source's values of the configs that are compared.
+   * @type {Configs}
+   */
+  #wanted = {}
+
+  /**
+   * The names of those to which an administrator has given another value.
+   * @type {string[]}
+   */
+  #foreign = []
+
+  /**
+   * What the topic has now.
+   * @type {Configs}
+   */
+  actual = {}
+
+  /**
+   * The names of the configs that are set on the topic itself.
+   * @type {string[]}
+   */
+  own = []
+
+  /**
+   * What the topic has at the end.
+   * @type {Configs}
+   */
+  final = {}
+
+  /**
+   * The other values that the copy needs.
+   * @type {Configs}
+   */
+  temporary = {}
 
   /** @param {import('./replaceable.js').Topic} topic */
   constructor(topic) {
@@ -33,7 +66,8 @@ export class ConfigChange {
 
   /**
    * Only reads.
-   * @param {Admin} admin @param {import('../../remote/mirrored-configs.js').Effective} source
+   * @param {Admin} admin
+   * @param {import('../../remote/mirrored-configs.js').Effective} source
    * @param {{ canReadProgress: boolean, canAlter: boolean }} access
    */
   async plan(admin, source, { canReadProgress, canAlter }) {
@@ -60,13 +94,21 @@ export class ConfigChange {
     await this.#apply(admin, changes, changes)
   }
 
-  /** Rejects unless the topic ends with the planned configs. @param {Admin} admin */
+  /**
+   * Rejects unless the topic ends with the planned configs.
+   * @param {Admin} admin
+   */
   async finish(admin) {
     const [changes, expected] = [this.temporary, this.#wanted].map((some) => picked(this.final, Object.keys(some)))
     await this.#remember(admin, [await this.#apply(admin, changes, expected)])
   }
 
-  /** Resolves with the topic's configs. @param {Admin} admin @param {Configs} changes @param {Configs} expected */
+  /**
+   * Resolves with the topic's configs.
+   * @param {Admin} admin
+   * @param {Configs} changes
+   * @param {Configs} expected
+   */
   async #apply(admin, changes, expected) {
     const { topic } = this.#topic
     let reason = ''
@@ -84,7 +126,10 @@ export class ConfigChange {
     )
   }
 
-  /** @param {Admin} admin @param {Configs[]} states in which the next run may find the topic */
+  /**
+   * @param {Admin} admin
+   * @param {Configs[]} states in which the next run may find the topic
+   */
   #remember(admin, states) {
     const valuesOf = (/** @type {string} */ name) =>
       this.#foreign.includes(name) ? [] : [...new Set(states.flatMap((configs) => configs[name] ?? []))]

@@ -18,7 +18,10 @@ export const KEEP_ALL = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'ret
 export const MARKED = { '9223372036854775806': { ...KEEP_ALL, ...ANY_TIMESTAMP }, '9223372036854775805': ANY_TIMESTAMP }
 /** 285 years. A target that counts in nanoseconds can't have much more. */
 const UNLIMITED_MS = 9e12
-/** The values that Apache Kafka has unless somebody changes them. @type {Configs} */
+/**
+ * The values that Apache Kafka has unless somebody changes them.
+ * @type {Configs}
+ */
 export const KAFKA_DEFAULTS = {
   'cleanup.policy': 'delete',
   'compression.type': 'producer',
@@ -46,7 +49,10 @@ export const TUNING = [
   'unclean.leader.election.enable',
 ]
 
-/** @param {Configs} configs @param {'compact' | 'delete'} policy */
+/**
+ * @param {Configs} configs
+ * @param {'compact' | 'delete'} policy
+ */
 export const cleansBy = (configs, policy) => configs['cleanup.policy']?.includes(policy) ?? false
 
 /**
@@ -66,16 +72,28 @@ export const listed = (configs) =>
     .map(([name, value]) => `${name}=${value}`)
     .join(', ')
 
-/** @param {Configs} configs @param {string[]} names @returns {Configs} */
+/**
+ * @param {Configs} configs
+ * @param {string[]} names
+ * @returns {Configs}
+ */
 export const picked = (configs, names) =>
   Object.fromEntries(names.filter((name) => name in configs).map((name) => [name, configs[name]]))
 
-/** True for a limit that nothing reaches. Some targets round it. @param {string} name @param {string} value */
+/**
+ * True for a limit that nothing reaches. Some targets round it.
+ * @param {string} name
+ * @param {string} value
+ */
 const isUnlimited = (name, value) =>
   (name.startsWith('retention.') && value === '-1') ||
   (Number(value) >= (name.endsWith('.ms') ? UNLIMITED_MS : 2 ** 53) && !(name === BEFORE && MARKED[value]))
 
-/** The names of the wanted configs that have another value. Unknown ones don't count. @param {Configs} actual @param {Configs} wanted */
+/**
+ * The names of the wanted configs that have another value. Unknown ones don't count.
+ * @param {Configs} actual
+ * @param {Configs} wanted
+ */
 export function differing(actual, wanted) {
   const normal = (/** @type {string} */ value) =>
     /^\d*\.\d+$/.test(value) ? String(Number(value)) : String(value.split(/\s*,\s*/).sort())
@@ -85,7 +103,11 @@ export function differing(actual, wanted) {
   return Object.keys(wanted).filter((name) => name in actual && !isSame(name))
 }
 
-/** The names of the configs with which a topic would delete records that the source keeps. @param {Configs} actual @param {Configs} source */
+/**
+ * The names of the configs with which a topic would delete records that the source keeps.
+ * @param {Configs} actual
+ * @param {Configs} source
+ */
 export function losing(actual, source) {
   const names = /** @type {const} */ (['retention.ms', 'retention.bytes'])
   const shorter = names.filter(
@@ -98,7 +120,8 @@ export function losing(actual, source) {
 
 /**
  * The changes without which a topic would refuse or replace the records' timestamps.
- * @param {Configs} configs @param {import('../source/records.js').SourceRecords} records
+ * @param {Configs} configs
+ * @param {import('../source/records.js').SourceRecords} records
  */
 export async function forTimestamps(configs, records) {
   const [now, before, after] = [Date.now(), Number(configs[BEFORE] ?? FOREVER), Number(configs[AFTER] ?? FOREVER)]
@@ -110,9 +133,10 @@ export async function forTimestamps(configs, records) {
 }
 
 /**
- * Whether another value of a config than the source's needs consent. It doesn't if the target merely has its own default
- * for tuning, or for something that nobody has set.
- * @param {string} name @param {import('../../remote/mirrored-configs.js').Effective} source
+ * Whether another value of a config than the source's needs consent. It doesn't if the target merely has its own
+ * default for tuning, or for something that nobody has set.
+ * @param {string} name
+ * @param {import('../../remote/mirrored-configs.js').Effective} source
  * @param {string[]} own the configs that are set on the target's topic
  */
 export function matters(name, { all, set }, own) {

@@ -3,10 +3,13 @@ import { withAdmin } from '../admins.js'
 import { CONFIGS_GROUP } from './replaceable.js'
 
 /**
- * Lists the progress groups with their topics that still exist. Each snapshot of a cluster has another group. So a group
- * also counts as this source's own if it has copied records of one of its topics, which is a conflict for any other source.
- * @param {{ target: import('../step.js').Kafka, signal: AbortSignal }} context @param {string} ownId this run's group
- * @param {Set<string>} names the topics that move @returns {Promise<import('../step.js').EarlierRun[]>}
+ * Lists the progress groups with their topics that still exist. Each snapshot of a cluster has another group. So a
+ * group also counts as this source's own if it has copied records of one of its topics, which is a conflict for any
+ * other source.
+ * @param {{ target: import('../step.js').Kafka, signal: AbortSignal }} context
+ * @param {string} ownId this run's group
+ * @param {Set<string>} names the topics that move
+ * @returns {Promise<import('../step.js').EarlierRun[]>}
  */
 export function earlierRuns({ target, signal }, ownId, names) {
   return withAdmin(target, signal, async (admin) => {
@@ -31,7 +34,11 @@ export function earlierRuns({ target, signal }, ownId, names) {
   })
 }
 
-/** They may also be from a snapshot that shares no records with this one. @param {string} kind @param {string[]} names */
+/**
+ * They may also be from a snapshot that shares no records with this one.
+ * @param {string} kind
+ * @param {string[]} names
+ */
 export const warningsOfOthers = (kind, names) =>
   names.length === 0
     ? []

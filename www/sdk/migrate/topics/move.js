@@ -1,5 +1,5 @@
-// Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it the
-// source's configs.
+// Moves one topic: plans its creation or checks the existing one, copies and verifies its records, and then gives it
+// the source's configs.
 import { KafkaJSNonRetriableError, NewerStateError, SCHEMAS_TOPIC } from '../../base/index.js'
 import { effectiveConfigs, retentionOf } from '../../remote/index.js'
 import { noFindings } from '../findings.js'
@@ -32,7 +32,10 @@ const OTHER_SCHEMAS =
 
 /**
  * @typedef {import('./configs.js').Configs} Configs
- * @typedef {{ source: import('../admins.js').Admin, target: import('../admins.js').Admin }} Admins
+ * @typedef {object} Admins
+ * @property {import('../admins.js').Admin} source
+ * @property {import('../admins.js').Admin} target
+ *
  * @typedef {import('../../remote/index.js').RecordCopier} RecordCopier
  * @typedef {Object} Shared by all topics
  * @property {import('../step.js').Source} source
@@ -49,19 +52,48 @@ const OTHER_SCHEMAS =
 export class TopicMove {
   #shared
   #found = noFindings()
-  /** @type {import('../../remote/mirrored-configs.js').Effective} */ #sourceConfigs
-  /** The source's, from before `#copy` was inspected. @type {{ partition: number, low: string, high: string }[]} */
-  #offsets = []
-  /** @type {SourceRecords} */ #records
-  /** @type {Awaited<ReturnType<RecordCopier['inspect']>> | undefined} */ #copy
-  #canAlter = false
-  /** Once the target has the topic. @type {ConfigChange | undefined} */ #configs
-  /** The target's. @type {string | undefined} */ #topicId
-  /** @type {Promise<boolean> | undefined} */ #hasKeyless
-  /** False if it would replace the timestamps of records that the source gets after `prepare`. */ mayCopy = true
-  /** The topic to create. @type {import('../../remote/topic-policy.js').Spec | undefined} */ spec
+  /** @type {import('../../remote/mirrored-configs.js').Effective} */
+  #sourceConfigs
 
-  /** @param {Shared} shared @param {string} name */
+  /**
+   * The source's, from before `#copy` was inspected.
+   * @type {{ partition: number, low: string, high: string }[]}
+   */
+  #offsets = []
+
+  /** @type {SourceRecords} */
+  #records
+  /** @type {Awaited<ReturnType<RecordCopier['inspect']>> | undefined} */
+  #copy
+  #canAlter = false
+
+  /**
+   * Once the target has the topic.
+   * @type {ConfigChange | undefined}
+   */
+  #configs
+
+  /**
+   * The target's.
+   * @type {string | undefined}
+   */
+  #topicId
+
+  /** @type {Promise<boolean> | undefined} */
+  #hasKeyless
+  /** False if it would replace the timestamps of records that the source gets after `prepare`. */
+  mayCopy = true
+
+  /**
+   * The topic to create.
+   * @type {import('../../remote/topic-policy.js').Spec | undefined}
+   */
+  spec
+
+  /**
+   * @param {Shared} shared
+   * @param {string} name
+   */
   constructor(shared, name) {
     this.#shared = shared
     this.name = name
@@ -77,7 +109,10 @@ export class TopicMove {
     return this.#copy
   }
 
-  /** Only reads. @param {Admins} admins */
+  /**
+   * Only reads.
+   * @param {Admins} admins
+   */
   async plan(admins) {
     const { source, target } = this.#shared
     const topic = this.name
@@ -133,7 +168,10 @@ export class TopicMove {
     return found
   }
 
-  /** Checks the topic again, now that it exists, and makes it ready for the records. @param {Admins} admins */
+  /**
+   * Checks the topic again, now that it exists, and makes it ready for the records.
+   * @param {Admins} admins
+   */
   async prepare(admins) {
     const isCheckedAgain = this.#copy !== undefined
     const found = (this.#found = noFindings())
@@ -157,19 +195,29 @@ export class TopicMove {
     await configs.begin(admins.target)
   }
 
-  /** True if the copy may end before one of these offsets. @param {number} partition @param {number[]} offsets */
+  /**
+   * True if the copy may end before one of these offsets.
+   * @param {number} partition
+   * @param {number[]} offsets
+   */
   mayEndBefore(partition, offsets) {
     const end = Number(this.#offsets.find((one) => one.partition === partition)?.high ?? 0)
     return offsets.some((offset) => offset > end)
   }
 
-  /** @param {number} partition @param {number} offset */
+  /**
+   * @param {number} partition
+   * @param {number} offset
+   */
   hasCopied(partition, offset) {
     if (!this.#copy || this.#found.conflicts.length > 0 || this.mayEndBefore(partition, [offset])) return false
     return this.left === 0 || offset <= this.#copy.endOf(partition)
   }
 
-  /** Sets and verifies the final configs, and looks for changes in a running source. @param {Admins} admins */
+  /**
+   * Sets and verifies the final configs, and looks for changes in a running source.
+   * @param {Admins} admins
+   */
   async finish(admins) {
     const { source, allowLoss, needsAnotherRun } = this.#shared
     const topic = this.name
@@ -218,7 +266,11 @@ export class TopicMove {
     this.#conflict(error.message)
   }
 
-  /** Resolves with false if the target has the topic. @param {Admins} admins @param {boolean} isVisible */
+  /**
+   * Resolves with false if the target has the topic.
+   * @param {Admins} admins
+   * @param {boolean} isVisible
+   */
   async #planCreation({ target: admin }, isVisible) {
     const { target } = this.#shared
     const topic = this.name
@@ -263,7 +315,10 @@ export class TopicMove {
     return true
   }
 
-  /** @param {import('../../remote/topic-policy.js').Refusal} refusal @param {Configs} accepted */
+  /**
+   * @param {import('../../remote/topic-policy.js').Refusal} refusal
+   * @param {Configs} accepted
+   */
   async #reportRefusal({ name, value, reason }, accepted) {
     const text = `the target refuses ${name}=${value} (${reason})${name in accepted ? `, and gets ${accepted[name]}` : ''}`
     if (matters(name, this.#sourceConfigs, Object.keys(accepted)))
@@ -289,7 +344,11 @@ export class TopicMove {
       )
   }
 
-  /** Plans the configs of a topic that exists. @param {Admins} admins @param {{ readsAll?: boolean }} [options] */
+  /**
+   * Plans the configs of a topic that exists.
+   * @param {Admins} admins
+   * @param {{ readsAll?: boolean }} [options]
+   */
   async #checkConfigs({ target: admin }, { readsAll = true } = {}) {
     const { all } = this.#sourceConfigs
     const configs = (this.#configs = new ConfigChange({ topic: this.name, topicId: this.#topicId }))
@@ -337,7 +396,10 @@ export class TopicMove {
     if (harmless.length > 0) this.#leaveOut(textOf(harmless))
   }
 
-  /** The source may have got records without a key before it became compacted. @param {Configs} configs */
+  /**
+   * The source may have got records without a key before it became compacted.
+   * @param {Configs} configs
+   */
   async #refusesKeys(configs) {
     const firstOf = (/** @type {number} */ partition) => this.#copy?.endOf(partition) ?? 0
     return cleansBy(configs, 'compact') && (this.#hasKeyless ??= this.#records.hasKeyless(firstOf))

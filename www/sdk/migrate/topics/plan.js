@@ -17,7 +17,9 @@ const TOPICS_AT_ONCE = 16
 
 /**
  * The source's topics that move, and the `others`. Internal ones are in neither list.
- * @param {import('../step.js').Source} source @param {string[] | undefined} wanted @param {AbortSignal} signal
+ * @param {import('../step.js').Source} source
+ * @param {string[] | undefined} wanted
+ * @param {AbortSignal} signal
  */
 export async function selectTopics(source, wanted, signal) {
   const { topics } = await withAdmin(source.kafka, signal, (admin) => admin.describeTopics())
@@ -40,7 +42,8 @@ export async function selectTopics(source, wanted, signal) {
 }
 
 /**
- * @param {Omit<import('../step.js').Context<import('../step.js').Kafka>, 'topics'>} context @param {string[]} names
+ * @param {Omit<import('../step.js').Context<import('../step.js').Kafka>, 'topics'>} context
+ * @param {string[]} names
  * @param {boolean} hasJournal
  * @returns {Promise<import('../step.js').Step & { topics: import('../step.js').MovedTopics }>}
  */
@@ -86,10 +89,14 @@ export async function planTopics(context, names, hasJournal) {
       name,
       text: 'an earlier run has copied it, and the source has deleted it since. Delete it on the target, or select the others with --topic',
     }))
-    /** @type {Promise<unknown>} */ let catchingUp = Promise.resolve()
+    /** @type {Promise<unknown>} */
+    let catchingUp = Promise.resolve()
     const counts = { records: 0 }
 
-    /** A live source may have got the records that a position refers to after their topic was copied. @param {TopicMove} move */
+    /**
+     * A live source may have got the records that a position refers to after their topic was copied.
+     * @param {TopicMove} move
+     */
     const catchUp = async (move) => {
       await mapWithAdmins(context, [move], (one, admins) => one.prepare(admins))
       if (move.mayCopy) counts.records += (await move.copy.run()).records
@@ -159,8 +166,10 @@ export async function planTopics(context, names, hasJournal) {
 
 /**
  * Works on several topics at a time, and adds up their progress.
- * @param {TopicMove[]} moves @param {import('../step.js').Watching['onProgress']} onProgress
- * @param {(move: TopicMove) => number} sizeOf @param {(move: TopicMove, tell: (done: number) => void) => Promise<void>} work
+ * @param {TopicMove[]} moves
+ * @param {import('../step.js').Watching['onProgress']} onProgress
+ * @param {(move: TopicMove) => number} sizeOf
+ * @param {(move: TopicMove, tell: (done: number) => void) => Promise<void>} work
  */
 async function forEachTopic(moves, onProgress, sizeOf, work) {
   const waiting = moves.map((move) => ({ move, size: sizeOf(move) })).reverse()

@@ -15,12 +15,16 @@ const VERSION = 1
 
 /**
  * @typedef {Record<string, string[] | undefined>} Replaceable
- * @typedef {{ topic: string, topicId: string | undefined }} Topic
+ * @typedef {object} Topic
+ * @property {string} topic
+ * @property {string | undefined} topicId
  */
 
 /**
  * Undefined if no run is known to have used the topic. Rejects if a newer tabmq has.
- * @param {import('../admins.js').Admin} admin @param {Topic} topic @param {import('./configs.js').Configs} actual
+ * @param {import('../admins.js').Admin} admin
+ * @param {Topic} topic
+ * @param {import('./configs.js').Configs} actual
  * @returns {Promise<Replaceable | undefined>}
  */
 export async function readReplaceable(admin, { topic, topicId }, actual) {
@@ -35,7 +39,11 @@ export async function readReplaceable(admin, { topic, topicId }, actual) {
   return entries.length > 0 ? Object.fromEntries(entries) : undefined
 }
 
-/** @param {import('../admins.js').Admin} admin @param {Topic} topic @param {Replaceable} values */
+/**
+ * @param {import('../admins.js').Admin} admin
+ * @param {Topic} topic
+ * @param {Replaceable} values
+ */
 export function writeReplaceable(admin, { topic, topicId }, values) {
   const metadata = JSON.stringify({ version: VERSION, topic: topicId, values })
   return admin.setOffsets({ groupId: CONFIGS_GROUP, topic, partitions: [{ partition: 0, offset: '0', metadata }] })

@@ -1,5 +1,5 @@
-// Notices when a running source loses a topic. A read would wait for it until it times out, and the groups' offsets in the
-// plan don't fit a new topic of the same name.
+// Notices when a running source loses a topic. A read would wait for it until it times out, and the groups' offsets in
+// the plan don't fit a new topic of the same name.
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
 import { withAdmin } from '../admins.js'
@@ -9,7 +9,9 @@ const PAUSE_MS = 3000
 
 /**
  * Resolves with a function that makes a phase of a step fail as soon as one of the topics is gone.
- * @param {import('../step.js').Source} source @param {string[]} names @param {AbortSignal} signal
+ * @param {import('../step.js').Source} source
+ * @param {string[]} names
+ * @param {AbortSignal} signal
  * @returns {Promise<<T>(phase: Phase<T>) => Phase<T>>}
  */
 export async function watchTopics({ kafka, isLive }, names, signal) {
@@ -24,7 +26,10 @@ export async function watchTopics({ kafka, isLive }, names, signal) {
     const gone = names.find((name) => ids.get(name) !== planned.get(name))
     if (gone) throw new KafkaJSNonRetriableError(`The source's topic '${gone}' has been deleted during the migration`)
   }
-  /** The phase itself reports a source that does not answer. @param {AbortSignal} ended */
+  /**
+   * The phase itself reports a source that does not answer.
+   * @param {AbortSignal} ended
+   */
   const watch = async (ended) => {
     for (await sleep(PAUSE_MS, ended); !ended.aborted; await sleep(PAUSE_MS, ended))
       check(await readIds().catch(() => planned))
@@ -38,4 +43,7 @@ export async function watchTopics({ kafka, isLive }, names, signal) {
   }
 }
 
-/** @template T @typedef {(watching: import('../step.js').Watching) => Promise<T>} Phase */
+/**
+ * @template T
+ * @typedef {(watching: import('../step.js').Watching) => Promise<T>} Phase
+ */

@@ -20,17 +20,32 @@ export class TargetTopics {
   #kafka
   #signal
   #isFactorGiven
-  /** For new topics. A policy may replace the first choice. */ replicationFactor
-  /** What the policy has made of each set of configs. @type {Map<string, Promise<Accepted>>} */ #accepted = new Map()
+  /** For new topics. A policy may replace the first choice. */
+  replicationFactor
 
-  /** @param {import('../step.js').Kafka} kafka @param {number | undefined} replicationFactor @param {AbortSignal} signal */
+  /**
+   * What the policy has made of each set of configs.
+   * @type {Map<string, Promise<Accepted>>}
+   */
+  #accepted = new Map()
+
+  /**
+   * @param {import('../step.js').Kafka} kafka
+   * @param {number | undefined} replicationFactor
+   * @param {AbortSignal} signal
+   */
   static async open(kafka, replicationFactor, signal) {
     const { brokers } = await withAdmin(kafka, signal, (admin) => admin.describeCluster())
     const factor = replicationFactor ?? Math.min(USUAL_REPLICAS, brokers.length)
     return new TargetTopics(kafka, signal, factor, replicationFactor !== undefined)
   }
 
-  /** @param {import('../step.js').Kafka} kafka @param {AbortSignal} signal @param {number} factor @param {boolean} isGiven */
+  /**
+   * @param {import('../step.js').Kafka} kafka
+   * @param {AbortSignal} signal
+   * @param {number} factor
+   * @param {boolean} isGiven
+   */
   constructor(kafka, signal, factor, isGiven) {
     this.#kafka = kafka
     this.#signal = signal
@@ -40,7 +55,9 @@ export class TargetTopics {
 
   /**
    * The form in which the target would create a topic, or undefined if it has the topic. Rejects if it accepts no form.
-   * @param {Admin} admin @param {Spec} wanted @returns {Promise<Accepted | undefined>}
+   * @param {Admin} admin
+   * @param {Spec} wanted
+   * @returns {Promise<Accepted | undefined>}
    */
   async preview(admin, wanted) {
     try {
@@ -64,7 +81,10 @@ export class TargetTopics {
     return accepted
   }
 
-  /** Resolves when all brokers know the topics. @param {Spec[]} specs */
+  /**
+   * Resolves when all brokers know the topics.
+   * @param {Spec[]} specs
+   */
   async create(specs) {
     for (let first = 0, end = 0; first < specs.length; first = end) {
       for (let partitions = 0; end < Math.min(specs.length, first + TOPICS_AT_ONCE) && partitions < PARTITIONS_AT_ONCE;)
@@ -85,7 +105,9 @@ export class TargetTopics {
 
 /**
  * Sets configs of a topic, and resolves when all brokers apply them.
- * @param {Admin} admin @param {string} topic @param {import('./configs.js').Configs} configs
+ * @param {Admin} admin
+ * @param {string} topic
+ * @param {import('./configs.js').Configs} configs
  */
 export async function alterTopic(admin, topic, configs) {
   await admin.alterConfigs({ resources: resourcesOf(topic, configs) })
@@ -96,12 +118,20 @@ export async function alterTopic(admin, topic, configs) {
   )
 }
 
-/** Only validates. @param {Admin} admin @param {string} topic @param {import('./configs.js').Configs} configs */
+/**
+ * Only validates.
+ * @param {Admin} admin
+ * @param {string} topic
+ * @param {import('./configs.js').Configs} configs
+ */
 export const mayAlterTopic = (admin, topic, configs) =>
   admin.alterConfigs({ resources: resourcesOf(topic, configs), validateOnly: true }).then(
     () => true,
     (error) => (error.type && !error.retriable ? false : Promise.reject(error)),
   )
 
-/** @param {string} name @param {import('./configs.js').Configs} configs */
+/**
+ * @param {string} name
+ * @param {import('./configs.js').Configs} configs
+ */
 const resourcesOf = (name, configs) => [{ type: ConfigResourceTypes.TOPIC, name, configEntries: entriesOf(configs) }]

@@ -5,7 +5,10 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** An error that ends the command with its message, and without a stack. */
 export class Refusal extends Error {
-  /** @param {string} sentence @param {number} exitCode */
+  /**
+   * @param {string} sentence
+   * @param {number} exitCode
+   */
   constructor(sentence, exitCode) {
     super(sentence)
     this.exitCode = exitCode
@@ -15,23 +18,39 @@ export class Refusal extends Error {
 /** A refusal that is followed by a reference to the command's help. */
 export class UsageError extends Refusal {}
 
-/** @param {string} sentence @param {number} exitCode @returns {never} */
+/**
+ * @param {string} sentence
+ * @param {number} exitCode
+ * @returns {never}
+ */
 export function refuse(sentence, exitCode) {
   throw new Refusal(sentence, exitCode)
 }
 
-/** @param {string} sentence @returns {never} */
+/**
+ * @param {string} sentence
+ * @returns {never}
+ */
 export function wrong(sentence) {
   throw new UsageError(sentence, 2)
 }
 
-/** Text from a file must not move the terminal's cursor, or begin a line of its own. @param {string} text */
+/**
+ * Text from a file must not move the terminal's cursor, or begin a line of its own.
+ * @param {string} text
+ */
 export const printable = (text) => text.replace(/\p{Cc}/gu, '\ufffd')
 
-/** An option that must be a number; functions of the package check the rest. @param {string} text */
+/**
+ * An option that must be a number; functions of the package check the rest.
+ * @param {string} text
+ */
 export const number = (text) => (/^\d+$/.test(text) ? Number(text) : NaN)
 
-/** @param {string} text @param {string} option */
+/**
+ * @param {string} text
+ * @param {string} option
+ */
 export function portOf(text, option) {
   const port = number(text)
   if (port <= PORT_MAX) return port
@@ -44,7 +63,8 @@ export function portOf(text, option) {
  * @param {boolean} [hasStomp] true if a STOMP port opens without a flag
  */
 export function queuePortsOf(values, hasStomp) {
-  /** @type {Omit<import('../ports/queues/queue-ports.js').Service, 'users' | 'tls'>} */ const ports = {}
+  /** @type {Omit<import('../ports/queues/queue-ports.js').Service, 'users' | 'tls'>} */
+  const ports = {}
   for (const name of PORT_NAMES) {
     const option = flagOf(`${name}Port`).slice(2)
     if (option in values) ports[`${name}Port`] = portOf(String(values[option]), option)
@@ -79,7 +99,10 @@ export function read(config, fail = wrong) {
   }
 }
 
-/** It quotes no value, because that may be a password. @param {import('node:util').ParseArgsConfig} config */
+/**
+ * It quotes no value, because that may be a password.
+ * @param {import('node:util').ParseArgsConfig} config
+ */
 function warnOfRepeats(config) {
   const given = parseArgs({ ...config, tokens: true }).tokens.filter((token) => token.kind === 'option')
   for (const [flag, { multiple }] of Object.entries(config.options ?? {})) {

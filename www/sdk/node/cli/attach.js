@@ -23,8 +23,9 @@ const GATES_MAX = 18
 
 /**
  * The ports for queues. `urls`: null without such ports; `server`: null while no page offers its queues.
- * @typedef {{ urls: import('../ports/queues/queue-ports.js').QueuePorts['urls'] | null,
- *   server: import('../../net/queue-tunnel.js').QueueServer | null }} Queues
+ * @typedef {object} Queues
+ * @property {import('../ports/queues/queue-ports.js').QueuePorts['urls'] | null} urls
+ * @property {import('../../net/queue-tunnel.js').QueueServer | null} server
  */
 
 /** @param {string[]} args */
@@ -38,8 +39,12 @@ export async function run(args) {
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port')
   const queuePorts = queuePortsOf(values)
   endWhenAsked()
-  /** @type {Queues} */ const queues = { urls: null, server: null }
-  /** The page that is attached. @type {import('ws').WebSocket | null} */
+  /** @type {Queues} */
+  const queues = { urls: null, server: null }
+  /**
+   * The page that is attached.
+   * @type {import('ws').WebSocket | null}
+   */
   let attached = null
   const entrance = new Entrance({
     command: 'attach',
@@ -79,7 +84,10 @@ export async function run(args) {
   invite(entrance.url)
 }
 
-/** @param {Queues} queues @returns {import('../../net/queue-tunnel.js').QueueServer} */
+/**
+ * @param {Queues} queues
+ * @returns {import('../../net/queue-tunnel.js').QueueServer}
+ */
 function whileAttached(queues) {
   function server() {
     if (!queues.server) throw new Error('No page with a queue server is attached.')
@@ -101,13 +109,23 @@ The address works once. Ctrl-C ends the command.`)
 
 /**
  * Opens the ports that the page wants, and passes their connections to it.
- * @param {import('ws').WebSocket} socket @param {string} host @param {number} first the port of broker 1; 0 for free ports
+ * @param {import('ws').WebSocket} socket
+ * @param {string} host
+ * @param {number} first the port of broker 1; 0 for free ports
  * @param {Queues} queues
  */
 function serve(socket, host, first, queues) {
-  /** By broker. @type {Map<number, Gate>} */ const gates = new Map()
+  /**
+   * By broker.
+   * @type {Map<number, Gate>}
+   */
+  const gates = new Map()
   let isFull = false
-  /** Set when the page offers its queues. @type {Queues['server']} */ let server = null
+  /**
+   * Set when the page offers its queues.
+   * @type {Queues['server']}
+   */
+  let server = null
   const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
     if (message.type === 'open') open(message)
     else if (message.type === 'shut') gates.get(message.broker)?.shut()
@@ -123,7 +141,10 @@ function serve(socket, host, first, queues) {
     if (isFull) throw new Error('too many connections')
   }
 
-  /** The page's queue server runs. @param {number} call */
+  /**
+   * The page's queue server runs.
+   * @param {number} call
+   */
   function offered(call) {
     const { connect, request } = queuesOver(tunnel)
     queues.server = server = {

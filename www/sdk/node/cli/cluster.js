@@ -46,7 +46,10 @@ import { saslOf } from './login-flags.js'
 import { inspectorLinkOf } from '../ports/page/pages.js'
 import { openQueuePorts } from '../ports/queues/queue-ports.js'
 
-/** The flags whose names are not those of the package's options. @type {Record<string, string>} */
+/**
+ * The flags whose names are not those of the package's options.
+ * @type {Record<string, string>}
+ */
 const FLAGS = { topics: '--topic', listeners: '--listener', users: '--user', tls: '--tls-cert and --tls-key' }
 const AMQP_PORT = 5672
 
@@ -70,7 +73,10 @@ const security = securityOf(values)
 const listeners = listenersOf(values)
 const wholePlan = readPlan(values, configFlags)
 const binding = { freePorts: port !== undefined && number(port) === 0, host }
-/** @param {import('../config/plan.js').Plan | undefined} plan @param {import('../ports/queues/queue-ports.js').PortName[]} kinds */
+/**
+ * @param {import('../config/plan.js').Plan | undefined} plan
+ * @param {import('../ports/queues/queue-ports.js').PortName[]} kinds
+ */
 const describes = (plan, ...kinds) =>
   plan?.queueServices.some(({ ports }) => ports.some((some) => hasPorts(some, kinds)))
 const queuePorts = queuePortsOf(values, describes(wholePlan, 'stomp', 'stompWs'))
@@ -111,7 +117,10 @@ if (
 const groups = portGroupsOf(plan, queuePorts, { ...binding, movesKafka: port !== undefined || listeners !== undefined })
 let decided = decidedPorts(groups, access, hasLocalGuest)
 
-/** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
+/**
+ * Closes the queue server's connections with a reason, and commits their acks.
+ * @type {(() => Promise<unknown>) | undefined}
+ */
 let closeQueues
 endWhenAsked(() => closeQueues?.())
 if (values['exit-with-stdin']) interruptWithStdin()
@@ -137,7 +146,10 @@ try {
   refuse(error.name === 'TabmqListenError' ? `${error.message} (${originOf(error)})` : error.message, 1)
 }
 
-/** What has asked for a port that can't be opened. @param {{ option?: string, service?: number, port: number }} error */
+/**
+ * What has asked for a port that can't be opened.
+ * @param {{ option?: string, service?: number, port: number }} error
+ */
 function originOf({ option, service, port: failed }) {
   const flag = listeners && !option ? '--listener' : flagOf(option)
   const broker = plan?.brokers.find(({ published }) => [...(published?.values() ?? [])].includes(failed))
@@ -210,7 +222,8 @@ async function runCluster() {
   const loaded =
     snapshot &&
     (await snapshot.restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
-  /** @type {import('../../amqp/messages.js').Link} */ const link = Object(cluster)[QUEUE_LINK]
+  /** @type {import('../../amqp/messages.js').Link} */
+  const link = Object(cluster)[QUEUE_LINK]
   link.isSeparate = isSeparate
   link.hasOpenJms = access.hasOpenJms
   link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
@@ -224,7 +237,8 @@ async function runCluster() {
     access = queueAccess(plan, flags, true)
     decided = decidedPorts(groups, access, hasLocalGuest)
   }
-  /** @type {import('./summary.js').Row[]} */ const rows = []
+  /** @type {import('./summary.js').Row[]} */
+  const rows = []
   let ofKafka = { users: {} }
   const addresses = await listen(cluster, {
     report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
@@ -338,7 +352,10 @@ function warnOfQueuePorts() {
   }
 }
 
-/** A data folder has the snapshot's topics from its first start. @param {unknown} error */
+/**
+ * A data folder has the snapshot's topics from its first start.
+ * @param {unknown} error
+ */
 function unlessLoaded(error) {
   if (!values['data-dir'] || !(error instanceof TabmqSnapshotError) || error.why !== 'topicsExist') throw error
   console.warn(
@@ -383,7 +400,8 @@ async function runOnJournal(journal) {
 
 /**
  * Opens the queue server's ports.
- * @param {import('../../amqp.js').Queues} queues @param {Parameters<typeof openQueuePorts>[2]} [inspector]
+ * @param {import('../../amqp.js').Queues} queues
+ * @param {Parameters<typeof openQueuePorts>[2]} [inspector]
  */
 async function serveQueues(queues, inspector) {
   const ports = await openQueuePorts(

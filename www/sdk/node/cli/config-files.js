@@ -19,9 +19,10 @@ const WARNING_LENGTH_MAX = 500
 
 /**
  * Prints the plan's warnings.
- * @param {{ 'config-file'?: string[], 'compose-profile'?: string[], brokers?: string, 'data-dir'?: string, topic?: string[],
- *   user?: string[], 'tls-cert'?: string, host?: string, 'insecure-ports'?: boolean }} flags
- * @param {[name: string, value: string | null][]} overrides @returns {Plan | undefined}
+ * @param {{ 'config-file'?: string[], 'compose-profile'?: string[], brokers?: string, 'data-dir'?: string, topic?:
+ *   string[], user?: string[], 'tls-cert'?: string, host?: string, 'insecure-ports'?: boolean }} flags
+ * @param {[name: string, value: string | null][]} overrides
+ * @returns {Plan | undefined}
  */
 export function readPlan(flags, overrides) {
   if (!flags['config-file']) {
@@ -39,7 +40,8 @@ export function readPlan(flags, overrides) {
   const stored = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined
   // The brokers' own checks tell which configs they would refuse.
   initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })
-  /** @type {Set<string>} */ const warned = new Set()
+  /** @type {Set<string>} */
+  const warned = new Set()
   const warn = (/** @type {string} */ whole) => {
     const sentence = withShortList(whole)
     const short = sentence.length > WARNING_LENGTH_MAX ? `${sentence.slice(0, WARNING_LENGTH_MAX)}…` : sentence
@@ -67,7 +69,11 @@ export function readPlan(flags, overrides) {
   return { ...plan, configs: plan.configs.filter((config) => !isHarmless(...config)) }
 }
 
-/** @template T @param {() => T} read @returns {T} */
+/**
+ * @template T
+ * @param {() => T} read
+ * @returns {T}
+ */
 function orRefuse(read) {
   try {
     return read()
@@ -76,7 +82,10 @@ function orRefuse(read) {
   }
 }
 
-/** Undefined for a new folder. `createCluster` reports a damaged one. @param {string} folder */
+/**
+ * Undefined for a new folder. `createCluster` reports a damaged one.
+ * @param {string} folder
+ */
 function storedBrokers(folder) {
   const { brokers } = Object(storedIn(folder)?.catalog)
   return Array.isArray(brokers) ? brokers.length : undefined

@@ -1,4 +1,5 @@
-// The flags of `npx tabmq` that lose their effect beside others. Releases have accepted them, so they get only a warning.
+// The flags of `npx tabmq` that lose their effect beside others. Releases have accepted them, so they get only a
+// warning.
 import { FOR_LISTENERS, configNamed } from '../config/config-names.js'
 import { printable } from './arguments.js'
 
@@ -6,12 +7,14 @@ import { printable } from './arguments.js'
 const warn = (sentence) => console.warn(`tabmq: ${printable(sentence)}`)
 
 /**
- * @param {{ port?: string, listener?: string[], advertise?: string[], 'data-dir'?: string, 'config-file'?: string[] }} flags
+ * @param {{ port?: string, listener?: string[], advertise?: string[], 'data-dir'?: string, 'config-file'?: string[] }}
+ *   flags
  * @param {[name: string, value: string | null][]} configs of `--unset-config` and `--config`
  * @param {string[] | undefined} addresses of the brokers, if their ports are open
  */
 export function warnOfConflicts({ port, listener, advertise, ...flags }, configs, addresses) {
-  /** @type {Map<string, string | null>} */ const used = new Map()
+  /** @type {Map<string, string | null>} */
+  const used = new Map()
   for (const [given, value] of configs) {
     const name = configNamed(given)
     const earlier = used.get(name)
@@ -36,7 +39,10 @@ export function warnOfConflicts({ port, listener, advertise, ...flags }, configs
     warn("--port replaces the first listener's port in --config listeners")
 }
 
-/** @param {string[] | undefined} advertised the addresses of `--advertise` @param {{ id: number }[]} brokers */
+/**
+ * @param {string[] | undefined} advertised the addresses of `--advertise`
+ * @param {{ id: number }[]} brokers
+ */
 export function warnOfSpareAddresses(advertised = [], brokers) {
   const spare = advertised.slice(Math.max(...brokers.map(({ id }) => id)))
   if (spare.length > 0) warn(`--advertise has more addresses than there are brokers. Not used: ${spare.join(', ')}`)

@@ -10,7 +10,8 @@ let release = () => {}
 /** Keeps the warnings back until `printWarnings`, so that the lines about the ports don't bury them. */
 export function holdWarnings() {
   const { warn } = console
-  /** @type {unknown[][]} */ const held = []
+  /** @type {unknown[][]} */
+  const held = []
   console.warn = (...parts) => void held.push(parts)
   release = () => {
     console.warn = warn
@@ -53,8 +54,8 @@ export function onInterrupt(handle, signals = ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 }
 
 /**
- * Interrupts the command when its standard input closes. Every system closes the pipe of a killed parent, and Windows has no signal
- * that a parent could send instead.
+ * Interrupts the command when its standard input closes. Every system closes the pipe of a killed parent, and Windows
+ * has no signal that a parent could send instead.
  */
 export function interruptWithStdin() {
   const { stdin } = process

@@ -16,7 +16,9 @@ import { printable } from './arguments.js'
 
 /**
  * Call it before the import. It resolves with what to call afterwards.
- * @param {import('../../amqp.js').Queues} queues @param {FileUser[]} users @param {string | undefined} folder
+ * @param {import('../../amqp.js').Queues} queues
+ * @param {FileUser[]} users
+ * @param {string | undefined} folder
  * @param {boolean} isNew the queue server has begun without a journal
  */
 export async function keepChangedUsers(queues, users, folder, isNew) {
@@ -29,14 +31,19 @@ export async function keepChangedUsers(queues, users, folder, isNew) {
     .flatMap(({ name, vhost }) => [['users', name], ...(vhost ? [['permissions', vhost, name]] : [])])
     .map((parts) => `/api/${parts.map(encodeURIComponent).join('/')}`)
 
-  /** @param {string} method @param {string} path @param {string} [body] */
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {string} [body]
+   */
   async function call(method, path, body) {
     const response = await queues.request({ method, path, body })
     if (response.status >= 300 && response.status !== 404) throw new Error(`${method} ${path}: ${response.body}`)
     return response.status === 404 ? undefined : response.body
   }
 
-  // A snapshot and a folder of 0.4.0 have no such file. A new salt for the same password would look like a change to `migrate`.
+  // A snapshot and a folder of 0.4.0 have no such file. A new salt for the same password would look like a change to
+  // `migrate`.
   for (const { name, password } of isNew || created.length > 0 ? [] : users) {
     const path = `/api/users/${encodeURIComponent(name)}`
     const stored = await call('GET', path)

@@ -1,15 +1,32 @@
 // What the tables of flags are made of.
 
-/** A flag without a value. @param {string} text */
+/**
+ * A flag without a value.
+ * @param {string} text
+ */
 export const toggle = (text) => /** @type {const} */ ({ type: 'boolean', text })
-/** @param {string} value @param {string} text */
+/**
+ * @param {string} value
+ * @param {string} text
+ */
 export const single = (value, text) => /** @type {const} */ ({ type: 'string', value, text })
-/** @param {string} value @param {string} text */
+/**
+ * @param {string} value
+ * @param {string} text
+ */
 export const repeated = (value, text) => /** @type {const} */ ({ type: 'string', multiple: true, value, text })
-/** Starts a group of flags in the help. @template {object} T @param {string} heading @param {T} flag */
+/**
+ * Starts a group of flags in the help.
+ * @template {object} T
+ * @param {string} heading
+ * @param {T} flag
+ */
 export const under = (heading, flag) => ({ ...flag, heading })
 
-/** @param {string} text @param {string} variable */
+/**
+ * @param {string} text
+ * @param {string} variable
+ */
 export const login = (text, variable) =>
   single('NAME[:PASSWORD]', `${text} If you omit the password, it is read from \`${variable}\`.`)
 

@@ -1,12 +1,12 @@
-// Kafka's frames: each request is its length (4 bytes, big-endian) and as many bytes. Nothing else of a request is looked
-// at here.
+// Kafka's frames: each request is its length (4 bytes, big-endian) and as many bytes. Nothing else of a request is
+// looked at here.
 
 /** The default of socket.request.max.bytes: a record of 100 MiB fits. */
 const FRAME_BYTES_MAX = 102 * 1024 * 1024
 
 /**
- * Follows the frames of one connection, in chunks of any size. Returns false once a length is impossible: then the client
- * does not speak Kafka's protocol.
+ * Follows the frames of one connection, in chunks of any size. Returns false once a length is impossible: then the
+ * client does not speak Kafka's protocol.
  * @returns {(chunk: Uint8Array) => boolean}
  */
 export function frames() {

@@ -2,20 +2,35 @@
 
 /**
  * An option of `parseArgs` with its help. `value` names its argument, and `heading` starts a group of flags.
- * @typedef {{ type: 'string' | 'boolean', multiple?: boolean, short?: string, value?: string, text: string,
- *   heading?: string, aliases?: string[] }} Flag
+ * @typedef {object} Flag
+ * @property {'string' | 'boolean'} type
+ * @property {boolean} [multiple]
+ * @property {string} [short]
+ * @property {string} [value]
+ * @property {string} text
+ * @property {string} [heading]
+ * @property {string[]} [aliases]
  */
 /**
- * @typedef {{ summary: string, usage: string, details: string, flags: Record<string, Flag>,
- *   exits: Record<string, string>, commands?: Record<string, { summary: string }> }} Command
+ * @typedef {object} Command
+ * @property {string} summary
+ * @property {string} usage
+ * @property {string} details
+ * @property {Record<string, Flag>} flags
+ * @property {Record<string, string>} exits
+ * @property {Record<string, { summary: string }>} [commands]
  */
 
 const WIDTH = 100
 const INDENT = ' '.repeat(26)
 
-/** The lists of a command's help, which the manual shows as tables. @param {Command} command */
+/**
+ * The lists of a command's help, which the manual shows as tables.
+ * @param {Command} command
+ */
 export function sectionsOf({ flags, exits }) {
-  /** @type {{ heading: string, rows: string[][] }[]} */ const sections = []
+  /** @type {{ heading: string, rows: string[][] }[]} */
+  const sections = []
   for (const [name, { heading, short, value, multiple, text, aliases }] of Object.entries(flags)) {
     if (heading || sections.length === 0) sections.push({ heading: heading ?? 'Options', rows: [] })
     const term = `--${name}${short ? `, -${short}` : ''}${value ? ` ${value}` : ''}`
@@ -41,7 +56,10 @@ function rowOf([term, text]) {
   return (start.length > INDENT.length ? `  ${term}\n${INDENT}` : start) + wrap(text, INDENT)
 }
 
-/** Also removes the backticks, which are for the manual. @param {string} text */
+/**
+ * Also removes the backticks, which are for the manual.
+ * @param {string} text
+ */
 function wrap(text, indent = '') {
   const line = new RegExp(`(.{1,${WIDTH - indent.length}})(?: |$)`, 'g')
   return text.replaceAll('`', '').replace(line, `$1\n${indent}`).trimEnd()

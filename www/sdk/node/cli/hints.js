@@ -1,6 +1,10 @@
 // What `npx tabmq` prints when it is ready.
 
-/** It names the folder, because npx would look for tabmq on npm elsewhere. @param {string} address @param {string} topic */
+/**
+ * It names the folder, because npx would look for tabmq on npm elsewhere.
+ * @param {string} address
+ * @param {string} topic
+ */
 export const roundTripHint = (address, topic) => `Try it with kcat, in another terminal:
     echo hello | kcat -b ${address} -P -t ${topic}
     kcat -b ${address} -C -t ${topic} -e
@@ -10,7 +14,8 @@ Or without kcat, in the folder where you installed tabmq:
 
 /**
  * The commands to try on the first listener, if they would work.
- * @param {import('../../index.js').Addresses | undefined} addresses @param {Record<string, unknown>} config of the brokers
+ * @param {import('../../index.js').Addresses | undefined} addresses
+ * @param {Record<string, unknown>} config of the brokers
  * @param {import('../../index.js').TopicSpec[]} topics that exist from the start
  */
 export function kafkaHint(addresses, config, topics) {
@@ -23,7 +28,10 @@ export function kafkaHint(addresses, config, topics) {
   return `${roundTripHint(addresses[0], topic)}\n`
 }
 
-/** Says what clients need, as a whole line or none. @param {{ tls?: unknown, users?: unknown, clientCertificate?: unknown }[]} ports that are open */
+/**
+ * Says what clients need, as a whole line or none.
+ * @param {{ tls?: unknown, users?: unknown, clientCertificate?: unknown }[]} ports that are open
+ */
 export function securityHint(ports) {
   const needsOf = (/** @type {typeof ports} */ some) =>
     [
@@ -38,7 +46,10 @@ export function securityHint(ports) {
   return `${sentence}: see docs/node/access.md in the package.\n`
 }
 
-/** Prints where the queue server is. @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls */
+/**
+ * Prints where the queue server is.
+ * @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls
+ */
 export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl, managementUrl }) {
   if (amqpUrl) console.log(`the queue server is at ${amqpUrl}`)
   if (stompUrl) console.log(`STOMP is at ${stompUrl}`)
@@ -48,7 +59,10 @@ export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, act
   if (managementUrl) console.log(`the management API is at ${managementUrl}`)
 }
 
-/** What to try with the queue server's ports, as whole lines. @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls */
+/**
+ * What to try with the queue server's ports, as whole lines.
+ * @param {import('../ports/queues/queue-ports.js').QueuePorts['urls']} urls
+ */
 export function queueHint({ amqpUrl, stompUrl, openwireUrl, activemqAmqpUrl, managementUrl }) {
   const amqp = `Try it with amqp-tools, in another terminal:
     amqp-declare-queue -u ${amqpUrl} -d -q greetings.queue

@@ -11,9 +11,15 @@ const RETRY_MS = 50
 /** @typedef {import('../../net/queue-tunnel.js').QueueServer} QueueServer */
 /** @typedef {import('../ports/splice.js').PortLike} PortLike */
 /** @typedef {Parameters<typeof openQueuePorts>[1]} Options */
-/** @typedef {Error & { code?: string, port: number, option: `${import('../ports/queues/queue-ports.js').PortName}Port` }} ListenError */
+/**
+ * @typedef {Error & { code?: string, port: number, option: `${import('../ports/queues/queue-ports.js').PortName}Port`
+ *   }} ListenError
+ */
 
-/** For ports that are opened only to see whether they are free. @type {QueueServer} */
+/**
+ * For ports that are opened only to see whether they are free.
+ * @type {QueueServer}
+ */
 const NO_SERVER = {
   connect() {
     throw new Error('The queue server is starting.')
@@ -23,9 +29,20 @@ const NO_SERVER = {
 
 export class JournalPorts {
   #options
-  /** @type {import('../ports/queues/queue-ports.js').QueuePorts | undefined} */ #open
-  /** Lets the clients in that have waited for the server. @type {(server: QueueServer) => void} */ #serve = () => {}
-  /** The last call. The next one waits for it. @type {Promise<unknown>} */ #changing = Promise.resolve()
+  /** @type {import('../ports/queues/queue-ports.js').QueuePorts | undefined} */
+  #open
+
+  /**
+   * Lets the clients in that have waited for the server.
+   * @type {(server: QueueServer) => void}
+   */
+  #serve = () => {}
+
+  /**
+   * The last call. The next one waits for it.
+   * @type {Promise<unknown>}
+   */
+  #changing = Promise.resolve()
 
   /** @param {Options} options */
   constructor(options) {
@@ -45,7 +62,8 @@ export class JournalPorts {
   check(mayBeBusy) {
     return this.#inTurn(async () => {
       const options = { ...this.#options }
-      /** @type {number[]} */ const busy = []
+      /** @type {number[]} */
+      const busy = []
       for (;;) {
         try {
           await (await openWhenFree(NO_SERVER, options, mayBeBusy)).close()
@@ -64,7 +82,8 @@ export class JournalPorts {
   open() {
     return this.#inTurn(async () => {
       if (!this.#open) {
-        /** @type {Promise<QueueServer>} */ const served = new Promise((resolve) => (this.#serve = resolve))
+        /** @type {Promise<QueueServer>} */
+        const served = new Promise((resolve) => (this.#serve = resolve))
         this.#open = await openWhenFree(whenServed(served), this.#options, () => false)
       }
       const ports = Object.values(this.#open.urls).map((url) => /:(\d+)(\/ws)?$/.exec(url)?.[1])
@@ -86,7 +105,10 @@ export class JournalPorts {
     })
   }
 
-  /** @template T @param {() => Promise<T>} change */
+  /**
+   * @template T
+   * @param {() => Promise<T>} change
+   */
   #inTurn(change) {
     const result = this.#changing.then(change)
     this.#changing = result.catch(() => {})
@@ -94,10 +116,17 @@ export class JournalPorts {
   }
 }
 
-/** The ports in a text with the label of `open`. @param {string} text */
+/**
+ * The ports in a text with the label of `open`.
+ * @param {string} text
+ */
 export const portsIn = (text) => /\(ports? ([\d, ]+)\)/.exec(text)?.[1].split(', ').map(Number)
 
-/** @param {QueueServer} server @param {Options} options @param {(port: number) => boolean} mayBeBusy it is not tried again */
+/**
+ * @param {QueueServer} server
+ * @param {Options} options
+ * @param {(port: number) => boolean} mayBeBusy it is not tried again
+ */
 async function openWhenFree(server, options, mayBeBusy) {
   for (let waited = 0; ; waited += RETRY_MS) {
     try {
@@ -109,9 +138,14 @@ async function openWhenFree(server, options, mayBeBusy) {
   }
 }
 
-/** A server whose clients wait for another. @param {Promise<QueueServer>} served @returns {QueueServer} */
+/**
+ * A server whose clients wait for another.
+ * @param {Promise<QueueServer>} served
+ * @returns {QueueServer}
+ */
 function whenServed(served) {
-  /** @type {QueueServer | undefined} */ let ready
+  /** @type {QueueServer | undefined} */
+  let ready
   served.then((server) => (ready = server))
   return {
     connect: (name, protocol) =>
@@ -120,10 +154,15 @@ function whenServed(served) {
   }
 }
 
-/** Keeps its messages until the port is there. A socket is paused after a window of bytes. @param {Promise<PortLike>} later */
+/**
+ * Keeps its messages until the port is there. A socket is paused after a window of bytes.
+ * @param {Promise<PortLike>} later
+ */
 function laterPort(later) {
-  /** @type {PortLike | undefined} */ let real
-  /** @type {((port: PortLike) => void)[]} */ const calls = []
+  /** @type {PortLike | undefined} */
+  let real
+  /** @type {((port: PortLike) => void)[]} */
+  const calls = []
   const call = (/** @type {(typeof calls)[number]} */ work) => void (real ? work(real) : calls.push(work))
   /** @type {PortLike} */
   const port = {

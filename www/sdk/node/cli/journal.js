@@ -25,8 +25,8 @@ const FOLLOWS = /^(another|the) queue server .*is active$/s
  * @property {string | undefined} rabbitmqVersion
  * @property {import('./queues.js').Definitions | undefined} definitions
  * @property {import('./journal-ports.js').Options} ports
- * @property {boolean} refusesGuest true if other machines could log in as guest. Beside the open ports of a tabmq cluster
- *   that would add nothing, but the Kafka cluster may be closed to them.
+ * @property {boolean} refusesGuest true if other machines could log in as guest. Beside the open ports of a tabmq
+ *   cluster that would add nothing, but the Kafka cluster may be closed to them.
  * @property {(urls: JournalPorts['urls']) => string} hint what to try, as whole lines
  */
 
@@ -34,12 +34,20 @@ export class JournalCommand {
   #settings
   #ports
   #stopping = new AbortController()
-  /** @type {Promise<Queues> | undefined} */ #opening
-  /** The ports that were in use at the start, until the active server's are known. @type {number[]} */ #busy = []
+  /** @type {Promise<Queues> | undefined} */
+  #opening
+
+  /**
+   * The ports that were in use at the start, until the active server's are known.
+   * @type {number[]}
+   */
+  #busy = []
+
   #hasFollowed = false
   #isServing = false
   #wasActive = false
-  /** @type {string | undefined} */ #lastLine
+  /** @type {string | undefined} */
+  #lastLine
 
   /** @param {Settings} settings */
   constructor(settings) {
@@ -99,7 +107,10 @@ export class JournalCommand {
     await this.#ports.close()
   }
 
-  /** @param {string} sentence @param {number} code */
+  /**
+   * @param {string} sentence
+   * @param {number} code
+   */
   async #fail(sentence, code) {
     if (this.#stopping.signal.aborted) return
     await this.stop()

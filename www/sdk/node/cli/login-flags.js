@@ -28,7 +28,9 @@ export function saslOf(user, mechanism, prefix = '') {
 
 /**
  * Why `connectKafka` has failed, with advice that names a command's flags instead of that function's options.
- * @param {Error} error @param {string} prefix of the flags @param {string} [trust] how to trust a private CA
+ * @param {Error} error
+ * @param {string} prefix of the flags
+ * @param {string} [trust] how to trust a private CA
  */
 export function connectionFailure({ message }, prefix, trust = `add --${prefix}ca`) {
   if (/self.signed|unable to verify|local issuer/.test(message)) return `${message}. For a private CA, ${trust}`

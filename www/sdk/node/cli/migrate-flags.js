@@ -9,12 +9,21 @@ import { saslOf } from './login-flags.js'
 
 const LOGIN_FLAGS = /** @type {const} */ (['user', 'mechanism', 'tls', 'ca'])
 
-/** The flag for an option of `migrate`, where the names differ. @type {Record<string, string>} */
+/**
+ * The flag for an option of `migrate`, where the names differ.
+ * @type {Record<string, string>}
+ */
 export const FLAGS = { from: 'SOURCE', topics: '--topic', groups: '--group', queues: '--no-queues' }
 
-/** @typedef {ReturnType<typeof parse>['values']} Values @typedef {ReturnType<typeof flagsOf>} Flags */
+/**
+ * @typedef {ReturnType<typeof parse>['values']} Values
+ * @typedef {ReturnType<typeof flagsOf>} Flags
+ */
 
-/** @param {string} sentence @returns {never} */
+/**
+ * @param {string} sentence
+ * @returns {never}
+ */
 const wrong = (sentence) => wrongUsage(printable(sentence))
 
 /** @param {string[]} args */
@@ -91,14 +100,21 @@ function brokersOf(text) {
   return brokers.every(placeAt) && !/[@/]/.test(text) ? brokers : undefined
 }
 
-/** @param {string[]} brokers @param {Values} values @param {'' | 'source-'} prefix of the flags */
+/**
+ * @param {string[]} brokers
+ * @param {Values} values
+ * @param {'' | 'source-'} prefix of the flags
+ */
 function connectionOf(brokers, values, prefix) {
   const ca = certificateOf(values[`${prefix}ca`], `--${prefix}ca`)
   const sasl = saslOf(values[`${prefix}user`], values[`${prefix}mechanism`], prefix)
   return { brokers, sasl, ssl: ca ? { ca } : (values[`${prefix}tls`] ?? false) }
 }
 
-/** @param {string | undefined} path @param {string} flag */
+/**
+ * @param {string | undefined} path
+ * @param {string} flag
+ */
 function certificateOf(path, flag) {
   if (path === undefined) return undefined
   try {

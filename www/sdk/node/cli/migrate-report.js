@@ -9,7 +9,8 @@ const NAMES_MAX = 10
 /** The time between two lines of progress on a terminal and in a log file, in ms. */
 const [TERMINAL_MS, LOG_MS] = [100, 2000]
 const ACTIONS = { create: 'create', reuse: 'use existing', resume: 'resume', none: 'up to date' }
-/** @type {Record<string, string | undefined>} */ const UNITS = { topics: 'records', queues: 'messages' }
+/** @type {Record<string, string | undefined>} */
+const UNITS = { topics: 'records', queues: 'messages' }
 export const ANOTHER_RUN =
   'Another run is needed, because the source is still in use. Stop its applications, and run this command again.'
 /** An application may write only now and then, so a quiet source proves nothing. */
@@ -22,24 +23,39 @@ const SIDES = { source: 'the source', kafka: 'Kafka', rabbitmq: 'RabbitMQ' }
  * @typedef {Parameters<NonNullable<import('../../index.js').MigrateOptions['onProgress']>>[0]} Progress
  */
 
-/** Also replaces the marks that reverse the direction of a line. @param {string} text */
+/**
+ * Also replaces the marks that reverse the direction of a line.
+ * @param {string} text
+ */
 export const shown = (text) => printable(text).replace(/[\u202a-\u202e\u2066-\u2069\u2028\u2029]/g, '\ufffd')
 
 const digits = (/** @type {number} */ count) => count.toLocaleString('en-US')
-/** @param {number} count @param {string} plural */
+/**
+ * @param {number} count
+ * @param {string} plural
+ */
 const counted = (count, plural) => `${digits(count)} ${count === 1 ? plural.replace(/s$/, '') : plural}`
-/** @param {string} title @param {string[]} lines */
+/**
+ * @param {string} title
+ * @param {string[]} lines
+ */
 const section = (title, lines) => (lines.length > 0 ? ['', `${title}:`, ...lines.map((line) => `  ${line}`)] : [])
 /** @param {string[]} lines */
 const textOf = (lines) => lines.map(shown).join('\n')
 
-/** Without the login. @param {string} url */
+/**
+ * Without the login.
+ * @param {string} url
+ */
 function placeOf(url) {
   const { protocol, host, pathname } = new URL(url)
   return `${protocol}//${host}${pathname}`
 }
 
-/** @param {Plan} plan @param {Flags} flags */
+/**
+ * @param {Plan} plan
+ * @param {Flags} flags
+ */
 export function planText(plan, { kafka, rabbitmq, options }) {
   const losses = plan.leftOut.filter(({ losesMessages }) => losesMessages)
   const createsTopics = plan.items.some(
@@ -70,7 +86,8 @@ export function planText(plan, { kafka, rabbitmq, options }) {
 
 /** @param {Plan['items']} items */
 function table(items) {
-  /** @type {Map<string, number>} */ const totals = new Map()
+  /** @type {Map<string, number>} */
+  const totals = new Map()
   const rows = items.flatMap(({ kind, name, action, counts }) => {
     const total = (totals.get(kind) ?? 0) + 1
     totals.set(kind, total)
@@ -98,7 +115,8 @@ function table(items) {
 
 /** @param {{ kind: string, name: string, text: string }[]} findings */
 function findingLines(findings) {
-  /** @type {Map<string, { kind: string, text: string, names: string[] }>} */ const alike = new Map()
+  /** @type {Map<string, { kind: string, text: string, names: string[] }>} */
+  const alike = new Map()
   for (const { kind, name, text } of findings) {
     const line = alike.get(`${kind} ${text}`) ?? { kind, text, names: [] }
     alike.set(`${kind} ${text}`, line)
@@ -114,7 +132,8 @@ function findingLines(findings) {
 
 /** @param {Plan['missingPermissions']} missing */
 function permissionLines(missing) {
-  /** @type {Map<string, string[]>} */ const operations = new Map()
+  /** @type {Map<string, string[]>} */
+  const operations = new Map()
   for (const { operation, resourceType, name } of missing) {
     const resource = `${resourceType} '${name}'`
     operations.set(resource, [...(operations.get(resource) ?? []), operation])
@@ -135,7 +154,11 @@ function permissionLines(missing) {
   ]
 }
 
-/** @param {import('../../index.js').MigrationReport} report @param {Set<string>} warned the warnings that have been printed @param {Flags} flags */
+/**
+ * @param {import('../../index.js').MigrationReport} report
+ * @param {Set<string>} warned the warnings that have been printed
+ * @param {Flags} flags
+ */
 export function reportText({ copied, items, leftOut, warnings, needsAnotherRun }, warned, flags) {
   const { kafka, rabbitmq, source } = flags
   const has = (/** @type {string} */ wanted) => items.some(({ kind }) => kind === wanted)

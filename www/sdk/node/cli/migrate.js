@@ -8,14 +8,17 @@ import { FLAGS, flagsOf } from './migrate-flags.js'
 import { ANOTHER_RUN, ProgressLine, planText, reportText, shown } from './migrate-report.js'
 
 const [FAILED, WRONG_ARGUMENTS, BLOCKED] = [1, 2, 3]
-/** The time that the steps get to end after Ctrl-C, in ms. Ending at any moment is safe, but leaves a transaction open. */
+/**
+ * The time that the steps get to end after Ctrl-C, in ms. Ending at any moment is safe, but leaves a transaction open.
+ */
 const END_WAIT_MS = 10000
 
 /** @typedef {import('./migrate-flags.js').Flags} Flags */
 
 /** @param {string[]} args */
 export async function run(args) {
-  /** @type {Error | undefined} */ let unprinted
+  /** @type {Error | undefined} */
+  let unprinted
   // A reader such as `head` must not end the migration, and is no failure.
   process.stdout.on('error', (error) => (unprinted ??= error.code === 'EPIPE' ? undefined : error))
   process.stderr.on('error', () => {})
@@ -26,17 +29,34 @@ export async function run(args) {
   process.exit(status || (unprinted ? FAILED : 0))
 }
 
-/** A pipe may not have taken a long plan yet, and errors follow the callback. @param {NodeJS.WriteStream} stream */
+/**
+ * A pipe may not have taken a long plan yet, and errors follow the callback.
+ * @param {NodeJS.WriteStream} stream
+ */
 const flushed = (stream) => new Promise((done) => stream.write('', () => setImmediate(done)))
 
 class Command {
   #flags
   #progress = new ProgressLine(process.stderr)
   #ending = new AbortController()
-  /** The exit status, after a signal. @type {number | undefined} */ #interruption
-  /** @type {import('../../index.js').MigrationPlan | undefined} */ #plan
-  /** The warnings that have been printed. @type {Set<string>} */ #warned = new Set()
-  /** @type {import('../../index.js').RemoteKafka[]} */ #connections = []
+
+  /**
+   * The exit status, after a signal.
+   * @type {number | undefined}
+   */
+  #interruption
+
+  /** @type {import('../../index.js').MigrationPlan | undefined} */
+  #plan
+
+  /**
+   * The warnings that have been printed.
+   * @type {Set<string>}
+   */
+  #warned = new Set()
+
+  /** @type {import('../../index.js').RemoteKafka[]} */
+  #connections = []
 
   /** @param {Flags} flags */
   constructor(flags) {
@@ -79,7 +99,11 @@ class Command {
     })
   }
 
-  /** @param {NonNullable<Flags['kafka']>} connection @param {string} argument that has the address @param {string} prefix of its flags */
+  /**
+   * @param {NonNullable<Flags['kafka']>} connection
+   * @param {string} argument that has the address
+   * @param {string} prefix of its flags
+   */
   async #connect(connection, argument, prefix) {
     const kafka = await connectKafka({
       ...connection,
@@ -147,5 +171,8 @@ class Command {
   }
 }
 
-/** JSON allows characters that a terminal would obey. @param {string} character */
+/**
+ * JSON allows characters that a terminal would obey.
+ * @param {string} character
+ */
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`

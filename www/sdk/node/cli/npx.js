@@ -6,7 +6,10 @@ import { isRunning } from '../folder/lock.js'
 /** The time between two looks, in ms. */
 const LOOK_MS = 500
 
-/** The name and the parent of a process; null if the system does not tell. @param {number} pid */
+/**
+ * The name and the parent of a process; null if the system does not tell.
+ * @param {number} pid
+ */
 function describe(pid) {
   try {
     if (process.platform === 'linux') {
@@ -21,12 +24,18 @@ function describe(pid) {
   }
 }
 
-/** Calls `end` when the npx that has started this process is gone. @param {() => void} end */
+/**
+ * Calls `end` when the npx that has started this process is gone.
+ * @param {() => void} end
+ */
 export function watchNpx(end) {
   if (process.env.npm_command === 'exec') watchNpm(end)
 }
 
-/** Calls `end` when this process's parent is gone, or the parent of its shell. @param {() => void} end */
+/**
+ * Calls `end` when this process's parent is gone, or the parent of its shell.
+ * @param {() => void} end
+ */
 export function watchNpm(end) {
   const parent = process.ppid
   // Windows ends the shell together with npx, but gives an orphan no new parent.

@@ -66,15 +66,25 @@ In a page: const kafka = await connectKafka({ url: '${entrance.url}' })
 Ctrl-C ends the command.`)
 }
 
-/** By name, because this bundle has its own copy of the class. @param {Error} error */
+/**
+ * By name, because this bundle has its own copy of the class.
+ * @param {Error} error
+ */
 const isLoginRefusal = (error) => error.name === 'KafkaJSSASLAuthenticationError'
 
 /** Which addresses pages may reach: those of --to, and those of the brokers that the cluster names. */
 class Reach {
   #servers
-  /** @type {import('../../index.js').Admin} */ #admin
-  /** @type {Promise<void> | null} */ #asking = null
-  /** The brokers as the cluster has named them last. @type {string[]} */ named = []
+  /** @type {import('../../index.js').Admin} */
+  #admin
+  /** @type {Promise<void> | null} */
+  #asking = null
+
+  /**
+   * The brokers as the cluster has named them last.
+   * @type {string[]}
+   */
+  named = []
 
   /** @param {string[]} servers */
   constructor(servers) {
@@ -86,7 +96,10 @@ class Reach {
     return this.#admin !== undefined
   }
 
-  /** @param {boolean} tls @param {import('../../index.js').SaslOptions | undefined} sasl */
+  /**
+   * @param {boolean} tls
+   * @param {import('../../index.js').SaslOptions | undefined} sasl
+   */
   async open(tls, sasl) {
     this.#admin = (await connectKafka({ clientId: 'tabmq-pipe', brokers: this.#servers, ssl: tls, sasl })).admin()
     await this.#ask()
@@ -97,7 +110,10 @@ class Reach {
     this.named = brokers.map(({ host, port }) => addressOf(host, port))
   }
 
-  /** Asks the cluster if the address is unknown: it may be that of a new broker. @param {string} address */
+  /**
+   * Asks the cluster if the address is unknown: it may be that of a new broker.
+   * @param {string} address
+   */
   async has(address) {
     const isKnown = () => this.#servers.includes(address) || this.named.includes(address)
     if (isKnown() || !this.canAsk) return isKnown()
@@ -113,10 +129,16 @@ class Pipes {
   #cluster
   #credentials
   #count = 0
-  /** Addresses that can't be reached, and were reported. @type {Set<string>} */ #troubles = new Set()
 
   /**
-   * @param {Reach} reach @param {{ servers: string[], tls: boolean }} cluster
+   * Addresses that can't be reached, and were reported.
+   * @type {Set<string>}
+   */
+  #troubles = new Set()
+
+  /**
+   * @param {Reach} reach
+   * @param {{ servers: string[], tls: boolean }} cluster
    * @param {import('../../sasl/credentials.js').Credentials | undefined} credentials of the command's login
    */
   constructor(reach, cluster, credentials) {
@@ -208,7 +230,10 @@ class Pipes {
     line.postMessage(AHEAD_BYTES)
   }
 
-  /** @param {string} address @param {string | null} reason */
+  /**
+   * @param {string} address
+   * @param {string | null} reason
+   */
   #report(address, reason) {
     if (reason === null) return this.#troubles.delete(address)
     if (!this.#troubles.has(address)) console.error(`tabmq: ${address} can't be reached: ${reason}`)

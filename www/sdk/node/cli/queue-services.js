@@ -8,7 +8,10 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** @typedef {import('../ports/queues/queue-ports.js').Service} Ports */
 /** @typedef {import('../config/services/queue-service.js').FilePorts} FilePorts */
-/** @typedef {FilePorts & { of?: import('../access.js').QueueService }} Group of: undefined for ports that only flags ask for */
+/**
+ * @typedef {FilePorts & { of?: import('../access.js').QueueService }} Group of: undefined for ports that only flags ask
+ *   for
+ */
 
 /** A file's port for ActiveMQ's AMQP 1.0 is optional: the others neither wait for it nor take its rules. */
 const REQUIRED = PORT_NAMES.filter((kind) => kind !== 'activemqAmqp')
@@ -18,12 +21,14 @@ const NOT_FREE = 'it is not free; --activemq-amqp-port opens another one for AMQ
  * A flag for a port moves the first such port of the file, or else adds it to the first service that could have it.
  * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {Ports} flags
- * @param {{ freePorts: boolean, movesKafka: boolean }} options freePorts: with `--port 0`. movesKafka: with any `--port`
+ * @param {{ freePorts: boolean, movesKafka: boolean }} options freePorts: with `--port 0`. movesKafka: with any
+ *   `--port`
  * @returns {Group[]} the first has the ports that belong to no service
  */
 export function portGroupsOf(plan, flags, { freePorts, movesKafka }) {
   const { stompDialect, ...numbers } = flags
-  /** @type {Group} */ const own = { stompDialect }
+  /** @type {Group} */
+  const own = { stompDialect }
   const services = (plan?.queueServices ?? []).flatMap((of) => of.ports.map((some) => ({ ...some, of })))
   const ofKafka = (movesKafka ? [] : (plan?.brokers ?? [])).flatMap(({ published }) => [...(published?.values() ?? [])])
   const taken = new Set([...Object.values(numbers), ...ofKafka])
@@ -48,14 +53,16 @@ export function portGroupsOf(plan, flags, { freePorts, movesKafka }) {
 
 /**
  * Each port with what `access` decides for it. `options` is for `openQueuePorts`.
- * @param {Group[]} groups @param {ReturnType<typeof import('../access.js').queueAccess>} access
+ * @param {Group[]} groups
+ * @param {ReturnType<typeof import('../access.js').queueAccess>} access
  * @param {boolean} hasLocalGuest true if guest, and any other client without a password, must come through loopback
  */
 export const decidedPorts = (groups, access, hasLocalGuest) =>
   groups.flatMap((group) =>
     PORT_NAMES.filter((kind) => hasPorts(group, [kind])).map((kind) => {
       const { isOpen, warning, hasPermissions, host, tls, users, refusesGuest } = access.port(group.of, group, kind)
-      /** @type {Ports} */ const options = { host, tls, users, refusesGuest, stompDialect: group.stompDialect }
+      /** @type {Ports} */
+      const options = { host, tls, users, refusesGuest, stompDialect: group.stompDialect }
       options.hasLocalGuest = hasLocalGuest && !users && !refusesGuest
       if (isOpen) options[`${kind}Port`] = group[`${kind}Port`]
       return { group, kind, isOpen, warning, hasPermissions, options }
@@ -65,7 +72,8 @@ export const decidedPorts = (groups, access, hasLocalGuest) =>
 /**
  * Skips the services that have a port in use, so that tabmq can replace a file's Kafka while its other brokers run in
  * Docker. A file without Kafka asks for nothing else, so there a port in use is an error.
- * @param {import('../config/plan.js').Plan | undefined} plan @param {Ports} flags
+ * @param {import('../config/plan.js').Plan | undefined} plan
+ * @param {Ports} flags
  * @param {{ freePorts: boolean, host: string }} options
  */
 export async function withoutRunningServices(plan, flags, { freePorts, host }) {
@@ -83,7 +91,8 @@ export async function withoutRunningServices(plan, flags, { freePorts, host }) {
 
 /**
  * Skips each port for ActiveMQ's AMQP 1.0 that is not free. It is usually 5672, like RabbitMQ's.
- * @param {import('../config/plan.js').Plan | undefined} plan @param {Ports} flags
+ * @param {import('../config/plan.js').Plan | undefined} plan
+ * @param {Ports} flags
  * @param {{ freePorts: boolean, host: string, otherPorts: (number | null | undefined)[] }} options
  */
 export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPorts }) {
@@ -115,7 +124,9 @@ export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPor
 
 /**
  * Also skips those that Kafka has taken. Its ports follow from many settings, so they are known only when it listens.
- * @param {ReturnType<typeof decidedPorts>} decided @param {Ports} flags @param {import('./summary.js').Row[]} ofKafka
+ * @param {ReturnType<typeof decidedPorts>} decided
+ * @param {Ports} flags
+ * @param {import('./summary.js').Row[]} ofKafka
  */
 export function leavingToKafka(decided, flags, ofKafka) {
   const taken = ofKafka.flatMap(({ isOpen, ports }) => (isOpen ? ports : []))
@@ -126,7 +137,11 @@ export function leavingToKafka(decided, flags, ofKafka) {
   })
 }
 
-/** @param {FilePorts[]} ports @param {typeof PORT_NAMES} kinds @param {string} host */
+/**
+ * @param {FilePorts[]} ports
+ * @param {typeof PORT_NAMES} kinds
+ * @param {string} host
+ */
 async function portInUse(ports, kinds, host) {
   for (const some of ports)
     for (const kind of kinds) {
@@ -138,7 +153,10 @@ async function portInUse(ports, kinds, host) {
 
 /**
  * Tries a port out.
- * @param {(typeof PORT_NAMES)[number]} kind @param {number} port @param {FilePorts} ports @param {string} host
+ * @param {(typeof PORT_NAMES)[number]} kind
+ * @param {number} port
+ * @param {FilePorts} ports
+ * @param {string} host
  * @returns {Promise<NodeJS.ErrnoException | null>}
  */
 async function bindError(kind, port, { addresses }, host) {
@@ -153,5 +171,8 @@ async function bindError(kind, port, { addresses }, host) {
   return error
 }
 
-/** True if one of these ports is asked for. @param {import('../ports/queues/queue-ports.js').PortNumbers} ports */
+/**
+ * True if one of these ports is asked for.
+ * @param {import('../ports/queues/queue-ports.js').PortNumbers} ports
+ */
 export const hasPorts = (ports, kinds = PORT_NAMES) => kinds.some((kind) => ports[`${kind}Port`] !== undefined)

@@ -11,9 +11,16 @@ import { readLimited } from '../config/text-files.js'
 const DEFINITIONS_BYTES_MAX = 32 << 20
 
 /** @typedef {import('../../amqp.js').Queues} Queues */
-/** @typedef {{ flag: string } & import('../config/services/queue-service.js').Definitions} Definitions flag: that led to the file */
+/**
+ * @typedef {{ flag: string } & import('../config/services/queue-service.js').Definitions} Definitions flag: that led to
+ *   the file
+ */
 
-/** Reads the file of `--definitions`. @param {string} path @returns {Definitions} */
+/**
+ * Reads the file of `--definitions`.
+ * @param {string} path
+ * @returns {Definitions}
+ */
 export function readDefinitions(path) {
   try {
     return { flag: '--definitions', path, text: jsonText(readLimited(path, DEFINITIONS_BYTES_MAX)) }
@@ -24,7 +31,8 @@ export function readDefinitions(path) {
 
 /**
  * Starts the queue server, and loads the definitions. If they are wrong, it rejects with a `Refusal`.
- * @param {import('../../index.js').Cluster} cluster @param {Definitions[]} definitions
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {Definitions[]} definitions
  * @param {{ services: import('../access.js').QueueService[], folder?: string }} file services: that start
  */
 export async function startQueues(cluster, definitions, { services, folder }) {
@@ -51,7 +59,11 @@ export async function startQueues(cluster, definitions, { services, folder }) {
   return { queues, afterReset }
 }
 
-/** Stored data may lack guest on purpose, so it is not added. @param {Queues} queues @param {import('../access.js').QueueService[]} services */
+/**
+ * Stored data may lack guest on purpose, so it is not added.
+ * @param {Queues} queues
+ * @param {import('../access.js').QueueService[]} services
+ */
 async function warnOfGuest(queues, services) {
   for (const { name, guestWarning } of services) {
     if (!guestWarning) continue
@@ -61,9 +73,15 @@ async function warnOfGuest(queues, services) {
   }
 }
 
-/** @param {Queues} queues @param {Definitions} definitions */
+/**
+ * @param {Queues} queues
+ * @param {Definitions} definitions
+ */
 async function load(queues, { flag, path, text, ignore }) {
-  /** @param {unknown} reason @param {number} exitCode */
+  /**
+   * @param {unknown} reason
+   * @param {number} exitCode
+   */
   const failure = (reason, exitCode) => new Refusal(`${flag}: ${path}: ${reason}`, exitCode)
   const inner = /** @type {import('../../amqp/queues.js').Queues} */ (/** @type {unknown} */ (queues))
   const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) => Promise.reject(failure(error.message, 2)))
@@ -76,18 +94,25 @@ async function load(queues, { flag, path, text, ignore }) {
 
 /**
  * True if a new server must not have guest, which RabbitMQ creates only as its default user.
- * @param {import('../config/services/queue-service.js').QueueService[]} services @param {Definitions[]} definitions
+ * @param {import('../config/services/queue-service.js').QueueService[]} services
+ * @param {Definitions[]} definitions
  */
 const omitsGuest = (services, definitions) =>
   services.some(({ admitsGuest }) => admitsGuest === false) &&
   !services.some(({ admitsGuest }) => admitsGuest) &&
   !definitions.some(({ text }) => needsUser(text, 'guest'))
 
-/** True if ActiveMQ's clients reach only a virtual host of their own. @param {Queues} queues */
+/**
+ * True if ActiveMQ's clients reach only a virtual host of their own.
+ * @param {Queues} queues
+ */
 export const isJmsSeparate = async (queues) =>
   Object((await queues.api('GET', '/api/tabmq/jms/vhost')).body).is_separate === true
 
-/** True if a queue server has run on the cluster, or a snapshot has brought its data. @param {import('../../index.js').Cluster} cluster */
+/**
+ * True if a queue server has run on the cluster, or a snapshot has brought its data.
+ * @param {import('../../index.js').Cluster} cluster
+ */
 export async function hasJournal(cluster) {
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
   const { topics } = await admin.describeTopics().finally(() => admin.disconnect())

@@ -15,7 +15,8 @@ const warn = (sentence) => console.warn(`tabmq: ${printable(sentence)}`)
 
 /**
  * Resolves with what the summary says of it. A file's registry never stops the start, since it may run in Docker.
- * @param {Cluster} cluster @param {import('../config/plan.js').Plan | undefined} plan
+ * @param {Cluster} cluster
+ * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {import('../access.js').Flags & { port?: number, origins?: string[], needsFreePort: boolean }} flags
  * @param {Parameters<typeof registryAccess>[2]} kafka
  * @returns {Promise<{ url?: string, row?: import('./summary.js').Row, line?: string }>}

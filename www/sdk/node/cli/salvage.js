@@ -42,7 +42,10 @@ export async function run(args) {
   process.exitCode = report.complete ? 0 : INCOMPLETE
 }
 
-/** Either a broker's folder or the catalog may be lost. @param {string} dataDir */
+/**
+ * Either a broker's folder or the catalog may be lost.
+ * @param {string} dataDir
+ */
 function brokerCount(dataDir) {
   const folders = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
   try {
@@ -69,7 +72,10 @@ function pathsOf(positionals) {
   }
 }
 
-/** @param {string} path @param {string} subject of the error's sentence */
+/**
+ * @param {string} path
+ * @param {string} subject of the error's sentence
+ */
 function checkFolder(path, subject) {
   try {
     if (fs.statSync(path).isDirectory()) return
@@ -80,10 +86,17 @@ function checkFolder(path, subject) {
   throw new Error(`${subject} is not a folder`)
 }
 
-/** Such as "permission denied". @param {NodeJS.ErrnoException} error */
+/**
+ * Such as "permission denied".
+ * @param {NodeJS.ErrnoException} error
+ */
 const reasonOf = (error) => getSystemErrorMap().get(Number(error.errno))?.[1] ?? error.message
 
-/** The file gets its name only when it is whole. @param {string} dataDir @param {string} out */
+/**
+ * The file gets its name only when it is whole.
+ * @param {string} dataDir
+ * @param {string} out
+ */
 async function save(dataDir, out) {
   const { salvage } = await import('../../index.js')
   const partial = `${out}.${process.pid}.partial`

@@ -9,7 +9,10 @@ import { FILE_BYTES_MAX, readLimited } from '../config/text-files.js'
 /** Kafka's number for the configs of a topic. */
 const TOPIC_RESOURCE = 2
 
-/** @param {string} flag @param {string} path */
+/**
+ * @param {string} flag
+ * @param {string} path
+ */
 export function contentsOf(flag, path, bytesMax = FILE_BYTES_MAX) {
   if (/-----BEGIN|\n/.test(path)) refuse(`${flag}: needs the path of a file, not its contents`, 2)
   try {
@@ -24,7 +27,8 @@ export function contentsOf(flag, path, bytesMax = FILE_BYTES_MAX) {
 
 /**
  * The configs of `--unset-config`, which are null, and of `--config`.
- * @param {{ config?: string[], 'unset-config'?: string[] }} flags @returns {[name: string, value: string | null][]}
+ * @param {{ config?: string[], 'unset-config'?: string[] }} flags
+ * @returns {[name: string, value: string | null][]}
  */
 export function configFlagsOf({ config: pairs = [], 'unset-config': unset = [] }) {
   if (unset.some((name) => !/^[\w.-]+$/.test(name))) refuse('--unset-config needs one NAME, without a value', 2)
@@ -36,7 +40,10 @@ export function configFlagsOf({ config: pairs = [], 'unset-config': unset = [] }
   })
 }
 
-/** The option `listeners`. @param {{ listener?: string[], port?: string, advertise?: string[] }} flags */
+/**
+ * The option `listeners`.
+ * @param {{ listener?: string[], port?: string, advertise?: string[] }} flags
+ */
 export function listenersOf({ listener, port, advertise }) {
   if (listener && (port !== undefined || advertise))
     refuse(
@@ -53,7 +60,9 @@ export function listenersOf({ listener, port, advertise }) {
 
 /**
  * Names the settings that a data folder has kept from an earlier start.
- * @param {import('../../index.js').Cluster} cluster @param {object} configs of this start @param {string} [profile]
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {object} configs of this start
+ * @param {string} [profile]
  */
 export function warnOfKeptSettings({ settings }, configs, profile) {
   const given = Object.keys(configs).map(configNamed)
@@ -70,7 +79,9 @@ export function warnOfKeptSettings({ settings }, configs, profile) {
 
 /**
  * The topics of a file and of `--topic`, whose values `createCluster` has checked.
- * @param {TopicSpec[]} ofFiles @param {string[]} flags @returns {TopicSpec[]}
+ * @param {TopicSpec[]} ofFiles
+ * @param {string[]} flags
+ * @returns {TopicSpec[]}
  */
 export const topicsOf = (ofFiles = [], flags = []) => [
   ...ofFiles,
@@ -84,7 +95,8 @@ export const topicsOf = (ofFiles = [], flags = []) => [
 
 /**
  * Names the topics that a data folder has with other settings than those that are asked for.
- * @param {import('../../index.js').Cluster} cluster @param {TopicSpec[]} topics
+ * @param {import('../../index.js').Cluster} cluster
+ * @param {TopicSpec[]} topics
  */
 export async function warnOfKeptTopics(cluster, topics) {
   if (topics.length === 0) return
@@ -97,7 +109,10 @@ export async function warnOfKeptTopics(cluster, topics) {
   await admin.disconnect()
   const partitionsOf = new Map(metadata.topics.map(({ name, partitions }) => [name, partitions]))
   const configsOf = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
-  /** The brokers write lists, numbers and booleans in their own way. @param {unknown} value */
+  /**
+   * The brokers write lists, numbers and booleans in their own way.
+   * @param {unknown} value
+   */
   const plain = (value) =>
     String(Number(value) || value)
       .toLowerCase()
@@ -120,7 +135,10 @@ export async function warnOfKeptTopics(cluster, topics) {
   }
 }
 
-/** Kafka, too, would start and then fail its clients. @param {import('../../index.js').Cluster} cluster */
+/**
+ * Kafka, too, would start and then fail its clients.
+ * @param {import('../../index.js').Cluster} cluster
+ */
 export function warnOfFewBrokers(cluster) {
   const factors = Object.entries(cluster.settings?.config ?? {}).filter(
     ([name, value]) => name.endsWith('.replication.factor') && Number(value) > cluster.brokers().length,
@@ -132,7 +150,10 @@ export function warnOfFewBrokers(cluster) {
   )
 }
 
-/** The options `users` and `tls`. @param {{ user?: string[], 'tls-cert'?: string, 'tls-key'?: string }} flags */
+/**
+ * The options `users` and `tls`.
+ * @param {{ user?: string[], 'tls-cert'?: string, 'tls-key'?: string }} flags
+ */
 export function securityOf({ user, 'tls-cert': cert, 'tls-key': key }) {
   if ((cert === undefined) !== (key === undefined)) refuse('--tls-cert and --tls-key: give both, or neither', 2)
   const pairs = user?.map((text) => {

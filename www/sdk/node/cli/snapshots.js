@@ -12,7 +12,11 @@ import { printable, refuse } from './arguments.js'
 /** The most topics that a warning names. */
 const NAMES_MAX = 10
 
-/** Checks the file before anything starts. @param {string} path @param {boolean} isStored true with a data folder */
+/**
+ * Checks the file before anything starts.
+ * @param {string} path
+ * @param {boolean} isStored true with a data folder
+ */
 export async function snapshotToLoad(path, isStored) {
   try {
     const stats = fs.statSync(path)
@@ -30,7 +34,9 @@ export async function snapshotToLoad(path, isStored) {
 
 /**
  * Copies a .zip into a temporary file, and stops as soon as it shows to be wrong or too large.
- * @param {string} name @param {AsyncIterable<Uint8Array>} stream @param {boolean} isStored
+ * @param {string} name
+ * @param {AsyncIterable<Uint8Array>} stream
+ * @param {boolean} isStored
  * @param {number} [size] in bytes, if it is announced
  */
 export async function received(name, stream, isStored, size = 0) {
@@ -51,7 +57,11 @@ export async function received(name, stream, isStored, size = 0) {
   }
 }
 
-/** Checks the checksums, and resolves with a function that restores. @param {SnapshotFile} file @param {boolean} isStored */
+/**
+ * Checks the checksums, and resolves with a function that restores.
+ * @param {SnapshotFile} file
+ * @param {boolean} isStored
+ */
 export async function restorerOf(file, isStored) {
   const size = [...file.entries.values()].reduce((sum, entry) => sum + entry.size, 0)
   checkFits(`${file.path}, unpacked`, size, isStored)
@@ -59,11 +69,18 @@ export async function restorerOf(file, isStored) {
   const manifest = manifestIn([...file.entries.keys()])
   parseManifest((await file.unpack(undefined, undefined, manifest))[manifest])
   const files = /** @type {Uint8Array & UnpackedSnapshot} */ (new UnpackedSnapshot(await file.unpack()))
-  /** @param {Cluster} cluster @param {import('../../index.js').RestoreOptions} [options] */
+  /**
+   * @param {Cluster} cluster
+   * @param {import('../../index.js').RestoreOptions} [options]
+   */
   return (cluster, options) => cluster.restore(files, { ...options, ...{ [KEPT_FOREVER]: warnOfRetention } })
 }
 
-/** @param {string} name @param {number} bytes @param {boolean} isStored */
+/**
+ * @param {string} name
+ * @param {number} bytes
+ * @param {boolean} isStored
+ */
 function checkFits(name, bytes, isStored) {
   try {
     if (!isStored) checkSize(name, bytes)

@@ -15,17 +15,31 @@ const LABELS = {
 
 /**
  * A line of the table. host: at which it listens. login: false for none.
- * @typedef {{ name: string, isOpen: boolean, host: string, ports: number[], login: string | boolean, tls: boolean,
- *   clientCertificate?: boolean }} Row
+ * @typedef {object} Row
+ * @property {string} name
+ * @property {boolean} isOpen
+ * @property {string} host
+ * @property {number[]} ports
+ * @property {string | boolean} login
+ * @property {boolean} tls
+ * @property {boolean} [clientCertificate]
  */
 
-/** @param {string} name @param {string | undefined} url undefined if it is closed @param {Row['login']} login @returns {Row} */
+/**
+ * @param {string} name
+ * @param {string | undefined} url undefined if it is closed
+ * @param {Row['login']} login
+ * @returns {Row}
+ */
 export function rowAt(name, url, login, host = '127.0.0.1') {
   const [, scheme = '', port] = /^(.*):\/\/[^/]*:(\d+)/.exec(url ?? '') ?? []
   return { name, isOpen: url !== undefined, host, ports: [Number(port)], login, tls: /(ps|ss|ssl)$/.test(scheme) }
 }
 
-/** @param {ReturnType<typeof import('./queue-services.js').decidedPorts>[number]} port @param {string} [url] */
+/**
+ * @param {ReturnType<typeof import('./queue-services.js').decidedPorts>[number]} port
+ * @param {string} [url]
+ */
 export function queueRow({ group, kind, hasPermissions, options }, url) {
   const open = hasPermissions && 'guest'
   const login = (options.users ? options.users.guest !== 'guest' || !open : options.refusesGuest)
@@ -102,12 +116,17 @@ export function serviceLines({ brokers, topics, queueServices, registry, skipped
   ].map(printable)
 }
 
-/** @param {string | number} what @param {string} why @returns {[string | number, string]} */
+/**
+ * @param {string | number} what
+ * @param {string} why
+ * @returns {[string | number, string]}
+ */
 const pair = (what, why) => [what, why]
 
 /** @param {[what: string | number, why: string][]} pairs */
 function grouped(pairs) {
-  /** @type {Map<string, (string | number)[]>} */ const byReason = new Map(pairs.map(([, why]) => [why, []]))
+  /** @type {Map<string, (string | number)[]>} */
+  const byReason = new Map(pairs.map(([, why]) => [why, []]))
   for (const [what, why] of pairs) byReason.get(why)?.push(what)
   return [...byReason]
 }

@@ -1,5 +1,5 @@
-// Tells the formats of `--config-file` apart: a compose file, or only configs, as in a server.properties, an env file or a
-// pasted `environment:`. An error names a line, never its text, which may be a secret.
+// Tells the formats of `--config-file` apart: a compose file, or only configs, as in a server.properties, an env file
+// or a pasted `environment:`. An error names a line, never its text, which may be a secret.
 import { Properties } from 'properties-file/parser'
 import { variablesOf } from './compose/declaration.js'
 import { interpolate } from './compose/interpolate.js'
@@ -17,7 +17,9 @@ const YAML_LINE =
 
 /**
  * Throws if the text has none of the formats.
- * @param {string} text @param {NodeJS.ProcessEnv} env @param {(sentence: string) => void} warn
+ * @param {string} text
+ * @param {NodeJS.ProcessEnv} env
+ * @param {(sentence: string) => void} warn
  * @returns {Omit<import('./compose/project.js').ComposeFile, 'path'> | { configs: Config[] }}
  */
 export function parseConfigFile(text, env, warn) {
@@ -41,7 +43,10 @@ export function parseConfigFile(text, env, warn) {
   return { configs }
 }
 
-/** @param {string} text @returns {Config[]} */
+/**
+ * @param {string} text
+ * @returns {Config[]}
+ */
 export function parseProperties(text) {
   // A Windows path such as C:\users is no escape. Java refuses it, but the folders of Kafka mean nothing here.
   const plain = text.replace(/^[ \t]*export +/gm, '').replace(/\\\\|\\(?=u(?![\da-f]{4}))/gi, '\\\\')
@@ -53,10 +58,16 @@ export function parseProperties(text) {
   })
 }
 
-/** A value of an env file. @param {string} value */
+/**
+ * A value of an env file.
+ * @param {string} value
+ */
 const unquoted = (value) => /^(['"])(.*)\1(?:\s+#.*)?$/.exec(value.trim())?.[2] ?? value.split(/(?:^|\s)#/)[0].trim()
 
-/** @param {string} text @param {(sentence: string) => void} warn */
+/**
+ * @param {string} text
+ * @param {(sentence: string) => void} warn
+ */
 function yamlOf(text, warn) {
   try {
     return parseYaml(text, warn)

@@ -21,28 +21,41 @@ export const FOR_LISTENERS = [
 /** @param {string} name */
 export const isForImage = (name) => FOR_IMAGE.some((pattern) => pattern.test(name))
 
-/** True for a config or a variable that Kafka or its images have, but that has no effect here. @param {string} name */
+/**
+ * True for a config or a variable that Kafka or its images have, but that has no effect here.
+ * @param {string} name
+ */
 export const isIdle = (name) => isForImage(name) || isIdleConfig(configNamed(name))
 
 /** The configs without an effect whose lack a client can notice. */
 const NOTICED =
   /(^|\.)(sasl|ssl|tls)\.|^(authorizer|super|principal|delegation|config\.providers|(node|broker)\.id$|max\.connection|connections|replica\.selector|log\.message\.timestamp|transaction\.two)|policy\.class|system\.enable/
 
-/** True for a config of a file that only tunes Kafka's process, and so needs no warning. @param {string} name @param {string} value */
+/**
+ * True for a config of a file that only tunes Kafka's process, and so needs no warning.
+ * @param {string} name
+ * @param {string} value
+ */
 export function isHarmless(name, value) {
   const config = configNamed(name)
   const keepsData = /^log\.dirs?$/.test(config) && !value.startsWith('/tmp/')
   return isIdle(name) && !NOTICED.test(config) && !keepsData
 }
 
-/** Ends a long list of names with a count. @param {string} sentence */
+/**
+ * Ends a long list of names with a count.
+ * @param {string} sentence
+ */
 export function withShortList(sentence) {
   const [head, ...names] = sentence.split(', ')
   const isList = sentence.length > 200 && names.length > 5 && names.slice(5).every((name) => !name.includes(' '))
   return isList ? `${[head, ...names.slice(0, 5)].join(', ')} and ${names.length - 5} more` : sentence
 }
 
-/** The config that a variable such as KAFKA_NUM_PARTITIONS sets; any other name stays. @param {string} name */
+/**
+ * The config that a variable such as KAFKA_NUM_PARTITIONS sets; any other name stays.
+ * @param {string} name
+ */
 export function configNamed(name) {
   const [, words] = /^KAFKA_(?:CFG_)?(\w+)$/.exec(name) ?? []
   return words?.toLowerCase().replace(/_{1,3}/g, (gap) => '._-'[gap.length - 1]) ?? name

@@ -23,7 +23,10 @@ export function sortConfigs(given) {
   return { forBrokers: asObject(used.filter(({ idle }) => !idle)), all: asObject(entries) }
 }
 
-/** A tester must not believe that the cluster is closed, or that its data lasts. @param {string[]} names */
+/**
+ * A tester must not believe that the cluster is closed, or that its data lasts.
+ * @param {string[]} names
+ */
 function hints(names) {
   const has = (/** @type {RegExp} */ pattern) => names.some((name) => pattern.test(name))
   const login = has(/(^|\.)(sasl|ssl)\.|_SSL_/) ? '. For logins and TLS, set users and tls (--user, --tls-cert)' : ''

@@ -46,7 +46,8 @@ const BROKERS_MAX = 9
 
 /**
  * Throws an error that begins with a file's path.
- * @param {{ path: string, text: string }[]} files a later one overrides the earlier ones @param {Given} given
+ * @param {{ path: string, text: string }[]} files a later one overrides the earlier ones
+ * @param {Given} given
  * @param {Warn} warn may be called with the same sentence several times
  */
 export function planOf(files, given, warn) {
@@ -81,7 +82,8 @@ export function planOf(files, given, warn) {
     const ofVariables = all.flatMap(({ env }) => topicsOfVariables(env))
     const listening = brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...broker.listening }))
     warnOfSharedPorts(listening, warn)
-    // If a Kafka listener of the file needs users, the flag is meant for that one. But other machines never get around it.
+    // If a Kafka listener of the file needs users, the flag is meant for that one. But other machines never get around
+    // it.
     const hasSasl = listening.some(({ protocols }) => protocols.some((protocol) => protocol.startsWith('SASL')))
     const queuesTakeUsers = hasUsers && (!hasSasl || Boolean(given.isExposed))
     const plan = {
@@ -124,9 +126,13 @@ export function planOf(files, given, warn) {
   })
 }
 
-/** @param {{ name?: string, published?: Map<number, number> }[]} brokers @param {Warn} warn */
+/**
+ * @param {{ name?: string, published?: Map<number, number> }[]} brokers
+ * @param {Warn} warn
+ */
 function warnOfSharedPorts(brokers, warn) {
-  /** @type {Map<number, string | undefined>} */ const owners = new Map()
+  /** @type {Map<number, string | undefined>} */
+  const owners = new Map()
   for (const { name, published } of brokers)
     for (const port of new Set(published?.values()))
       if (!port || !owners.has(port)) owners.set(port, name)
@@ -151,8 +157,10 @@ function queueServicesOf(roles, context) {
 }
 
 /**
- * @param {import('./compose/project.js').ComposeFile[]} files @param {Given} given
- * @param {Warn} warn @returns {ReturnType<typeof selectServices>}
+ * @param {import('./compose/project.js').ComposeFile[]} files
+ * @param {Given} given
+ * @param {Warn} warn
+ * @returns {ReturnType<typeof selectServices>}
  */
 function servicesOf(files, { env, profiles }, warn) {
   if (files.length === 0 && profiles) warn('--compose-profile has no effect without a compose file')
@@ -164,9 +172,12 @@ function servicesOf(files, { env, profiles }, warn) {
 
 /**
  * In the order of their node ids. The files that have only configs count for each of them.
- * @param {Service[]} services @param {Service[]} senders of commands
- * @param {{ path: string, configs?: Config[] }[]} files @param {Given} given
- * @param {Warn} warn @returns {Broker[]}
+ * @param {Service[]} services
+ * @param {Service[]} senders of commands
+ * @param {{ path: string, configs?: Config[] }[]} files
+ * @param {Given} given
+ * @param {Warn} warn
+ * @returns {Broker[]}
  */
 function brokersOf(services, senders, files, { overrides = [] }, warn) {
   const firstCompose = files.findIndex((file) => !file.configs)
@@ -177,7 +188,10 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
   ]
   const variablesIn = (/** @type {Config[]} */ configs) => configs.filter(([name]) => VARIABLE.test(name))
 
-  /** @param {Config[]} own @param {Map<string, string>} env */
+  /**
+   * @param {Config[]} own
+   * @param {Map<string, string>} env
+   */
   function described(own, env) {
     const configs = [...below, ...own, ...above]
     const config = usableConfig([...configs, ...overrides.map(([name, value]) => pair(name, value ?? ''))], warn)
@@ -212,5 +226,9 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
   return hasIds ? brokers.sort((a, b) => Number(nodeIdOf(a)) - Number(nodeIdOf(b))) : brokers
 }
 
-/** @param {string} name @param {string} value @returns {Config} */
+/**
+ * @param {string} name
+ * @param {string} value
+ * @returns {Config}
+ */
 const pair = (name, value) => [name, value]

@@ -4,7 +4,10 @@ import { jsonText } from './json-text.js'
 
 export const FILE_BYTES_MAX = 1_000_000
 
-/** Decodes a file as any editor has saved it, with `\n` at the end of each line. @param {Buffer} bytes */
+/**
+ * Decodes a file as any editor has saved it, with `\n` at the end of each line.
+ * @param {Buffer} bytes
+ */
 export function textOf(bytes) {
   let text
   try {
@@ -25,16 +28,25 @@ function statsOf(path) {
   }
 }
 
-/** False for a socket, a pipe or a device, which is never opened. @param {string} path */
+/**
+ * False for a socket, a pipe or a device, which is never opened.
+ * @param {string} path
+ */
 export const isFile = (path) => Boolean(statsOf(path)?.isFile())
 
 /** @param {string} path */
 export const isFolder = (path) => Boolean(statsOf(path)?.isDirectory())
 
-/** Why a path gives no text. @param {string} path */
+/**
+ * Why a path gives no text.
+ * @param {string} path
+ */
 export const absenceOf = (path) => (statsOf(path) ? 'not a file' : 'missing')
 
-/** Throws if the file or pipe is too large or can't be read. @param {string} path */
+/**
+ * Throws if the file or pipe is too large or can't be read.
+ * @param {string} path
+ */
 export function readLimited(path, bytesMax = FILE_BYTES_MAX) {
   const file = openSync(path, 'r')
   try {
@@ -54,13 +66,25 @@ export function readLimited(path, bytesMax = FILE_BYTES_MAX) {
   }
 }
 
-/** Undefined if there is no such file. Throws as `readLimited` does. @param {string} path @param {number} [bytesMax] */
+/**
+ * Undefined if there is no such file. Throws as `readLimited` does.
+ * @param {string} path
+ * @param {number} [bytesMax]
+ */
 export const readBytes = (path, bytesMax) => (isFile(path) ? readLimited(path, bytesMax) : undefined)
 
-/** @param {string} path @param {number} [bytesMax] */
+/**
+ * @param {string} path
+ * @param {number} [bytesMax]
+ */
 export const readText = (path, bytesMax) => (isFile(path) ? textOf(readLimited(path, bytesMax)) : undefined)
 
-/** Puts a file's path before the errors of reading it. @template T @param {string} path @param {() => T} read */
+/**
+ * Puts a file's path before the errors of reading it.
+ * @template T
+ * @param {string} path
+ * @param {() => T} read
+ */
 export function within(path, read) {
   try {
     return read()
@@ -69,5 +93,8 @@ export function within(path, read) {
   }
 }
 
-/** The names in a folder; none if it is no folder. @param {string} path */
+/**
+ * The names in a folder; none if it is no folder.
+ * @param {string} path
+ */
 export const namesIn = (path) => (isFolder(path) ? readdirSync(path).sort() : [])

@@ -1,4 +1,5 @@
-// The files of a broker's folder, for the storage in its wasm. `Files` in src/kafka/storage/folder/files.rs describes each call.
+// The files of a broker's folder, for the storage in its wasm. `Files` in src/kafka/storage/folder/files.rs describes
+// each call.
 import fs from 'node:fs'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -14,17 +15,29 @@ const SHORTAGE_MS = 60000
 
 /** @param {number} file */
 export const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')}.log`
-/** -1 for a file that is not the storage's. @param {string} name */
+/**
+ * -1 for a file that is not the storage's.
+ * @param {string} name
+ */
 export const fileOf = (name) => (/^\d{10}\.log$/.test(name) ? Number.parseInt(name) : NAMES.indexOf(name))
 
 export class BrokerFiles {
   #lease
-  /** The descriptors of open files, the least recently used first. @type {Map<number, number>} */ #open = new Map()
+
+  /**
+   * The descriptors of open files, the least recently used first.
+   * @type {Map<number, number>}
+   */
+  #open = new Map()
+
   #areNamesSynced = false
   #openMax
   #shortage = { openMax: 0, until: 0 }
 
-  /** @param {import('./lease.js').Lease} lease @param {number} openMax the most files that stay open */
+  /**
+   * @param {import('./lease.js').Lease} lease
+   * @param {number} openMax the most files that stay open
+   */
   constructor(lease, openMax) {
     this.#lease = lease
     this.#openMax = openMax
@@ -40,7 +53,11 @@ export class BrokerFiles {
     })
   }
 
-  /** @param {number} file @param {number} at @param {Uint8Array} into */
+  /**
+   * @param {number} file
+   * @param {number} at
+   * @param {Uint8Array} into
+   */
   read(file, at, into) {
     this.#call('read', () => {
       if (!this.#open.has(file) && !fs.existsSync(this.#path(file))) return
@@ -50,7 +67,11 @@ export class BrokerFiles {
     })
   }
 
-  /** @param {number} file @param {number} at @param {Uint8Array} bytes */
+  /**
+   * @param {number} file
+   * @param {number} at
+   * @param {Uint8Array} bytes
+   */
   write(file, at, bytes) {
     this.#call('write', () => {
       if (at === 0) this.#areNamesSynced = false
@@ -62,7 +83,10 @@ export class BrokerFiles {
     })
   }
 
-  /** @param {number} file @param {number} size */
+  /**
+   * @param {number} file
+   * @param {number} size
+   */
   truncate(file, size) {
     this.#call('truncate', () => fs.ftruncateSync(this.#descriptor(file), size))
   }
@@ -86,7 +110,10 @@ export class BrokerFiles {
     })
   }
 
-  /** @param {number} from @param {number} to */
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
   rename(from, to) {
     this.#call('rename', () => {
       this.#close(from)
@@ -118,7 +145,9 @@ export class BrokerFiles {
   }
 
   /**
-   * @template T @param {import('./lease.js').Call} name @param {() => T} work is repeated if it lacks a descriptor
+   * @template T
+   * @param {import('./lease.js').Call} name
+   * @param {() => T} work is repeated if it lacks a descriptor
    * @returns {T}
    */
   #call(name, work) {
@@ -140,13 +169,20 @@ export class BrokerFiles {
     return this.#call(name, work)
   }
 
-  /** A descriptor takes writes even after its file was deleted or replaced. @param {number} file @param {number} descriptor */
+  /**
+   * A descriptor takes writes even after its file was deleted or replaced.
+   * @param {number} file
+   * @param {number} descriptor
+   */
   #isDeleted(file, descriptor) {
     const named = fs.statSync(this.#path(file), { throwIfNoEntry: false })
     return named?.ino !== fs.fstatSync(descriptor).ino
   }
 
-  /** Closes all but the most recently used files. @param {number} count */
+  /**
+   * Closes all but the most recently used files.
+   * @param {number} count
+   */
   #keepOpen(count) {
     for (const file of this.#open.keys()) {
       if (this.#open.size <= count) break

@@ -1,5 +1,5 @@
-// The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each broker.
-// docs/dev/formats.md describes it.
+// The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each
+// broker. docs/dev/formats.md describes it.
 import fs from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
@@ -41,12 +41,16 @@ const GONE = 'the data folder was deleted while it was in use'
 /** @typedef {import('./generations.js').Stored} Stored */
 /**
  * Makes a folder the overlay of another one, which is only read. `path`: the other's. `baseOf`: a broker's files there.
- * @typedef {{ path: string, baseOf: (id: number) => import('./overlay-files.js').Base }} Original
+ * @typedef {object} Original
+ * @property {string} path
+ * @property {(id: number) => import('./overlay-files.js').Base} baseOf
  */
 
 /**
  * Locks a data folder until `closed` is aborted, and creates it if needed.
- * @param {string} given its path @param {AbortSignal} closed @param {boolean} waits for a holder, however long
+ * @param {string} given its path
+ * @param {AbortSignal} closed
+ * @param {boolean} waits for a holder, however long
  */
 export async function openFolder(given, closed, waits) {
   const path = resolve(given)
@@ -75,13 +79,30 @@ export class DataFolder {
   #original
   #hasWarned = false
   #stalls = new Stalls()
-  /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
-  /** The count of each lease's writes at its last generation. @type {WeakMap<object, number>} */
-  #counted = new WeakMap()
-  /** @type {Stored | null} */ #stored
-  /** Set once the cluster has opened. @type {NodeJS.Timeout | undefined} */ #timer
+  /** @type {Map<number, import('./lease.js').Lease>} */
+  #leases = new Map()
 
-  /** @param {string} path @param {AbortSignal} closed @param {() => void} release @param {Original} [original] */
+  /**
+   * The count of each lease's writes at its last generation.
+   * @type {WeakMap<object, number>}
+   */
+  #counted = new WeakMap()
+
+  /** @type {Stored | null} */
+  #stored
+
+  /**
+   * Set once the cluster has opened.
+   * @type {NodeJS.Timeout | undefined}
+   */
+  #timer
+
+  /**
+   * @param {string} path
+   * @param {AbortSignal} closed
+   * @param {() => void} release
+   * @param {Original} [original]
+   */
   constructor(path, closed, release, original) {
     this.#path = path
     this.#original = original
@@ -119,7 +140,10 @@ export class DataFolder {
     }
   }
 
-  /** Replaces the catalog in one step. @param {object} catalog */
+  /**
+   * Replaces the catalog in one step.
+   * @param {object} catalog
+   */
   save(catalog) {
     this.#closed.throwIfAborted()
     // Two generations, because a file that is only one behind passes for the result of a crash.
@@ -148,7 +172,10 @@ export class DataFolder {
     }
   }
 
-  /** @param {Stored['catalog']} catalog @param {{ id: number }[]} writers */
+  /**
+   * @param {Stored['catalog']} catalog
+   * @param {{ id: number }[]} writers
+   */
   #write(catalog, writers) {
     if (this.#isGone) throw unusable(this.#path, new Error(GONE))
     const generations = this.#generations.advance(writers.map(({ id }) => id))
@@ -190,7 +217,8 @@ export class DataFolder {
 
   /**
    * Calls `end` for each broker whose folder is deleted. One that is idle would not notice.
-   * @param {(id: number) => void} end @param {(event: object) => void} emit gets the events of calls that stall
+   * @param {(id: number) => void} end
+   * @param {(event: object) => void} emit gets the events of calls that stall
    */
   watch(end, emit) {
     if (this.#closed.aborted) return
@@ -212,13 +240,19 @@ export class DataFolder {
     this.#hasWarned = true
   }
 
-  /** True if a broker has an index or a data file. @param {number} id */
+  /**
+   * True if a broker has an index or a data file.
+   * @param {number} id
+   */
   hasBroker(id) {
     const path = this.#original?.baseOf(id).path ?? this.#pathOf(id)
     return fs.existsSync(path) && fs.readdirSync(path).some((name) => name === 'index' || name.endsWith('.log'))
   }
 
-  /** The error for a cluster that can't start without these brokers. @param {number[]} ids */
+  /**
+   * The error for a cluster that can't start without these brokers.
+   * @param {number[]} ids
+   */
   lacks(ids) {
     const names = ids.map((id) => `broker-${id}`).join(', ')
     return new TabmqStartError(
@@ -226,7 +260,10 @@ export class DataFolder {
     )
   }
 
-  /** Takes a broker's folder from its last thread, for the next. @param {number} id */
+  /**
+   * Takes a broker's folder from its last thread, for the next.
+   * @param {number} id
+   */
   lease(id) {
     this.#revoke(id)
     // The broker itself refuses a foreign folder.
@@ -275,7 +312,10 @@ export class DataFolder {
     return join(this.#path, `broker-${id}`)
   }
 
-  /** Calls `write` if the process exits while the folder is open. @param {() => void} write */
+  /**
+   * Calls `write` if the process exits while the folder is open.
+   * @param {() => void} write
+   */
   beforeExit(write) {
     if (this.#closed.aborted) return
     lastWrites.add(write)
@@ -293,7 +333,11 @@ export class DataFolder {
 /** @param {string} path */
 const brokersIn = (path) => fs.readdirSync(path).flatMap((name) => (BROKER_NAME.test(name) ? join(path, name) : []))
 
-/** @param {string} path @param {AbortSignal | undefined} closed @param {boolean} waits */
+/**
+ * @param {string} path
+ * @param {AbortSignal | undefined} closed
+ * @param {boolean} waits
+ */
 async function lock(path, closed, waits) {
   for (let tries = 1; ; tries++) {
     const attempt = await tryLock(path)
@@ -304,7 +348,11 @@ async function lock(path, closed, waits) {
   }
 }
 
-/** Null for an empty folder. Throws unless this version can use it. @param {string} path @returns {Stored | null} */
+/**
+ * Null for an empty folder. Throws unless this version can use it.
+ * @param {string} path
+ * @returns {Stored | null}
+ */
 export function readStored(path) {
   const names = fs.readdirSync(path)
   /** @param {string} why */
@@ -326,7 +374,10 @@ export function readStored(path) {
   return stored
 }
 
-/** Returns the error if they are not JSON. @param {Uint8Array} bytes */
+/**
+ * Returns the error if they are not JSON.
+ * @param {Uint8Array} bytes
+ */
 function parsed(bytes) {
   try {
     return JSON.parse(jsonText(bytes))
@@ -335,7 +386,10 @@ function parsed(bytes) {
   }
 }
 
-/** @param {string} path @param {string} holder */
+/**
+ * @param {string} path
+ * @param {string} holder
+ */
 function inUse(path, holder) {
   const message = `The data folder ${path} is in use by ${holder}. Close its cluster, or choose another folder.`
   // The class's own sentence speaks of tabs.
@@ -343,6 +397,9 @@ function inUse(path, holder) {
   return Object.assign(error, { message, coded: undefined, stack: error.stack?.replace(error.message, () => message) })
 }
 
-/** @param {string} path @param {Error} cause */
+/**
+ * @param {string} path
+ * @param {Error} cause
+ */
 const unusable = (path, cause) =>
   new TabmqStartError(`The data folder ${path} can't be used: ${cause.message}`, { cause })

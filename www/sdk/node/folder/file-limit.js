@@ -5,7 +5,10 @@ const OPEN_FILES_MAX = 128
 /** About what Node and its threads need. */
 const NODE_FILES = 64
 
-/** The brokers together leave half of the descriptors to sockets and to the program. @param {number} brokers */
+/**
+ * The brokers together leave half of the descriptors to sockets and to the program.
+ * @param {number} brokers
+ */
 export const openFilesMax = (brokers) =>
   Math.max(1, Math.min(OPEN_FILES_MAX, Math.floor((processLimit() - NODE_FILES) / 2 / brokers)))
 

@@ -1,5 +1,6 @@
-// Detects a data folder whose parts were copied at different times. Each broker has a generation, a counter that is stored
-// first in its folder and then in tabmq.json. Wherever that is interrupted, the broker's is the same or one ahead.
+// Detects a data folder whose parts were copied at different times. Each broker has a generation, a counter that is
+// stored first in its folder and then in tabmq.json. Wherever that is interrupted, the broker's is the same or one
+// ahead.
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +9,10 @@ export const FILE = 'generation'
 /** The file is overwritten in place with so many bytes, which fit into one sector. */
 const FILE_BYTES = 128
 
-/** @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} Stored tabmq.json */
+/**
+ * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} Stored
+ *   tabmq.json
+ */
 
 /** @param {unknown} value */
 export const checksumOf = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16)
@@ -16,7 +20,10 @@ export const checksumOf = (value) => createHash('sha256').update(JSON.stringify(
 /** @param {unknown[]} words */
 const lineOf = (words) => [checksumOf(words.map(String)), ...words].join(' ')
 
-/** None if the line is damaged, which says nothing about the age of the data. @param {string} line */
+/**
+ * None if the line is damaged, which says nothing about the age of the data.
+ * @param {string} line
+ */
 function wordsOf(line) {
   const [checksum, ...words] = line.trim().split(' ')
   return checksum === checksumOf(words) ? words : []
@@ -28,9 +35,13 @@ export class Generations {
   #cluster
   /** For a broker that is not listed. */
   #unlisted
-  /** @type {Map<number, number>} */ #listed = new Map()
+  /** @type {Map<number, number>} */
+  #listed = new Map()
 
-  /** @param {string} path of the data folder @param {Stored | null} stored */
+  /**
+   * @param {string} path of the data folder
+   * @param {Stored | null} stored
+   */
   constructor(path, stored) {
     this.#path = path
     this.#cluster = stored?.catalog?.clusterId
@@ -41,7 +52,10 @@ export class Generations {
     }
   }
 
-  /** How a broker's folder differs from the one that belongs with tabmq.json, if it does. @param {number} id */
+  /**
+   * How a broker's folder differs from the one that belongs with tabmq.json, if it does.
+   * @param {number} id
+   */
   mismatch(id) {
     const found = this.#read(id)
     if (!found) return undefined
@@ -51,7 +65,10 @@ export class Generations {
     return found.generation > expected + 1 ? 'newer' : undefined
   }
 
-  /** Writes the next generation into these brokers' folders. Returns the line for tabmq.json. @param {number[]} ids */
+  /**
+   * Writes the next generation into these brokers' folders. Returns the line for tabmq.json.
+   * @param {number[]} ids
+   */
   advance(ids) {
     const listed = new Map(this.#listed)
     for (const id of ids.filter((id) => !this.mismatch(id))) {
@@ -66,7 +83,10 @@ export class Generations {
     return lineOf([...listed].map((pair) => pair.join(':')))
   }
 
-  /** @param {number} id @param {number} generation */
+  /**
+   * @param {number} id
+   * @param {number} generation
+   */
   #write(id, generation) {
     const file = fs.openSync(join(this.#path, `broker-${id}`, FILE), fs.constants.O_WRONLY | fs.constants.O_CREAT)
     try {

@@ -1,5 +1,5 @@
-// A broker's thread may use its files until the cluster revokes its lease. A thread ends some time after `terminate`, and
-// must not write into a folder that somebody else has opened meanwhile. Both sides share its state.
+// A broker's thread may use its files until the cluster revokes its lease. A thread ends some time after `terminate`,
+// and must not write into a folder that somebody else has opened meanwhile. Both sides share its state.
 
 const [IDLE, IN_USE, REVOKED] = [0, 1, 2]
 /** The longest wait for a thread's call of the file system, in ms. A thread that has ended in one never returns. */
@@ -20,7 +20,12 @@ const CALLS = /** @type {const} */ (['list', 'read', 'write', 'truncate', 'remov
 
 const sharedNumber = () => new Int32Array(new SharedArrayBuffer(4))
 
-/** @param {string} path @param {string} [refusal] @param {Lease['base']} [base] @returns {Lease} */
+/**
+ * @param {string} path
+ * @param {string} [refusal]
+ * @param {Lease['base']} [base]
+ * @returns {Lease}
+ */
 export const newLease = (path, refusal, base) => ({
   path,
   refusal,
@@ -30,18 +35,30 @@ export const newLease = (path, refusal, base) => ({
   call: new Int32Array(new SharedArrayBuffer(8)),
 })
 
-/** Returns when the thread's last call has ended. @param {Lease} lease */
+/**
+ * Returns when the thread's last call has ended.
+ * @param {Lease} lease
+ */
 export function revoke({ state }) {
   if (Atomics.exchange(state, 0, REVOKED) === IN_USE) Atomics.wait(state, 0, REVOKED, REVOKE_WAIT_MS)
 }
 
-/** The call that the thread waits for, if there is one. @param {Lease} lease */
+/**
+ * The call that the thread waits for, if there is one.
+ * @param {Lease} lease
+ */
 export function pendingCall({ state, call }) {
   if (Atomics.load(state, 0) !== IN_USE) return undefined
   return { number: Atomics.load(call, 0), name: `file ${CALLS[Atomics.load(call, 1)]}` }
 }
 
-/** In the broker's thread. @template T @param {Lease} lease @param {Call} name @param {() => T} work */
+/**
+ * In the broker's thread.
+ * @template T
+ * @param {Lease} lease
+ * @param {Call} name
+ * @param {() => T} work
+ */
 export function underLease({ state, call }, name, work) {
   Atomics.add(call, 0, 1)
   Atomics.store(call, 1, CALLS.indexOf(name))

@@ -1,8 +1,8 @@
-// The lock of a data folder. Node has no flock, and a process id says nothing in another container or after a reboot. So
-// the holder listens on a socket in the folder, which refuses connections as soon as its process has ended.
+// The lock of a data folder. Node has no flock, and a process id says nothing in another container or after a reboot.
+// So the holder listens on a socket in the folder, which refuses connections as soon as its process has ended.
 //
-// Each contender first listens on a socket of its own, and then tries all others. Of two that overlap, at least the later
-// one finds the other.
+// Each contender first listens on a socket of its own, and then tries all others. Of two that overlap, at least the
+// later one finds the other.
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import {
@@ -26,13 +26,22 @@ const PATH_BYTES_MAX = 80
 
 /** @typedef {{ release: () => void } | { holder: string }} Attempt `holder`: such as "process 123" */
 
-/** The locks of this process, which are released when it exits. @type {Set<() => void>} */
+/**
+ * The locks of this process, which are released when it exits.
+ * @type {Set<() => void>}
+ */
 const held = new Set()
-/** The last writes under these locks. @type {Set<() => void>} */
+/**
+ * The last writes under these locks.
+ * @type {Set<() => void>}
+ */
 export const lastWrites = new Set()
 const releaseAll = () => [...lastWrites, ...held].forEach((step) => step())
 
-/** @param {string} folder @returns {Promise<Attempt>} */
+/**
+ * @param {string} folder
+ * @returns {Promise<Attempt>}
+ */
 export async function tryLock(folder) {
   const name = nameOf(folder)
   if (process.platform === 'win32') return lockByPipe(`\\\\.\\pipe\\${name}`)
@@ -46,7 +55,10 @@ export async function tryLock(folder) {
   }
 }
 
-/** Who has the lock, if anyone does. It changes nothing in the folder. @param {string} folder */
+/**
+ * Who has the lock, if anyone does. It changes nothing in the folder.
+ * @param {string} folder
+ */
 export async function holderOf(folder) {
   const name = nameOf(folder)
   if (process.platform === 'win32') return (await isAlive(`\\\\.\\pipe\\${name}`)) ? 'another cluster' : undefined
@@ -59,11 +71,17 @@ export async function holderOf(folder) {
   return undefined
 }
 
-/** For a lock outside the folder. @param {string} folder */
+/**
+ * For a lock outside the folder.
+ * @param {string} folder
+ */
 const nameOf = (folder) =>
   `tabmq-${createHash('sha256').update(realpathSync.native(folder)).digest('hex').slice(0, 16)}`
 
-/** @param {string} pipe @returns {Promise<Attempt>} */
+/**
+ * @param {string} pipe
+ * @returns {Promise<Attempt>}
+ */
 async function lockByPipe(pipe) {
   try {
     const server = await listening(pipe)
@@ -74,7 +92,10 @@ async function lockByPipe(pipe) {
   }
 }
 
-/** @param {string} folder @returns {Promise<Attempt>} */
+/**
+ * @param {string} folder
+ * @returns {Promise<Attempt>}
+ */
 async function lockIn(folder) {
   const own = `lock-${process.pid}-${randomBytes(4).toString('hex')}`
   return withShortPath(folder, async (short) => {
@@ -98,7 +119,11 @@ async function lockIn(folder) {
   })
 }
 
-/** Removes the locks of ended processes. @param {string} folder @param {string} own */
+/**
+ * Removes the locks of ended processes.
+ * @param {string} folder
+ * @param {string} own
+ */
 async function otherHolder(folder, own) {
   const names = readdirSync(folder).filter((name) => LOCK_NAME.test(name))
   for (const name of names.filter((name) => name !== own)) {
@@ -116,7 +141,10 @@ async function listening(path) {
   return server
 }
 
-/** True if a process of this machine or container has the id. @param {number} id */
+/**
+ * True if a process of this machine or container has the id.
+ * @param {number} id
+ */
 export function isRunning(id) {
   try {
     return process.kill(id, 0)
@@ -125,7 +153,10 @@ export function isRunning(id) {
   }
 }
 
-/** Also true if the holder is frozen, or if that can't be told. @param {string} path */
+/**
+ * Also true if the holder is frozen, or if that can't be told.
+ * @param {string} path
+ */
 async function isAlive(path, ifDenied = () => true) {
   const socket = connect(path)
   try {
@@ -139,7 +170,11 @@ async function isAlive(path, ifDenied = () => true) {
   }
 }
 
-/** @template T @param {string} folder @param {(short: string) => Promise<T>} work */
+/**
+ * @template T
+ * @param {string} folder
+ * @param {(short: string) => Promise<T>} work
+ */
 async function withShortPath(folder, work) {
   if (Buffer.byteLength(folder) <= PATH_BYTES_MAX) return work(folder)
   const parent = mkdtempSync(join(Buffer.byteLength(tmpdir()) <= PATH_BYTES_MAX - 15 ? tmpdir() : '/tmp', 'tabmq-'))

@@ -1,8 +1,8 @@
-// The files of a broker as a copy-on-write overlay. The broker sees the files of another folder, the base, which is only
-// read. Its writes go to a temporary folder.
+// The files of a broker as a copy-on-write overlay. The broker sees the files of another folder, the base, which is
+// only read. Its writes go to a temporary folder.
 //
-// Brokers append to their files. So a file begins with the base's bytes, and its rest is in the temporary file of the same
-// name, at the same positions. That file is sparse.
+// Brokers append to their files. So a file begins with the base's bytes, and its rest is in the temporary file of the
+// same name, at the same positions. That file is sparse.
 import fs from 'node:fs'
 import { join } from 'node:path'
 import { BrokerFiles, fileOf, nameOf } from './broker-files.js'
@@ -10,14 +10,24 @@ import { BrokerFiles, fileOf, nameOf } from './broker-files.js'
 /**
  * `files`: the numbers of the base's files. `lengths`: how many bytes of each are still part of the overlay's file, or
  * REMOVED. They are in shared memory, so that they outlive the broker's thread.
- * @typedef {{ path: string, files: number[], lengths: Float64Array }} Base
+ * @typedef {object} Base
+ * @property {string} path
+ * @property {number[]} files
+ * @property {Float64Array} lengths
  */
 
 const REMOVED = -1
-/** For a broker that begins empty. @type {Base} */
+/**
+ * For a broker that begins empty.
+ * @type {Base}
+ */
 export const NO_BASE = { path: '', files: [], lengths: new Float64Array() }
 
-/** Lists a broker's folder. Throws if a file can't be read. @param {string} path @returns {Base} */
+/**
+ * Lists a broker's folder. Throws if a file can't be read.
+ * @param {string} path
+ * @returns {Base}
+ */
 export function baseAt(path) {
   const names = fs.readdirSync(path).filter((name) => fileOf(name) >= 0)
   const lengths = new Float64Array(new SharedArrayBuffer(8 * names.length))
@@ -35,7 +45,10 @@ export class OverlayFiles extends BrokerFiles {
   /** The index of each file in the base's lists. */
   #places
 
-  /** @param {import('./lease.js').Lease} lease @param {number} openMax */
+  /**
+   * @param {import('./lease.js').Lease} lease
+   * @param {number} openMax
+   */
   constructor(lease, openMax) {
     super(lease, openMax)
     this.#base = /** @type {Base} */ (lease.base)
@@ -49,20 +62,31 @@ export class OverlayFiles extends BrokerFiles {
     return [...sizes]
   }
 
-  /** @param {number} file @param {number} at @param {Uint8Array} into */
+  /**
+   * @param {number} file
+   * @param {number} at
+   * @param {Uint8Array} into
+   */
   read(file, at, into) {
     const length = Math.max(0, Math.min(into.length, this.#length(file) - at))
     if (length > 0) this.#readBase(file, at, into.subarray(0, length))
     if (length < into.length) super.read(file, at + length, into.subarray(length))
   }
 
-  /** @param {number} file @param {number} at @param {Uint8Array} bytes */
+  /**
+   * @param {number} file
+   * @param {number} at
+   * @param {Uint8Array} bytes
+   */
   write(file, at, bytes) {
     this.#copyUp(file, at)
     super.write(file, at, bytes)
   }
 
-  /** @param {number} file @param {number} size */
+  /**
+   * @param {number} file
+   * @param {number} size
+   */
   truncate(file, size) {
     super.truncate(file, size)
     this.#shorten(file, size)
@@ -74,12 +98,18 @@ export class OverlayFiles extends BrokerFiles {
     this.#shorten(file, REMOVED)
   }
 
-  /** The base keeps the file. @param {number} file */
+  /**
+   * The base keeps the file.
+   * @param {number} file
+   */
   setAside(file) {
     this.remove(file)
   }
 
-  /** @param {number} from @param {number} to */
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
   rename(from, to) {
     this.#copyUp(from, 0)
     super.rename(from, to)
@@ -96,12 +126,19 @@ export class OverlayFiles extends BrokerFiles {
     return place === undefined ? REMOVED : this.#base.lengths[place]
   }
 
-  /** @param {number} file @param {number} length */
+  /**
+   * @param {number} file
+   * @param {number} length
+   */
   #shorten(file, length) {
     if (length < this.#length(file)) this.#base.lengths[Number(this.#places.get(file))] = length
   }
 
-  /** Moves the base's bytes from a position on into the temporary file. @param {number} file @param {number} at */
+  /**
+   * Moves the base's bytes from a position on into the temporary file.
+   * @param {number} file
+   * @param {number} at
+   */
   #copyUp(file, at) {
     if (at >= this.#length(file)) return
     const bytes = new Uint8Array(this.#length(file) - at)
@@ -110,7 +147,11 @@ export class OverlayFiles extends BrokerFiles {
     this.#shorten(file, at)
   }
 
-  /** @param {number} file @param {number} at @param {Uint8Array} into */
+  /**
+   * @param {number} file
+   * @param {number} at
+   * @param {Uint8Array} into
+   */
   #readBase(file, at, into) {
     const path = join(this.#base.path, nameOf(file))
     const descriptor = fs.openSync(path, 'r')

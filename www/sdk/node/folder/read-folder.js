@@ -21,7 +21,10 @@ const MISMATCHES = {
     'belongs to another broker or cluster. Move it out of the data folder and salvage again to see what is missing.',
 }
 
-/** @param {string} given its path @param {(stored: Stored) => Promise<import('../../index.js').SalvageReport>} work */
+/**
+ * @param {string} given its path
+ * @param {(stored: Stored) => Promise<import('../../index.js').SalvageReport>} work
+ */
 export async function readFolder(given, work) {
   const path = resolve(given)
   const refused = (/** @type {string} */ why) => new KafkaJSNonRetriableError(`The data folder ${path} ${why}.`)
@@ -56,7 +59,10 @@ export async function readFolder(given, work) {
   return result
 }
 
-/** @param {string} path @returns {import('./generations.js').Stored | null} */
+/**
+ * @param {string} path
+ * @returns {import('./generations.js').Stored | null}
+ */
 export function storedIn(path) {
   try {
     return JSON.parse(jsonText(fs.readFileSync(join(path, 'tabmq.json'))))
@@ -66,15 +72,22 @@ export function storedIn(path) {
 }
 
 class FolderReader {
-  /** @type {Stored['brokers']} */ brokers = []
-  /** @type {Stored['failures']} */ failures = new Map()
-  /** @type {{ path: string, size: number }[]} */ #blobs = []
+  /** @type {Stored['brokers']} */
+  brokers = []
+  /** @type {Stored['failures']} */
+  failures = new Map()
+  /** @type {{ path: string, size: number }[]} */
+  #blobs = []
   /** For all reads, because the garbage collector frees large buffers late. */
   #buffer = new Uint8Array()
 
-  /** @param {number} id @param {string} folder */
+  /**
+   * @param {number} id
+   * @param {string} folder
+   */
   addBroker(id, folder) {
-    /** @type {number | undefined} */ let index
+    /** @type {number | undefined} */
+    let index
     const files = []
     for (const name of this.#try(folder, () => fs.readdirSync(folder).sort()) ?? []) {
       const [, number, aside] = /^([0-3]\d{9})\.log(\.\d+\.aside)?$/.exec(name) ?? []
@@ -90,7 +103,12 @@ class FolderReader {
     this.brokers.push({ id, index, files })
   }
 
-  /** Unreadable bytes are zeros. @param {number} blob @param {number} from @param {number} to */
+  /**
+   * Unreadable bytes are zeros.
+   * @param {number} blob
+   * @param {number} from
+   * @param {number} to
+   */
   read(blob, from, to) {
     const { path, size } = this.#blobs[blob]
     const file = this.#try(path, () => fs.openSync(path, 'r'))
@@ -106,7 +124,11 @@ class FolderReader {
     return bytes
   }
 
-  /** @template T @param {string} path @param {() => T} call */
+  /**
+   * @template T
+   * @param {string} path
+   * @param {() => T} call
+   */
   #try(path, call) {
     try {
       return call()

@@ -3,10 +3,16 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { patiently } from './patiently.js'
 
-/** The file may be missing. @param {string} path */
+/**
+ * The file may be missing.
+ * @param {string} path
+ */
 export const removeFile = (path) => patiently(() => unlessMissing(() => fs.unlinkSync(path)))
 
-/** Deletes a file, or a folder with its contents. It follows no link, and the path may be missing. @param {string} path */
+/**
+ * Deletes a file, or a folder with its contents. It follows no link, and the path may be missing.
+ * @param {string} path
+ */
 export const removeTree = (path) => patiently(() => removeBelow(path))
 
 /** @param {string} path */

@@ -1,5 +1,5 @@
-// A call of the file system blocks its broker's thread, so the cluster's thread looks for one that does not end. It counts
-// its own looks, so that the time in which the process is stopped or the computer sleeps does not count.
+// A call of the file system blocks its broker's thread, so the cluster's thread looks for one that does not end. It
+// counts its own looks, so that the time in which the process is stopped or the computer sleeps does not count.
 import { because, coded } from '../../base/index.js'
 import { pendingCall } from './lease.js'
 
@@ -7,7 +7,10 @@ import { pendingCall } from './lease.js'
 const STALL_SECONDS = 5
 
 export class Stalls {
-  /** Each broker's pending call, and the seconds since it was first seen. @type {Map<number, { number: number, age: number }>} */
+  /**
+   * Each broker's pending call, and the seconds since it was first seen.
+   * @type {Map<number, { number: number, age: number }>}
+   */
   #calls = new Map()
 
   /** True while the disk is so slow that a call of this thread might block the whole program. */
@@ -17,7 +20,8 @@ export class Stalls {
 
   /**
    * Call it every second.
-   * @param {Map<number, import('./lease.js').Lease>} leases @param {(event: object) => void} emit
+   * @param {Map<number, import('./lease.js').Lease>} leases
+   * @param {(event: object) => void} emit
    */
   look(leases, emit) {
     const before = this.#calls

@@ -1,6 +1,9 @@
 import { closeSync, fsyncSync, openSync } from 'node:fs'
 
-/** Waits until the names in a folder are on the disk. @param {string} path */
+/**
+ * Waits until the names in a folder are on the disk.
+ * @param {string} path
+ */
 export function syncFolder(path) {
   // Windows can't open a folder.
   if (process.platform === 'win32') return

@@ -15,13 +15,17 @@ const READ_BYTES_MAX = 128 << 20
 export class OpenFile {
   size = 0
   #name
-  /** @type {number | undefined} */ #descriptor
+  /** @type {number | undefined} */
+  #descriptor
   /** The bytes before those on the disk. */
   #head
   /** For all reads, because the garbage collector frees large buffers late. */
   #buffer = new Uint8Array()
 
-  /** @param {string} name for messages @param {number} [descriptor] Without it, the file is temporary and empty. */
+  /**
+   * @param {string} name for messages
+   * @param {number} [descriptor] Without it, the file is temporary and empty.
+   */
   constructor(name, descriptor) {
     this.#name = name
     this.#descriptor = descriptor
@@ -29,12 +33,18 @@ export class OpenFile {
     if (descriptor !== undefined) this.size = fs.fstatSync(descriptor).size
   }
 
-  /** Throws unless so many more bytes fit into a temporary file. @param {number} bytes */
+  /**
+   * Throws unless so many more bytes fit into a temporary file.
+   * @param {number} bytes
+   */
   checkRoom(bytes) {
     if (this.size + bytes > MEMORY_BYTES) checkRoom(tmpdir(), bytes)
   }
 
-  /** After an error, the file is as it was. @param {Uint8Array} bytes */
+  /**
+   * After an error, the file is as it was.
+   * @param {Uint8Array} bytes
+   */
   append(bytes) {
     const first = bytes.subarray(0, Math.max(0, this.#head.length - this.size))
     if (first.length > 0) this.#head.set(first, this.size)
@@ -56,7 +66,10 @@ export class OpenFile {
     return { length, subarray: (from, to) => this.#read(start + from, Math.max(0, Math.min(to, length) - from)) }
   }
 
-  /** @param {number} at @param {number} length */
+  /**
+   * @param {number} at
+   * @param {number} length
+   */
   #read(at, length) {
     if (length > READ_BYTES_MAX)
       throw new TabmqSnapshotError('zip', { detail: `${this.#name} has ${length} bytes in a row that are no batches` })
@@ -84,7 +97,10 @@ export class OpenFile {
   }
 }
 
-/** Each piece lasts until the next read of its file. @param {import('../../zip/format.js').Readable} part */
+/**
+ * Each piece lasts until the next read of its file.
+ * @param {import('../../zip/format.js').Readable} part
+ */
 export function* piecesIn(part) {
   for (let at = 0; at < part.length; at += PIECE_BYTES) yield part.subarray(at, at + PIECE_BYTES)
 }

@@ -17,9 +17,18 @@ const checksum = zlib.crc32 ?? crc32
 export class SnapshotFile {
   kind = /** @type {const} */ ('snapshot')
   #zip
-  /** Has the contents of all deflated files. @type {OpenFile | undefined} */ #inflated
 
-  /** Reads the directory of the .zip. @param {string} path @param {OpenFile} [zip] */
+  /**
+   * Has the contents of all deflated files.
+   * @type {OpenFile | undefined}
+   */
+  #inflated
+
+  /**
+   * Reads the directory of the .zip.
+   * @param {string} path
+   * @param {OpenFile} [zip]
+   */
   constructor(path, zip = new OpenFile(path, fs.openSync(path, 'r'))) {
     this.path = path
     this.#zip = zip
@@ -34,7 +43,8 @@ export class SnapshotFile {
   /**
    * Checks the checksums, and resolves with the files by their paths. They can be read until `close` or the next call.
    * @param {TemporaryFolder} [folder] must have room for a cluster with all files
-   * @param {AbortSignal} [signal] @param {string} [only] the path of the one file to read
+   * @param {AbortSignal} [signal]
+   * @param {string} [only] the path of the one file to read
    */
   async unpack(folder, signal, only) {
     const entries = [...this.entries].filter(([path]) => path === (only ?? path))
@@ -43,7 +53,8 @@ export class SnapshotFile {
     inflated.checkRoom(entries.reduce((sum, [, { size, method }]) => sum + (method === STORED ? 0 : size), 0))
     folder?.checkRoom(entries.reduce((sum, [, { size, method }]) => sum + size * (method === STORED ? 1 : 2), 0))
     const pause = breaks(signal)
-    /** @type {[string, import('../../zip/format.js').Readable][]} */ const files = []
+    /** @type {[string, import('../../zip/format.js').Readable][]} */
+    const files = []
     for (const [path, entry] of entries) {
       this.#inZip(() => {
         checkMethod(entry)
@@ -64,7 +75,9 @@ export class SnapshotFile {
 
   /**
    * Stops soon after the size that the directory gives.
-   * @param {Entry} entry @param {import('../../zip/format.js').Readable} data @param {OpenFile} file
+   * @param {Entry} entry
+   * @param {import('../../zip/format.js').Readable} data
+   * @param {OpenFile} file
    * @param {() => Promise<void>} pause
    */
   async #inflate(entry, data, file, pause) {

@@ -10,10 +10,19 @@ import { NO_BASE, baseAt } from '../folder/overlay-files.js'
 
 export class SourceFolder {
   kind = /** @type {const} */ ('folder')
-  /** By the name of a broker's folder. @type {Map<string, import('../folder/overlay-files.js').Base>} */
+
+  /**
+   * By the name of a broker's folder.
+   * @type {Map<string, import('../folder/overlay-files.js').Base>}
+   */
   #bases = new Map()
-  /** The contents of the files that are copied, by their path in the folder. @type {Map<string, Buffer>} */
+
+  /**
+   * The contents of the files that are copied, by their path in the folder.
+   * @type {Map<string, Buffer>}
+   */
   #copies = new Map()
+
   #stamp = ''
 
   /** @param {string} path */
@@ -21,7 +30,10 @@ export class SourceFolder {
     this.path = path
   }
 
-  /** Rejects unless it is the folder of a closed cluster. @param {string} path */
+  /**
+   * Rejects unless it is the folder of a closed cluster.
+   * @param {string} path
+   */
   static async open(path) {
     const folder = new SourceFolder(path)
     try {
@@ -52,7 +64,10 @@ export class SourceFolder {
     }
   }
 
-  /** Copies the files that are not the brokers' own into the overlay. @param {string} overlay its path */
+  /**
+   * Copies the files that are not the brokers' own into the overlay.
+   * @param {string} overlay its path
+   */
   copyCatalog(overlay) {
     for (const broker of this.#bases.keys()) fs.mkdirSync(join(overlay, broker))
     for (const [file, bytes] of this.#copies) fs.writeFileSync(join(overlay, file), bytes)
@@ -82,7 +97,10 @@ export class SourceFolder {
       )
   }
 
-  /** Every write of a broker changes its index. @param {string[]} brokers their folders */
+  /**
+   * Every write of a broker changes its index.
+   * @param {string[]} brokers their folders
+   */
   #stampOf(brokers) {
     const files = [FILE, ...brokers.map((broker) => join(broker, 'index'))]
     const stamps = files.map((file) => {
@@ -96,7 +114,10 @@ export class SourceFolder {
     return stamps.join()
   }
 
-  /** @param {string} why @param {Error} [cause] */
+  /**
+   * @param {string} why
+   * @param {Error} [cause]
+   */
   #refusal(why, cause) {
     return new KafkaJSNonRetriableError(`The data folder ${this.path} ${why}`, { cause })
   }

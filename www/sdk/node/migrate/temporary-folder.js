@@ -21,10 +21,14 @@ const SIGNALS = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])
 /** Marks the signal handlers of all copies of the package in a process. */
 const HANDLER = Symbol.for('tabmq.temporaryFolders')
 
-/** @type {Set<TemporaryFolder>} */ const open = new Set()
+/** @type {Set<TemporaryFolder>} */
+const open = new Set()
 const removeAll = () => open.forEach((folder) => folder.remove())
 
-/** A signal that nobody handles ends the process without the event `exit`. @param {NodeJS.Signals} signal */
+/**
+ * A signal that nobody handles ends the process without the event `exit`.
+ * @param {NodeJS.Signals} signal
+ */
 function onSignal(signal) {
   if (process.listeners(signal).some((listener) => !(HANDLER in listener))) return
   removeAll()
@@ -56,7 +60,11 @@ export class TemporaryFolder {
   #parent
   #release
 
-  /** @param {string} parent @param {string} path @param {() => void} release its lock */
+  /**
+   * @param {string} parent
+   * @param {string} path
+   * @param {() => void} release its lock
+   */
   constructor(parent, path, release) {
     this.#parent = parent
     this.#release = release
@@ -69,7 +77,8 @@ export class TemporaryFolder {
 
   /**
    * The folder of a cluster: empty, or the overlay of a data folder.
-   * @param {AbortSignal} closed @param {import('./source-folder.js').SourceFolder} [source]
+   * @param {AbortSignal} closed
+   * @param {import('./source-folder.js').SourceFolder} [source]
    */
   openData(closed, source) {
     const path = join(this.path, 'data')
@@ -82,12 +91,18 @@ export class TemporaryFolder {
     return new DataFolder(path, closed, () => {}, source ?? { path, baseOf: () => NO_BASE })
   }
 
-  /** Throws unless the disk has room, as far as it tells. @param {number} bytes */
+  /**
+   * Throws unless the disk has room, as far as it tells.
+   * @param {number} bytes
+   */
   checkRoom(bytes) {
     checkRoom(this.#parent, bytes)
   }
 
-  /** The error for a write that has failed. @param {Error} cause */
+  /**
+   * The error for a write that has failed.
+   * @param {Error} cause
+   */
   failure(cause) {
     return unusable(this.#parent, cause)
   }
@@ -106,7 +121,10 @@ export class TemporaryFolder {
   }
 }
 
-/** Removes the folders that this user's killed processes have left. @param {string} parent */
+/**
+ * Removes the folders that this user's killed processes have left.
+ * @param {string} parent
+ */
 async function removeAbandoned(parent) {
   for (const name of await fs.promises.readdir(parent).catch(() => [])) {
     const [path, id] = [join(parent, name), Number(NAME.exec(name)?.[1])]
@@ -123,7 +141,10 @@ async function removeAbandoned(parent) {
   }
 }
 
-/** @param {string} parent the folder for temporary files @param {number} bytes */
+/**
+ * @param {string} parent the folder for temporary files
+ * @param {number} bytes
+ */
 export function checkRoom(parent, bytes) {
   const free = freeBytes(parent)
   const inMb = (/** @type {number} */ count) => `${Math.ceil(count / 1e6)} MB`
@@ -141,7 +162,10 @@ function freeBytes(path) {
   }
 }
 
-/** @param {string} parent @param {Error} cause */
+/**
+ * @param {string} parent
+ * @param {Error} cause
+ */
 export const unusable = (parent, cause) =>
   new KafkaJSNonRetriableError(
     `The folder for temporary files, ${parent}, can't be used: ${cause.message}. Set ${TEMP_VARIABLE} to a folder with free space.`,

@@ -1,12 +1,14 @@
-// An acceptor is a MessagePort on which a broker takes new connections (`ToAcceptor` in messages.d.ts). A thread that has
-// one connects to the broker without the cluster's thread. It serves for one run of the broker.
+// An acceptor is a MessagePort on which a broker takes new connections (`ToAcceptor` in messages.d.ts). A thread that
+// has one connects to the broker without the cluster's thread. It serves for one run of the broker.
 import { MessageChannel } from 'node:worker_threads'
 import { isDown } from '../../net/index.js'
 
 /**
- * Calls `use` with an acceptor of each broker, now and whenever a broker starts, and with null for a broker that refuses
- * connections. One that was killed silently keeps its acceptor, which nobody reads. Returns a function that ends this.
- * @param {import('../../net/listeners.js').Door} door @param {(id: number, acceptor: MessagePort | null) => void} use
+ * Calls `use` with an acceptor of each broker, now and whenever a broker starts, and with null for a broker that
+ * refuses connections. One that was killed silently keeps its acceptor, which nobody reads. Returns a function that
+ * ends this.
+ * @param {import('../../net/listeners.js').Door} door
+ * @param {(id: number, acceptor: MessagePort | null) => void} use
  */
 export function followAcceptors(door, use) {
   const refuses = (/** @type {number} */ id, /** @type {string} */ state) => isDown(state) && !door.isSilent(id)

@@ -5,15 +5,18 @@ import { connect } from 'node:net'
 import { TabmqListenError } from '../../base/index.js'
 import { isLoopback } from './hosts.js'
 
-/** Connections that may wait to be accepted. With Node's 511, a burst of clients would wait a second for TCP's retry. */
+/**
+ * Connections that may wait to be accepted. With Node's 511, a burst of clients would wait a second for TCP's retry.
+ */
 const BACKLOG = 4096
 /** In ms. Windows takes seconds to refuse a connection, while a local server accepts one at once. */
 const PROBE_MS = 200
 
 /**
- * Rejects as `listen` does on Linux if another program has this port on all addresses, as Docker does. macOS and Windows
- * would bind it, and that program would lose its local clients.
- * @param {string} host @param {number} port
+ * Rejects as `listen` does on Linux if another program has this port on all addresses, as Docker does. macOS and
+ * Windows would bind it, and that program would lose its local clients.
+ * @param {string} host
+ * @param {number} port
  */
 export async function checkUnused(host, port, platform = process.platform) {
   if (platform === 'linux' || port === 0 || !isLoopback(host)) return

@@ -1,4 +1,5 @@
-// Which names mean this machine. A site can let its own name point here (DNS rebinding), so servers check the Host header.
+// Which names mean this machine. A site can let its own name point here (DNS rebinding), so servers check the Host
+// header.
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { inUrl } from '../../base/index.js'
@@ -13,11 +14,17 @@ export const CONTAINER_HOSTS = ['host.docker.internal', 'host.containers.interna
 /** @param {string} host to listen on */
 export const isLoopback = (host) => LOOPBACK.includes(host) || host === '::1'
 
-/** True for a name that no site can have. @param {string} name from `nameIn` */
+/**
+ * True for a name that no site can have.
+ * @param {string} name from `nameIn`
+ */
 export const isLocalName = (name) =>
   LOOPBACK.includes(name) || name.endsWith('.localhost') || (isIP(name) !== 0 && name.startsWith('127.'))
 
-/** The host name in its usual form, without the port; '' if it is none. @param {string} host as in the header */
+/**
+ * The host name in its usual form, without the port; '' if it is none.
+ * @param {string} host as in the header
+ */
 export function nameIn(host) {
   const isHost = /^[\w.:[\]-]+$/.test(host) && URL.canParse(`http://${host}`)
   return isHost ? new URL(`http://${host}`).hostname.replace(/\.$/, '') : ''
@@ -25,7 +32,9 @@ export function nameIn(host) {
 
 /**
  * True if a request with this Host header is meant for a server that listens on `own`.
- * @param {string} header @param {string} own @param {string[]} origins the sites that were named
+ * @param {string} header
+ * @param {string} own
+ * @param {string[]} origins the sites that were named
  */
 export function admitsHost(header, own, origins) {
   const name = nameIn(header)
@@ -38,17 +47,26 @@ export function admitsHost(header, own, origins) {
   return isLocalName(name) || (name !== '' && names.map(nameIn).includes(name))
 }
 
-/** A site's address as a browser writes it in the header Origin. @param {string} site */
+/**
+ * A site's address as a browser writes it in the header Origin.
+ * @param {string} site
+ */
 export const originOf = (site) =>
   /^https?:/i.test(site) && URL.canParse(site) ? new URL(site).origin : site.replace(/\/$/, '')
 
-/** True for a page of this machine, or of a site that was named. @param {string} origin @param {string[]} origins */
+/**
+ * True for a page of this machine, or of a site that was named.
+ * @param {string} origin
+ * @param {string[]} origins
+ */
 export const admitsOrigin = (origin, origins) =>
   origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))
 
 /**
  * Why a port that listens on `own` refuses a request, if it does.
- * @param {{ host?: string, origin?: string }} headers @param {string} own @param {string[]} origins
+ * @param {{ host?: string, origin?: string }} headers
+ * @param {string} own
+ * @param {string[]} origins
  */
 export function objectionTo({ host = '', origin }, own, origins) {
   const how = 'with --origin or in the option origins'

@@ -15,10 +15,15 @@ const TIMEOUTS = {
 /** A connection that neither sends nor takes a byte for this time is closed, in ms. */
 const SILENCE_MS = 120000
 
-/** @typedef {{ user: string, password: string }} Login */
+/**
+ * @typedef {object} Login
+ * @property {string} user
+ * @property {string} password
+ */
 
 /**
- * @param {import('../security/index.js').Security} security @param {import('node:http').ServerOptions} options
+ * @param {import('../security/index.js').Security} security
+ * @param {import('node:http').ServerOptions} options
  * @param {import('node:http').RequestListener} serve
  */
 export function limitedServer(security, options, serve) {
@@ -28,7 +33,10 @@ export function limitedServer(security, options, serve) {
   return server
 }
 
-/** The user and password of basic authentication; null without them. @param {string} header */
+/**
+ * The user and password of basic authentication; null without them.
+ * @param {string} header
+ */
 export function loginOf(header) {
   const [, encoded = ''] = /^basic +(\S+)$/i.exec(header) ?? []
   const [, user, password] = /^([^:]*):(.*)$/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
@@ -37,17 +45,22 @@ export function loginOf(header) {
 
 export const digest = (/** @type {string} */ text) => createHash('sha256').update(text).digest()
 
-/** @param {[name: string, password: string, mechanism?: string][]} users @param {Login} login */
+/**
+ * @param {[name: string, password: string, mechanism?: string][]} users
+ * @param {Login} login
+ */
 export const isAmong = (users, { user, password }) =>
   users.some(([name, own]) => name === user && timingSafeEqual(digest(own), digest(password)))
 
 /**
  * Rejects as soon as the body is too large. Its rest is read and dropped, so that the client gets the answer.
- * @param {import('node:http').IncomingMessage} request @returns {Promise<Buffer>}
+ * @param {import('node:http').IncomingMessage} request
+ * @returns {Promise<Buffer>}
  */
 export function bodyOf(request) {
   return new Promise((resolve, reject) => {
-    /** @type {Buffer[]} */ const chunks = []
+    /** @type {Buffer[]} */
+    const chunks = []
     let length = 0
     request.on('data', (/** @type {Buffer} */ chunk) => {
       length += chunk.length

@@ -43,7 +43,11 @@ const OPTIONS = {
   ...SECURITY_OPTIONS,
 }
 
-/** Opens all ports, or none. @param {import('../../net/listeners.js').Door} door @param {any} given */
+/**
+ * Opens all ports, or none.
+ * @param {import('../../net/listeners.js').Door} door
+ * @param {any} given
+ */
 export async function listen(door, given) {
   const { port, host, advertise, listeners, origins, stompDialect, users, tls, registryPort, ...forQueues } = check(
     given,

@@ -6,7 +6,11 @@ import { onmessage } from '../runtime/message-ports.js'
 /**
  * @typedef {Record<string, (...args: never[]) => unknown>} Calls
  * @typedef {{ id: number, name: string, args: never[], done?: Int32Array }} Call done: is set when the function has run
- * @typedef {{ id: number, value?: unknown, error?: object, cause?: object }} Answer
+ * @typedef {object} Answer
+ * @property {number} id
+ * @property {unknown} [value]
+ * @property {object} [error]
+ * @property {object} [cause]
  */
 
 /** Resolves after a whole round of the event loop, in which Node reads each socket that has data. */
@@ -18,7 +22,8 @@ export function serveCalls(ownCalls) {
   const calls = { ...ownCalls, readSockets }
   Object.defineProperty(MessagePort.prototype, 'onmessage', onmessage)
   parentPort?.on('message', async (/** @type {Call} */ { id, name, args, done }) => {
-    /** @type {Answer} */ const answer = { id }
+    /** @type {Answer} */
+    const answer = { id }
     try {
       answer.value = await calls[name](...args)
     } catch (error) {

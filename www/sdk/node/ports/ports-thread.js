@@ -18,14 +18,22 @@ export async function readSockets() {
   await Promise.all([...running].map((thread) => thread.call('readSockets')))
 }
 
-/** Like a `net.Server`, it keeps the process alive until `end`. @template {import('./ports-calls.js').Calls} Calls */
+/**
+ * Like a `net.Server`, it keeps the process alive until `end`.
+ * @template {import('./ports-calls.js').Calls} Calls
+ */
 export class PortsThread {
   #thread
-  /** @type {Map<number, (answer: import('./ports-calls.js').Answer) => void>} */ #pending = new Map()
+  /** @type {Map<number, (answer: import('./ports-calls.js').Answer) => void>} */
+  #pending = new Map()
   #lastCall = 0
   #isEnded = false
 
-  /** @param {string} name @param {unknown} workerData @param {string} [file] its script, if the bundle doesn't have it */
+  /**
+   * @param {string} name
+   * @param {unknown} workerData
+   * @param {string} [file] its script, if the bundle doesn't have it
+   */
   constructor(name, workerData, file) {
     // Without a listener for `error`: a fault in the thread is an uncaught exception of the program.
     this.#thread = new Worker(file ?? portsText, { eval: !file, name, workerData, execArgv: [] })
@@ -41,7 +49,9 @@ export class PortsThread {
    * Calls a function of the thread, and transfers the MessagePorts among the arguments. Resolves with undefined if the
    * thread ends first.
    * @template {keyof Calls & string} Name
-   * @param {Name} name @param {Parameters<Calls[Name]>} args @returns {Promise<Awaited<ReturnType<Calls[Name]>> | undefined>}
+   * @param {Name} name
+   * @param {Parameters<Calls[Name]>} args
+   * @returns {Promise<Awaited<ReturnType<Calls[Name]>> | undefined>}
    */
   async call(name, ...args) {
     if (this.#isEnded) return
@@ -56,7 +66,9 @@ export class PortsThread {
 
   /**
    * Returns when the thread has run the function.
-   * @template {keyof Calls & string} Name @param {Name} name @param {Parameters<Calls[Name]>} args
+   * @template {keyof Calls & string} Name
+   * @param {Name} name
+   * @param {Parameters<Calls[Name]>} args
    */
   callNow(name, ...args) {
     if (this.#isEnded) return

@@ -13,10 +13,11 @@ import { AHEAD_BYTES } from '../../net/index.js'
  */
 
 /**
- * @param {import('node:net').Socket} socket @param {PortLike} port
- * @param {{ reports: boolean, accepts?: (chunk: Uint8Array) => boolean }} how reports: the port's user wants to know the
- *   bytes that the socket has taken; accepts: is called with the socket's bytes, and closes the connection by returning
- *   false
+ * @param {import('node:net').Socket} socket
+ * @param {PortLike} port
+ * @param {{ reports: boolean, accepts?: (chunk: Uint8Array) => boolean }} how reports: the port's user wants to know
+ *   the bytes that the socket has taken; accepts: is called with the socket's bytes, and closes the connection by
+ *   returning false
  */
 export function splice(socket, port, { reports, accepts = () => true }) {
   /** Bytes that the port's user has still to read. */

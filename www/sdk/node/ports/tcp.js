@@ -14,9 +14,10 @@ import { splice } from './splice.js'
 const HUNG_UP = ['ECONNRESET', 'EPIPE']
 
 /**
- * Opens a socket. `told` gets null when it is connected, and the reason when it can't be or breaks off. It hears nothing
- * of a broker that hangs up: that one has been reached.
- * @param {string} host @param {number} port
+ * Opens a socket. `told` gets null when it is connected, and the reason when it can't be or breaks off. It hears
+ * nothing of a broker that hangs up: that one has been reached.
+ * @param {string} host
+ * @param {number} port
  * @param {{ servers: string[], tls: Tls }} cluster servers: the addresses that a person has entered
  * @param {(reason: string | null) => void} told
  */
@@ -46,7 +47,8 @@ const reasonOf = (error) => error.message || error.errors?.[0]?.message || error
 
 /**
  * A client's port for a socket.
- * @param {import('node:net').Socket} socket @param {{ reports: boolean }} how as in `splice`
+ * @param {import('node:net').Socket} socket
+ * @param {{ reports: boolean }} how as in `splice`
  */
 export function portOver(socket, how) {
   const client = clientPort((data) => end.onmessage?.({ data }))
@@ -62,7 +64,8 @@ export function portOver(socket, how) {
 
 /**
  * How the clients of this process reach brokers.
- * @param {string[] | undefined} servers @param {Tls} tls
+ * @param {string[] | undefined} servers
+ * @param {Tls} tls
  * @returns {import('../../remote/remote-kafka.js').Route}
  */
 export function tcp(servers, tls) {

@@ -1,5 +1,5 @@
-// Node's own globals. Test runners remove or replace them: an emulated DOM, fake timers, a context for each test file. The
-// bundles for Node use these in place of the globals of the same names (scripts/bundle-sdk.mjs).
+// Node's own globals. Test runners remove or replace them: an emulated DOM, fake timers, a context for each test file.
+// The bundles for Node use these in place of the globals of the same names (scripts/bundle-sdk.mjs).
 import { Buffer } from 'node:buffer'
 import { performance as realPerformance } from 'node:perf_hooks'
 import nodeTimers from 'node:timers'
@@ -10,7 +10,10 @@ import { MessageChannel, MessagePort } from 'node:worker_threads'
 import { realDateClass, unfaked } from '../../clocks/index.js'
 import { realTimers } from './real-timers.js'
 
-/** In Jest, the global object outside the test's context. @type {typeof globalThis} */
+/**
+ * In Jest, the global object outside the test's context.
+ * @type {typeof globalThis}
+ */
 const outer = runInThisContext('globalThis')
 
 // Fake timers may be on when the package is loaded.
@@ -25,7 +28,10 @@ const nextTick = unfaked(outer.process, 'nextTick')
 const now = realDateClass(outer)?.now ?? (() => Math.floor(performance.timeOrigin + performance.now()))
 export { nextTick as 'process.nextTick', now as 'Date.now' }
 
-/** Sinon puts its own `now` on the object. @type {() => number} */
+/**
+ * Sinon puts its own `now` on the object.
+ * @type {() => number}
+ */
 const sinceOrigin = Object.getPrototypeOf(realPerformance).now ?? realPerformance.now
 export const performance = { timeOrigin: realPerformance.timeOrigin, now: sinceOrigin.bind(realPerformance) }
 export const { TextEncoder, TextDecoder } = util

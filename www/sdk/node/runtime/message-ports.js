@@ -3,7 +3,10 @@
 
 /** @typedef {import('node:worker_threads').MessagePort} NodePort */
 
-/** The listener of each port: Deno has no `removeAllListeners`. @type {WeakMap<object, (data: any) => void>} */
+/**
+ * The listener of each port: Deno has no `removeAllListeners`.
+ * @type {WeakMap<object, (data: any) => void>}
+ */
 const listeners = new WeakMap()
 
 /**

@@ -2,10 +2,19 @@
 import { Socket } from 'node:net'
 import { areTimersFake } from '../../clocks/index.js'
 
-/** @typedef {Pick<typeof import('node:timers'), 'setTimeout' | 'setInterval' | 'clearTimeout' | 'clearInterval' | 'setImmediate'>} Timers */
-/** @typedef {new (run: Function, ms: number, args: unknown[], repeats: boolean, isRefed: boolean) => NodeJS.Timeout} TimeoutClass */
+/**
+ * @typedef {Pick<typeof import('node:timers'), 'setTimeout' | 'setInterval' | 'clearTimeout' | 'clearInterval' |
+ *   'setImmediate'>} Timers
+ */
+/**
+ * @typedef {new (run: Function, ms: number, args: unknown[], repeats: boolean, isRefed: boolean) => NodeJS.Timeout}
+ *   TimeoutClass
+ */
 
-/** Node's class of timers. A socket's timeout is one, which no fake reaches. @returns {TimeoutClass | undefined} */
+/**
+ * Node's class of timers. A socket's timeout is one, which no fake reaches.
+ * @returns {TimeoutClass | undefined}
+ */
 function timeoutClass() {
   if ('bun' in process.versions || 'deno' in process.versions) return undefined
   const socket = new Socket().setTimeout(1)
@@ -15,7 +24,10 @@ function timeoutClass() {
   return timer?.constructor
 }
 
-/** @param {Timers} timers as they are now @returns {Timers} */
+/**
+ * @param {Timers} timers as they are now
+ * @returns {Timers}
+ */
 export function realTimers(timers) {
   const Timeout = timeoutClass()
   if (!Timeout || !areTimersFake(timers, Timeout)) return timers

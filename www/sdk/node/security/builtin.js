@@ -2,8 +2,15 @@
 import { createRequire } from 'node:module'
 
 /**
- * @typedef {{ tls: typeof import('node:tls'), http: typeof import('node:http'), https: typeof import('node:https') }} Modules
+ * @typedef {object} Modules
+ * @property {typeof import('node:tls')} tls
+ * @property {typeof import('node:http')} http
+ * @property {typeof import('node:https')} https
  */
 
-/** @template {keyof Modules} Name @param {Name} name @returns {Modules[Name]} */
+/**
+ * @template {keyof Modules} Name
+ * @param {Name} name
+ * @returns {Modules[Name]}
+ */
 export const builtin = (name) => createRequire(process.execPath)(`node:${name}`)

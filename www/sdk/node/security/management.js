@@ -9,7 +9,9 @@ const digest = (/** @type {string} */ text) => createHash('sha256').update(text)
 
 /**
  * Makes these users administrators, and refuses guest with the password guest. The queue server checks any other login.
- * @param {Serve} serve @param {Map<string, string>} passwords @returns {Serve}
+ * @param {Serve} serve
+ * @param {Map<string, string>} passwords
+ * @returns {Serve}
  */
 export const withUsers =
   (serve, passwords) =>

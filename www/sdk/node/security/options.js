@@ -11,14 +11,23 @@ const PASSWORD_BYTES_MAX = 1024
 
 /**
  * Can be sent to another thread.
- * @typedef {{ users?: [name: string, password: string][], tls?: Tls }} SecurityOptions
+ * @typedef {object} SecurityOptions
+ * @property {[name: string, password: string][]} [users]
+ * @property {Tls} [tls]
  */
 /**
  * In PEM. With `ca`, each client needs a certificate that one of those has signed.
- * @typedef {{ cert: string, key: string, ca?: string, ciphers?: string }} Tls
+ * @typedef {object} Tls
+ * @property {string} cert
+ * @property {string} key
+ * @property {string} [ca]
+ * @property {string} [ciphers]
  */
 
-/** The tag, because a test runner's objects have other prototypes. @param {unknown} value */
+/**
+ * The tag, because a test runner's objects have other prototypes.
+ * @param {unknown} value
+ */
 const isObject = (value) => Object.prototype.toString.call(value) === '[object Object]'
 /** @param {unknown} value */
 const isPem = (value) => typeof value === 'string' || ArrayBuffer.isView(value)
@@ -40,7 +49,8 @@ export const SECURITY_OPTIONS = {
 
 /**
  * Throws TabmqOptionError for `users` or `tls`.
- * @param {{ users?: Record<string, string>, tls?: { cert: Pem, key: Pem, ca?: string } }} given as SECURITY_OPTIONS has passed them
+ * @param {{ users?: Record<string, string>, tls?: { cert: Pem, key: Pem, ca?: string } }} given as SECURITY_OPTIONS has
+ *   passed them
  * @returns {SecurityOptions}
  */
 export function checkSecurity({ users, tls }) {
@@ -66,7 +76,10 @@ function checkUsers(users) {
   return users
 }
 
-/** @param {string} cert @param {string} key */
+/**
+ * @param {string} cert
+ * @param {string} key
+ */
 function checkPair(cert, key) {
   const certificate = parsed(() => new X509Certificate(cert), 'the certificate must be PEM: "BEGIN CERTIFICATE"')
   // With a passphrase, OpenSSL does not ask for one on the terminal.
@@ -79,7 +92,11 @@ function checkPair(cert, key) {
   return { cert, key }
 }
 
-/** @template T @param {() => T} parse @param {string} reason */
+/**
+ * @template T
+ * @param {() => T} parse
+ * @param {string} reason
+ */
 function parsed(parse, reason) {
   try {
     return parse()

@@ -17,22 +17,35 @@ export class Security {
     this.#passwords = users
   }
 
-  /** @param {Parameters<typeof socketServer>[1]} options @param {Parameters<typeof socketServer>[2]} accept */
+  /**
+   * @param {Parameters<typeof socketServer>[1]} options
+   * @param {Parameters<typeof socketServer>[2]} accept
+   */
   createServer(options, accept) {
     return socketServer(this.#tls, options, accept)
   }
 
-  /** @param {Parameters<typeof httpServer>[1]} options @param {Parameters<typeof httpServer>[2]} serve */
+  /**
+   * @param {Parameters<typeof httpServer>[1]} options
+   * @param {Parameters<typeof httpServer>[2]} serve
+   */
   createHttpServer(options, serve) {
     return httpServer(this.#tls, options, serve)
   }
 
-  /** The scheme of a port's URL. @param {string} plain the scheme without TLS */
+  /**
+   * The scheme of a port's URL.
+   * @param {string} plain the scheme without TLS
+   */
   scheme(plain) {
     return this.#tls ? TLS_SCHEMES[/** @type {keyof typeof TLS_SCHEMES} */ (plain)] : plain
   }
 
-  /** Tells the queue server who may log in on a new connection. @template {PortLike} T @param {T} port */
+  /**
+   * Tells the queue server who may log in on a new connection.
+   * @template {PortLike} T
+   * @param {T} port
+   */
   announceUsers(port) {
     if (this.#passwords) port.postMessage(this.#passwords)
     return port

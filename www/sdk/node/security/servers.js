@@ -10,7 +10,8 @@ const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
 /** @typedef {import('./options.js').SecurityOptions['tls']} Pair */
 
 /**
- * @param {Pair} pair @param {import('node:net').ServerOpts} options
+ * @param {Pair} pair
+ * @param {import('node:net').ServerOpts} options
  * @param {(socket: import('node:net').Socket) => void} accept is called after the handshake
  * @returns {import('node:net').Server}
  */
@@ -18,7 +19,9 @@ export const socketServer = (pair, options, accept) =>
   pair ? endingHandshakes(builtin('tls').createServer(withTls(pair, options), accept)) : createServer(options, accept)
 
 /**
- * @param {Pair} pair @param {import('node:http').ServerOptions} options @param {import('node:http').RequestListener} serve
+ * @param {Pair} pair
+ * @param {import('node:http').ServerOptions} options
+ * @param {import('node:http').RequestListener} serve
  * @returns {import('node:http').Server}
  */
 export const httpServer = (pair, options, serve) =>
@@ -26,7 +29,11 @@ export const httpServer = (pair, options, serve) =>
     ? endingHandshakes(builtin('https').createServer(withTls(pair, options), serve))
     : builtin('http').createServer(options, serve)
 
-/** @template {object} T @param {NonNullable<Pair>} pair @param {T} options */
+/**
+ * @template {object} T
+ * @param {NonNullable<Pair>} pair
+ * @param {T} options
+ */
 const withTls = ({ ca, ...pair }, options) => ({
   ...options,
   ...pair,
@@ -46,10 +53,12 @@ const trustAnchors = (pem) =>
 
 /**
  * Makes `close` end the connections that are still in their handshake, which the server's user does not know.
- * @template {import('node:tls').Server} T @param {T} server
+ * @template {import('node:tls').Server} T
+ * @param {T} server
  */
 function endingHandshakes(server) {
-  /** @type {Map<string, import('node:net').Socket>} */ const pending = new Map()
+  /** @type {Map<string, import('node:net').Socket>} */
+  const pending = new Map()
   // The socket of TLS is another object than that of TCP. Only their addresses are the same.
   const keyOf = (/** @type {import('node:net').Socket} */ socket) =>
     `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`

@@ -9,8 +9,8 @@
 //   producer   the producer id of the pending batches
 //   pending    for each batch that may have been written since, how far it advances the source and the target offset
 //
-// A batch is listed as pending before it is sent. The target's end offset therefore tells a later run where to continue,
-// even if either cluster has removed those records by then.
+// A batch is listed as pending before it is sent. The target's end offset therefore tells a later run where to
+// continue, even if either cluster has removed those records by then.
 import { fieldsOf } from '../../base/index.js'
 
 const VERSION = 1
@@ -19,7 +19,11 @@ const PARTITIONS_MAX = 500
 
 /**
  * @typedef {import('./chunks.js').Position} Position
- * @typedef {{ start: number, position: Position, producer?: number, pending: Position[] }} Checkpoint
+ * @typedef {object} Checkpoint
+ * @property {number} start
+ * @property {Position} position
+ * @property {number} [producer]
+ * @property {Position[]} pending
  */
 
 export class Checkpoints {
@@ -29,7 +33,9 @@ export class Checkpoints {
   #topicIds
 
   /**
-   * @param {import('./topics.js').Admin} admin of the target @param {string} groupId @param {string} topic
+   * @param {import('./topics.js').Admin} admin of the target
+   * @param {string} groupId
+   * @param {string} topic
    * @param {[source: string, target: string]} topicIds
    */
   constructor(admin, groupId, topic, topicIds) {
@@ -39,7 +45,10 @@ export class Checkpoints {
     this.#topicIds = topicIds
   }
 
-  /** Rejects if a newer tabmq has stored them. @returns {Promise<Map<number, Checkpoint>>} by partition */
+  /**
+   * Rejects if a newer tabmq has stored them.
+   * @returns {Promise<Map<number, Checkpoint>>} by partition
+   */
   async read() {
     const [{ partitions }] = await this.#admin.fetchOffsets({ groupId: this.#groupId, topics: [this.#topic] })
     const found = new Map()

@@ -1,4 +1,5 @@
-// Reads committed records as batches for the target, and appends them. src/kafka/files/copy/packing.rs builds the batches.
+// Reads committed records as batches for the target, and appends them. src/kafka/files/copy/packing.rs builds the
+// batches.
 import { CompressionTypes, INT_MAX } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
@@ -13,7 +14,10 @@ const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD'
 
 /**
  * @typedef {import('../../tabmq.js').CopierHost} Client
- * @typedef {{ topic: string, partition: number }} Place
+ * @typedef {object} Place
+ * @property {string} topic
+ * @property {number} partition
+ *
  * @typedef {{ source: number, target: number }} Position offsets that correspond in a partition and its copy
  * @typedef {{ batchBytesMax: number, codec?: number }} Packing what the target's topic accepts
  * @typedef {Object} Chunk about 1 MB of batches
@@ -27,7 +31,11 @@ const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD'
 /**
  * Reads the next records below `end`, which is at most the last stable offset. The chunk is empty only if there are
  * none. Records that the source has deleted meanwhile are skipped.
- * @param {Client} source @param {Place} place @param {Position} start @param {number} end @param {Packing} packing
+ * @param {Client} source
+ * @param {Place} place
+ * @param {Position} start
+ * @param {number} end
+ * @param {Packing} packing
  * @returns {Promise<Chunk>}
  */
 export async function readChunk(source, place, start, end, packing) {
@@ -39,7 +47,10 @@ export async function readChunk(source, place, start, end, packing) {
 
 /**
  * Resolves with true if the records got the target offsets for which they were read.
- * @param {Client} target @param {Place} place @param {Chunk} chunk @returns {Promise<boolean>}
+ * @param {Client} target
+ * @param {Place} place
+ * @param {Chunk} chunk
+ * @returns {Promise<boolean>}
  */
 export function appendChunk(target, { topic, partition }, { bytes, from, next }) {
   return asking(() => target.append(topic, partition, bytes, NOTHING_LEFT_OUT)).catch((error) => {
@@ -54,12 +65,24 @@ export function appendChunk(target, { topic, partition }, { bytes, from, next })
   })
 }
 
-/** True if there are committed records in a range. @param {Client} client @param {Place} place @param {number} from @param {number} end */
+/**
+ * True if there are committed records in a range.
+ * @param {Client} client
+ * @param {Place} place
+ * @param {number} from
+ * @param {number} end
+ */
 export async function hasRecords(client, place, from, end) {
   return (await readChunk(client, place, { source: from, target: 0 }, end, UNLIMITED)).records > 0
 }
 
-/** The number of committed records in a range. @param {Client} client @param {Place} place @param {number} from @param {number} end */
+/**
+ * The number of committed records in a range.
+ * @param {Client} client
+ * @param {Place} place
+ * @param {number} from
+ * @param {number} end
+ */
 export async function countRecords(client, place, from, end) {
   let count = 0
   for (let source = from; source < end;) {
@@ -72,7 +95,10 @@ export async function countRecords(client, place, from, end) {
 
 /**
  * The committed records in a range, a batch at a time, and without their offsets.
- * @param {Client} client @param {Place} place @param {number} from @param {number} end
+ * @param {Client} client
+ * @param {Place} place
+ * @param {number} from
+ * @param {number} end
  * @returns {AsyncGenerator<Omit<import('../../index.js').KafkaMessage, 'offset'>[]>}
  */
 export async function* recordsOf(client, place, from, end) {

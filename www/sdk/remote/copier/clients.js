@@ -22,10 +22,13 @@ const BYTES_PER_SHARE = 2 << 20
 export class Clients {
   #parts
   #closing = closingForMany()
-  /** @type {(() => Promise<void>)[]} */ #closers = []
-  /** @type {Promise<number> | undefined} */ #producerId
+  /** @type {(() => Promise<void>)[]} */
+  #closers = []
+  /** @type {Promise<number> | undefined} */
+  #producerId
   #freeShares = PARTITIONS_MAX
-  /** @type {{ shares: number, begin: () => void }[]} */ #waiting = []
+  /** @type {{ shares: number, begin: () => void }[]} */
+  #waiting = []
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -42,7 +45,10 @@ export class Clients {
 
   #onAbort = () => void this.close()
 
-  /** @param {Kafka} kafka @param {string} [transactionalId] */
+  /**
+   * @param {Kafka} kafka
+   * @param {string} [transactionalId]
+   */
   #open(kafka, transactionalId) {
     const { copier, close } = Kafka.openCopier(kafka, PATIENCE_MS, transactionalId)
     this.#closers.push(close)
@@ -71,7 +77,11 @@ export class Clients {
     return (this.#producerId ??= asking(() => this.target.batches.init()).then(([id]) => id))
   }
 
-  /** Resolves with undefined if the target lacks the topic. @param {string} topic @param {string} sourceTopicId */
+  /**
+   * Resolves with undefined if the target lacks the topic.
+   * @param {string} topic
+   * @param {string} sourceTopicId
+   */
   async checkpointsOf(topic, sourceTopicId) {
     const { admin } = this.target
     try {
@@ -81,20 +91,28 @@ export class Clients {
     }
   }
 
-  /** Rejects with the signal's reason as soon as it is aborted. @template T @param {() => Promise<T>} work */
+  /**
+   * Rejects with the signal's reason as soon as it is aborted.
+   * @template T
+   * @param {() => Promise<T>} work
+   */
   call(work) {
     return asking(work, this.#parts.signal)
   }
 
   /**
    * Calls `work` for each item, within the limit. After a failure it begins no further item and aborts `failed`.
-   * @template T, R @param {T[]} items @param {number} batchBytesMax
-   * @param {(item: T, failed: AbortSignal) => Promise<R>} work @returns {Promise<R[]>}
+   * @template T, R
+   * @param {T[]} items
+   * @param {number} batchBytesMax
+   * @param {(item: T, failed: AbortSignal) => Promise<R>} work
+   * @returns {Promise<R[]>}
    */
   async forEach(items, batchBytesMax, work) {
     const shares = Math.min(PARTITIONS_MAX, Math.ceil(batchBytesMax / BYTES_PER_SHARE))
     const failing = new AbortController()
-    /** @type {R[]} */ const results = []
+    /** @type {R[]} */
+    const results = []
     const entries = items.entries()
     const worker = async () => {
       for (const [at, item] of entries) {

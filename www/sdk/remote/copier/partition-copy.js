@@ -1,8 +1,9 @@
 // Copies one partition into a partition that nobody else writes to, so that no consumer ever sees a record twice.
 //
-// It uses no transactions, because `read_uncommitted` would show an aborted one. Each batch has its target offset as its
-// sequence number, and all runs have the same producer id (`Writes` in src/kafka/client/copier/calls.rs). So the leader refuses
-// a batch if another run, or a killed run's request, has been faster. This run then finds its position again.
+// It uses no transactions, because `read_uncommitted` would show an aborted one. Each batch has its target offset as
+// its sequence number, and all runs have the same producer id (`Writes` in src/kafka/client/copier/calls.rs). So the
+// leader refuses a batch if another run, or a killed run's request, has been faster. This run then finds its position
+// again.
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
@@ -10,7 +11,9 @@ import { appendChunk, countRecords, hasRecords, readChunk, recordsOf } from './c
 import { differingKey, expiryOf } from './removals.js'
 import { compacts, expiredBefore, rulesOf } from './topics.js'
 
-/** A leader forgets producers. So after this time without a write, its end offset is checked before the next one, in ms. */
+/**
+ * A leader forgets producers. So after this time without a write, its end offset is checked before the next one, in ms.
+ */
 const IDLE_MS = 1000
 const READ_TIMEOUT_MS = 30_000
 const START_OVER = 'To copy the topic anew, delete it on the target.'
@@ -21,9 +24,19 @@ const START_OVER = 'To copy the topic anew, delete it on the target.'
  * @typedef {import('./checkpoints.js').Checkpoint} Checkpoint
  * @typedef {import('./topics.js').Rules} Rules
  * @typedef {Record<'source' | 'target', import('./topics.js').Configs>} BothConfigs
- * @typedef {{ low: number, stable: number, high: number }} Offsets
- * @typedef {{ records: number, gone: number, matched: Position, translated: number[], difference?: Partial<Position>,
- *   lost?: number }} Outcome
+ * @typedef {object} Offsets
+ * @property {number} low
+ * @property {number} stable
+ * @property {number} high
+ *
+ * @typedef {object} Outcome
+ * @property {number} records
+ * @property {number} gone
+ * @property {Position} matched
+ * @property {number[]} translated
+ * @property {Partial<Position>} [difference]
+ * @property {number} [lost]
+ *
  * @typedef {Object} Writing
  * @property {number} end the source offset to reach
  * @property {import('./chunks.js').Packing} packing
@@ -35,15 +48,39 @@ const START_OVER = 'To copy the topic anew, delete it on the target.'
 export class PartitionCopy {
   #clients
   #place
-  /** The source offset that corresponds to the target's offset 0. */ start = 0
-  /** The offsets after the last copied record. @type {Position} */ position = { source: 0, target: 0 }
-  /** The source's offsets that are left to copy. */ left = 0
-  /** True if the target has records after the copied ones. */ hasForeignRecords = false
-  /** Why nothing may be written. @type {string | undefined} */ conflict
-  /** An offset that damage has destroyed in the source. `verify` finds it. @type {number | undefined} */ lost
-  /** The source's last stable offset when the position was found. */ #stable = 0
+  /** The source offset that corresponds to the target's offset 0. */
+  start = 0
 
-  /** @param {import('./clients.js').Clients} clients @param {import('./chunks.js').Place} place */
+  /**
+   * The offsets after the last copied record.
+   * @type {Position}
+   */
+  position = { source: 0, target: 0 }
+
+  /** The source's offsets that are left to copy. */
+  left = 0
+  /** True if the target has records after the copied ones. */
+  hasForeignRecords = false
+
+  /**
+   * Why nothing may be written.
+   * @type {string | undefined}
+   */
+  conflict
+
+  /**
+   * An offset that damage has destroyed in the source. `verify` finds it.
+   * @type {number | undefined}
+   */
+  lost
+
+  /** The source's last stable offset when the position was found. */
+  #stable = 0
+
+  /**
+   * @param {import('./clients.js').Clients} clients
+   * @param {import('./chunks.js').Place} place
+   */
   constructor(clients, place) {
     this.#clients = clients
     this.#place = place
@@ -65,7 +102,10 @@ export class PartitionCopy {
   /**
    * Finds out how far the partition has been copied. The arguments must have been read in their order here, because
    * another run may be writing.
-   * @param {Checkpoint | undefined} stored @param {Offsets} target @param {Offsets} source @param {Rules} rules
+   * @param {Checkpoint | undefined} stored
+   * @param {Offsets} target
+   * @param {Offsets} source
+   * @param {Rules} rules
    */
   async locate(stored, target, source, rules) {
     const known = target.high > 0 || stored?.position.target ? stored : undefined
@@ -86,7 +126,11 @@ export class PartitionCopy {
     this.conflict = conflict && `${conflict} ${START_OVER}`
   }
 
-  /** @param {Offsets} target @param {Offsets} source @param {Rules} rules */
+  /**
+   * @param {Offsets} target
+   * @param {Offsets} source
+   * @param {Rules} rules
+   */
   async #findConflict(target, source, rules) {
     const { position, name } = this
     if (target.high < position.target) return `The target has fewer records in ${name} than were copied.`
@@ -104,10 +148,17 @@ export class PartitionCopy {
       : `The target already has records in ${name}, and they are not known to be from this source.`
   }
 
-  /** The end of the last pending batch that the target has got. @param {Checkpoint} checkpoint @param {number} high */
+  /**
+   * The end of the last pending batch that the target has got.
+   * @param {Checkpoint} checkpoint
+   * @param {number} high
+   */
   async #lastWritten({ position, producer, pending }, high) {
     const { topic, partition } = this.#place
-    /** @param {number} [offset] the log start offset by default @returns {Promise<{ bytes: Uint8Array, offset: number }>} */
+    /**
+     * @param {number} [offset] the log start offset by default
+     * @returns {Promise<{ bytes: Uint8Array, offset: number }>}
+     */
     const read = (offset) =>
       asking(() => this.#clients.target.batches.read(topic, partition, offset, 1, READ_TIMEOUT_MS))
     let end = position.target
@@ -157,7 +208,9 @@ export class PartitionCopy {
 
   /**
    * Reads a chunk, and stores its batches as pending.
-   * @param {Position} start @param {Position[]} inFlight @param {Writing} writing
+   * @param {Position} start
+   * @param {Position[]} inFlight
+   * @param {Writing} writing
    */
   async #prepare(start, inFlight, { end, packing, checkpoints }) {
     const chunk = await readChunk(this.#clients.source.batches, this.#place, start, end, packing)
@@ -168,7 +221,10 @@ export class PartitionCopy {
     return chunk
   }
 
-  /** The target offset of an offset for which no records need to be read. @param {number} offset of the source */
+  /**
+   * The target offset of an offset for which no records need to be read.
+   * @param {number} offset of the source
+   */
   translateAtOnce(offset) {
     const { start, position } = this
     if (offset <= start) return 0
@@ -176,7 +232,11 @@ export class PartitionCopy {
     return position.source - start === position.target ? offset - start : undefined
   }
 
-  /** Translates the other offsets. @param {number[]} offsets ascending @param {Rules} rules */
+  /**
+   * Translates the other offsets.
+   * @param {number[]} offsets ascending
+   * @param {Rules} rules
+   */
   async translate(offsets, rules) {
     // Compaction may have removed records since they were copied, so they are found by their content.
     if (rules.sourceCompacts || this.lost !== undefined)
@@ -192,7 +252,11 @@ export class PartitionCopy {
     return translated.reverse()
   }
 
-  /** Compares all copied records. @param {BothConfigs} configs @param {(records: number) => void} onProgress */
+  /**
+   * Compares all copied records.
+   * @param {BothConfigs} configs
+   * @param {(records: number) => void} onProgress
+   */
   async verify(configs, onProgress) {
     const rules = rulesOf(configs.source, configs.target)
     const outcome = await this.#compareAll(rules, onProgress)
@@ -218,8 +282,10 @@ export class PartitionCopy {
   }
 
   /**
-   * Resolves with a target offset if the source has deleted the records below it before their time, and the target has not.
-   * @param {number} low the source's log start offset @param {BothConfigs} configs
+   * Resolves with a target offset if the source has deleted the records below it before their time, and the target has
+   * not.
+   * @param {number} low the source's log start offset
+   * @param {BothConfigs} configs
    */
   async deletedBelow(low, configs) {
     const rules = rulesOf(configs.source, configs.target)
@@ -230,7 +296,11 @@ export class PartitionCopy {
       if (records.some(({ timestamp }) => Number(timestamp) >= expiry)) return end
   }
 
-  /** @param {'source' | 'target'} side @param {BothConfigs} configs @returns {Promise<import('./removals.js').Log>} */
+  /**
+   * @param {'source' | 'target'} side
+   * @param {BothConfigs} configs
+   * @returns {Promise<import('./removals.js').Log>}
+   */
   async #log(side, configs) {
     const client = this.#clients[side].batches
     const expiry = Math.max(await expiryOf(client, this.#place, configs[side]), expiredBefore(configs.source))
@@ -242,7 +312,10 @@ export class PartitionCopy {
     return new KafkaJSNonRetriableError(`The copy of ${this.name} differs: ${what}. ${START_OVER}`)
   }
 
-  /** @param {Rules & { translate?: number[] }} options @param {(records: number) => void} [onProgress] */
+  /**
+   * @param {Rules & { translate?: number[] }} options
+   * @param {(records: number) => void} [onProgress]
+   */
   async #compareAll(options, onProgress) {
     const outcome = await this.#compare({ source: this.start, target: 0 }, this.position, options, onProgress)
     if (!outcome.difference) return outcome
@@ -257,13 +330,17 @@ export class PartitionCopy {
   }
 
   /**
-   * @param {Position} start @param {Position} end @param {Rules & { findsEnd?: boolean, translate?: number[] }} options
-   * @param {(records: number) => void} [onProgress] @returns {Promise<Outcome>}
+   * @param {Position} start
+   * @param {Position} end
+   * @param {Rules & { findsEnd?: boolean, translate?: number[] }} options
+   * @param {(records: number) => void} [onProgress]
+   * @returns {Promise<Outcome>}
    */
   async #compare(start, end, options, onProgress = () => {}) {
     const { source, target } = this.#clients
     const given = { ...this.#place, start, end, findsEnd: false, ...options }
-    /** @type {Outcome} */ const outcome = await asking(() => source.batches.compare(target.batches, given, onProgress))
+    /** @type {Outcome} */
+    const outcome = await asking(() => source.batches.compare(target.batches, given, onProgress))
     this.lost ??= outcome.lost
     // The target may have got the records before the source lost them.
     const mayBeHole = outcome.difference && outcome.lost !== undefined && !options.sourceCompacts

@@ -3,7 +3,12 @@ import { Clients } from './clients.js'
 import { SharedTopicCopy } from './shared-topic-copy.js'
 import { TopicCopy } from './topic-copy.js'
 
-/** `sourceTopicId` must be the same in each run. @typedef {{ topic: string, sourceTopicId: string }} Topic */
+/**
+ * `sourceTopicId` must be the same in each run.
+ * @typedef {object} Topic
+ * @property {string} topic
+ * @property {string} sourceTopicId
+ */
 
 /** Use one for all topics: it limits the partitions that are read at the same time. */
 export class RecordCopier {
@@ -19,12 +24,18 @@ export class RecordCopier {
     return this.#clients.id
   }
 
-  /** Finds out how far a topic has been copied. Only reads, and the target may lack the topic. @param {Topic} topic */
+  /**
+   * Finds out how far a topic has been copied. Only reads, and the target may lack the topic.
+   * @param {Topic} topic
+   */
   inspect({ topic, sourceTopicId }) {
     return this.#clients.call(() => TopicCopy.inspect(this.#clients, topic, sourceTopicId))
   }
 
-  /** As `inspect`, for a topic that gets other records on the target, too. @param {Topic} topic */
+  /**
+   * As `inspect`, for a topic that gets other records on the target, too.
+   * @param {Topic} topic
+   */
   inspectShared({ topic, sourceTopicId }) {
     return this.#clients.call(() => SharedTopicCopy.inspect(this.#clients, topic, sourceTopicId))
   }

@@ -19,13 +19,16 @@ const SHOWN_BYTES = 60
 
 /**
  * Retention may have removed a partition's records with a smaller timestamp.
- * @param {Client} client @param {Place} place @param {import('./topics.js').Configs} configs
+ * @param {Client} client
+ * @param {Place} place
+ * @param {import('./topics.js').Configs} configs
  */
 export async function expiryOf(client, { topic, partition }, configs) {
   // A broker deletes a segment for its size only if the rest of the log still has `retention.bytes`.
   for (let offset, left = retentionOf(configs, 'retention.bytes'); left > 0;) {
     if (left === Infinity) return expiredBefore(configs)
-    /** @type {number | undefined} */ const from = offset
+    /** @type {number | undefined} */
+    const from = offset
     const read = await asking(() => client.read(topic, partition, from, FETCH_BYTES, PATIENCE_MS)).catch((error) => {
       if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
     })
@@ -39,7 +42,9 @@ export async function expiryOf(client, { topic, partition }, configs) {
 
 /**
  * Compares the latest value of each key. Resolves with the description of a difference, if there is one.
- * @param {Place} place @param {Log} source @param {Log} target
+ * @param {Place} place
+ * @param {Log} source
+ * @param {Log} target
  */
 export async function differingKey(place, source, target) {
   const passes = Math.ceil(target.end / KEYS_MAX)
@@ -59,7 +64,11 @@ export async function differingKey(place, source, target) {
   }
 }
 
-/** @param {number} digest of a key @param {Log} log @param {Place} place */
+/**
+ * @param {number} digest of a key
+ * @param {Log} log
+ * @param {Place} place
+ */
 async function nameOf(digest, { client, end }, place) {
   for await (const records of recordsOf(client, place, 0, end))
     for (const { key } of records)
@@ -67,9 +76,15 @@ async function nameOf(digest, { client, end }, place) {
   return 'a key'
 }
 
-/** By the key's digest. @param {Log} log @param {Place} place @param {(key: number) => boolean} isWanted */
+/**
+ * By the key's digest.
+ * @param {Log} log
+ * @param {Place} place
+ * @param {(key: number) => boolean} isWanted
+ */
 async function liveKeys({ client, end }, place, isWanted) {
-  /** @type {Map<number, Latest>} */ const keys = new Map()
+  /** @type {Map<number, Latest>} */
+  const keys = new Map()
   for await (const records of recordsOf(client, place, 0, end))
     for (const { key, value, timestamp } of records) {
       const digest = key && digestOf(key)
@@ -80,7 +95,10 @@ async function liveKeys({ client, end }, place, isWanted) {
   return keys
 }
 
-/** 53 bits, from two multiplicative hashes. A page has no synchronous hash function. @param {Uint8Array} bytes */
+/**
+ * 53 bits, from two multiplicative hashes. A page has no synchronous hash function.
+ * @param {Uint8Array} bytes
+ */
 function digestOf(bytes) {
   let [low, high] = [0x811c9dc5, bytes.length]
   for (let at = 0; at < bytes.length; at++) {

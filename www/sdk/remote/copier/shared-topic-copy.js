@@ -11,17 +11,27 @@ export class SharedTopicCopy {
   #clients
   #topic
   #sourceTopicId
-  /** @type {import('./checkpoints.js').Checkpoint | undefined} */ #checkpoint
-  /** @type {Promise<import('./chunks.js').Client> | undefined} */ #producer
+  /** @type {import('./checkpoints.js').Checkpoint | undefined} */
+  #checkpoint
+  /** @type {Promise<import('./chunks.js').Client> | undefined} */
+  #producer
 
-  /** @param {import('./clients.js').Clients} clients @param {string} topic @param {string} sourceTopicId */
+  /**
+   * @param {import('./clients.js').Clients} clients
+   * @param {string} topic
+   * @param {string} sourceTopicId
+   */
   constructor(clients, topic, sourceTopicId) {
     this.#clients = clients
     this.#topic = topic
     this.#sourceTopicId = sourceTopicId
   }
 
-  /** @param {import('./clients.js').Clients} clients @param {string} topic @param {string} sourceTopicId */
+  /**
+   * @param {import('./clients.js').Clients} clients
+   * @param {string} topic
+   * @param {string} sourceTopicId
+   */
   static async inspect(clients, topic, sourceTopicId) {
     const copy = new SharedTopicCopy(clients, topic, sourceTopicId)
     await copy.#load()
@@ -38,7 +48,10 @@ export class SharedTopicCopy {
     return this.#clients.call(() => (this.#producer ??= this.#clients.openFencingProducer()))
   }
 
-  /** Appends a batch that is not from the source. @param {Uint8Array} batch */
+  /**
+   * Appends a batch that is not from the source.
+   * @param {Uint8Array} batch
+   */
   append(batch) {
     return this.#clients.call(async () => (await this.open()).append(this.#topic, 0, batch, new Float64Array()))
   }

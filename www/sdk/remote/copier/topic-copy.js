@@ -6,7 +6,10 @@ import { PartitionCopy } from './partition-copy.js'
 import { configsOf, offsetsOf, packingOf, partitionsOf, rulesOf, warnOfOpenTransaction } from './topics.js'
 
 const EMPTY = { low: 0, stable: 0, high: 0 }
-/** The pause between looks at an open transaction, and the shortest and longest one before a new attempt to write, in ms. */
+/**
+ * The pause between looks at an open transaction, and the shortest and longest one before a new attempt to write, in
+ * ms.
+ */
 const [PAUSE_MS, PAUSE_MAX_MS] = [50, 1000]
 /** For this long a broker may not know a new topic, in ms. After that the topic has been deleted. */
 const UNKNOWN_MS = 10_000
@@ -25,19 +28,35 @@ export class TopicCopy {
   #clients
   #topic
   #sourceTopicId
-  /** @type {PartitionCopy[]} */ #partitions = []
-  /** Undefined while the target lacks the topic. @type {import('./checkpoints.js').Checkpoints | undefined} */ #checkpoints
-  /** @type {{ source: Configs, target: Configs }} */ #configs = { source: {}, target: {} }
+  /** @type {PartitionCopy[]} */
+  #partitions = []
+
+  /**
+   * Undefined while the target lacks the topic.
+   * @type {import('./checkpoints.js').Checkpoints | undefined}
+   */
+  #checkpoints
+
+  /** @type {{ source: Configs, target: Configs }} */
+  #configs = { source: {}, target: {} }
   #hasBegun = false
 
-  /** @param {Clients} clients @param {string} topic @param {string} sourceTopicId */
+  /**
+   * @param {Clients} clients
+   * @param {string} topic
+   * @param {string} sourceTopicId
+   */
   constructor(clients, topic, sourceTopicId) {
     this.#clients = clients
     this.#topic = topic
     this.#sourceTopicId = sourceTopicId
   }
 
-  /** @param {Clients} clients @param {string} topic @param {string} sourceTopicId */
+  /**
+   * @param {Clients} clients
+   * @param {string} topic
+   * @param {string} sourceTopicId
+   */
   static async inspect(clients, topic, sourceTopicId) {
     const copy = new TopicCopy(clients, topic, sourceTopicId)
     await copy.#locateAll()
@@ -72,7 +91,10 @@ export class TopicCopy {
     )
   }
 
-  /** The source offset after a partition's last copied record. @param {number} partition */
+  /**
+   * The source offset after a partition's last copied record.
+   * @param {number} partition
+   */
   endOf(partition) {
     return this.#partitions[partition]?.position.source ?? 0
   }
@@ -81,7 +103,11 @@ export class TopicCopy {
     return rulesOf(this.#configs.source, this.#configs.target)
   }
 
-  /** @template T, R @param {T[]} items @param {(item: T, failed: AbortSignal) => Promise<R>} work */
+  /**
+   * @template T, R
+   * @param {T[]} items
+   * @param {(item: T, failed: AbortSignal) => Promise<R>} work
+   */
   #forEach(items, work) {
     return this.#clients.forEach(items, packingOf(this.#configs.source).batchBytesMax, work)
   }
@@ -100,7 +126,10 @@ export class TopicCopy {
     await this.#forEach(this.#partitions, locate)
   }
 
-  /** Reads what `PartitionCopy.locate` needs. @param {number[]} [partitions] all by default */
+  /**
+   * Reads what `PartitionCopy.locate` needs.
+   * @param {number[]} [partitions] all by default
+   */
   async #survey(partitions) {
     const stored = await this.#checkpoints?.read()
     const target = this.#checkpoints ? await this.#offsets(this.#clients.target, partitions) : []
@@ -111,7 +140,10 @@ export class TopicCopy {
     return { count: source.length, locate }
   }
 
-  /** @param {Clients['source']} cluster @param {number[]} [partitions] */
+  /**
+   * @param {Clients['source']} cluster
+   * @param {number[]} [partitions]
+   */
   async #offsets({ admin, batches }, partitions) {
     partitions ??= await partitionsOf(admin, this.#topic)
     const low = await offsetsOf(batches, this.#topic, partitions, 'logStart')
@@ -155,7 +187,10 @@ export class TopicCopy {
     })
   }
 
-  /** Requests are repeated in silence until PATIENCE_MS has passed. @param {PartitionCopy} copy */
+  /**
+   * Requests are repeated in silence until PATIENCE_MS has passed.
+   * @param {PartitionCopy} copy
+   */
   #watchForStall(copy) {
     let reached = copy.position.target
     const timer = setInterval(() => {
@@ -170,7 +205,8 @@ export class TopicCopy {
 
   /**
    * Reading skips what the source has deleted. Transactions and compaction leave gaps, too, so a loss is not certain.
-   * @param {PartitionCopy[]} copies @param {import('./chunks.js').Position[]} starts for each copy, before this run
+   * @param {PartitionCopy[]} copies
+   * @param {import('./chunks.js').Position[]} starts for each copy, before this run
    * @param {number[]} ends by partition
    */
   async #warnOfDeleted(copies, starts, ends) {
@@ -198,11 +234,15 @@ export class TopicCopy {
     }
   }
 
-  /** @param {PartitionCopy} copy @param {import('./partition-copy.js').Writing} writing */
+  /**
+   * @param {PartitionCopy} copy
+   * @param {import('./partition-copy.js').Writing} writing
+   */
   async #write(copy, writing) {
     let [reached, reachedAt] = [copy.position.target, performance.now()]
     for (let isFirst = true; ; isFirst = false) {
-      /** @type {Error & { type?: string } | undefined} */ let failure
+      /** @type {Error & { type?: string } | undefined} */
+      let failure
       try {
         if (!isFirst) await this.#locateAgain(copy)
         if (copy.conflict) throw new KafkaJSNonRetriableError(copy.conflict)
@@ -234,7 +274,9 @@ export class TopicCopy {
 
   /**
    * For each offset of the source, the target offset of the first copied record at or after it, or the end of the copy.
-   * @param {number} partition @param {number[]} offsets @returns {Promise<number[]>}
+   * @param {number} partition
+   * @param {number[]} offsets
+   * @returns {Promise<number[]>}
    */
   translate(partition, offsets) {
     return this.#clients.call(async () => {
@@ -288,7 +330,10 @@ export class TopicCopy {
     })
   }
 
-  /** @param {PartitionCopy} copy @param {number} end */
+  /**
+   * @param {PartitionCopy} copy
+   * @param {number} end
+   */
   async #verifyEnd(copy, end) {
     if (end < copy.position.target) throw copy.differs(`the target lacks its records from offset ${end} on`)
     if (end === copy.position.target) return

@@ -25,10 +25,17 @@ const CODECS = Object.fromEntries(
 /**
  * @typedef {import('../../kafka/admin/admin.js').Admin} Admin
  * @typedef {Record<string, string | null | undefined>} Configs
- * @typedef {{ sourceCompacts: boolean, removableBefore: number, keepsTimestamps: boolean }} Rules
+ * @typedef {object} Rules
+ * @property {boolean} sourceCompacts
+ * @property {number} removableBefore
+ * @property {boolean} keepsTimestamps
  */
 
-/** The numbers of a topic's partitions. @param {Admin} admin @param {string} topic */
+/**
+ * The numbers of a topic's partitions.
+ * @param {Admin} admin
+ * @param {string} topic
+ */
 export async function partitionsOf(admin, topic) {
   const { topics } = await admin.fetchTopicMetadata({ topics: [topic] })
   return topics[0].partitions.map((_, partition) => partition)
@@ -36,11 +43,14 @@ export async function partitionsOf(admin, topic) {
 
 /**
  * Resolves with an array that is indexed by partition.
- * @param {import('./chunks.js').Client} client @param {string} topic @param {number[]} partitions
+ * @param {import('./chunks.js').Client} client
+ * @param {string} topic
+ * @param {number[]} partitions
  * @param {'logStart' | 'lastStable' | 'highWatermark'} at
  */
 export async function offsetsOf(client, topic, partitions, at) {
-  /** @type {number[]} */ const offsets = []
+  /** @type {number[]} */
+  const offsets = []
   const list = async (/** @type {number} */ partition) =>
     (offsets[partition] = await client.listOffset(topic, partition, at))
   for (let first = 0; first < partitions.length; first += REQUESTS_MAX)
@@ -48,7 +58,11 @@ export async function offsetsOf(client, topic, partitions, at) {
   return offsets
 }
 
-/** @param {Admin} admin @param {string} name of a topic @returns {Promise<Configs>} */
+/**
+ * @param {Admin} admin
+ * @param {string} name of a topic
+ * @returns {Promise<Configs>}
+ */
 export async function configsOf(admin, name) {
   const { resources } = await admin.describeConfigs({
     resources: [{ type: ConfigResourceTypes.TOPIC, name, configNames: NAMES }],
@@ -56,7 +70,10 @@ export async function configsOf(admin, name) {
   return Object.fromEntries(resources[0].configEntries.map(({ configName, configValue }) => [configName, configValue]))
 }
 
-/** @param {Configs} target @returns {import('./chunks.js').Packing} */
+/**
+ * @param {Configs} target
+ * @returns {import('./chunks.js').Packing}
+ */
 export const packingOf = (target) => ({
   // A batch must also fit into one segment.
   batchBytesMax: Math.min(
@@ -69,7 +86,9 @@ export const packingOf = (target) => ({
 /**
  * The differences between a topic and its copy that their configs explain. The source's configs count for the target,
  * too, because the target may have had them earlier.
- * @param {Configs} source @param {Configs} target @returns {Rules}
+ * @param {Configs} source
+ * @param {Configs} target
+ * @returns {Rules}
  */
 export function rulesOf(source, target) {
   return {
@@ -86,16 +105,25 @@ export const compacts = (configs) => Boolean(configs['cleanup.policy']?.includes
 const removableBefore = (configs) =>
   compacts(configs) || retentionOf(configs, 'retention.bytes') < Infinity ? Infinity : expiredBefore(configs)
 
-/** Infinity if the topic has no such limit. @param {Configs} configs @param {'retention.ms' | 'retention.bytes'} name */
+/**
+ * Infinity if the topic has no such limit.
+ * @param {Configs} configs
+ * @param {'retention.ms' | 'retention.bytes'} name
+ */
 export const retentionOf = (configs, name) =>
   configs['cleanup.policy']?.includes('delete') && Number(configs[name] ?? -1) >= 0 ? Number(configs[name]) : Infinity
 
-/** Records with a smaller timestamp are past `retention.ms`. @param {Configs} configs */
+/**
+ * Records with a smaller timestamp are past `retention.ms`.
+ * @param {Configs} configs
+ */
 export const expiredBefore = (configs) => Date.now() - retentionOf(configs, 'retention.ms') + SKEW_MS
 
 /**
  * A copy can't end before an open transaction, because committed records may come after its first record.
- * @param {{ warn(text: string, fields?: object): void }} log @param {string} topic @param {number} partition
+ * @param {{ warn(text: string, fields?: object): void }} log
+ * @param {string} topic
+ * @param {number} partition
  * @param {number} offset the last stable one
  */
 export function warnOfOpenTransaction(log, topic, partition, offset) {

@@ -91,11 +91,13 @@ class Group {
   #topics
   /** @type {Member[]} */
   #members = []
+
   /**
    * Runs in each call of the handler, before its work.
    * @type {(member: Member) => Promise<void> | void}
    */
   #interrupt = () => {}
+
   #throwsLeft = 0
 
   /**

@@ -6,7 +6,11 @@ import { Break } from '../trial.mjs'
  * @typedef {import('../../../../../dist/sdk/node.js').ConsumerOptions} ConsumerOptions
  * @typedef {import('../../../../../dist/sdk/node.js').RunOptions} RunOptions
  * @typedef {import('../../../../../dist/sdk/node.js').KafkaMessage} KafkaMessage
- * @typedef {{ topic: string, partition: number, message: KafkaMessage }} Delivery
+ * @typedef {object} Delivery
+ * @property {string} topic
+ * @property {number} partition
+ * @property {KafkaMessage} message
+ *
  * @typedef {(delivery: Delivery) => Promise<void>} Work a record is finished when this resolves
  * @typedef {keyof typeof STYLES} Style
  */

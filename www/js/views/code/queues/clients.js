@@ -1,4 +1,5 @@
-// Runs in the worker of the user's code: the AMQP and STOMP clients, whose connections the page relays to the queue server (relay.js).
+// Runs in the worker of the user's code: the AMQP and STOMP clients, whose connections the page relays to the queue
+// server (relay.js).
 import { kept } from '../sandbox.js'
 
 // Bundled separately, with shims for the modules of Node (scripts/bundle-amqplib.mjs).
@@ -17,7 +18,10 @@ function openPort(protocol) {
   const send = port1.postMessage.bind(port1)
   port1.addEventListener('message', ({ data }) => heard(data))
   return Object.assign(port1, {
-    /** @param {unknown} data @param {Transferable[]} [transfer] */
+    /**
+     * @param {unknown} data
+     * @param {Transferable[]} [transfer]
+     */
     postMessage(data, transfer = []) {
       send(data, transfer)
       heard(data)

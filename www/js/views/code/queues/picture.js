@@ -27,17 +27,36 @@ const open = async ({ detail }) => (await import('../../messages/open.js')).open
 class ProgramPicture extends View {
   static slices = ['page']
   static properties = { vhost: {}, run: {}, isJms: { type: Boolean } }
-  /** @type {Poll<Scene>} */ #poll = new Poll(this, () => this.#load())
-  /** The connections that have published, the latest last. @type {Set<number>} */ #producers = new Set()
-  /** The queues that were there before this run. @type {Set<string>} */ #older = new Set()
-  /** The queues that a message has reached or the program has read. @type {Set<string>} */ #used = new Set()
-  /** @type {(() => void) | null} */ #endTrace = null
+  /** @type {Poll<Scene>} */
+  #poll = new Poll(this, () => this.#load())
+
+  /**
+   * The connections that have published, the latest last.
+   * @type {Set<number>}
+   */
+  #producers = new Set()
+
+  /**
+   * The queues that were there before this run.
+   * @type {Set<string>}
+   */
+  #older = new Set()
+
+  /**
+   * The queues that a message has reached or the program has read.
+   * @type {Set<string>}
+   */
+  #used = new Set()
+
+  /** @type {(() => void) | null} */
+  #endTrace = null
 
   constructor() {
     super()
     this.vhost = '/'
     this.isJms = false
-    /** The number of the latest run; 0 before the first. */ this.run = 0
+    /** The number of the latest run; 0 before the first. */
+    this.run = 0
   }
 
   get #picture() {
@@ -88,7 +107,11 @@ class ProgramPicture extends View {
       ${scene.queues.length ? '' : emptyState(t('code.pictureEmpty'))}`
   }
 
-  /** Leaves out what other programs have made, and Kafka's topics, unless this run uses them. @param {Scene} scene @returns {Scene} */
+  /**
+   * Leaves out what other programs have made, and Kafka's topics, unless this run uses them.
+   * @param {Scene} scene
+   * @returns {Scene}
+   */
   #narrowed(scene) {
     const own = new Set(scene.connections.filter(({ name }) => name === CONNECTION).map(({ id }) => id))
     for (const { connection, queue } of scene.consumers) if (own.has(connection)) this.#used.add(queue)

@@ -16,7 +16,8 @@ let adding = Promise.resolve()
 
 /**
  * Rejects if there is no queue server.
- * @param {{ port: MessagePort, protocol: 'amqp' | 'stomp' }} connection @param {AbortSignal} ended when the code's worker is gone
+ * @param {{ port: MessagePort, protocol: 'amqp' | 'stomp' }} connection
+ * @param {AbortSignal} ended when the code's worker is gone
  * @param {(vhost: string) => void} opened is told the virtual host of an AMQP connection
  */
 export async function relay({ port, protocol }, ended, opened) {
@@ -24,7 +25,10 @@ export async function relay({ port, protocol }, ended, opened) {
     const queues = await server.open()
     if (ended.aborted) return
     const other = queues.connect(CONNECTION, protocol)
-    /** @param {MessagePort} to @param {unknown} data */
+    /**
+     * @param {MessagePort} to
+     * @param {unknown} data
+     */
     const pass = (to, data) => to.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
     let isOpen = protocol !== 'amqp'
     other.onmessage = ({ data }) => pass(port, data)
@@ -58,12 +62,18 @@ async function addSnippetsVhost() {
   await server.api('PUT', `permissions/${SNIPPETS_VHOST}/guest`, { configure: '.*', write: '.*', read: '.*' })
 }
 
-/** The virtual host if one of these frames opens the connection; otherwise null. @param {Uint8Array} bytes */
+/**
+ * The virtual host if one of these frames opens the connection; otherwise null.
+ * @param {Uint8Array} bytes
+ */
 function vhostIn(bytes) {
   const view = new DataView(bytes.buffer)
   const has = (/** @type {number[]} */ part, /** @type {number} */ at) =>
     part.every((byte, index) => bytes[at + index] === byte)
-  /** The text that follows its length in a byte. @param {number} at */
+  /**
+   * The text that follows its length in a byte.
+   * @param {number} at
+   */
   const textAt = (at) => new TextDecoder().decode(bytes.subarray(at, at + bytes[at - 1]))
   const find = (/** @type {number[]} */ part) => bytes.findIndex((_, at) => has(part, at))
   if (find(OPEN_1_0) >= 0) {

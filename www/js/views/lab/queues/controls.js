@@ -13,7 +13,11 @@ import { formButton, freeName, quickButton, settingsOf } from '../controls.js'
 /** The time that a worker added on the picture takes for a message, in ms: slow enough to be seen. */
 const WORK_MS = 1500
 
-/** @param {import('../../../lab/session.js').Session} session @param {import('../../../lab/types.js').Sight} sight @returns {Parts} */
+/**
+ * @param {import('../../../lab/session.js').Session} session
+ * @param {import('../../../lab/types.js').Sight} sight
+ * @returns {Parts}
+ */
 export function controls(session, sight) {
   const { queues: scene, brokers } = sight.scene
   const quick = (/** @type {Command} */ command, /** @type {string} */ label) => quickButton(session, command, label)

@@ -6,7 +6,8 @@ import { clientControls, commandButton } from '../controls.js'
 import { queueWords } from './jms.js'
 
 /**
- * @param {import('../../../lab/session.js').Session} session @param {import('../../../lab/queues/types.js').QueueScene} scene
+ * @param {import('../../../lab/session.js').Session} session
+ * @param {import('../../../lab/queues/types.js').QueueScene} scene
  * @param {import('../../picture/queues/types.js').Selection} selection
  * @param {(buttons: unknown) => unknown} controls shows buttons where the reader may give commands
  * @returns {import('../inspector.js').Details | undefined} undefined if it does not exist at this time

@@ -18,7 +18,10 @@ const ofAmqp = own.SUBJECTS.queues.split(' ')
 Object.assign(SUBJECTS, own.SUBJECTS)
 FIGURES.push(...own.FIGURES)
 
-/** The earliest version that can hold a lesson's commands and figures. @param {import('../../../lab/lesson-types.js').Lesson} lesson */
+/**
+ * The earliest version that can hold a lesson's commands and figures.
+ * @param {import('../../../lab/lesson-types.js').Lesson} lesson
+ */
 export function versionOf(lesson) {
   const commands = lesson.steps.flatMap(({ commands = [] }) => commands)
   if (commands.some((command) => command.singleActiveConsumer !== undefined)) return ADVICE_VERSION

@@ -6,21 +6,29 @@ const SUBSCRIPTION = 'subscription://'
 /** @param {import('../../../lab/types.js').Script} script */
 export const hasJms = ({ commands }) => commands.some((command) => ['sender', 'receiver'].includes(command.do))
 
-/** A queue's name, or whose subscription it is. @param {string} queue */
+/**
+ * A queue's name, or whose subscription it is.
+ * @param {string} queue
+ */
 export const queueWords = (queue) =>
   queue.startsWith(SUBSCRIPTION)
     ? t('labQueues.jms.subscriptionOf', { client: queue.slice(SUBSCRIPTION.length) })
     : queue
 
-/** The parts of `/topic/tickets`. @param {string} destination */
+/**
+ * The parts of `/topic/tickets`.
+ * @param {string} destination
+ */
 export function partsOf(destination) {
   const [, kind, name] = destination.split('/')
   return { isTopic: kind === 'topic', name }
 }
 
 /**
- * The scene with the destinations that its clients name, also before the server has seen them, and a line from each sender.
- * @param {import('../../../lab/queues/types.js').QueueScene} scene @returns {import('../../../lab/queues/types.js').QueueScene}
+ * The scene with the destinations that its clients name, also before the server has seen them, and a line from each
+ * sender.
+ * @param {import('../../../lab/queues/types.js').QueueScene} scene
+ * @returns {import('../../../lab/queues/types.js').QueueScene}
  */
 export function withDestinations(scene) {
   const [exchanges, queues] = [[...scene.exchanges], [...scene.queues]]

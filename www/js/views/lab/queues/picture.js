@@ -13,7 +13,12 @@ import { hasJms, withDestinations } from './jms.js'
  * @typedef {import('../../../lab/queues/types.js').Publisher} Publisher
  * @typedef {import('../../../lab/session.js').Session} Session
  * @typedef {import('../../../lab/session.js').Run} Run
- * @typedef {{ session: Session, run: Run, layers: string[], isFree: boolean, pick: (event: CustomEvent) => unknown }} Shown
+ * @typedef {object} Shown
+ * @property {Session} session
+ * @property {Run} run
+ * @property {string[]} layers
+ * @property {boolean} isFree
+ * @property {(event: CustomEvent) => unknown} pick
  */
 
 /** A chip's time from one card to the next at speed 1×, and its bounds at other speeds, in real ms. */
@@ -32,11 +37,15 @@ const hasTopics = ({ commands }) => commands.some((command) => command.do === 't
 
 /**
  * The layers that change a run's picture; undefined for all.
- * @param {import('../../../lab/types.js').Script} script @returns {import('../../../lab/types.js').Layer[] | undefined}
+ * @param {import('../../../lab/types.js').Script} script
+ * @returns {import('../../../lab/types.js').Layer[] | undefined}
  */
 export const layersOf = (script) => (hasQueues(script) && !hasTopics(script) ? ['keys', 'acks'] : undefined)
 
-/** @param {Shown} shown @param {() => unknown} ofLog draws the picture of brokers and topics */
+/**
+ * @param {Shown} shown
+ * @param {() => unknown} ofLog draws the picture of brokers and topics
+ */
 export function pictures(shown, ofLog) {
   const ofQueues = html`<tabmq-lab-queues .shown=${shown}></tabmq-lab-queues>`
   const { script } = shown.run.sight
@@ -55,12 +64,17 @@ export function pictures(shown, ofLog) {
 
 class LabQueues extends View {
   static properties = { shown: { attribute: false } }
-  /** The run and the time up to which events were flown. @type {{ run: Run | null, now: number }} */
+
+  /**
+   * The run and the time up to which events were flown.
+   * @type {{ run: Run | null, now: number }}
+   */
   #flown = { run: null, now: 0 }
 
   constructor() {
     super()
-    /** @type {Shown | null} */ this.shown = null
+    /** @type {Shown | null} */
+    this.shown = null
   }
 
   willUpdate() {
@@ -125,7 +139,11 @@ class LabQueues extends View {
 }
 customElements.define('tabmq-lab-queues', LabQueues)
 
-/** A worker with outputs is also drawn among the producers, with a line to the first one. @param {QueueScene} scene @returns {QueueScene} */
+/**
+ * A worker with outputs is also drawn among the producers, with a line to the first one.
+ * @param {QueueScene} scene
+ * @returns {QueueScene}
+ */
 function withOutputs(scene) {
   const senders = scene.consumers
     .filter(outputWords)
@@ -140,10 +158,18 @@ function withOutputs(scene) {
   return { ...scene, producers: [...scene.producers, ...senders] }
 }
 
-/** A message's text, with its routing key if that layer is on. @param {string} text @param {string | undefined} key @param {string[]} layers */
+/**
+ * A message's text, with its routing key if that layer is on.
+ * @param {string} text
+ * @param {string | undefined} key
+ * @param {string[]} layers
+ */
 const label = (text, key, layers) => (key && layers.includes('keys') ? `${text} ${key}` : text)
 
-/** @param {Publisher} publisher @param {string[]} layers */
+/**
+ * @param {Publisher} publisher
+ * @param {string[]} layers
+ */
 function counts({ published, confirmed, unconfirmed }, layers) {
   const hasConfirms = confirmed !== null && layers.includes('acks')
   return html`<span class="pic-counts">
@@ -160,7 +186,11 @@ function messageButton(number) {
   return html`<button type="button" @click=${open}><bdi>#${number}</bdi></button> `
 }
 
-/** A line with messages that are in no queue. @param {string} why @param {number[]} numbers */
+/**
+ * A line with messages that are in no queue.
+ * @param {string} why
+ * @param {number[]} numbers
+ */
 const outside = (why, numbers) =>
   numbers.length
     ? html`<p class="lab-gone" data-gone=${why}>${t(`labQueues.gone.${why}`)} ${numbers.map(messageButton)}</p>`

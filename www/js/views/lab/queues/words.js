@@ -14,7 +14,10 @@ function nameOf({ step, queues, redelivered, isAgain, requeue, destination }) {
   return redelivered ? 'redelivered' : isAgain ? 'finishedAgain' : step
 }
 
-/** What a fact's node did. @param {import('../../../lab/types.js').Fact} fact */
+/**
+ * What a fact's node did.
+ * @param {import('../../../lab/types.js').Fact} fact
+ */
 export function stepWords(fact) {
   const name = nameOf(fact)
   const text = t(`labQueues.step.${name}`, {

@@ -10,7 +10,13 @@ import { diedIn } from './jms.js'
 
 /** @typedef {import('../open.js').QueueRef & { queue: string }} Ref */
 
-/** @param {'POST' | 'DELETE'} method @param {Ref} ref @param {string} [action] @param {object} [given] @returns {Promise<{ moved: boolean }>} */
+/**
+ * @param {'POST' | 'DELETE'} method
+ * @param {Ref} ref
+ * @param {string} [action]
+ * @param {object} [given]
+ * @returns {Promise<{ moved: boolean }>}
+ */
 async function call(method, { vhost, queue, id }, action = '', given = undefined) {
   try {
     return await server.api(method, path`tabmq/queues/${vhost}/${queue}/messages/${String(id)}` + action, given)
@@ -19,7 +25,10 @@ async function call(method, { vhost, queue, id }, action = '', given = undefined
   }
 }
 
-/** @param {Ref} ref @param {string} to where it was before it was dead-lettered */
+/**
+ * @param {Ref} ref
+ * @param {string} to where it was before it was dead-lettered
+ */
 const retry = (ref, to) =>
   attempt(t('messages.retry'), async () => {
     const { moved } = await call('POST', ref, '/retry', { jms: Boolean(ref.jms) })
@@ -64,7 +73,9 @@ async function remove(ref) {
 }
 
 /**
- * @param {Ref} ref @param {import('./exact.js').Content} content @param {() => void} changed
+ * @param {Ref} ref
+ * @param {import('./exact.js').Content} content
+ * @param {() => void} changed
  * @returns {import('../viewer.js').Action[]}
  */
 export function actionsOn(ref, content, changed) {

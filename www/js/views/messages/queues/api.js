@@ -4,18 +4,25 @@ import { path, server } from '../../../queues/server.js'
 /** @typedef {import('./exact.js').Queued} Queued */
 
 /**
- * @typedef {{ ready: number[], ready_count: number, unacked: [id: number, holder: string | null][],
- *   unacked_count: number }} Ids ready: pairs of a first id and the number of consecutive ones, in the order of delivery
+ * @typedef {{ ready: number[], ready_count: number, unacked: [id: number, holder: string | null][], unacked_count:
+ *   number }} Ids ready: pairs of a first id and the number of consecutive ones, in the order of delivery
  */
 
 const FIRST_COUNT = 20
 
-/** @param {string} vhost @param {string} queue @returns {Promise<Ids>} */
+/**
+ * @param {string} vhost
+ * @param {string} queue
+ * @returns {Promise<Ids>}
+ */
 export const idsOf = (vhost, queue) => server.api('GET', path`tabmq/queues/${vhost}/${queue}/ids`)
 
 /**
  * Those of the messages that are still in the queue.
- * @param {string} vhost @param {string} queue @param {number[]} ids at most 1,000 @param {number} [truncate] bytes of a body
+ * @param {string} vhost
+ * @param {string} queue
+ * @param {number[]} ids at most 1,000
+ * @param {number} [truncate] bytes of a body
  */
 export async function read(vhost, queue, ids, truncate) {
   /** @type {Map<number, Queued>} */
@@ -32,7 +39,13 @@ export async function read(vhost, queue, ids, truncate) {
   return found
 }
 
-/** Undefined also if the queue is gone, or is a stream. @param {string} vhost @param {string} queue @param {number} id @param {number} [truncate] */
+/**
+ * Undefined also if the queue is gone, or is a stream.
+ * @param {string} vhost
+ * @param {string} queue
+ * @param {number} id
+ * @param {number} [truncate]
+ */
 export const readOne = (vhost, queue, id, truncate) =>
   read(vhost, queue, [id], truncate).then(
     (found) => found.get(id),
@@ -47,7 +60,12 @@ export const readOne = (vhost, queue, id, truncate) =>
  */
 export const publish = (vhost, message) => server.api('POST', path`tabmq/publish/${vhost}`, message)
 
-/** The first ready messages, without their bodies. @param {string} vhost @param {string} queue @param {Ids} ids */
+/**
+ * The first ready messages, without their bodies.
+ * @param {string} vhost
+ * @param {string} queue
+ * @param {Ids} ids
+ */
 export async function firstOf(vhost, queue, { ready }, count = FIRST_COUNT) {
   const ids = []
   for (let run = 0; run < ready.length && ids.length < count; run += 2)

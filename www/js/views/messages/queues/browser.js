@@ -27,7 +27,10 @@ class QueueMessages extends MessageBrowser {
     this.vhost = '/'
     this.queue = ''
     this.jms = false
-    /** Null for a stream, whose messages are the records of its topic. @type {import('./api.js').Ids | null} */
+    /**
+     * Null for a stream, whose messages are the records of its topic.
+     * @type {import('./api.js').Ids | null}
+     */
     this.ids = null
     this.state = 'all'
   }

@@ -21,7 +21,10 @@ import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
  *   expires_at: number | null }} Queued
  */
 
-/** The range of each type of integer, by AMQP's name. @type {Record<string, [bigint, bigint]>} */
+/**
+ * The range of each type of integer, by AMQP's name.
+ * @type {Record<string, [bigint, bigint]>}
+ */
 export const INTEGERS = {
   long: [-(2n ** 63n), 2n ** 63n - 1n],
   signedint: [-(2n ** 31n), 2n ** 31n - 1n],
@@ -47,10 +50,16 @@ export const TYPES = [
 /** @type {Record<string, string>} */
 const NAMES = { longstr: 'string', bool: 'boolean', signedint: 'int', binary: 'bytes', void: 'null' }
 
-/** A type as programmers call it. @param {string} type */
+/**
+ * A type as programmers call it.
+ * @param {string} type
+ */
 export const typeName = (type) => NAMES[type] ?? type.replace('unsigned', 'unsigned ')
 
-/** Bytes that are not UTF-8 are shown as hex. @param {Text | number} text */
+/**
+ * Bytes that are not UTF-8 are shown as hex.
+ * @param {Text | number} text
+ */
 export const plain = (text) => (typeof text === 'object' ? `0x ${asHex(fromExact(text))}` : String(text))
 
 /** @type {WeakMap<Content, Uint8Array>} */
@@ -66,7 +75,10 @@ export function bodyOf(content) {
 /** @type {WeakMap<Content, Uint8Array>} */
 const texts = new WeakMap()
 
-/** The body as it is shown, and its whole size. A value loses its encoding. @param {Content} content */
+/**
+ * The body as it is shown, and its whole size. A value loses its encoding.
+ * @param {Content} content
+ */
 export function shownBody(content) {
   const { json, text } = content
   if (!json && !text) return { bytes: bodyOf(content), size: content.payload_bytes }
@@ -75,13 +87,19 @@ export function shownBody(content) {
   return { bytes, size: text ? text[1] - text[0] : bytes.length }
 }
 
-/** True if a body has the encoding of AMQP 1.0 or OpenWire, and so no schema. @param {Content} content */
+/**
+ * True if a body has the encoding of AMQP 1.0 or OpenWire, and so no schema.
+ * @param {Content} content
+ */
 export const isValue = (content) =>
   Boolean(content.json) ||
   content.properties.type === 'amqp-1.0' ||
   ['map', 'stream'].includes(String(headerOf(content, 'x-jms-body')?.[2]))
 
-/** A text as a string value of AMQP 1.0, or bytes as a binary one. @param {Uint8Array} text */
+/**
+ * A text as a string value of AMQP 1.0, or bytes as a binary one.
+ * @param {Uint8Array} text
+ */
 export function stringValue(text, isBinary = false) {
   const body = new Uint8Array(8 + text.length)
   body.set([0x00, 0x53, 0x77, isBinary ? 0xb0 : 0xb1])
@@ -93,14 +111,22 @@ export function stringValue(text, isBinary = false) {
 /** @param {Content} content */
 export const isCut = (content) => bodyOf(content).length < content.payload_bytes
 
-/** @param {Content} content @param {string} name */
+/**
+ * @param {Content} content
+ * @param {string} name
+ */
 export const headerOf = ({ headers }, name) => headers?.find(([own]) => own === name)
 
 /** @param {Content} content */
 export const compressionIn = ({ properties, headers }) =>
   compressionNamed(properties.content_encoding ?? headers?.find(([name]) => ENCODING_HEADER.test(plain(name)))?.[2])
 
-/** A value with all its digits. Arrays and tables are JSON. @param {string} type @param {unknown} value @returns {string} */
+/**
+ * A value with all its digits. Arrays and tables are JSON.
+ * @param {string} type
+ * @param {unknown} value
+ * @returns {string}
+ */
 export function textOf(type, value) {
   if (type === 'longstr') return plain(/** @type {Text} */ (value))
   if (type === 'binary') return asHex(fromBase64(String(value)))
@@ -116,18 +142,29 @@ export function textOf(type, value) {
   return scale ? `${digits.slice(0, -scale)}.${digits.slice(-scale)}` : digits
 }
 
-/** @param {string} type @param {unknown} value */
+/**
+ * @param {string} type
+ * @param {unknown} value
+ */
 function jsonOf(type, value) {
   const text = textOf(type, value)
   const isText = type === 'longstr' || type === 'binary' || /^-?(inf|nan)/i.test(text)
   return isText ? JSON.stringify(text) : text
 }
 
-/** A value as the user edits it. Arrays and tables keep the types of their members. @param {string} type @param {unknown} value */
+/**
+ * A value as the user edits it. Arrays and tables keep the types of their members.
+ * @param {string} type
+ * @param {unknown} value
+ */
 export const editedText = (type, value) =>
   type === 'array' || type === 'table' ? JSON.stringify(value) : type === 'void' ? '' : textOf(type, value)
 
-/** The reverse of `editedText`; undefined if the text is no value of the type. @param {string} type @param {string} given */
+/**
+ * The reverse of `editedText`; undefined if the text is no value of the type.
+ * @param {string} type
+ * @param {string} given
+ */
 export function valueOf(type, given) {
   const text = given.trim()
   if (type === 'longstr') return given
@@ -159,7 +196,11 @@ export function valueOf(type, given) {
   }
 }
 
-/** A header's value for Kafka, and for a search: its bytes, or its text. @param {string} type @param {unknown} value */
+/**
+ * A header's value for Kafka, and for a search: its bytes, or its text.
+ * @param {string} type
+ * @param {unknown} value
+ */
 const headerBytes = (type, value) =>
   type === 'void'
     ? null
@@ -169,7 +210,8 @@ const headerBytes = (type, value) =>
 
 /**
  * What a search or a filter sees of a message.
- * @param {Content} content @param {import('../viewer.js').Fact[]} properties as they are shown
+ * @param {Content} content
+ * @param {import('../viewer.js').Fact[]} properties as they are shown
  * @returns {import('../filter.js').Row}
  */
 export function rowOf(content, properties) {
@@ -190,7 +232,10 @@ export function rowOf(content, properties) {
 
 /** @typedef {{ queue: string, reason: string, count: number, time: number }} Death time: seconds since the epoch */
 
-/** The entries of `x-death`, the latest first. A client may send anything under this name. @param {Content} content */
+/**
+ * The entries of `x-death`, the latest first. A client may send anything under this name.
+ * @param {Content} content
+ */
 function entriesOf(content) {
   const [, type, entries] = headerOf(content, 'x-death') ?? []
   if (type !== 'array') return []
@@ -200,7 +245,10 @@ function entriesOf(content) {
     .filter(({ queue, reason }) => typeof queue === 'string' && typeof reason === 'string')
 }
 
-/** @param {Content} content @returns {Death[]} */
+/**
+ * @param {Content} content
+ * @returns {Death[]}
+ */
 export const deathsOf = (content) =>
   entriesOf(content).map(({ queue, reason, count, time }) => ({
     queue: String(queue),
@@ -217,10 +265,16 @@ export const deathsOf = (content) =>
 const isWait = (death) =>
   death.reason === 'expired' && 'original-expiration' in death && String(death.queue).endsWith('.retry')
 
-/** True if a retry would leave it in a retry queue, as with the dead letters of 0.5.0's services. @param {Content} content */
+/**
+ * True if a retry would leave it in a retry queue, as with the dead letters of 0.5.0's services.
+ * @param {Content} content
+ */
 export const wouldStrand = (content) => entriesOf(content).slice(0, 1).some(isWait)
 
-/** The queue to which a retry returns a dead letter of AMQP. @param {Content} content */
+/**
+ * The queue to which a retry returns a dead letter of AMQP.
+ * @param {Content} content
+ */
 export function failedIn(content) {
   const [latest] = entriesOf(content)
   return latest && !isWait(latest) ? String(latest.queue) : undefined
@@ -228,7 +282,8 @@ export function failedIn(content) {
 
 /**
  * A dead letter of AMQP as it was first published, without what its deaths have added. Null for any other message.
- * @param {Content} content @returns {Content | null}
+ * @param {Content} content
+ * @returns {Content | null}
  */
 export function beforeDeaths(content) {
   if (!failedIn(content)) return null

@@ -12,7 +12,8 @@ import { destinationOf, diedIn } from './jms.js'
  * @typedef {import('../../../queues/traffic-types.js').Client} Client
  * @typedef {import('../viewer.js').Step} Step
  * @typedef {import('../open.js').QueueRef} QueueRef
- * @typedef {'unroutable' | 'scheduled' | 'queued' | 'unacked' | 'acked' | 'delivered' | 'deadLettered' | 'expired' | 'dropped'
+ * @typedef {'unroutable' | 'scheduled' | 'queued' | 'unacked' | 'acked' | 'delivered' | 'deadLettered' | 'expired' |
+ *   'dropped'
  *   | 'moved' | 'unknown'} Outcome `delivered`: to a consumer that sends no ack
  */
 
@@ -21,7 +22,10 @@ const RELATED_MAX = 12
 const REASONS = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 const DROPS = [...REASONS, 'purged', 'deleted', 'refused', 'cycle']
 
-/** As the recording has it: the client's end of an address, or a name without this tab's suffix. @param {string} name */
+/**
+ * As the recording has it: the client's end of an address, or a name without this tab's suffix.
+ * @param {string} name
+ */
 export function shortName(name) {
   const client = { id: 0, name, named: !name.includes(' -> '), protocol: null, jms: false }
   shortenName(client)
@@ -32,13 +36,21 @@ export function shortName(name) {
 export const clientName = (client) =>
   !client ? t('messages.aClient') : client.protocol ? client.name : t('messages.managementApi')
 
-/** A subscription's queue has a generated name. @param {string} queue @param {QueueRef} [ref] */
+/**
+ * A subscription's queue has a generated name.
+ * @param {string} queue
+ * @param {QueueRef} [ref]
+ */
 export function queueLabel(queue, ref) {
   if (!queue.startsWith('subscription://')) return ref?.labelOf?.(queue) ?? queue
   return /^subscription:\/\/[^/]*\/(.+)$/s.exec(queue)?.[1] ?? t('messages.aSubscription')
 }
 
-/** A message, the messages that it was made from, and those made from it, oldest first. @param {string} vhost @param {number} id */
+/**
+ * A message, the messages that it was made from, and those made from it, oldest first.
+ * @param {string} vhost
+ * @param {number} id
+ */
 export async function relatedTo(vhost, id) {
   const [ids, found] = [new Set([id]), /** @type {Recorded[]} */ ([])]
   for (const next of ids) {
@@ -53,7 +65,9 @@ export async function relatedTo(vhost, id) {
 }
 
 /**
- * @param {Recorded[]} related @param {import('./exact.js').Content | undefined} content @param {QueueRef} ref
+ * @param {Recorded[]} related
+ * @param {import('./exact.js').Content | undefined} content
+ * @param {QueueRef} ref
  * @returns {import('../viewer.js').History}
  */
 export function historyOfAll(related, content, ref) {
@@ -69,7 +83,12 @@ export function historyOfAll(related, content, ref) {
   return { steps: [...before, ...steps], notes }
 }
 
-/** A message as a part of the trace of the open one. @param {Recorded} message @param {QueueRef} ref @returns {import('../trace.js').Hop} */
+/**
+ * A message as a part of the trace of the open one.
+ * @param {Recorded} message
+ * @param {QueueRef} ref
+ * @returns {import('../trace.js').Hop}
+ */
 export function hopOf(message, ref) {
   const { id, vhost, at, origin, content, steps } = message
   const receivers = new Set(steps.flatMap((step) => (step.type === 'delivered' ? clientName(step.client) : [])))
@@ -86,7 +105,11 @@ export function hopOf(message, ref) {
   }
 }
 
-/** What a dead letter's own headers say of its past. @param {import('./exact.js').Content} content @returns {Step[]} */
+/**
+ * What a dead letter's own headers say of its past.
+ * @param {import('./exact.js').Content} content
+ * @returns {Step[]}
+ */
 function toldBy(content) {
   const from = diedIn(content)
   if (from) return [{ kind: 'death', text: t('messages.diedIn', { destination: from }), isBad: true }]
@@ -98,7 +121,11 @@ function toldBy(content) {
     }))
 }
 
-/** @param {Recorded} message @param {QueueRef} ref @returns {Step[]} */
+/**
+ * @param {Recorded} message
+ * @param {QueueRef} ref
+ * @returns {Step[]}
+ */
 function stepsOf(message, ref) {
   const { origin, steps } = message
   /** @type {Step[]} */
@@ -117,12 +144,16 @@ function stepsOf(message, ref) {
 
 /**
  * True if a step has made a new message, although this one was neither dead-lettered nor due.
- * @param {Recorded['steps'][number]} step @param {Recorded} message
+ * @param {Recorded['steps'][number]} step
+ * @param {Recorded} message
  */
 const isMoved = (step, { origin, steps }) =>
   step.type === 'became' && !origin?.delayed && !steps.some(({ type, at }) => type === 'deadLettered' && at <= step.at)
 
-/** @param {Recorded} message @param {boolean} jms */
+/**
+ * @param {Recorded} message
+ * @param {boolean} jms
+ */
 function sending({ origin, content }, jms) {
   const name = clientName(origin?.sender ?? null)
   if (!content) return t('messages.step.sent', { name })
@@ -132,7 +163,12 @@ function sending({ origin, content }, jms) {
   return t(`messages.step.${how}`, { name, exchange, key })
 }
 
-/** @param {Recorded} message @param {NonNullable<Recorded['origin']>} origin @param {QueueRef} ref @returns {Step} */
+/**
+ * @param {Recorded} message
+ * @param {NonNullable<Recorded['origin']>} origin
+ * @param {QueueRef} ref
+ * @returns {Step}
+ */
 function routing({ content }, { queues: named, queue_count: count, exchanges: all, delayed }, ref) {
   const { jms } = ref
   const exchanges = all.filter(Boolean).map(exchangeName).join(' → ')
@@ -148,7 +184,11 @@ function routing({ content }, { queues: named, queue_count: count, exchanges: al
   return { kind: 'routed', text: t(`messages.step.${how}`, { exchanges, queues, count }) }
 }
 
-/** @param {Recorded['steps'][number]} step @param {Recorded['steps']} before @param {QueueRef} ref */
+/**
+ * @param {Recorded['steps'][number]} step
+ * @param {Recorded['steps']} before
+ * @param {QueueRef} ref
+ */
 function sentenceOf(step, before, ref) {
   if (step.type === 'became') return ''
   if (step.type === 'restarted') return t('messages.step.restarted')
@@ -175,7 +215,12 @@ function sentenceOf(step, before, ref) {
   }
 }
 
-/** How a message stands in each of its queues, or in one. @param {Recorded} message @param {string} [only] @returns {Outcome[]} */
+/**
+ * How a message stands in each of its queues, or in one.
+ * @param {Recorded} message
+ * @param {string} [only]
+ * @returns {Outcome[]}
+ */
 export function outcomesOf(message, only) {
   const { origin, steps } = message
   /** @type {Map<string, Outcome>} */

@@ -12,28 +12,46 @@ const CLASSES = {
   ...{ map: 'MapMessage', object: 'ObjectMessage', stream: 'StreamMessage' },
 }
 
-/** True for a header that is no property of JMS. @param {import('./exact.js').Header} header */
+/**
+ * True for a header that is no property of JMS.
+ * @param {import('./exact.js').Header} header
+ */
 export const isReserved = ([name]) => plain(name).startsWith('x-jms-')
 
-/** @param {Content} content @param {string} name */
+/**
+ * @param {Content} content
+ * @param {string} name
+ */
 export function headerText(content, name) {
   const header = headerOf(content, name)
   return header && textOf(header[1], header[2])
 }
 
-/** @param {string} name @param {string} kind of a name without a scheme */
+/**
+ * @param {string} name
+ * @param {string} kind of a name without a scheme
+ */
 const qualified = (name, kind) => (/^(temp-)?(queue|topic):\/\//.test(name) ? name : `${kind}://${name}`)
 
-/** Such as `queue://orders`. @param {Content} content */
+/**
+ * Such as `queue://orders`.
+ * @param {Content} content
+ */
 export const destinationOf = ({ exchange, routing_key }) => qualified(plain(routing_key), exchange ? 'topic' : 'queue')
 
-/** The destination of a dead letter before it was dead-lettered. @param {Content} content */
+/**
+ * The destination of a dead letter before it was dead-lettered.
+ * @param {Content} content
+ */
 export function diedIn(content) {
   const original = headerOf(content, 'originalExpiration') && headerText(content, 'x-jms-original-destination')
   return original && qualified(original, 'queue')
 }
 
-/** '' for a message of another protocol. @param {Content} content */
+/**
+ * '' for a message of another protocol.
+ * @param {Content} content
+ */
 export function classOf(content) {
   const kind = headerText(content, 'x-jms-body') ?? ''
   return Object.hasOwn(CLASSES, kind) ? CLASSES[kind] : ''
@@ -42,7 +60,12 @@ export function classOf(content) {
 /** @param {number} ms since the Unix epoch. A client may send any number */
 export const timeOf = (ms) => (isDate(ms) ? dateTime(ms) : String(ms))
 
-/** The header fields of JMS. @param {Content} content @param {number} id @returns {import('../viewer.js').Fact[]} */
+/**
+ * The header fields of JMS.
+ * @param {Content} content
+ * @param {number} id
+ * @returns {import('../viewer.js').Fact[]}
+ */
 function jmsFields(content, id) {
   const { message_id, delivery_mode, priority, timestamp, correlation_id, reply_to, type } = content.properties
   const sentAt = Number(headerText(content, 'x-jms-timestamp') ?? Number(timestamp) * 1000)
@@ -60,7 +83,11 @@ function jmsFields(content, id) {
   }).flatMap(([name, value]) => (value === undefined ? [] : [{ name, text: plain(value) }]))
 }
 
-/** AMQP's properties, or the header fields of JMS. @param {Content} content @param {{ id: number, jms?: boolean }} ref */
+/**
+ * AMQP's properties, or the header fields of JMS.
+ * @param {Content} content
+ * @param {{ id: number, jms?: boolean }} ref
+ */
 export const fieldsOf = (content, { id, jms }) =>
   jms
     ? jmsFields(content, id)

@@ -5,7 +5,10 @@ import { bodyOf, isCut } from './exact.js'
 
 /** @typedef {import('./exact.js').Content} Content */
 
-/** @param {Content} content @param {number} position */
+/**
+ * @param {Content} content
+ * @param {number} position
+ */
 const fieldsOf = (content, position) => ({
   position,
   exchange: content.exchange,
@@ -16,7 +19,9 @@ const fieldsOf = (content, position) => ({
   size: isCut(content) ? content.payload_bytes : undefined,
 })
 
-/** @type {Record<import('../save.js').Format, { head: string, line: (content: Content, position: number) => string }>} */
+/**
+ * @type {Record<import('../save.js').Format, { head: string, line: (content: Content, position: number) => string }>}
+ */
 export const QUEUE_FILES = {
   jsonl: { head: '', line: (content, position) => `${JSON.stringify(fieldsOf(content, position))}\n` },
   csv: {

@@ -10,7 +10,11 @@ import { jmsHeaders } from './resend.js'
 /** The most messages that wait for their confirms. The server takes them in the order of the calls. */
 const WINDOW = 50
 
-/** A Kafka record becomes a persistent message. @param {import('../../../formats/saved.js').Saved} saved @returns {import('./exact.js').Content} */
+/**
+ * A Kafka record becomes a persistent message.
+ * @param {import('../../../formats/saved.js').Saved} saved
+ * @returns {import('./exact.js').Content}
+ */
 function contentOf({ key, value, headers, queued }) {
   /** @type {import('./exact.js').Header[]} */
   const texts = headers.map(([name, bytes]) => (bytes ? [name, 'longstr', toExact(bytes)] : [name, 'void', null]))
@@ -22,7 +26,11 @@ function contentOf({ key, value, headers, queued }) {
   }
 }
 
-/** @param {import('../../../kit/job.js').Job} job @param {{ vhost: string, queue: string, jms: boolean }} to @param {File} file */
+/**
+ * @param {import('../../../kit/job.js').Job} job
+ * @param {{ vhost: string, queue: string, jms: boolean }} to
+ * @param {File} file
+ */
 export function load(job, { vhost, queue, jms }, file) {
   let count = 0
   /** @param {import('./exact.js').Content} content */

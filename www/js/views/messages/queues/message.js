@@ -33,7 +33,10 @@ const TABLE_MAX = 32
 /** @param {Content} content */
 const carrierOf = (content) => rowOf(content, fieldsOf(content, { id: 0 }))
 
-/** A column for each entry of `x-death`. A client may send anything under this name. @param {[string, import('./exact.js').Header[]][]} entries */
+/**
+ * A column for each entry of `x-death`. A client may send anything under this name.
+ * @param {[string, import('./exact.js').Header[]][]} entries
+ */
 function deathTable(entries) {
   if (entries.length > TABLE_MAX || entries.some(([type]) => type !== 'table')) return undefined
   const names = new Set(['queue', 'reason', ...entries.flatMap(([, fields]) => fields.map(([name]) => plain(name)))])
@@ -49,15 +52,26 @@ function deathTable(entries) {
 
 class QueueMessage extends View {
   static properties = { ref: { attribute: false } }
-  /** It stays when the message leaves its queue. @type {Content | undefined} */ #content
+
+  /**
+   * It stays when the message leaves its queue.
+   * @type {Content | undefined}
+   */
+  #content
+
   #isFromQueue = false
-  /** @type {Trace<import('./history.js').Recorded> | undefined} */ #trace
+  /** @type {Trace<import('./history.js').Recorded> | undefined} */
+  #trace
   /** @type {Poll<{ related: import('./history.js').Recorded[], place?: Place }>} */
   #poll = new Poll(this, () => this.#load())
 
   constructor() {
     super()
-    /** It must not change. @type {import('../open.js').QueueRef} */ this.ref = { vhost: '/', id: 0 }
+    /**
+     * It must not change.
+     * @type {import('../open.js').QueueRef}
+     */
+    this.ref = { vhost: '/', id: 0 }
   }
 
   connectedCallback() {
@@ -118,7 +132,10 @@ class QueueMessage extends View {
     return html`<tabmq-message .message=${message}></tabmq-message>`
   }
 
-  /** @param {Content} own @param {import('./history.js').Recorded[]} related */
+  /**
+   * @param {Content} own
+   * @param {import('./history.js').Recorded[]} related
+   */
   #traceOf(own, related) {
     const trace = (this.#trace ??= new Trace(carrierOf(own)))
     if (!trace.id) return undefined
@@ -133,7 +150,11 @@ class QueueMessage extends View {
     return { id: trace.id, isFull: trace.isFull, hops }
   }
 
-  /** @param {Content} content @param {Place | undefined} place @returns {Partial<Message>} */
+  /**
+   * @param {Content} content
+   * @param {Place | undefined} place
+   * @returns {Partial<Message>}
+   */
   #partsOf(content, place) {
     const { ref } = this
     const headers = (content.headers ?? [])

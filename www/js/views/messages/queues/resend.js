@@ -15,13 +15,19 @@ import { classOf, destinationOf, diedIn, headerText, isReserved } from './jms.js
  */
 
 const SHORT_BYTES_MAX = 255
-/** AMQP's properties that are numbers, with their types. @type {Record<string, string>} */
+/**
+ * AMQP's properties that are numbers, with their types.
+ * @type {Record<string, string>}
+ */
 const NUMBERS = { delivery_mode: 'unsignedbyte', priority: 'unsignedbyte', timestamp: 'timestamp' }
 const AMQP_PROPERTIES = [
   ...['content_type', 'content_encoding', 'delivery_mode', 'priority', 'correlation_id', 'reply_to', 'expiration'],
   ...['message_id', 'timestamp', 'type', 'user_id', 'app_id'],
 ]
-/** The header fields of JMS that a sender chooses, by AMQP's names. @type {Record<string, string>} */
+/**
+ * The header fields of JMS that a sender chooses, by AMQP's names.
+ * @type {Record<string, string>}
+ */
 const JMS_FIELDS = {
   priority: 'JMSPriority',
   correlation_id: 'JMSCorrelationID',
@@ -32,7 +38,11 @@ const JMS_TYPES = ['longstr', 'bool', 'long', 'signedint', 'short', 'byte', 'dou
 /** What describes the first sending of a message of JMS, and not the message. */
 const OF_ONE_SENDING = ['x-jms-timestamp', 'x-jms-expiration', 'x-jms-due', 'x-jms-original-destination']
 
-/** Throws what is wrong. @param {string} type @param {string} text */
+/**
+ * Throws what is wrong.
+ * @param {string} type
+ * @param {string} text
+ */
 function parsed(type, text) {
   const value = valueOf(type, text)
   if (value !== undefined) return value
@@ -49,7 +59,11 @@ function parsed(type, text) {
 const tooLong = (text) =>
   new TextEncoder().encode(text).length > SHORT_BYTES_MAX ? t('messages.tooLong', { max: SHORT_BYTES_MAX }) : ''
 
-/** The reserved headers for a new sending, whose time to live begins again. @param {Content} content @returns {Header[]} */
+/**
+ * The reserved headers for a new sending, whose time to live begins again.
+ * @param {Content} content
+ * @returns {Header[]}
+ */
 export function jmsHeaders(content) {
   const [sentAt, expiresAt] = ['timestamp', 'expiration'].map((name) => Number(headerText(content, `x-jms-${name}`)))
   const kept = (content.headers ?? []).filter(
@@ -123,7 +137,10 @@ export async function resendMessage(place, original) {
         ${field(form, 'name', { label: t('messages.destination'), width: 24 })}`
       : html`${field(form, 'exchange', { label: t('messages.exchange'), placeholder: t('queues.defaultExchange') })}
         ${field(form, 'key', { label: t('messages.routingKey'), mono: true, width: 24 })}`
-  /** @param {import('../../../kit/field.js').Form} form @param {string} name */
+  /**
+   * @param {import('../../../kit/field.js').Form} form
+   * @param {string} name
+   */
   const property = (form, name) =>
     jms && name === 'delivery_mode'
       ? field(form, name, {

@@ -30,12 +30,25 @@ const LISTED_MAX = 2_000_000
 const BAD = ['unroutable', 'deadLettered', 'dropped', 'expired']
 const PENDING = ['queued', 'unacked', 'unknown']
 
-/** @param {string} text @param {boolean} [isBad] */
+/**
+ * @param {string} text
+ * @param {boolean} [isBad]
+ */
 const tag = (text, isBad = false) => html`<b class="tag ${isBad ? 'warn' : ''}">${text}</b> `
-/** @param {Columns} columns @param {string} column @param {string} text */
+/**
+ * @param {Columns} columns
+ * @param {string} column
+ * @param {string} text
+ */
 const cell = (columns, column, text) => html`<span title=${text}>${columns.text(column, text)}</span>`
 
-/** @param {Columns} columns @param {import('../../schemas/queue-previews.js').Place} place @param {Content} content @param {boolean} jms @param {unknown} [tags] */
+/**
+ * @param {Columns} columns
+ * @param {import('../../schemas/queue-previews.js').Place} place
+ * @param {Content} content
+ * @param {boolean} jms
+ * @param {unknown} [tags]
+ */
 function bodyCell(columns, place, content, jms, tags = '') {
   const count = content.headers?.filter((header) => !jms || !isReserved(header)).length
   const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
@@ -51,7 +64,10 @@ function bodyCell(columns, place, content, jms, tags = '') {
   >`
 }
 
-/** A narrow cell shows only the first outcomes, so those that need attention lead. @param {string[]} outcomes */
+/**
+ * A narrow cell shows only the first outcomes, so those that need attention lead.
+ * @param {string[]} outcomes
+ */
 function outcomeCell(outcomes) {
   const rank = (/** @type {string} */ one) => (BAD.includes(one) ? 0 : PENDING.includes(one) ? 1 : 2)
   const sorted = outcomes.toSorted((a, b) => rank(a) - rank(b))
@@ -61,33 +77,53 @@ function outcomeCell(outcomes) {
   >`
 }
 
-/** @param {Columns} columns @param {string} look @param {string[]} labels of the columns before the body */
+/**
+ * @param {Columns} columns
+ * @param {string} look
+ * @param {string[]} labels of the columns before the body
+ */
 const head = (columns, look, labels) =>
   html`<div class="record-row record-head ${look}" aria-hidden="true">
     ${labels.map((label) => html`<span>${label}</span>`)}${columns.head(t('messages.body'))}
   </div>`
 
-/** True if the sender or a receiver of a message is a client of that kind. @param {Recorded} message @param {boolean} jms */
+/**
+ * True if the sender or a receiver of a message is a client of that kind.
+ * @param {Recorded} message
+ * @param {boolean} jms
+ */
 const isOf = (message, jms) =>
   message.jms === jms ||
   message.steps.some((step) => step.type === 'delivered' && step.client.protocol && isJms(step.client) === jms)
 
-/** @param {import('./api.js').Ids} one @param {import('./api.js').Ids} other */
+/**
+ * @param {import('./api.js').Ids} one
+ * @param {import('./api.js').Ids} other
+ */
 const isSame = (one, other) =>
   one.ready_count === other.ready_count &&
   one.unacked_count === other.unacked_count &&
   one.ready.every((value, at) => value === other.ready[at]) &&
   one.unacked.every(([id, holder], at) => id === other.unacked[at]?.[0] && holder === other.unacked[at][1])
 
-/** A queue's unacked messages, and then its ready ones in the order of delivery. @extends {IdSource<Queued>} */
+/**
+ * A queue's unacked messages, and then its ready ones in the order of delivery.
+ * @extends {IdSource<Queued>}
+ */
 export class QueueSource extends IdSource {
   #queue
   #state
-  /** @type {import('./api.js').Ids | null} */ #listed = null
-  /** @type {Map<number, string | null>} */ #holders = new Map()
+  /** @type {import('./api.js').Ids | null} */
+  #listed = null
+  /** @type {Map<number, string | null>} */
+  #holders = new Map()
   #missing = 0
 
-  /** @param {{ vhost: string, queue: string, jms: boolean }} queue @param {string} state `all`, `ready` or `unacked` @param {Test | null} test */
+  /**
+   * @param {{ vhost: string, queue: string, jms: boolean }} queue
+   * @param {string} state `all`, `ready` or `unacked`
+   * @param {Test | null} test
+   */
   constructor(queue, state, test) {
     super(test)
     this.#queue = queue
@@ -111,7 +147,10 @@ export class QueueSource extends IdSource {
     this.setIds(ids, changed)
   }
 
-  /** @param {number[]} ids @param {boolean} isWhole */
+  /**
+   * @param {number[]} ids
+   * @param {boolean} isWhole
+   */
   read(ids, isWhole) {
     return read(this.#queue.vhost, this.#queue.queue, ids, isWhole ? undefined : FIELD_BYTES)
   }
@@ -167,12 +206,19 @@ export class QueueSource extends IdSource {
   }
 }
 
-/** Recent traffic, newest first. With a queue, only the messages that have left it. @extends {IdSource<Recorded>} */
+/**
+ * Recent traffic, newest first. With a queue, only the messages that have left it.
+ * @extends {IdSource<Recorded>}
+ */
 export class RecentSource extends IdSource {
   #scope
-  /** @type {Map<number, Recorded>} */ #messages = new Map()
+  /** @type {Map<number, Recorded>} */
+  #messages = new Map()
 
-  /** @param {{ jms: boolean, vhost?: string, queue?: string }} scope @param {Test | null} test */
+  /**
+   * @param {{ jms: boolean, vhost?: string, queue?: string }} scope
+   * @param {Test | null} test
+   */
   constructor(scope, test) {
     super(test)
     this.#scope = scope
@@ -204,7 +250,11 @@ export class RecentSource extends IdSource {
     return this.#messages.get(id)
   }
 
-  /** The list has only the beginning of a large body. @param {number[]} ids @param {boolean} isWhole */
+  /**
+   * The list has only the beginning of a large body.
+   * @param {number[]} ids
+   * @param {boolean} isWhole
+   */
   async read(ids, isWhole) {
     const whole = async (/** @type {Recorded} */ message) =>
       (isWhole && message.content && isCut(message.content) && (await traffic.find(message.vhost, message.id))) ||

@@ -33,7 +33,10 @@ export const KEYS_MAX = 4
 /** More messages than these fit no row. */
 const ROW_MAX = 24
 
-/** What a binding asks of a message. @param {Binding} binding */
+/**
+ * What a binding asks of a message.
+ * @param {Binding} binding
+ */
 export function keyText({ routing_key, arguments: given, implicit }) {
   if (implicit === 'alternate') return t('queues.alternate')
   const headers = Object.entries(given ?? {}).map(([name, value]) => {
@@ -44,11 +47,15 @@ export function keyText({ routing_key, arguments: given, implicit }) {
   return headers.join(' ') || routing_key
 }
 
-/** A small text for each fact that applies. @param {(string | false | 0 | undefined)[]} texts */
+/**
+ * A small text for each fact that applies.
+ * @param {(string | false | 0 | undefined)[]} texts
+ */
 const facts = (texts) => texts.map((text) => (text ? html`<small>${text}</small> ` : ''))
 
 /**
- * @param {Drawing} drawing @param {Exclude<Selection, { kind: 'binding' }>} selection
+ * @param {Drawing} drawing
+ * @param {Exclude<Selection, { kind: 'binding' }>} selection
  * @param {{ name: string, title?: string, state?: string, facts?: unknown, controls: unknown, body?: unknown }} card
  */
 function card({ picks, selected, flights }, selection, { name, title, state = 'running', facts, controls, body }) {
@@ -69,12 +76,22 @@ function card({ picks, selected, flights }, selection, { name, title, state = 'r
   </div>`
 }
 
-/** A row of messages, the oldest on the left. @param {Drawing} drawing @param {string} label @param {string} queue @param {Message[]} messages @param {Message[]} [done] the newest first; a queue has none */
+/**
+ * A row of messages, the oldest on the left.
+ * @param {Drawing} drawing
+ * @param {string} label
+ * @param {string} queue
+ * @param {Message[]} messages
+ * @param {Message[]} [done] the newest first; a queue has none
+ */
 function row({ flights, vhost, scene, caption, decoded }, label, queue, messages, done) {
   const past = done?.toReversed() ?? []
   const all = [...past, ...messages.slice(0, ROW_MAX)]
   const labelOf = (/** @type {string} */ name) => (isGenerated(name) ? queueLabel(scene, name) : undefined)
-  /** @param {Message} message @param {number} at */
+  /**
+   * @param {Message} message
+   * @param {number} at
+   */
   const cell = ({ id, text, routing_key, delivered_before: isAgain, pending, group, properties }, at) => {
     const isDone = at < past.length
     const isUnderWay = flights.isUnderWay(id, queue)
@@ -112,7 +129,10 @@ function row({ flights, vhost, scene, caption, decoded }, label, queue, messages
   </ol>`
 }
 
-/** @param {Drawing} drawing @param {import('./types.js').Producer} producer */
+/**
+ * @param {Drawing} drawing
+ * @param {import('./types.js').Producer} producer
+ */
 export function producerCard(drawing, producer) {
   const { connection: id, label, state, content, everyMs, sent, unconfirmed, replies = [] } = producer
   const answers = replies
@@ -139,7 +159,10 @@ export function producerCard(drawing, producer) {
   )
 }
 
-/** @param {Drawing} drawing @param {import('./types.js').Exchange} exchange */
+/**
+ * @param {Drawing} drawing
+ * @param {import('./types.js').Exchange} exchange
+ */
 export const exchangeCard = (drawing, exchange) =>
   card(
     drawing,
@@ -151,7 +174,11 @@ export const exchangeCard = (drawing, exchange) =>
     },
   )
 
-/** The text on a binding; '' if it takes every message. @param {import('./types.js').Scene} scene @param {Binding} binding */
+/**
+ * The text on a binding; '' if it takes every message.
+ * @param {import('./types.js').Scene} scene
+ * @param {Binding} binding
+ */
 function bindingText({ jms, exchanges }, binding) {
   const { implicit, source, routing_key: key } = binding
   if (implicit === 'default') return isGenerated(key) ? t('queues.byName') : visible(key)
@@ -164,7 +191,9 @@ function bindingText({ jms, exchanges }, binding) {
 
 /**
  * The keys of the bindings that lead to one card.
- * @param {Drawing} drawing @param {Binding[]} bindings @param {string} home the exchange beside which the card stands
+ * @param {Drawing} drawing
+ * @param {Binding[]} bindings
+ * @param {string} home the exchange beside which the card stands
  */
 export function keys({ picks, selected, scene }, bindings, home) {
   const key = (/** @type {Binding} */ binding) => {
@@ -199,7 +228,11 @@ function waitingIn({ jms }, { type, ready, unacked }) {
   return jms ? t('queues.jms.pending', { count: ready + unacked }) : t('queues.ready', { count: ready })
 }
 
-/** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {boolean} isRead true if it has a consumer that runs */
+/**
+ * @param {Drawing} drawing
+ * @param {import('./types.js').Queue} queue
+ * @param {boolean} isRead true if it has a consumer that runs
+ */
 export function queueCard(drawing, queue, isRead) {
   const { type, ready, messages, subscription, dead_letter_exchange: deadLetters = null } = queue
   if (queue.hasEnded)
@@ -239,7 +272,10 @@ function loadOf({ prefetch, no_ack, active, isCaller, unacked: count }) {
   return t(count > 1 ? 'queues.holds' : 'queues.withPrefetch', { count, prefetch })
 }
 
-/** A bar that the picture moves by itself if it has a start. @param {import('./types.js').Consumer['work']} work */
+/**
+ * A bar that the picture moves by itself if it has a start.
+ * @param {import('./types.js').Consumer['work']} work
+ */
 function progress(work) {
   if (!work) return html`<div class="qp-work"></div>`
   const bar =
@@ -249,7 +285,10 @@ function progress(work) {
   return html`<div class="qp-work working" role="progressbar" aria-label=${t('queues.working')}>${bar}</div>`
 }
 
-/** @param {Drawing} drawing @param {import('./types.js').Consumer} consumer */
+/**
+ * @param {Drawing} drawing
+ * @param {import('./types.js').Consumer} consumer
+ */
 export function consumerCard(drawing, consumer) {
   const { id, queue, state, messages, done = [], work, selector, groups = 0, groupNames = [] } = consumer
   const name = consumerName(drawing.scene, consumer) || t('queues.unnamed')

@@ -20,14 +20,22 @@ export function assignColours(known, rows) {
   return new Map([...byColour].map(([colour, key]) => [key, colour]))
 }
 
-/** A JSON array with each key at the index of its colour. @param {Colours} colours */
+/**
+ * A JSON array with each key at the index of its colour.
+ * @param {Colours} colours
+ */
 export function coloursToText(colours) {
   const keys = []
   for (const [key, colour] of colours) keys[colour] = key
   return JSON.stringify(keys)
 }
 
-/** Leaves out whatever is damaged. @param {string | null} text @param {number} count of the colours @returns {Colours} */
+/**
+ * Leaves out whatever is damaged.
+ * @param {string | null} text
+ * @param {number} count of the colours
+ * @returns {Colours}
+ */
 export function coloursFromText(text, count) {
   try {
     /** @type {unknown[]} */

@@ -9,7 +9,12 @@ import { curve, measure, middle, pointOn } from './lines.js'
 /**
  * @typedef {import('./types.js').TraceEvent} TraceEvent
  * @typedef {import('./lines.js').Point} Point
- * @typedef {{ id?: number, text: string, kind: string, ms: number }} Chip
+ * @typedef {object} Chip
+ * @property {number} [id]
+ * @property {string} text
+ * @property {string} kind
+ * @property {number} ms
+ *
  * @typedef {object} Trip what is known of a message
  * @property {string} text
  * @property {Map<string, Promise<unknown>>} steps by queue: the last step, while one is under way
@@ -28,23 +33,41 @@ const SAMPLES = [0, 0.12, 0.25, 0.38, 0.5, 0.62, 0.75, 0.88, 1]
 
 export class Flights {
   #picture
-  /** @type {Map<number, Trip>} */ #trips = new Map()
+  /** @type {Map<number, Trip>} */
+  #trips = new Map()
   #steps = 0
   #frame = 0
-  /** The number of steps under way, by message. @type {Map<Trip, number>} */ #flying = new Map()
-  /** Why a message has just ended at a card, by its node. @type {Map<string, () => string>} */ notes = new Map()
+
+  /**
+   * The number of steps under way, by message.
+   * @type {Map<Trip, number>}
+   */
+  #flying = new Map()
+
+  /**
+   * Why a message has just ended at a card, by its node.
+   * @type {Map<string, () => string>}
+   */
+  notes = new Map()
 
   /** @param {import('./picture.js').QueuePicture} picture */
   constructor(picture) {
     this.#picture = picture
   }
 
-  /** True until a message's chip has arrived. Its cell is not seen meanwhile. @param {number} id @param {string} queue */
+  /**
+   * True until a message's chip has arrived. Its cell is not seen meanwhile.
+   * @param {number} id
+   * @param {string} queue
+   */
   isUnderWay(id, queue) {
     return this.#trips.get(id)?.steps.has(queue) ?? false
   }
 
-  /** @param {TraceEvent} event @param {number} usualMs for the way from one card to the next */
+  /**
+   * @param {TraceEvent} event
+   * @param {number} usualMs for the way from one card to the next
+   */
   play(event, usualMs) {
     // With several messages under way, the chips would fall behind what has happened.
     const ms = this.#flying.size > 1 ? usualMs * 0.7 : usualMs
@@ -77,7 +100,11 @@ export class Flights {
     })
   }
 
-  /** @param {Trip} trip @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number} ms */
+  /**
+   * @param {Trip} trip
+   * @param {Extract<TraceEvent, { type: 'routed' }>} event
+   * @param {number} ms
+   */
   #routed(trip, { message: id, connection, cause, routingKey, text, exchanges, queues }, ms) {
     trip.text = text
     const picture = this.#picture
@@ -85,7 +112,10 @@ export class Flights {
     const from = diedIn === undefined ? nodeOf('producer', connection ?? '') : nodeOf('queue', diedIn)
     const [first = ''] = exchanges
     const typeOf = (/** @type {string} */ name) => picture.scene.exchanges.find((one) => one.name === name)?.type ?? ''
-    /** The cards from the first exchange to a node. @type {(node: string, sources: string[]) => string[]} */
+    /**
+     * The cards from the first exchange to a node.
+     * @type {(node: string, sources: string[]) => string[]}
+     */
     const wayTo = (node, sources) => {
       const bindings = picture.bindingsTo(node).filter(({ source }) => sources.includes(source))
       const taken = bindings.find((one) => takes(typeOf(one.source), one.routing_key, routingKey)) ?? bindings[0]
@@ -115,7 +145,12 @@ export class Flights {
     })
   }
 
-  /** As `#routed`, for JMS. @param {Trip} trip @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number} ms */
+  /**
+   * As `#routed`, for JMS.
+   * @param {Trip} trip
+   * @param {Extract<TraceEvent, { type: 'routed' }>} event
+   * @param {number} ms
+   */
   #sent(trip, event, ms) {
     const { message: id, connection, cause, text, queues } = event
     trip.text = text
@@ -157,7 +192,12 @@ export class Flights {
     })
   }
 
-  /** @param {Trip} trip @param {string[]} queues @param {Promise<unknown> | undefined} before @param {() => unknown} run */
+  /**
+   * @param {Trip} trip
+   * @param {string[]} queues
+   * @param {Promise<unknown> | undefined} before
+   * @param {() => unknown} run
+   */
   async #step(trip, queues, before, run) {
     if (this.#steps >= STEPS_MAX) return
     this.#count(trip, 1)
@@ -180,7 +220,10 @@ export class Flights {
     })
   }
 
-  /** @param {Trip} trip @param {number} steps that begin, or end if negative */
+  /**
+   * @param {Trip} trip
+   * @param {number} steps that begin, or end if negative
+   */
   #count(trip, steps) {
     this.#steps += steps
     const left = (this.#flying.get(trip) ?? 0) + steps
@@ -188,7 +231,11 @@ export class Flights {
     else this.#flying.delete(trip)
   }
 
-  /** Moves a chip from card to card. At a single card, it falls and fades. @param {string[]} nodes @param {Chip} chip */
+  /**
+   * Moves a chip from card to card. At a single card, it falls and fades.
+   * @param {string[]} nodes
+   * @param {Chip} chip
+   */
   async #fly(nodes, { id, text, kind, ms }) {
     await this.#picture.updateComplete
     const layer = this.#picture.querySelector('.pic-flights')
@@ -235,7 +282,10 @@ export class Flights {
     element.remove()
   }
 
-  /** @param {string} node @param {() => string} text */
+  /**
+   * @param {string} node
+   * @param {() => string} text
+   */
   #note(node, text) {
     this.notes.set(node, text)
     this.#picture.requestUpdate()
@@ -245,7 +295,11 @@ export class Flights {
     }, NOTE_MS)
   }
 
-  /** The consumer that has a message in the scene. @param {number} id @param {string} queue */
+  /**
+   * The consumer that has a message in the scene.
+   * @param {number} id
+   * @param {string} queue
+   */
   #holder(id, queue) {
     const { consumers } = this.#picture.scene
     const holder = consumers.find((one) => one.queue === queue && one.messages.some((message) => message.id === id))

@@ -11,16 +11,29 @@ export const DEAD_LETTER_QUEUE = 'ActiveMQ.DLQ'
 /** @param {TraceEvent} event */
 export const isAdvisory = (event) => event.type === 'routed' && event.routingKey.startsWith('ActiveMQ.Advisory.')
 
-/** True for the event of a message that now waits for its time. @param {TraceEvent} event */
+/**
+ * True for the event of a message that now waits for its time.
+ * @param {TraceEvent} event
+ */
 export const isScheduled = (event) => event.type === 'routed' && !event.exchanges.length && !event.queues.length
 
-/** The topic to which a message was sent; '' if it went to a queue. @param {Extract<TraceEvent, { type: 'routed' }>} event */
+/**
+ * The topic to which a message was sent; '' if it went to a queue.
+ * @param {Extract<TraceEvent, { type: 'routed' }>} event
+ */
 export const topicOf = ({ exchanges, routingKey }) => (exchanges[0] ? routingKey : '')
 
-/** A subscription is called by its name, and without one by its client's id. @param {Queue} queue */
+/**
+ * A subscription is called by its name, and without one by its client's id.
+ * @param {Queue} queue
+ */
 export const queueName = ({ name, subscription }) => subscription?.name ?? subscription?.client_id ?? name
 
-/** The scene with an empty place for each subscription that has ended with a consumer which a view still draws. @param {Scene} scene @returns {Scene} */
+/**
+ * The scene with an empty place for each subscription that has ended with a consumer which a view still draws.
+ * @param {Scene} scene
+ * @returns {Scene}
+ */
 export function withEndedSubscriptions(scene) {
   const [exchanges, bindings, queues] = [[...scene.exchanges], [...scene.bindings], [...scene.queues]]
   for (const { queue: name, topic, label = '' } of scene.consumers) {

@@ -1,4 +1,5 @@
-// Which parts of a scene are drawn, and in which rows. Each queue has a row, beside the first exchange that is bound to it.
+// Which parts of a scene are drawn, and in which rows. Each queue has a row, beside the first exchange that is bound to
+// it.
 import { DEAD_LETTER_QUEUE, queueName } from './jms.js'
 
 /**
@@ -16,7 +17,11 @@ import { DEAD_LETTER_QUEUE, queueName } from './jms.js'
 /** The most queues, and the most exchanges, that are drawn. A filter finds the others. */
 export const DRAWN_MAX = 60
 
-/** A card's name in the picture. @param {string} kind @param {string | number} name */
+/**
+ * A card's name in the picture.
+ * @param {string} kind
+ * @param {string | number} name
+ */
 export const nodeOf = (kind, name) => `${kind}:${name}`
 /** @param {Binding} binding */
 export const bindingNode = (binding) =>
@@ -24,14 +29,22 @@ export const bindingNode = (binding) =>
 /** @param {Binding} binding */
 export const targetOf = ({ destination_type, destination }) => nodeOf(destination_type, destination)
 
-/** @template T, Key @param {T[]} items @param {(item: T) => Key} keyOf @returns {Map<Key, T[]>} */
+/**
+ * @template T, Key
+ * @param {T[]} items
+ * @param {(item: T) => Key} keyOf
+ * @returns {Map<Key, T[]>}
+ */
 export function groupBy(items, keyOf) {
   const groups = new Map()
   for (const item of items) groups.get(keyOf(item))?.push(item) ?? groups.set(keyOf(item), [item])
   return groups
 }
 
-/** A temporary queue gets another name at each start, so it is sorted by its consumer. @param {Scene} scene */
+/**
+ * A temporary queue gets another name at each start, so it is sorted by its consumer.
+ * @param {Scene} scene
+ */
 function orderIn({ consumers = [] }) {
   const labels = new Map(consumers.map(({ queue, label }) => [queue, label]))
   const nameOf = (/** @type {Queue} */ queue) => (queue.exclusive && labels.get(queue.name)) || queueName(queue)
@@ -40,7 +53,11 @@ function orderIn({ consumers = [] }) {
     nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true })
 }
 
-/** The scene's bindings, and the routes that need none. @param {Scene} scene @returns {Binding[]} */
+/**
+ * The scene's bindings, and the routes that need none.
+ * @param {Scene} scene
+ * @returns {Binding[]}
+ */
 function routesOf({ bindings, queues, exchanges }) {
   const bound = new Set(bindings.map(targetOf))
   const getDeadLetters = new Set(queues.map((one) => one.dead_letter_exchange === '' && one.dead_letter_routing_key))
@@ -61,7 +78,8 @@ function routesOf({ bindings, queues, exchanges }) {
 /**
  * A retry loop has no beginning, so it is drawn from its work queue (0) to the queue in which messages wait (1), and
  * before all other queues. The places are by the nodes of these queues and their exchanges.
- * @param {Scene} scene @param {Map<string, Binding[]>} incoming
+ * @param {Scene} scene
+ * @param {Map<string, Binding[]>} incoming
  */
 function retryPlaces({ queues, jms }, incoming) {
   const ways = (jms ? [] : queues).flatMap(
@@ -73,7 +91,8 @@ function retryPlaces({ queues, jms }, incoming) {
     },
   )
   const byEnd = groupBy(ways, ({ from, to }) => JSON.stringify([from, to]))
-  /** @type {Map<string, number>} */ const places = new Map()
+  /** @type {Map<string, number>} */
+  const places = new Map()
   for (const { node, place, source, from, to } of ways)
     if (byEnd.get(JSON.stringify([to, from]))?.some((back) => back.node !== node))
       for (const one of [node, nodeOf('exchange', source)]) places.set(one, Math.min(place, places.get(one) ?? place))
@@ -81,7 +100,8 @@ function retryPlaces({ queues, jms }, incoming) {
 }
 
 /**
- * @param {Scene} scene @param {string} filter a part of the name of a queue or an exchange, or of a binding's key
+ * @param {Scene} scene
+ * @param {string} filter a part of the name of a queue or an exchange, or of a binding's key
  * @param {(string | undefined)[]} inUse exchanges that are drawn even if they are built in and have no binding
  * @returns {Layout}
  */
@@ -135,7 +155,9 @@ export function layoutOf(scene, filter, inUse) {
 
 /**
  * Why an exchange gave a message to no queue. `onward`: it may have passed the message to other exchanges.
- * @param {Scene} scene @param {string} exchange @returns {'noQueue' | 'unbound' | 'onward' | 'headers' | 'key'}
+ * @param {Scene} scene
+ * @param {string} exchange
+ * @returns {'noQueue' | 'unbound' | 'onward' | 'headers' | 'key'}
  */
 export function whyUnroutable({ exchanges, bindings }, exchange) {
   if (!exchange) return 'noQueue'

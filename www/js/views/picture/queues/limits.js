@@ -1,7 +1,10 @@
 // The limits of a queue, in words.
 import { duration, t } from '../../../i18n/index.js'
 
-/** @param {import('./types.js').Queue} queue @returns {string[]} */
+/**
+ * @param {import('./types.js').Queue} queue
+ * @returns {string[]}
+ */
 export function limitsOf({ limits, arguments: given }) {
   if (!limits) return []
   const { message_ttl: ttl, expires, max_length, max_length_bytes: bytes, delivery_limit, max_priority } = limits

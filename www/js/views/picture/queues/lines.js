@@ -11,7 +11,11 @@ import { render, svg } from 'lit'
 const SWING = 30
 const FOOT = 14
 
-/** Measures the cards by their nodes, from the corner of `layer`. @param {Element} picture @param {Element} layer */
+/**
+ * Measures the cards by their nodes, from the corner of `layer`.
+ * @param {Element} picture
+ * @param {Element} layer
+ */
 export function measure(picture, layer) {
   const origin = layer.getBoundingClientRect()
   const style = getComputedStyle(layer)
@@ -32,13 +36,24 @@ export function measure(picture, layer) {
   }
 }
 
-/** @param {DOMRect} box @returns {Point} */
+/**
+ * @param {DOMRect} box
+ * @returns {Point}
+ */
 export const middle = ({ x, y, width, height }) => [x + width / 2, y + height / 2]
 
-/** Cards are aligned at their tops, so a line meets a high card near its top too. @param {Box} box */
+/**
+ * Cards are aligned at their tops, so a line meets a high card near its top too.
+ * @param {Box} box
+ */
 const portOf = ({ y, height, band }) => y + Math.min(height, band) / 2
 
-/** The four points of the Bézier curve from one card to another. @param {Box} a @param {Box} b @returns {Point[]} */
+/**
+ * The four points of the Bézier curve from one card to another.
+ * @param {Box} a
+ * @param {Box} b
+ * @returns {Point[]}
+ */
 export function curve(a, b) {
   const [y1, y2] = [portOf(a), portOf(b)]
   const points = (/** @type {number[]} */ ...all) =>
@@ -46,13 +61,18 @@ export function curve(a, b) {
   const half = (a.right + b.left) / 2
   if (a.right <= b.left + 1) return points(a.right, y1, half, y1, half, y2, b.left, y2)
   if (b.right > a.left) return points(a.left, y1, a.left - SWING, y1, b.left - SWING, y2, b.left, y2)
-  // Dead letters go back, and enter their exchange from above or below, where no binding is. They stay right of other exchanges.
+  // Dead letters go back, and enter their exchange from above or below, where no binding is. They stay right of other
+  // exchanges.
   const start = a.bottom - FOOT
   const [end, outside] = start < b.top ? [b.top, b.top - SWING / 2] : [b.bottom, b.bottom + SWING / 2]
   return points(a.left, start, b.right + SWING, start, b.right + SWING, outside, b.right - FOOT, end)
 }
 
-/** @param {Point[]} points of a curve @param {number} share from 0 to 1 @returns {Point} */
+/**
+ * @param {Point[]} points of a curve
+ * @param {number} share from 0 to 1
+ * @returns {Point}
+ */
 export function pointOn(points, share) {
   if (points.length === 1) return points[0]
   const between = points.slice(1).map(([x, y], at) => {
@@ -62,7 +82,11 @@ export function pointOn(points, share) {
   return pointOn(between, share)
 }
 
-/** @param {Element} picture @param {SVGElement} canvas @param {Line[]} lines */
+/**
+ * @param {Element} picture
+ * @param {SVGElement} canvas
+ * @param {Line[]} lines
+ */
 export function drawLines(picture, canvas, lines) {
   const boxOf = measure(picture, canvas)
   const paths = lines.map(({ from, to, kind }) => {
@@ -75,7 +99,11 @@ export function drawLines(picture, canvas, lines) {
   render(paths, /** @type {HTMLElement} */ (/** @type {Element} */ (canvas)))
 }
 
-/** Dead letters go against the direction of all other lines. @param {Point[]} points @param {string} kind */
+/**
+ * Dead letters go against the direction of all other lines.
+ * @param {Point[]} points
+ * @param {string} kind
+ */
 function arrowhead(points, kind) {
   const [[x0, y0], [x, y]] = [pointOn(points, 0.92), points[3]]
   const degrees = (Math.atan2(y - y0, x - x0) * 180) / Math.PI

@@ -14,21 +14,38 @@ const GENERATED_CLIENT = /^(amq\.ctag-|ctag\d|ID:|tabmq-page\.|stomp-|sub-\d|\d+
 /** @param {string} name */
 export const exchangeName = (name) => visible(name) || t('queues.defaultExchange')
 
-/** True for a queue whose name the server or a client library has made up. @param {string} name */
+/**
+ * True for a queue whose name the server or a client library has made up.
+ * @param {string} name
+ */
 export const isGenerated = (name) => GENERATED_QUEUE.test(name)
 
-/** A client's own name without the suffix that makes the page's client ids unique; '' if it has none. @param {string | null | undefined} id */
+/**
+ * A client's own name without the suffix that makes the page's client ids unique; '' if it has none.
+ * @param {string | null | undefined} id
+ */
 const givenName = (id) => (!id || GENERATED_CLIENT.test(id) ? '' : id.replace(/-[a-z0-9]{4}\.\d+$/, ''))
 
-/** '' for a consumer that has only generated ids. @param {Scene} scene @param {Consumer} consumer */
+/**
+ * '' for a consumer that has only generated ids.
+ * @param {Scene} scene
+ * @param {Consumer} consumer
+ */
 export const consumerName = ({ connections }, { label, connection, tag }) =>
   label ?? (givenName(connections.find(({ id }) => id === connection)?.label) || givenName(tag))
 
-/** The form of Play has a connection in each tab. @param {string} label */
+/**
+ * The form of Play has a connection in each tab.
+ * @param {string} label
+ */
 export const producerName = (label) =>
   /^play-[a-z0-9]{4}(\.\d+)?$/.test(label) ? t('queues.otherTab') : givenName(label) || label
 
-/** A queue without a name of its own is called after its consumer. @param {Scene} scene @param {string} queue */
+/**
+ * A queue without a name of its own is called after its consumer.
+ * @param {Scene} scene
+ * @param {string} queue
+ */
 export function queueLabel(scene, queue) {
   const isSubscription = queue.startsWith('subscription://')
   if (!isSubscription && !isGenerated(queue)) return visible(queue)

@@ -1,6 +1,7 @@
-// The picture of queues, in Play and in the Lab: producers, the queue server with its exchanges, bindings and queues, and
-// consumers. It draws a `Scene` (types.d.ts), and `play` flies the trace's events. Its events: `pick` with a `Selection`,
-// and two that bubble: `open-message` with a message's `vhost`, `id`, `queue`, `jms` and `text`, and `colours`.
+// The picture of queues, in Play and in the Lab: producers, the queue server with its exchanges, bindings and queues,
+// and consumers. It draws a `Scene` (types.d.ts), and `play` flies the trace's events. Its events: `pick` with a
+// `Selection`, and two that bubble: `open-message` with a message's `vhost`, `id`, `queue`, `jms` and `text`, and
+// `colours`.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { app } from '../../../app.js'
@@ -35,7 +36,9 @@ await addTexts('queues')
  * @typedef {import('./types.js').Scene} Scene
  * @typedef {import('./types.js').Selection} Selection
  * @typedef {import('./cards.js').Drawing} Drawing
- * @typedef {{ exchange?: string, queue?: string }} Target
+ * @typedef {object} Target
+ * @property {string} [exchange]
+ * @property {string} [queue]
  */
 
 /** With more queues than these, the cards are smaller, and there is a filter. */
@@ -61,27 +64,56 @@ export class QueuePicture extends View {
   #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()))
   #isNarrow = false
   #layout = layoutOf(EMPTY_SCENE, '', [])
-  /** Where each connection has last published. @type {Map<number, Target>} */ #published = new Map()
-  /** The colour of each drawn queue, by its name. @type {Map<string, number>} */ #colours = new Map()
-  /** @type {import('./colours.js').Colours | undefined} */ #rowColours
-  /** @type {Map<string, import('./types.js').Consumer[]>} */ #consumers = new Map()
-  /** The scene as it is drawn. */ #drawn = EMPTY_SCENE
-  /** The latest messages that came back from a consumer, as `id queue`. @type {Set<string>} */ #returned = new Set()
+
+  /**
+   * Where each connection has last published.
+   * @type {Map<number, Target>}
+   */
+  #published = new Map()
+
+  /**
+   * The colour of each drawn queue, by its name.
+   * @type {Map<string, number>}
+   */
+  #colours = new Map()
+
+  /** @type {import('./colours.js').Colours | undefined} */
+  #rowColours
+  /** @type {Map<string, import('./types.js').Consumer[]>} */
+  #consumers = new Map()
+  /** The scene as it is drawn. */
+  #drawn = EMPTY_SCENE
+
+  /**
+   * The latest messages that came back from a consumer, as `id queue`.
+   * @type {Set<string>}
+   */
+  #returned = new Set()
+
   #restoreFocus = () => {}
   #isPressed = watchPresses(this)
-  /** The class with the colour of each queue and consumer, by its name. @type {Map<string, string>} */ colours =
-    new Map()
+
+  /**
+   * The class with the colour of each queue and consumer, by its name.
+   * @type {Map<string, string>}
+   */
+  colours = new Map()
 
   constructor() {
     super()
     this.scene = EMPTY_SCENE
     this.vhost = '/'
-    /** @type {import('./types.js').Producer[]} */ this.producers = []
-    /** @type {import('./types.js').Parts} */ this.parts = {}
-    /** @type {Selection | null} */ this.selection = null
+    /** @type {import('./types.js').Producer[]} */
+    this.producers = []
+    /** @type {import('./types.js').Parts} */
+    this.parts = {}
+    /** @type {Selection | null} */
+    this.selection = null
     this.filter = ''
-    /** False in the Lab, whose messages no server has. */ this.decodes = false
-    /** Below this width, in px, the picture is one column. */ this.narrowPx = 560
+    /** False in the Lab, whose messages no server has. */
+    this.decodes = false
+    /** Below this width, in px, the picture is one column. */
+    this.narrowPx = 560
     this.addEventListener('keydown', moveAmongMessages)
   }
 
@@ -98,9 +130,10 @@ export class QueuePicture extends View {
   }
 
   /**
-   * Flies events of the scene's virtual host. Call it before the scene that has their outcome is set, or together with it.
-   * Resolves when all have arrived.
-   * @param {import('./types.js').TraceEvent[]} events @param {number} [ms] for the way from one card to the next
+   * Flies events of the scene's virtual host. Call it before the scene that has their outcome is set, or together with
+   * it. Resolves when all have arrived.
+   * @param {import('./types.js').TraceEvent[]} events
+   * @param {number} [ms] for the way from one card to the next
    */
   play(events, ms = 340) {
     const { jms } = this.scene
@@ -134,7 +167,10 @@ export class QueuePicture extends View {
     return this.#colours.has(queue)
   }
 
-  /** The class with a queue's colour. @param {string} queue */
+  /**
+   * The class with a queue's colour.
+   * @param {string} queue
+   */
   colourOf(queue) {
     return laneClass(this.#colours.get(queue) ?? null)
   }
@@ -144,10 +180,17 @@ export class QueuePicture extends View {
     return this.#layout.incoming.get(node) ?? []
   }
 
-  /** A message's text, decoded if it has a schema. @param {string} queue @param {{ id: number, text: string | null }} message */
+  /**
+   * A message's text, decoded if it has a schema.
+   * @param {string} queue
+   * @param {{ id: number, text: string | null }} message
+   */
   labelOf = (queue, message) => (this.decodes ? queuedLabel(this.vhost, queue, message) : message.text)
 
-  /** The text of a message that is drawn. @param {number} id */
+  /**
+   * The text of a message that is drawn.
+   * @param {number} id
+   */
   textOf(id) {
     const holders = this.#queues.flatMap((queue) => [queue, ...(this.#consumers.get(queue.name) ?? [])])
     for (const { messages } of holders) for (const message of messages) if (message.id === id) return message.text ?? ''
@@ -182,7 +225,10 @@ export class QueuePicture extends View {
         : nodeOf(one.kind, 'id' in one ? one.id : one.name)
   }
 
-  /** @param {import('./types.js').Producer} producer @returns {Target} */
+  /**
+   * @param {import('./types.js').Producer} producer
+   * @returns {Target}
+   */
   #targetOf({ exchange, queue, connection }) {
     return (exchange ?? queue) === undefined ? (this.#published.get(connection) ?? {}) : { exchange, queue }
   }
@@ -289,7 +335,11 @@ export class QueuePicture extends View {
     </div>`
   }
 
-  /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {string} home its exchange */
+  /**
+   * @param {Drawing} drawing
+   * @param {import('./types.js').Queue} queue
+   * @param {string} home its exchange
+   */
   #row(drawing, queue, home) {
     const consumers = this.#consumers.get(queue.name) ?? []
     const more = consumers.length - CONSUMERS_MAX
@@ -310,7 +360,10 @@ export class QueuePicture extends View {
     </div>`
   }
 
-  /** A queue that ends with its consumer has another name each time. Its row stays, and so does the focus. @param {import('./types.js').Queue} queue */
+  /**
+   * A queue that ends with its consumer has another name each time. Its row stays, and so does the focus.
+   * @param {import('./types.js').Queue} queue
+   */
   #keyOf({ name, subscription, exclusive }) {
     const [{ label = '', topic = '' } = {}] = this.#consumers.get(name) ?? []
     const isTemporary = subscription ? subscription.name === null && topic : exclusive

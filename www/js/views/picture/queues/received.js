@@ -1,15 +1,23 @@
-// Corrects the server's scene by what a view's own consumers have really received. The scene is some ms older than that.
+// Corrects the server's scene by what a view's own consumers have really received. The scene is some ms older than
+// that.
 import { groupBy } from './layout.js'
 
-/** @typedef {import('./types.js').Scene} Scene @typedef {import('./types.js').Message} Message */
+/**
+ * @typedef {import('./types.js').Scene} Scene
+ * @typedef {import('./types.js').Message} Message
+ */
 
-/** True for a delivery that its consumer has finished with for good. @param {import('./types.js').Delivery} delivery */
+/**
+ * True for a delivery that its consumer has finished with for good.
+ * @param {import('./types.js').Delivery} delivery
+ */
 const isFinished = ({ outcome }) => outcome === 'ack' || outcome === 'auto' || outcome === 'reject'
 
 /**
- * No queue has a message that a consumer holds or has finished, and `delivered_before` is set where a log proves it. The
- * protocol's flag `redelivered` proves nothing: after a restart, the server sets it on every stored message.
- * @param {Scene} scene @param {(queue: string, id: number) => boolean} wasDeliveredBefore by the server's trace
+ * No queue has a message that a consumer holds or has finished, and `delivered_before` is set where a log proves it.
+ * The protocol's flag `redelivered` proves nothing: after a restart, the server sets it on every stored message.
+ * @param {Scene} scene
+ * @param {(queue: string, id: number) => boolean} wasDeliveredBefore by the server's trace
  * @returns {Scene}
  */
 export function asReceived(scene, wasDeliveredBefore) {

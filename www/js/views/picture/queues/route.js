@@ -4,11 +4,13 @@ import { bindingNode, nodeOf } from './layout.js'
 
 /**
  * Each line is named by its first two nodes.
- * @param {import('../../../queues/traffic-types.js').Recorded[]} messages @param {import('./types.js').Scene} scene
+ * @param {import('../../../queues/traffic-types.js').Recorded[]} messages
+ * @param {import('./types.js').Scene} scene
  * @param {(node: string) => import('./types.js').Binding[]} bindingsTo
  */
 export function linesTaken(messages, scene, bindingsTo) {
-  /** @type {Set<string>} */ const taken = new Set()
+  /** @type {Set<string>} */
+  const taken = new Set()
   const add = (/** @type {string[]} */ ...nodes) => taken.add(String(nodes))
   for (const { origin, content, steps } of messages) {
     const exchanges = origin?.exchanges.length ? origin.exchanges : ['']

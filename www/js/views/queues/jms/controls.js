@@ -24,13 +24,22 @@ import { addDestination, removeQueue, removeTopic, retry } from './dialogs.js'
  * @typedef {import('../buttons.js').Entry} Entry
  */
 
-/** @param {Play} play @param {import('../drag.js').End} from @param {import('../drag.js').End} to @returns {import('../drag.js').Drop | null} */
+/**
+ * @param {Play} play
+ * @param {import('../drag.js').End} from
+ * @param {import('../drag.js').End} to
+ * @returns {import('../drag.js').Drop | null}
+ */
 export function dropOf(play, { kind, name }, to) {
   const run = () => addConsumer(play, { kind: kind === 'queue' ? kind : 'topic', name })
   return to.kind === 'consumers' ? { label: t('queues.add.consumer'), run } : null
 }
 
-/** @param {Play} play @param {Scene} scene @returns {import('../../picture/queues/types.js').Parts} */
+/**
+ * @param {Play} play
+ * @param {Scene} scene
+ * @returns {import('../../picture/queues/types.js').Parts}
+ */
 export function partsOf(play, scene) {
   const sendTo = (/** @type {Destination} */ to) => play.composer.choose(PARTS.activemq.message({ to }, 'to'))
   const create = async () => {
@@ -91,7 +100,11 @@ export function partsOf(play, scene) {
   }
 }
 
-/** Connects as the subscriber of a durable subscription. @param {Play} play @param {Queue} queue */
+/**
+ * Connects as the subscriber of a durable subscription.
+ * @param {Play} play
+ * @param {Queue} queue
+ */
 async function resume(play, queue) {
   const id = queue.subscription?.client_id ?? ''
   const isUsable = id && byteLength(id) <= LIMITS.clientNameBytes && !play.services.names.includes(id)

@@ -1,5 +1,5 @@
-// Inspect for ActiveMQ: what its web console has of queues, and with `kind` of topics. `#/destinations/NAME` is the page
-// of a queue.
+// Inspect for ActiveMQ: what its web console has of queues, and with `kind` of topics. `#/destinations/NAME` is the
+// page of a queue.
 import { html } from 'lit'
 import { keyed } from 'lit/directives/keyed.js'
 import { t } from '../../../i18n/index.js'
@@ -50,10 +50,12 @@ const SCHEDULES_MAX = 100
 export class Destinations extends View {
   static slices = ['page']
   static properties = { param: {}, filter: { state: true }, showsForeign: { state: true } }
-  /** @type {'queue' | 'topic'} */ kind = 'queue'
+  /** @type {'queue' | 'topic'} */
+  kind = 'queue'
   #subject = ''
   #rates = new QueueRates()
-  /** @type {Poll<{ scene: Scene, jobs: Message[], details?: Details }>} */ poll = new Poll(this, () => this.#load())
+  /** @type {Poll<{ scene: Scene, jobs: Message[], details?: Details }>} */
+  poll = new Poll(this, () => this.#load())
 
   constructor() {
     super()
@@ -124,7 +126,10 @@ export class Destinations extends View {
     return html`${serverNotice()}${queue && details ? this.#queue(scene, queue, details) : html`${heading}${this.#overview(scene, jobs)}`}`
   }
 
-  /** @param {Scene} scene @param {Message[]} jobs */
+  /**
+   * @param {Scene} scene
+   * @param {Message[]} jobs
+   */
   #overview(scene, jobs) {
     const { kind } = this
     const wanted = this.filter.trim().toLowerCase()
@@ -167,7 +172,11 @@ export class Destinations extends View {
     if (added && added.kind !== this.kind) navigate(added.kind === 'queue' ? '#/destinations' : '#/subscriptions')
   }
 
-  /** @param {Scene} scene @param {Queue} queue @param {Details} details */
+  /**
+   * @param {Scene} scene
+   * @param {Queue} queue
+   * @param {Details} details
+   */
   #queue(scene, queue, { ids, rates, hasDeadLetters }) {
     const { name, type, subscription, exclusive } = queue
     /** @type {(action: string, text: string, look: string, change: () => unknown) => unknown} */

@@ -46,7 +46,11 @@ export const addDestination = (scene) =>
     },
   }).closed
 
-/** @param {string} name @param {string} text @param {() => Promise<unknown>} work */
+/**
+ * @param {string} name
+ * @param {string} text
+ * @param {() => Promise<unknown>} work
+ */
 async function remove(name, text, work) {
   const action = t('topics.delete')
   return (
@@ -60,7 +64,11 @@ const producersOf = (destination) =>
     .system(VHOST)
     .dependentOn((place) => isSamePlace(place, destination))
 
-/** Deletes a queue or a durable subscription, and the page's own clients of it. @param {Scene} scene @param {Scene['queues'][number]} queue */
+/**
+ * Deletes a queue or a durable subscription, and the page's own clients of it.
+ * @param {Scene} scene
+ * @param {Scene['queues'][number]} queue
+ */
 export function removeQueue(scene, queue) {
   const { name, type, subscription } = queue
   // A client of JMS is not told that its queue is gone.
@@ -90,7 +98,10 @@ export const removeTopic = (name) =>
     await server.api('DELETE', path`tabmq/jms/topics/${name}`)
   })
 
-/** Takes a destination out of the page's services, which would create it again. @param {Destination} destination */
+/**
+ * Takes a destination out of the page's services, which would create it again.
+ * @param {Destination} destination
+ */
 async function forget(destination) {
   const clients = clientsOf('activemq')
   const isIt = (/** @type {import('../../../services/types.js').Place} */ one) => isSamePlace(one, destination)
@@ -98,7 +109,10 @@ async function forget(destination) {
   if (clients.destinations.some(isIt)) await clients.setDestinations([destination], false)
 }
 
-/** @param {string} job @param {string} name for the user */
+/**
+ * @param {string} job
+ * @param {string} name for the user
+ */
 export const removeSchedule = (job, name) =>
   remove(name, t('activemq.delete.schedule'), () => server.api('DELETE', path`tabmq/jms/schedules/${job}`))
 

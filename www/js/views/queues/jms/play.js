@@ -1,4 +1,5 @@
-// Play for ActiveMQ's clients: send to a queue or a topic, and watch selectors, groups and subscriptions decide who gets it.
+// Play for ActiveMQ's clients: send to a queue or a topic, and watch selectors, groups and subscriptions decide who
+// gets it.
 import { t } from '../../../i18n/index.js'
 import { VHOST, destinationsOf } from '../../../queues/jms/destination.js'
 import { server } from '../../../queues/server.js'
@@ -10,7 +11,8 @@ import { JmsSentence } from './sentence.js'
 /** @typedef {import('../../picture/queues/types.js').Scene} Scene */
 
 export class JmsPlay extends Stage {
-  /** @type {JmsSentence} */ sentence = new JmsSentence(this)
+  /** @type {JmsSentence} */
+  sentence = new JmsSentence(this)
 
   constructor() {
     super('activemq', JMS_FIELDS)
@@ -33,7 +35,10 @@ export class JmsPlay extends Stage {
     return t(consumers.some(({ selector }) => selector) ? 'activemq.say.queue' : 'build.say.queue')
   }
 
-  /** @param {import('../drag.js').End} from @param {import('../drag.js').End} to */
+  /**
+   * @param {import('../drag.js').End} from
+   * @param {import('../drag.js').End} to
+   */
   dropOf(from, to) {
     return dropOf(this, from, to)
   }

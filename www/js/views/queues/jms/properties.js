@@ -5,7 +5,10 @@ import { RESERVED_PROPERTIES } from '../../../queues/setup-check.js'
 
 export { parseProperties as propertiesOf }
 
-/** A rule. @param {string} text */
+/**
+ * A rule.
+ * @param {string} text
+ */
 export function propertyList(text) {
   const fault = headersFault(text)
   const name = !fault && RESERVED_PROPERTIES.find((one) => Object.hasOwn(parseProperties(text), one))

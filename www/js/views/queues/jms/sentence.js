@@ -69,7 +69,10 @@ export class JmsSentence extends Sentence {
     return rich(own.length ? 'activemq.say.unmatched' : 'activemq.say.unmatchedBare', { properties: own.join(', ') })
   }
 
-  /** True for a durable subscription without its subscriber. @param {string} queue */
+  /**
+   * True for a durable subscription without its subscriber.
+   * @param {string} queue
+   */
   #isOffline(queue) {
     return (
       !this.readersOf(queue).length && this.scene.queues.some((one) => one.name === queue && one.subscription?.name)

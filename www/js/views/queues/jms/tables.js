@@ -22,13 +22,24 @@ import { askSend } from './send-dialog.js'
  *   payload_encoding: string, payload_bytes: number }} Message a scheduled one
  * @typedef {(change: () => unknown) => () => void} Acts makes a handler that shows the outcome of a change
  */
-/** @template Row @typedef {import('../../../kit/table.js').Column<Row>} Column */
+/**
+ * @template Row
+ * @typedef {import('../../../kit/table.js').Column<Row>} Column
+ */
 
 const TEXT_MAX = 40
 /** The bytes of a scheduled message's body that are read. */
 export const SCHEDULE_BYTES_MAX = 1000
 
-/** @template Row @param {string} id @param {string} title @param {Row[]} rows @param {(row: Row) => unknown} key @param {Column<Row>[]} columns @param {string} [note] */
+/**
+ * @template Row
+ * @param {string} id
+ * @param {string} title
+ * @param {Row[]} rows
+ * @param {(row: Row) => unknown} key
+ * @param {Column<Row>[]} columns
+ * @param {string} [note]
+ */
 const panel = (id, title, rows, key, columns, note) =>
   html`<section class="panel" data-panel=${id}>
     <h2>${title}</h2>
@@ -42,7 +53,12 @@ const panel = (id, title, rows, key, columns, note) =>
     ></tabmq-table>
   </section>`
 
-/** @param {string} action @param {string} text @param {string} name of the row @param {() => void} click */
+/**
+ * @param {string} action
+ * @param {string} text
+ * @param {string} name of the row
+ * @param {() => void} click
+ */
 const button = (action, text, name, click) =>
   html`<button type="button" class="quiet small" data-do=${action} aria-label="${text}: ${name}" @click=${click}>
     ${text}
@@ -52,7 +68,10 @@ const button = (action, text, name, click) =>
 const selectorCell = (selector) =>
   selector ? html`<code title=${selector}>${clipped(selector, TEXT_MAX * 2)}</code>` : ''
 
-/** The address of its page. @param {Queue} queue */
+/**
+ * The address of its page.
+ * @param {Queue} queue
+ */
 export const pageOf = ({ name, subscription }) =>
   subscription ? path`#/subscriptions/${name}` : path`#/destinations/${name}`
 
@@ -64,7 +83,10 @@ const nameColumn = () => ({
   cell: (queue) => html`<a class="inspect-link" href=${pageOf(queue)}>${shortName(queueName(queue))}</a>`,
 })
 
-/** The counts of a queue, as ActiveMQ's console has them. @param {Queue} queue */
+/**
+ * The counts of a queue, as ActiveMQ's console has them.
+ * @param {Queue} queue
+ */
 export const countsOf = ({ ready, unacked, enqueued = 0, dispatched = 0, dequeued = 0 }) => ({
   pending: ready + unacked,
   enqueued,
@@ -72,11 +94,18 @@ export const countsOf = ({ ready, unacked, enqueued = 0, dispatched = 0, dequeue
   dequeued,
 })
 
-/** @param {(keyof ReturnType<typeof countsOf>)[]} ids @returns {Column<Queue>[]} */
+/**
+ * @param {(keyof ReturnType<typeof countsOf>)[]} ids
+ * @returns {Column<Queue>[]}
+ */
 const countColumns = (...ids) =>
   ids.map((id) => ({ id, label: t(`activemq.count.${id}`), value: (queue) => countsOf(queue)[id], number: true }))
 
-/** @param {Scene} scene @param {Queue[]} rows @param {Acts} acts */
+/**
+ * @param {Scene} scene
+ * @param {Queue[]} rows
+ * @param {Acts} acts
+ */
 export function queueTable(scene, rows, acts) {
   const consumers = groupBy(scene.consumers, ({ queue }) => queue)
   const actions = (/** @type {Queue} */ queue) => {
@@ -121,7 +150,11 @@ export function queueTable(scene, rows, acts) {
   ])
 }
 
-/** @param {Scene} scene @param {Scene['exchanges']} rows @param {Acts} acts */
+/**
+ * @param {Scene} scene
+ * @param {Scene['exchanges']} rows
+ * @param {Acts} acts
+ */
 export function topicTable({ bindings }, rows, acts) {
   const subscriptions = groupBy(bindings, ({ source }) => source)
   const actions = (/** @type {{ name: string }} */ { name }) => [
@@ -160,13 +193,20 @@ export function topicTable({ bindings }, rows, acts) {
   ])
 }
 
-/** @param {Scene} scene @param {Queue} queue a subscription */
+/**
+ * @param {Scene} scene
+ * @param {Queue} queue a subscription
+ */
 export function stateTag({ consumers }, { name, subscription }) {
   const state = !subscription?.name ? 'passing' : consumers.some(({ queue }) => queue === name) ? 'online' : 'offline'
   return html`<span class="tag ${state === 'offline' ? 'warn' : ''}">${t(`activemq.state.${state}`)}</span>`
 }
 
-/** @param {Scene} scene @param {Queue[]} rows @param {Acts} acts */
+/**
+ * @param {Scene} scene
+ * @param {Queue[]} rows
+ * @param {Acts} acts
+ */
 export const subscriberTable = (scene, rows, acts) =>
   panel('subscribers', t('activemq.subscribers'), rows, ({ name }) => name, [
     nameColumn(),
@@ -198,7 +238,10 @@ export const subscriberTable = (scene, rows, acts) =>
     },
   ])
 
-/** How a schedule goes on after its next time. @param {Message} job */
+/**
+ * How a schedule goes on after its next time.
+ * @param {Message} job
+ */
 function repeats({
   properties: { AMQ_SCHEDULED_CRON: cron, AMQ_SCHEDULED_PERIOD: ms = 0, AMQ_SCHEDULED_REPEAT: repeat },
 }) {
@@ -207,7 +250,10 @@ function repeats({
   return !count ? '' : count < 0 ? t('activemq.forever', { period }) : t('activemq.times', { count, period })
 }
 
-/** Shows what was recorded of a scheduled message, or else what its row knows. @param {Message} job */
+/**
+ * Shows what was recorded of a scheduled message, or else what its row knows.
+ * @param {Message} job
+ */
 function openScheduled({ destination, due, properties, payload, payload_encoding: encoding, payload_bytes: size }) {
   const recorded = traffic
     .recent()
@@ -226,7 +272,12 @@ function openScheduled({ destination, due, properties, payload, payload_encoding
   })
 }
 
-/** @param {number} shown the schedules that were read, of queues and topics @param {number} count of all @param {Message[]} rows @param {Acts} acts */
+/**
+ * @param {number} shown the schedules that were read, of queues and topics
+ * @param {number} count of all
+ * @param {Message[]} rows
+ * @param {Acts} acts
+ */
 export function scheduleTable(shown, count, rows, acts) {
   const text = (/** @type {Message} */ { payload }) => clipped(payload, TEXT_MAX) || '␣'
   const remove = (/** @type {Message} */ job) =>
@@ -255,7 +306,10 @@ export function scheduleTable(shown, count, rows, acts) {
   return panel('schedules', t('activemq.schedules'), rows, (job) => rows.indexOf(job), columns, note)
 }
 
-/** @param {Scene} scene @param {string} name of the queue */
+/**
+ * @param {Scene} scene
+ * @param {string} name of the queue
+ */
 export function consumerTable({ consumers, connections }, name) {
   const labels = new Map(connections.map(({ id, label, name }) => [id, shortName(label || name)]))
   const rows = consumers.filter(({ queue }) => queue === name)

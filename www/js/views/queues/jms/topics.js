@@ -2,6 +2,7 @@
 import { Destinations } from './destinations.js'
 
 class Topics extends Destinations {
-  /** @type {Destinations['kind']} */ kind = 'topic'
+  /** @type {Destinations['kind']} */
+  kind = 'topic'
 }
 customElements.define('tabmq-jms-topics', Topics)

@@ -75,7 +75,10 @@ export function amqplibProgram(setup) {
   )
 }
 
-/** The definitions, with the places that the page creates for services. @param {Setup} setup */
+/**
+ * The definitions, with the places that the page creates for services.
+ * @param {Setup} setup
+ */
 function withPlaces({ definitions, services }) {
   const [exchanges, queues] = [[...definitions.exchanges], [...definitions.queues]]
   for (const service of services)
@@ -114,12 +117,19 @@ function declarations({ exchanges, queues, bindings }) {
   ]
 }
 
-/** @param {Service} service @param {Services} all */
+/**
+ * @param {Service} service
+ * @param {Services} all
+ */
 function consumer(service, all) {
   const { inputs, outputs, retry, options } = service
   const ack = options.ack !== 'auto' && 'channel.ack(message)'
   const dead = deadLettersOf('rabbitmq', service)
-  /** @param {string} queue @param {string} added headers @param {string} expiration */
+  /**
+   * @param {string} queue
+   * @param {string} added headers
+   * @param {string} expiration
+   */
   const moveTo = (queue, added, expiration) => [
     `const copy = { ...message.properties, expiration: ${expiration}, headers: { ...headers, ${added} } }`,
     `await publish(channel, '', ${queue}, message.content, copy)`,
@@ -152,7 +162,11 @@ function consumer(service, all) {
     (outputs.length || isAnswering) && 'correlationId',
   ].filter(Boolean)
   const decision = all.decision(service, { key: "headers['tabmq_key']", routingKey, timestamp: 'sentAt' })
-  /** @param {string} queue @param {string} place the name of the input @param {Parameters<typeof work>[2]} [how] */
+  /**
+   * @param {string} queue
+   * @param {string} place the name of the input
+   * @param {Parameters<typeof work>[2]} [how]
+   */
   const consume = (queue, place, how) =>
     block(
       `await channel.consume(${queue}, inTurn(async (message) => {`,
@@ -206,7 +220,10 @@ const start = ({ awaitsReply }) => [
   ],
 ]
 
-/** @param {Service} service @returns {import('./services.js').Send} */
+/**
+ * @param {Service} service
+ * @returns {import('./services.js').Send}
+ */
 const sender =
   ({ outputs, options }) =>
   ({ text, key, headers, correlationId = '', routingKey: chosen, delay }) => {

@@ -158,7 +158,10 @@ const ABOUT_COMMITS = {
   none: 'A consumer that never commits, so it reads the same messages again at each start.',
 }
 
-/** @param {Service} service @param {Services} all */
+/**
+ * @param {Service} service
+ * @param {Services} all
+ */
 function consumer(service, all) {
   const { inputs, outputs, options } = service
   const { kind, commit, commitInterval, fromBeginning } = options
@@ -224,13 +227,19 @@ const sendTo = (topics, { acks }, messages, delay) =>
     ),
   )
 
-/** @param {Service} service @returns {import('./services.js').Send} */
+/**
+ * @param {Service} service
+ * @returns {import('./services.js').Send}
+ */
 const sender =
   ({ outputs, options }) =>
   ({ text, key, headers = {}, delay }) =>
     sendTo(outputs, options, `[${object({ key, value: text, headers: objectIfAny(headers) })}]`, delay)
 
-/** @param {Service} service @param {Services} all */
+/**
+ * @param {Service} service
+ * @param {Services} all
+ */
 function source(service, all) {
   const { rate, count, text, key, outputs, options } = service
   if (rate <= SINGLE_RATE_MAX && !options.size) return all.produce(service, sender(service))

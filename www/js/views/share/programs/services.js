@@ -46,11 +46,16 @@ const ONE_AT_A_TIME = [
 
 /** Each service is a function of the program, which its last lines call once for each instance. */
 export class Services {
-  /** @type {Set<string>} */ #names = new Set()
-  /** @type {Lines} */ #functions = []
-  /** @type {Record<'readers' | 'sources', string[]>} */ #calls = { readers: [], sources: [] }
-  /** @type {Lines} */ #handlers = []
-  /** @type {Set<Lines>} */ helpers = new Set()
+  /** @type {Set<string>} */
+  #names = new Set()
+  /** @type {Lines} */
+  #functions = []
+  /** @type {Record<'readers' | 'sources', string[]>} */
+  #calls = { readers: [], sources: [] }
+  /** @type {Lines} */
+  #handlers = []
+  /** @type {Set<Lines>} */
+  helpers = new Set()
 
   /** @param {Setups} setups */
   constructor(setups) {
@@ -87,7 +92,11 @@ export class Services {
     return [...this.#handlers, ...this.#functions, [readers.length && first, sources], ...this.helpers]
   }
 
-  /** @param {Partial<Service> & { name: string }} service @param {string} comment @param {Lines} body */
+  /**
+   * @param {Partial<Service> & { name: string }} service
+   * @param {string} comment
+   * @param {Lines} body
+   */
   add({ name, instances = 1, running = true, inputs = [] }, comment, body) {
     const words = name.match(/[A-Za-z0-9]+/g) ?? ['service']
     const base = `start${words.map((word) => word[0].toUpperCase() + word.slice(1)).join('')}`.slice(0, 40)
@@ -145,14 +154,22 @@ export class Services {
     return `decide(${own}, input, body, headers, ${object(all)})`
   }
 
-  /** @param {number} perSecond @param {number} count @param {Lines} lines */
+  /**
+   * @param {number} perSecond
+   * @param {number} count
+   * @param {Lines} lines
+   */
   repeat(perSecond, count, lines, variable = 'n') {
     this.helpers.add(REPEAT)
     const pace = object({ perSecond: rounded(perSecond), count: count && String(count) })
     return block(`repeat(${pace}, async (${variable}) => {`, lines, '})')
   }
 
-  /** The loop of a source. @param {Service} service @param {Send} send */
+  /**
+   * The loop of a source.
+   * @param {Service} service
+   * @param {Send} send
+   */
   produce(service, send) {
     return this.repeat(service.rate, service.count, [
       keyOf(service),
@@ -168,7 +185,10 @@ export class Services {
 
   /**
    * Sends what a service makes of `body` and `headers`, or the `sends` of its handler.
-   * @template {Service} One @param {One} service @param {Partial<Message>} kept @param {(service: One) => Send} sender
+   * @template {Service} One
+   * @param {One} service
+   * @param {Partial<Message>} kept
+   * @param {(service: One) => Send} sender
    */
   results(service, kept, sender) {
     const { handler, outputs, workMs } = service
@@ -223,7 +243,10 @@ export class Services {
 /** @param {number} value */
 const rounded = (value) => String(Number(value.toPrecision(6)))
 
-/** Declares `n` if a service numbers its results. @param {Service} service */
+/**
+ * Declares `n` if a service numbers its results.
+ * @param {Service} service
+ */
 export const counter = ({ text, outputs }) =>
   outputs.length > 0 &&
   [text, ...outputs.map(({ routingKey = '' }) => routingKey)].some(
@@ -231,7 +254,10 @@ export const counter = ({ text, outputs }) =>
   ) &&
   'let n = 0'
 
-/** Declares `key`, if a source has one. @param {Service} service */
+/**
+ * Declares `key`, if a source has one.
+ * @param {Service} service
+ */
 export function keyOf({ key, keys, options }) {
   const number = {
     cycle: `((n - 1) % ${keys}) + 1`,
@@ -244,9 +270,10 @@ export function keyOf({ key, keys, options }) {
 
 /**
  * The work on `body`. The lines after these run only if it succeeds.
- * @param {Service} service @param {Lines} giveUp
- * @param {{ wait?: (ms: string) => string, retryLater?: Lines, decision?: string }} [how] retryLater: replaces the retry in
- *   place; decision: runs its handler, whose work time comes after its results
+ * @param {Service} service
+ * @param {Lines} giveUp
+ * @param {{ wait?: (ms: string) => string, retryLater?: Lines, decision?: string }} [how] retryLater: replaces the
+ *   retry in place; decision: runs its handler, whose work time comes after its results
  */
 export function work(service, giveUp, { wait = (ms) => `sleep(${ms})`, retryLater, decision } = {}) {
   const { workMs, failureRate, retry, options } = service
@@ -274,7 +301,10 @@ export function work(service, giveUp, { wait = (ms) => `sleep(${ms})`, retryLate
   ]
 }
 
-/** False if no message can reach a service twice. @param {Setups} setups */
+/**
+ * False if no message can reach a service twice.
+ * @param {Setups} setups
+ */
 function mayLoop(setups) {
   // A handler may choose any routing key.
   let isUnsure = systemOf(setups).some(
@@ -300,10 +330,11 @@ const ABOUT_ACKS = {
 
 /**
  * Adds the services of a queue broker, and a sender of what Play's form offers.
- * @param {Services} all @param {import('../../../queues/types.js').Clients<object>} setup
+ * @param {Services} all
+ * @param {import('../../../queues/types.js').Clients<object>} setup
  * @param {import('../../../services/types.js').Place | undefined} place gets a message if the setup would send none
- * @param {{ start: (options: Partial<QueueService['options']>) => Lines, consumer: (service: QueueService, all: Services) => Lines,
- *   sender: (service: QueueService) => Send }} client
+ * @param {{ start: (options: Partial<QueueService['options']>) => Lines, consumer: (service: QueueService, all:
+ *   Services) => Lines, sender: (service: QueueService) => Send }} client
  */
 export function addQueueServices(all, { services, composer, samples }, place, { start, consumer, sender }) {
   const plain =
@@ -341,7 +372,12 @@ export const EXPECT_REPLY = [
   block('const expectReply = (id = randomUUID()) => {', ['waiting.add(id)', 'return id']),
 ]
 
-/** Runs lines with each of some values. @param {string} variable @param {string[]} values @param {(value: string) => Lines} lines */
+/**
+ * Runs lines with each of some values.
+ * @param {string} variable
+ * @param {string[]} values
+ * @param {(value: string) => Lines} lines
+ */
 export const forEach = (variable, values, lines) =>
   values.length > 1
     ? block(`for (const ${variable} of ${literal(values)}) {`, lines(variable))

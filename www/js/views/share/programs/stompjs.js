@@ -84,7 +84,10 @@ export function stompjsProgram(setup) {
   )
 }
 
-/** @param {Service} service @param {Services} all */
+/**
+ * @param {Service} service
+ * @param {Services} all
+ */
 function consumer(service, all) {
   const { selector, durable, prefetch, reply } = service.options
   const ack = service.options.ack !== 'auto' && 'message.ack()'
@@ -133,7 +136,10 @@ const start = ({ awaitsReply, durable }) => [
   ],
 ]
 
-/** @param {Service} service @returns {import('./services.js').Send} */
+/**
+ * @param {Service} service
+ * @returns {import('./services.js').Send}
+ */
 const sender =
   ({ outputs, options }) =>
   ({ text, key, headers, correlationId = '', delay }) => {

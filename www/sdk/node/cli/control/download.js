@@ -1,5 +1,6 @@
-// Sends a snapshot while it is taken. A small one is sent at its end, with its length or with the status of its error. For
-// a slow client, the rest goes to a temporary file: the queue server is paused meanwhile, and the logs keep changing.
+// Sends a snapshot while it is taken. A small one is sent at its end, with its length or with the status of its error.
+// For a slow client, the rest goes to a temporary file: the queue server is paused meanwhile, and the logs keep
+// changing.
 import { MEMORY_BYTES, OpenFile, piecesIn } from '../../migrate/open-file.js'
 
 /** How long a snapshot waits for its client in all, and how long a client may take no byte, in ms. */
@@ -7,7 +8,13 @@ const [PATIENCE_MS, STALL_MS] = [1000, 60000]
 
 export class Download {
   #response
-  /** The bytes that are not sent yet. @type {OpenFile | undefined} */ #held = new OpenFile('the snapshot')
+
+  /**
+   * The bytes that are not sent yet.
+   * @type {OpenFile | undefined}
+   */
+  #held = new OpenFile('the snapshot')
+
   #patienceMs = PATIENCE_MS
 
   /** @param {import('node:http').ServerResponse} response */
@@ -63,7 +70,10 @@ export class Download {
     this.#held = undefined
   }
 
-  /** Resolves with false after the time. @param {number} ms */
+  /**
+   * Resolves with false after the time.
+   * @param {number} ms
+   */
   async #drained(ms) {
     const response = this.#response
     const isDrained = await new Promise((resolve) => {

@@ -6,14 +6,21 @@ const KEPT_MAX = 10_000
 /** @type {Record<string, number>} */
 const STATUS = { KafkaJSTimeout: 408, KafkaJSNonRetriableError: 409 }
 
-/** @param {Error} error @returns {never} */
+/**
+ * @param {Error} error
+ * @returns {never}
+ */
 export function refuseFailedWait(error) {
   throw STATUS[error.name] ? new Refusal(STATUS[error.name], error.message) : error
 }
 
-/** @param {import('../../../index.js').Cluster} cluster @returns {import('./port.js').Routes} */
+/**
+ * @param {import('../../../index.js').Cluster} cluster
+ * @returns {import('./port.js').Routes}
+ */
 export function faultRoutes(cluster) {
-  /** @type {Map<number, import('../../../index.js').InjectedFault>} */ const faults = new Map()
+  /** @type {Map<number, import('../../../index.js').InjectedFault>} */
+  const faults = new Map()
   let lastId = 0
 
   /** @param {number} id */

@@ -4,7 +4,11 @@ import { Refusal } from './port.js'
 
 /** @typedef {Pick<import('../../../amqp.js').Queues, 'state' | 'reason'>} QueueState */
 
-/** A sentence for each problem. @param {import('../../../index.js').Cluster} cluster @param {QueueState} [queues] */
+/**
+ * A sentence for each problem.
+ * @param {import('../../../index.js').Cluster} cluster
+ * @param {QueueState} [queues]
+ */
 export function problemsOf(cluster, queues) {
   const problems = cluster.brokers().flatMap(({ id, state, reason, storageProblem }) => {
     if (storageProblem) return `broker ${id}: ${storageProblem}`
@@ -21,7 +25,11 @@ export function checkHealth(problems) {
   return { status: 'ok' }
 }
 
-/** @param {string} subject @param {string} state @param {string} [reason] */
+/**
+ * @param {string} subject
+ * @param {string} state
+ * @param {string} [reason]
+ */
 function described(subject, state, reason) {
   return `${subject} is ${state === 'crashed' || state === 'failed' ? 'down' : state}${reason ? `: ${reason}` : ''}`
 }

@@ -1,4 +1,5 @@
-// Checks a login of a file's Kafka user by logging in to the brokers, because only they know the present SCRAM credentials.
+// Checks a login of a file's Kafka user by logging in to the brokers, because only they know the present SCRAM
+// credentials.
 import { setMaxListeners } from 'node:events'
 import { credentialsOf, loggingIn } from '../../../sasl/index.js'
 import { SaslLoginHost } from '../../../tabmq.js'
@@ -9,7 +10,8 @@ import { isAmong } from '../../ports/http.js'
 
 /**
  * `readPlan` has loaded the wasm.
- * @param {Door} door @param {Parameters<typeof isAmong>[0]} users that the brokers have started with
+ * @param {Door} door
+ * @param {Parameters<typeof isAmong>[0]} users that the brokers have started with
  */
 export function kafkaLogins(door, users) {
   // No API changes a PLAIN password.
@@ -31,8 +33,11 @@ export function kafkaLogins(door, users) {
 
 /**
  * It goes around the ports, which may ask for a client certificate. `signal` closes the connection.
- * @param {Door} door @param {number} id @param {ReturnType<typeof credentialsOf>} credentials
- * @param {AbortSignal} signal @returns {Promise<boolean>}
+ * @param {Door} door
+ * @param {number} id
+ * @param {ReturnType<typeof credentialsOf>} credentials
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>}
  */
 function logsIn(door, id, credentials, signal) {
   const [acceptor, { port1, port2: end }] = [new MessageChannel(), new MessageChannel()]

@@ -7,7 +7,10 @@ import { Refusal } from './port.js'
 const CHECK_MS = 5000
 
 /** @typedef {import('../../ports/http.js').Login} Login */
-/** Rejects if the server can't tell now. @typedef {(login: Login, signal: AbortSignal) => Promise<boolean>} Check */
+/**
+ * Rejects if the server can't tell now.
+ * @typedef {(login: Login, signal: AbortSignal) => Promise<boolean>} Check
+ */
 
 /**
  * @param {ReturnType<typeof import('../../access.js').controlAccess>} access
@@ -33,7 +36,11 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
   }
 }
 
-/** Undefined if the server can't tell in time. @param {Check} check @param {Login} login */
+/**
+ * Undefined if the server can't tell in time.
+ * @param {Check} check
+ * @param {Login} login
+ */
 export async function verdictOf(check, login) {
   const ended = new AbortController()
   const timer = setTimeout(() => ended.abort(), CHECK_MS)
@@ -45,10 +52,12 @@ export async function verdictOf(check, login) {
 
 /**
  * Who has killed the brokers must be able to start them, so a server's last answer holds while it gives none.
- * @param {Check} check @returns {(login: Login, route: string) => Promise<boolean>}
+ * @param {Check} check
+ * @returns {(login: Login, route: string) => Promise<boolean>}
  */
 function remembering(check) {
-  /** @type {Map<string, Login>} */ const admitted = new Map()
+  /** @type {Map<string, Login>} */
+  const admitted = new Map()
   return async (login, route) => {
     const own = digest(`${login.user}:${login.password}`).toString('hex')
     // A POST may kill the brokers, so it is the last chance to learn that another login was revoked.

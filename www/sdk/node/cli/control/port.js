@@ -24,7 +24,10 @@ const CONNECTIONS_MAX = 1000
 
 /** An answer other than 200. */
 export class Refusal extends Error {
-  /** @param {number} status @param {string} message */
+  /**
+   * @param {number} status
+   * @param {string} message
+   */
   constructor(status, message) {
     super(message)
     this.status = status
@@ -43,12 +46,16 @@ export class Located {
   }
 }
 
-/** The status for the errors of the package that the request has caused. @type {Record<string, number>} */
+/**
+ * The status for the errors of the package that the request has caused.
+ * @type {Record<string, number>}
+ */
 const STATUS = { TabmqOptionError: 400, TabmqFileError: 400, TabmqSnapshotError: 400 }
 
 /**
  * Resolves with the port's URL.
- * @param {Routes} routes @param {{ port: number, admit: Admit } & Parameters<typeof checkSecurity>[0]} options
+ * @param {Routes} routes
+ * @param {{ port: number, admit: Admit } & Parameters<typeof checkSecurity>[0]} options
  */
 export async function openControlPort(routes, { port, admit, tls }) {
   const checked = checkSecurity({ tls })
@@ -85,8 +92,10 @@ export async function openControlPort(routes, { port, admit, tls }) {
 /** @typedef {ReturnType<typeof import('./logins.js').controlLogins>} Admit */
 
 /**
- * @param {Routes} routes @param {import('node:http').IncomingMessage} request
- * @param {import('node:http').ServerResponse} response @param {AbortSignal} signal
+ * @param {Routes} routes
+ * @param {import('node:http').IncomingMessage} request
+ * @param {import('node:http').ServerResponse} response
+ * @param {AbortSignal} signal
  * @param {Admit} admit
  */
 async function answer(routes, request, response, signal, admit) {
@@ -129,10 +138,12 @@ function objectIn(bytes) {
 
 /**
  * The rest of a body that is too large is read and dropped, so that the client gets the answer.
- * @param {import('node:http').IncomingMessage} request @param {number} bytesMax
+ * @param {import('node:http').IncomingMessage} request
+ * @param {number} bytesMax
  */
 async function bodyOf(request, bytesMax) {
-  /** @type {Buffer[]} */ const chunks = []
+  /** @type {Buffer[]} */
+  const chunks = []
   let length = 0
   for await (const chunk of request) {
     length += chunk.length

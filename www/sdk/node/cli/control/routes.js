@@ -10,15 +10,20 @@ import { checkHealth, problemsOf } from './health.js'
 
 /**
  * @param {import('../../../index.js').Cluster} cluster
- * @param {{ addresses?: import('../../../index.js').Addresses, urls: object, services: { name: string, urls: object }[],
- *   snapshot: Awaited<ReturnType<typeof import('../snapshots.js').snapshotToLoad>> | null,
- *   queues?: import('./health.js').QueueState, afterReset: () => Promise<unknown> }} start
- *   services: of a compose file. snapshot: that of `--load`
+ * @param {{ addresses?: import('../../../index.js').Addresses, urls: object, services: { name: string, urls: object
+ *   }[], snapshot: Awaited<ReturnType<typeof import('../snapshots.js').snapshotToLoad>> | null, queues?:
+ *   import('./health.js').QueueState, afterReset: () => Promise<unknown> }} start services: of a compose file.
+ *   snapshot: that of `--load`
  * @returns {import('./port.js').Routes}
  */
 export function controlRoutes(cluster, { addresses, urls, services, snapshot, queues, afterReset }) {
-  /** @type {Promise<unknown>} */ let last = Promise.resolve()
-  /** A reset within a restore would undo half of it. @template T @param {() => Promise<T>} work */
+  /** @type {Promise<unknown>} */
+  let last = Promise.resolve()
+  /**
+   * A reset within a restore would undo half of it.
+   * @template T
+   * @param {() => Promise<T>} work
+   */
   function inTurn(work) {
     const turn = last.then(work)
     last = turn.catch(() => {})
@@ -76,11 +81,15 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     return summary
   }
 
-  /** @param {(bytes: Uint8Array) => Promise<void>} write @param {AbortSignal} signal */
+  /**
+   * @param {(bytes: Uint8Array) => Promise<void>} write
+   * @param {AbortSignal} signal
+   */
   async function snapshotNow(write, signal) {
     // It would wait for its timeout, and a reset behind it.
     if (!states().some(({ state }) => state === 'running')) throw new Refusal(409, 'No broker is running.')
-    /** @type {Record<string, number>} */ const headers = {}
+    /** @type {Record<string, number>} */
+    const headers = {}
     const note = (/** @type {string[]} */ { length }) => length && (headers['tabmq-outlasted-topics'] = length)
     await cluster.snapshot({ signal, ...{ [WRITE]: write, [OUTLASTED]: note } })
     return headers
@@ -167,7 +176,10 @@ async function keepsDefinitions({ query, json }) {
   return String(keepDefinitions) === 'true'
 }
 
-/** The options of a call that waits. @param {import('./port.js').Call} call */
+/**
+ * The options of a call that waits.
+ * @param {import('./port.js').Call} call
+ */
 async function waitOptions({ query, json, signal }) {
   if (query.size > 0) throw new Refusal(400, 'Give the options as JSON in the body, not in the query.')
   return { signal, ...(await json()) }

@@ -1,6 +1,7 @@
 // Makes `queues --read --json | queues --send --json` faithful. JSON lacks AMQP's types, so a line has `propertyTypes`
-// beside `properties`, in the same shape. Where JSON can't hold a value, that follows its type: "long 9007199254740993",
-// "double NaN" or "string BASE64". amqplib neither tells these types nor writes them all, so this file uses the bytes.
+// beside `properties`, in the same shape. Where JSON can't hold a value, that follows its type: "long
+// 9007199254740993", "double NaN" or "string BASE64". amqplib neither tells these types nor writes them all, so this
+// file uses the bytes.
 import { isUtf8 } from 'node:buffer'
 import { tried } from './copying.js'
 
@@ -40,7 +41,11 @@ const NUMBERS = [
 /** The most levels of a header that tabmq's queue server takes. */
 const DEPTH_MAX = 99
 
-/** Undefined if JSON holds all. @param {Buffer} bytes the properties as AMQP sends them @returns {Types} */
+/**
+ * Undefined if JSON holds all.
+ * @param {Buffer} bytes the properties as AMQP sends them
+ * @returns {Types}
+ */
 export function typesIn(bytes) {
   let at = 2
   const take = (/** @type {number} */ size) => bytes.subarray(at, (at += size))
@@ -57,14 +62,18 @@ export function typesIn(bytes) {
     return isExact ? type : `${type} ${value}`
   }
 
-  /** @param {string} tag @returns {Types} */
+  /**
+   * @param {string} tag
+   * @returns {Types}
+   */
   function ofField(tag = String(take(1))) {
     const number = NUMBERS.find((one) => one.tag === tag)
     if (number) return ofNumber(number)
     if (tag === 'S') return ofText(sized(4))
     if (tag === 'x') return void sized(4)
     if (tag !== 'A' && tag !== 'F') return void take({ t: 1, D: 5 }[tag] ?? 0)
-    /** @type {[string, Types][]} */ const entries = []
+    /** @type {[string, Types][]} */
+    const entries = []
     const end = take(4).readUInt32BE() + at
     while (at < end) entries.push([tag === 'F' ? String(sized(1)) : '', ofField()])
     return tag === 'F' ? ofTable(entries) : ofTable(entries) && entries.map(([, types]) => types)
@@ -82,12 +91,15 @@ export function typesIn(bytes) {
 
 /**
  * The properties as AMQP sends them. It leaves out what AMQP can't carry, and calls `ignore` with its name.
- * @param {{ headers?: object }} properties @param {Types} types @param {number} bytesMax
+ * @param {{ headers?: object }} properties
+ * @param {Types} types
+ * @param {number} bytesMax
  * @param {(name: string) => void} ignore
  */
 export function bytesOfProperties({ headers = {}, ...properties }, types, bytesMax, ignore) {
   if (!areTypes(types)) ignore('some propertyTypes')
-  /** @type {Map<string, Buffer>} */ const parts = new Map()
+  /** @type {Map<string, Buffer>} */
+  const parts = new Map()
   for (const [name, value] of Object.entries(properties)) {
     const type = PROPERTIES.find(([known]) => known === name)?.[1] ?? ''
     const [, exact] = partsOf(Object(types)[name])
@@ -107,20 +119,35 @@ export function bytesOfProperties({ headers = {}, ...properties }, types, bytesM
   return Buffer.concat([numberOf('unsignedshort', flags), ...PROPERTIES.flatMap(([name]) => parts.get(name) ?? [])])
 }
 
-/** @param {Types} types @returns {boolean} */
+/**
+ * @param {Types} types
+ * @returns {boolean}
+ */
 function areTypes(types) {
   if (typeof types === 'object' || types === undefined) return Object.values(types ?? {}).every(areTypes)
   return ['string', ...NUMBERS.map(({ type }) => type)].includes(partsOf(types)[0])
 }
 
-/** The type, and the exact value if there is one. @param {Types} types */
+/**
+ * The type, and the exact value if there is one.
+ * @param {Types} types
+ */
 const partsOf = (types) => (typeof types === 'string' ? types.split(' ') : [])
 
-/** @param {[string, unknown]} entry @param {Types} types of its table @param {number} depth */
+/**
+ * @param {[string, unknown]} entry
+ * @param {Types} types of its table
+ * @param {number} depth
+ */
 const entryOf = ([name, value], types, depth) =>
   Buffer.concat([withSize(1, textOf(name)), fieldOf(value, Object(types)[name], depth)])
 
-/** @param {unknown} value as amqplib's JSON has it @param {Types} types @param {number} depth @returns {Buffer} */
+/**
+ * @param {unknown} value as amqplib's JSON has it
+ * @param {Types} types
+ * @param {number} depth
+ * @returns {Buffer}
+ */
 function fieldOf(value, types, depth) {
   if (depth > DEPTH_MAX) throw new RangeError('too deep')
   const tagged = (/** @type {string} */ tag, /** @type {Uint8Array[]} */ ...parts) =>
@@ -148,7 +175,12 @@ function fieldOf(value, types, depth) {
   return tagged('F', withSize(4, ...entries))
 }
 
-/** `exact` counts unless the value was edited. @param {string} type @param {unknown} value @param {string} [exact] */
+/**
+ * `exact` counts unless the value was edited.
+ * @param {string} type
+ * @param {unknown} value
+ * @param {string} [exact]
+ */
 function numberOf(type, value, exact) {
   const { size = 0, method = '' } = NUMBERS.find((one) => one.type === type) ?? {}
   const isIntact = exact !== undefined && JSON.stringify(Number(exact)) === JSON.stringify(value)
@@ -159,14 +191,20 @@ function numberOf(type, value, exact) {
   return bytes
 }
 
-/** @param {unknown} value @param {string} [exact] in base64 */
+/**
+ * @param {unknown} value
+ * @param {string} [exact] in base64
+ */
 function textOf(value, exact = '') {
   if (typeof value !== 'string' || /\p{Surrogate}/u.test(value)) throw new TypeError('no text')
   const bytes = Buffer.from(exact, 'base64')
   return String(bytes) === value ? bytes : Buffer.from(value)
 }
 
-/** @param {number} width of the size, in bytes @param {Buffer[]} parts */
+/**
+ * @param {number} width of the size, in bytes
+ * @param {Buffer[]} parts
+ */
 function withSize(width, ...parts) {
   const bytes = Buffer.concat([Buffer.alloc(width), ...parts])
   bytes.writeUIntBE(bytes.length - width, 0, width)

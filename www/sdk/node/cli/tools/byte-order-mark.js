@@ -16,7 +16,8 @@ const DOUBLE_BYTE = /^(?:[\t\r\n -~]|[\xa1-\xfe]{2}){8,}\n$/
  */
 export async function* withoutMark(input, refusal) {
   let head = ''
-  /** @type {((chunk?: Buffer) => Buffer) | undefined} */ let convert
+  /** @type {((chunk?: Buffer) => Buffer) | undefined} */
+  let convert
   for await (let chunk of input) {
     if (!convert) {
       head += chunk.toString('latin1')
@@ -39,7 +40,10 @@ export async function* withoutMark(input, refusal) {
   else if (head) yield Buffer.from(head, 'latin1')
 }
 
-/** Without a mark, the encoding would be a guess. @param {string} head the first bytes, read as Latin-1 */
+/**
+ * Without a mark, the encoding would be a guess.
+ * @param {string} head the first bytes, read as Latin-1
+ */
 function warnOfOtherText(head) {
   const lines = head.slice(0, head.lastIndexOf('\n', HEAD_BYTES) + 1)
   if (WIDE.test(lines) || (!isUtf8(Buffer.from(lines, 'latin1')) && DOUBLE_BYTE.test(lines)))

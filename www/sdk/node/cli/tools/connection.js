@@ -14,7 +14,8 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
 /**
  * The tool must have read its own properties before.
- * @param {{ user?: string, mechanism?: string, tls?: boolean, ca?: string }} values @param {Properties} properties
+ * @param {{ user?: string, mechanism?: string, tls?: boolean, ca?: string }} values
+ * @param {Properties} properties
  */
 export async function connect(values, properties, clientId = 'tabmq-admin') {
   const { servers, brokers } = serversOf(properties)
@@ -29,7 +30,10 @@ export async function connect(values, properties, clientId = 'tabmq-admin') {
     requestTimeout: properties.integer('request.timeout.ms'),
   }
   properties.warnOfUnused()
-  /** The tool itself reports a consumer's crash. @param {import('../../../index.js').LogEntry} entry */
+  /**
+   * The tool itself reports a consumer's crash.
+   * @param {import('../../../index.js').LogEntry} entry
+   */
   const log = ({ log: { message } }) => void (message.startsWith('Crash:') || warn(message))
   return connectKafka({ ...options, signal: ending.signal, logCreator: () => log }).catch((error) => {
     if (error.name !== 'KafkaJSConnectionError') throw error
@@ -61,9 +65,16 @@ function loginOf(properties) {
   return wrong('SASL needs --user, or sasl.mechanism and a sasl.jaas.config with a username and a password')
 }
 
-/** The options of node:tls. @param {{ ca?: string }} values @param {Properties} properties */
+/**
+ * The options of node:tls.
+ * @param {{ ca?: string }} values
+ * @param {Properties} properties
+ */
 export function tlsOf({ ca }, properties, prefix = 'ssl') {
-  /** @param {string} name @param {string | false | undefined} keyPassword */
+  /**
+   * @param {string} name
+   * @param {string | false | undefined} keyPassword
+   */
   function store(name, keyPassword) {
     const [bytes, password] = [properties.file(`${name}.location`), properties.text(`${name}.password`)]
     // The contents tell the type.

@@ -41,7 +41,10 @@ export async function consume(values) {
   })
 }
 
-/** @param {Values} values @param {Properties} properties */
+/**
+ * @param {Values} values
+ * @param {Properties} properties
+ */
 function planOf(values, properties) {
   oneOf(values, ['topic', 'include'])
   for (const pair of [
@@ -84,7 +87,10 @@ function planOf(values, properties) {
   }
 }
 
-/** @param {import('../../../index.js').Admin} admin @param {Plan} plan */
+/**
+ * @param {import('../../../index.js').Admin} admin
+ * @param {Plan} plan
+ */
 async function existingTopics(admin, { topic, pattern, partition }) {
   const { topics } = await admin.describeTopics()
   const found = topics.filter(({ name, internal }) => name === topic || (!internal && pattern?.test(name)))
@@ -96,14 +102,19 @@ async function existingTopics(admin, { topic, pattern, partition }) {
 }
 
 /**
- * @param {import('../../../index.js').Consumer} consumer @param {Plan} plan @param {() => Promise<unknown>} ping
- * @param {(batch: import('../../../index.js').Batch) => (message: import('./formatting.js').Message) => Promise<Uint8Array[]>} formatFor
+ * @param {import('../../../index.js').Consumer} consumer
+ * @param {Plan} plan
+ * @param {() => Promise<unknown>} ping
+ * @param {(batch: import('../../../index.js').Batch) => (message: import('./formatting.js').Message) =>
+ *   Promise<Uint8Array[]>} formatFor
  */
 async function printRecords(consumer, { partition, max, timeoutMs, autoCommit }, ping, formatFor) {
   let count = 0
   let isPrinting = false
-  /** @type {Error | undefined} */ let failure
-  /** @type {NodeJS.Timeout | undefined} */ let idle
+  /** @type {Error | undefined} */
+  let failure
+  /** @type {NodeJS.Timeout | undefined} */
+  let idle
   /** @param {Error} [error] */
   function end(error) {
     if (!ending.signal.aborted) failure = error

@@ -36,10 +36,17 @@ function factsOf(schema) {
   return known
 }
 
-/** @param {Schema} schema @param {Uint8Array} bytes @param {Uint8Array} [header] */
+/**
+ * @param {Schema} schema
+ * @param {Uint8Array} bytes
+ * @param {Uint8Array} [header]
+ */
 const typeOf = (schema, bytes, header) => schema.messageOf(bytes, { header }) ?? factsOf(schema).name
 
-/** @template T @param {() => T} work */
+/**
+ * @template T
+ * @param {() => T} work
+ */
 export function tried(work) {
   try {
     return work()
@@ -48,22 +55,40 @@ export function tried(work) {
   }
 }
 
-/** @param {Uint8Array} bytes @param {() => Uint8Array} encode */
+/**
+ * @param {Uint8Array} bytes
+ * @param {() => Uint8Array} encode
+ */
 const originalOf = (bytes, encode) => (tried(() => bufferOf(bytes).equals(encode())) ? undefined : bufferOf(bytes))
 
-/** @param {string} deserializer @param {Uint8Array} bytes @param {string} text @returns {Origin} */
+/**
+ * @param {string} deserializer
+ * @param {Uint8Array} bytes
+ * @param {string} text
+ * @returns {Origin}
+ */
 export const originOfNumber = (deserializer, bytes, text) => ({
   deserializer,
   original: originalOf(bytes, () => writeNumber(deserializer, text)),
 })
 
-/** @param {string} type @param {string} json @param {Origin} [origin] */
+/**
+ * @param {string} type
+ * @param {string} json
+ * @param {Origin} [origin]
+ */
 export function copyOfNumber(type, json, { original } = {}) {
   const bytes = writeNumber(type, json)
   return original?.length === bytes.length && readNumber(type, original) === readNumber(type, bytes) ? original : bytes
 }
 
-/** @param {Schema} schema @param {Uint8Array} bytes @param {Uint8Array | undefined} header @param {string} json @returns {Origin} */
+/**
+ * @param {Schema} schema
+ * @param {Uint8Array} bytes
+ * @param {Uint8Array | undefined} header
+ * @param {string} json
+ * @returns {Origin}
+ */
 export function originOf(schema, bytes, header, json) {
   const type = typeOf(schema, bytes, header)
   const original = header
@@ -72,20 +97,29 @@ export function originOf(schema, bytes, header, json) {
   return { type, schemaHash: factsOf(schema).hash, original }
 }
 
-/** The Protobuf message with this name, which may lack its package. @param {Schema} schema @param {string} name */
+/**
+ * The Protobuf message with this name, which may lack its package.
+ * @param {Schema} schema
+ * @param {string} name
+ */
 export function messageNamed(schema, name) {
   const { messages } = factsOf(schema)
   const found = messages.has(name) ? [name] : [...messages].filter((full) => full.endsWith(`.${name}`))
   return found.length === 1 ? found[0] : undefined
 }
 
-/** @param {Schema} schema @param {Origin} origin */
+/**
+ * @param {Schema} schema
+ * @param {Origin} origin
+ */
 export const isFrom = (schema, { schemaHash }) => schemaHash === factsOf(schema).hash
 
 /**
- * Encodes a line's JSON, or throws if that would change its type or a value. If the result is `origin.original`, the header
- * is still right. Any other result names its schema itself.
- * @param {Schema} schema @param {string} json @param {Origin} origin
+ * Encodes a line's JSON, or throws if that would change its type or a value. If the result is `origin.original`, the
+ * header is still right. Any other result names its schema itself.
+ * @param {Schema} schema
+ * @param {string} json
+ * @param {Origin} origin
  * @param {{ header?: Uint8Array, message?: string }} how `message`: the one that the user has named
  */
 export function copyOf(schema, json, origin, { header, message }) {
@@ -103,7 +137,12 @@ export function copyOf(schema, json, origin, { header, message }) {
   return bytes
 }
 
-/** Another registry has another id for the same schema. @param {Schema} schema @param {Buffer} bytes @param {Uint8Array} [header] */
+/**
+ * Another registry has another id for the same schema.
+ * @param {Schema} schema
+ * @param {Buffer} bytes
+ * @param {Uint8Array} [header]
+ */
 function withId({ id = 0, guid = '' }, bytes, header) {
   const prefix = Buffer.alloc(PREFIX_BYTES)
   prefix.writeUInt32BE(id, 1)
@@ -113,7 +152,11 @@ function withId({ id = 0, guid = '' }, bytes, header) {
   return Buffer.concat([prefix, header.subarray(named.length), bytes])
 }
 
-/** Parses JSON, with each number as a text of all its digits. Protobuf has some in quotes. @param {string} json @returns {unknown} */
+/**
+ * Parses JSON, with each number as a text of all its digits. Protobuf has some in quotes.
+ * @param {string} json
+ * @returns {unknown}
+ */
 const exactly = (json) =>
   JSON.parse(
     json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => {
@@ -122,7 +165,12 @@ const exactly = (json) =>
     }),
   )
 
-/** True if the copy has every value of the source. It may add defaults. @param {unknown} copy @param {unknown} source @returns {boolean} */
+/**
+ * True if the copy has every value of the source. It may add defaults.
+ * @param {unknown} copy
+ * @param {unknown} source
+ * @returns {boolean}
+ */
 function keeps(copy, source) {
   if ((copy ?? null) === source) return true
   const [copied, members] = [copy, source].map((one) => (one && typeof one === 'object' ? Object.entries(one) : null))

@@ -7,8 +7,13 @@ import { Registry } from './registry.js'
 import { wrong } from './usage.js'
 
 /**
- * @typedef {{ bytes: Uint8Array | null, json?: string, schemaId?: number | string, error?: string,
- *   origin?: () => import('./copying.js').Origin }} Decoded
+ * @typedef {object} Decoded
+ * @property {Uint8Array | null} bytes
+ * @property {string} [json]
+ * @property {number | string} [schemaId]
+ * @property {string} [error]
+ * @property {() => import('./copying.js').Origin} [origin]
+ *
  * @typedef {(bytes: Uint8Array | null, header?: Uint8Array) => Decoded | Promise<Decoded>} Decode
  */
 
@@ -16,8 +21,10 @@ import { wrong } from './usage.js'
 export const undecoded = (bytes) => ({ bytes })
 
 /**
- * @param {'key' | 'value'} part @param {import('./registry.js').Login & { formatter?: string, json?: boolean }} values
- * @param {import('./properties.js').Properties} properties @returns {Promise<Decode>}
+ * @param {'key' | 'value'} part
+ * @param {import('./registry.js').Login & { formatter?: string, json?: boolean }} values
+ * @param {import('./properties.js').Properties} properties
+ * @returns {Promise<Decode>}
  */
 export async function decoderOf(part, values, properties) {
   const name = properties.text(`${part}.deserializer`)?.replace(/^.*\.|Deserializer$/g, '') ?? ''
@@ -40,7 +47,10 @@ export async function decoderOf(part, values, properties) {
   }
 }
 
-/** @param {string} name @returns {Decode} */
+/**
+ * @param {string} name
+ * @returns {Decode}
+ */
 function numberDecoder(name) {
   return (bytes) => {
     if (!bytes) return { bytes }
@@ -55,7 +65,11 @@ function numberDecoder(name) {
   }
 }
 
-/** @param {Registry} registry @param {boolean} keepsNames @returns {Promise<Decode>} */
+/**
+ * @param {Registry} registry
+ * @param {boolean} keepsNames
+ * @returns {Promise<Decode>}
+ */
 async function schemaDecoder(registry, keepsNames) {
   const codec = await registry.openCodec()
   return async (bytes, header) => {
@@ -73,11 +87,18 @@ async function schemaDecoder(registry, keepsNames) {
   }
 }
 
-/** For a line of text. @param {Decoded} decoded */
+/**
+ * For a line of text.
+ * @param {Decoded} decoded
+ */
 export const shownOf = ({ bytes, json }) =>
   json === undefined ? bytes && forOutput(bytes) : Buffer.from(escapedJson(json))
 
-/** The members for a line of JSON. They stay text, so numbers keep every digit. @param {string} name @param {Decoded} decoded */
+/**
+ * The members for a line of JSON. They stay text, so numbers keep every digit.
+ * @param {string} name
+ * @param {Decoded} decoded
+ */
 export function membersOf(name, { bytes, json, schemaId, error }) {
   let members
   if (json !== undefined || !bytes) members = `"${name}":${json ?? null}`
@@ -87,7 +108,11 @@ export function membersOf(name, { bytes, json, schemaId, error }) {
   return error ? `${members},"${name}Error":${JSON.stringify(error)}` : members
 }
 
-/** Further members, each after a comma, with which `produce` restores what was decoded. @param {string} name @param {Decoded} decoded */
+/**
+ * Further members, each after a comma, with which `produce` restores what was decoded.
+ * @param {string} name
+ * @param {Decoded} decoded
+ */
 export function originMembersOf(name, { origin }) {
   const { type, schemaHash, deserializer, original } = origin?.() ?? {}
   const members = {

@@ -17,8 +17,11 @@ import { checked, wrong } from './usage.js'
 
 /**
  * Checks the properties at once. The returned function asks the registry; there is none for text.
- * @param {'key' | 'value'} part @param {string} topic @param {import('./registry.js').Login & { 'line-reader'?: string }} values
- * @param {import('./properties.js').Properties} properties @returns {(() => Promise<Encoder>) | undefined}
+ * @param {'key' | 'value'} part
+ * @param {string} topic
+ * @param {import('./registry.js').Login & { 'line-reader'?: string }} values
+ * @param {import('./properties.js').Properties} properties
+ * @returns {(() => Promise<Encoder>) | undefined}
  */
 export function encoderOf(part, topic, values, properties) {
   const serializer = properties.text(`${part}.serializer`)
@@ -102,7 +105,10 @@ export function encoderOf(part, topic, values, properties) {
   }
 }
 
-/** Confluent has a script for each type, so tutorials pass none. @param {string} schema */
+/**
+ * Confluent has a script for each type, so tutorials pass none.
+ * @param {string} schema
+ */
 function typeOf(schema, className = '') {
   // An Avro file may begin with a licence in a comment.
   if (!/^\s*["{[]/.test(schema.replace(/\/\/.*|\/\*[^]*?(\*\/|$)/g, ''))) return 'PROTOBUF'

@@ -1,7 +1,11 @@
 // The console tools and their flags, which follow those of Kafka's scripts.
 import { help, login, mechanism, repeated, single, toggle, under } from '../flag-kinds.js'
 
-/** @template {object} T @param {T} flag @param {string[]} aliases the names in other versions of Kafka */
+/**
+ * @template {object} T
+ * @param {T} flag
+ * @param {string[]} aliases the names in other versions of Kafka
+ */
 const also = (flag, ...aliases) => ({ ...flag, aliases })
 
 /** @param {string} [client] begins the flags' names before Kafka 4.2 */

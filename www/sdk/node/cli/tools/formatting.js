@@ -7,11 +7,18 @@ import { wrong } from './usage.js'
 /**
  * @typedef {import('../../../index.js').KafkaMessage} Message
  * @typedef {import('./decoding.js').Decoded} Decoded
- * @typedef {{ topic: string, partition: number, timestampType: string }} Source
+ * @typedef {object} Source
+ * @property {string} topic
+ * @property {number} partition
+ * @property {string} timestampType
+ *
  * @typedef {(source: Source, message: Message, key: Decoded, value: Decoded) => Uint8Array[]} Layout
  */
 
-/** @param {import('./consume.js').Values} values @param {import('./properties.js').Properties} properties */
+/**
+ * @param {import('./consume.js').Values} values
+ * @param {import('./properties.js').Properties} properties
+ */
 export async function formatterOf(values, properties) {
   if (values.formatter && !/\b(Default|Avro|Protobuf|JsonSchema)MessageFormatter$/.test(values.formatter))
     wrong(
@@ -24,7 +31,10 @@ export async function formatterOf(values, properties) {
     values.json || properties.isOn(`print.${part}`, part === 'value') ? decoderOf(part, values, properties) : undecoded
   const [decodeKey, decodeValue] = [await open('key'), await open('value')]
   const layout = values.json ? jsonLayout : textLayout(properties)
-  /** @param {Source} source @param {Message} message */
+  /**
+   * @param {Source} source
+   * @param {Message} message
+   */
   return async (source, message) => {
     const key = await decodeKey(message.key, lastOf(message.headers.__key_schema_id))
     const value = await decodeValue(message.value, lastOf(message.headers.__value_schema_id))
@@ -58,9 +68,16 @@ function jsonLayout({ topic, partition }, message, key, value) {
   return [Buffer.from(`${escapedJson(line)}\n`)]
 }
 
-/** The format of Kafka's DefaultMessageFormatter. @param {import('./properties.js').Properties} properties @returns {Layout} */
+/**
+ * The format of Kafka's DefaultMessageFormatter.
+ * @param {import('./properties.js').Properties} properties
+ * @returns {Layout}
+ */
 function textLayout(properties) {
-  /** @param {string} name @param {string} fallback */
+  /**
+   * @param {string} name
+   * @param {string} fallback
+   */
   const bytesOf = (name, fallback) => Buffer.from(properties.exact(name) ?? fallback)
   const [between, end] = [bytesOf('key.separator', '\t'), bytesOf('line.separator', '\n')]
   const [betweenHeaders, nothing] = [bytesOf('headers.separator', ','), bytesOf('null.literal', 'null')]

@@ -43,7 +43,11 @@ export async function groups(values) {
   return report(values, names, [`Deletion of requested consumer groups (${quoted}) was successful.`])
 }
 
-/** @param {import('./topics.js').Admin} admin @param {Group[]} found @param {Values} values */
+/**
+ * @param {import('./topics.js').Admin} admin
+ * @param {Group[]} found
+ * @param {Values} values
+ */
 async function describe(admin, found, values) {
   const states = found.map(({ groupId, protocol, state, members }) => ({
     group: groupId,
@@ -64,13 +68,8 @@ async function describe(admin, found, values) {
         .map((pair) => pair.join(':'))
         .join(';'),
     }))
-    /** @type {(keyof typeof rows[0])[]} */ const columns = [
-      'group',
-      'consumerId',
-      'host',
-      'clientId',
-      'partitionCount',
-    ]
+    /** @type {(keyof typeof rows[0])[]} */
+    const columns = ['group', 'consumerId', 'host', 'clientId', 'partitionCount']
     if (values.verbose) columns.push('assignment')
     return report(values, members, ['', ...tableOf(columns, rows)])
   }
@@ -94,7 +93,11 @@ const membersOf = ({ groupId, members }) =>
     assignment,
   }))
 
-/** A row for each partition that has an offset or a member. @param {import('./topics.js').Admin} admin @param {Group} group */
+/**
+ * A row for each partition that has an offset or a member.
+ * @param {import('./topics.js').Admin} admin
+ * @param {Group} group
+ */
 async function offsetsOf(admin, group) {
   const committed = await committedOf(admin, group.groupId)
   const owners = membersOf(group).flatMap((member) =>

@@ -10,20 +10,29 @@ const LONG_BYTES = 1 << 16
 
 const NOTES_MAX = 20
 
-/** Warns about the line that is being parsed. @typedef {(sentence: string) => void} Note */
+/**
+ * Warns about the line that is being parsed.
+ * @typedef {(sentence: string) => void} Note
+ */
 
 const isSpace = (/** @type {number} */ byte) => byte === 32
 
 /**
- * @template Message @param {(line: Buffer, note: Note) => Message} parse @param {(messages: Message[]) => Promise<unknown>} send
+ * @template Message
+ * @param {(line: Buffer, note: Note) => Message} parse
+ * @param {(messages: Message[]) => Promise<unknown>} send
  * @param {number} linesMax of one call of `send`
  * @param {boolean} isJson if so, a blank line is no message
  * @param {boolean} [keepsMark] if so, input with a byte order mark is not decoded
  */
 export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
   let sent = 0
-  /** @type {(Message | null)[]} */ const waiting = []
-  /** @param {string} what @param {Error} cause */
+  /** @type {(Message | null)[]} */
+  const waiting = []
+  /**
+   * @param {string} what
+   * @param {Error} cause
+   */
   function failure(what, cause) {
     const before = ['No line was', 'Line 1 was'][sent] ?? `Lines 1 to ${sent} were`
     return new Error(`${what}: ${cause.message.replace(/\.$/, '')}. ${before} sent before that, and none after it.`)
@@ -71,9 +80,13 @@ export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
   }
 }
 
-/** Yields the lines that end in each chunk, and stops within one that is too long. @param {AsyncIterable<Buffer>} input */
+/**
+ * Yields the lines that end in each chunk, and stops within one that is too long.
+ * @param {AsyncIterable<Buffer>} input
+ */
 async function* linesOf(input) {
-  /** @type {Buffer[]} */ const begun = []
+  /** @type {Buffer[]} */
+  const begun = []
   let begunBytes = 0
   try {
     for await (const chunk of input) {

@@ -1,6 +1,11 @@
 // Numbers as Kafka's serializers store them, and as Java prints them.
 
-/** @typedef {{ size: number, read: (buffer: Buffer) => string, write: (buffer: Buffer, text: string) => unknown }} Format */
+/**
+ * @typedef {object} Format
+ * @property {number} size
+ * @property {(buffer: Buffer) => string} read
+ * @property {(buffer: Buffer, text: string) => unknown} write
+ */
 
 /** @type {Record<string, Format>} */
 const FORMATS = {
@@ -22,21 +27,30 @@ const FORMATS = {
 /** @param {string} name such as Long */
 export const isNumberType = (name) => Object.hasOwn(FORMATS, name)
 
-/** @param {string} type @param {Buffer} bytes */
+/**
+ * @param {string} type
+ * @param {Buffer} bytes
+ */
 export function readNumber(type, bytes) {
   const { size, read } = FORMATS[type]
   if (bytes.length !== size) throw new Error(`${type} needs ${size} bytes, not ${bytes.length}`)
   return read(bytes)
 }
 
-/** @param {string} type @param {string} text may be in quotes, as NaN is in JSON */
+/**
+ * @param {string} type
+ * @param {string} text may be in quotes, as NaN is in JSON
+ */
 export function writeNumber(type, text) {
   const bytes = Buffer.alloc(FORMATS[type].size)
   FORMATS[type].write(bytes, text.trim().replace(/^"(.*)"$/, '$1'))
   return bytes
 }
 
-/** @param {number} size @returns {Format} */
+/**
+ * @param {number} size
+ * @returns {Format}
+ */
 function integers(size) {
   const bits = 8 * size
   return {
@@ -54,7 +68,8 @@ function integers(size) {
 
 /**
  * As with schemas (registry/number.rs), rounding must neither give 0 nor change a number that is written as an integer.
- * @param {string} text @param {(number: number) => number} round
+ * @param {string} text
+ * @param {(number: number) => number} round
  */
 function floatOf(text, round) {
   const number = round(Number(text))
@@ -74,7 +89,10 @@ function shortestFloat(float) {
   return float
 }
 
-/** Java writes 1.0 and 1.0E7. @param {number} number */
+/**
+ * Java writes 1.0 and 1.0E7.
+ * @param {number} number
+ */
 function asInJava(number) {
   if (Object.is(number, -0)) return '-0.0'
   const isPlain = number === 0 || (Math.abs(number) >= 1e-3 && Math.abs(number) < 1e7)

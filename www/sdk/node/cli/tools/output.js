@@ -1,4 +1,5 @@
-// What the console tools print. Only the contents of messages can reach a pipe unescaped, and nothing reaches a terminal so.
+// What the console tools print. Only the contents of messages can reach a pipe unescaped, and nothing reaches a
+// terminal so.
 import { isUtf8 } from 'node:buffer'
 
 /** Control characters, and those that break or reorder a line. */
@@ -7,7 +8,10 @@ const UNSAFE = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
 /** Aborted by a signal, and when the output is closed. */
 export const ending = new AbortController()
 
-/** @param {string} character @param {number} digits */
+/**
+ * @param {string} character
+ * @param {number} digits
+ */
 const hex = (character, digits) => character.charCodeAt(0).toString(16).padStart(digits, '0')
 /** @param {string} character */
 const escape = (character) => (character <= '\xff' ? `\\x${hex(character, 2)}` : `\\u${hex(character, 4)}`)
@@ -21,7 +25,10 @@ export const escapedJson = (json) => json.replace(UNSAFE, (character) => `\\u${h
 /** @param {Uint8Array} bytes */
 export const bufferOf = ({ buffer, byteOffset, length }) => Buffer.from(buffer, byteOffset, length)
 
-/** A part of a message as stdout may get it. @param {Uint8Array} bytes */
+/**
+ * A part of a message as stdout may get it.
+ * @param {Uint8Array} bytes
+ */
 export function forOutput(bytes) {
   if (!process.stdout.isTTY) return bytes
   if (!isUtf8(bytes))
@@ -38,7 +45,11 @@ export const say = (sentence) => console.error(`tabmq: ${escaped(sentence)}`)
 /** @param {string} sentence */
 export const warn = (sentence) => say(`warning: ${sentence}`)
 
-/** Resolves when the system has taken all of the data. @param {string | Uint8Array} data @returns {Promise<void>} */
+/**
+ * Resolves when the system has taken all of the data.
+ * @param {string | Uint8Array} data
+ * @returns {Promise<void>}
+ */
 export function print(data) {
   const { signal } = ending
   return new Promise((resolve, reject) => {
@@ -53,13 +64,19 @@ export function print(data) {
   })
 }
 
-/** @param {{ json?: boolean }} values @param {unknown} result for `--json` @param {string[]} lines escaped */
+/**
+ * @param {{ json?: boolean }} values
+ * @param {unknown} result for `--json`
+ * @param {string[]} lines escaped
+ */
 export const report = ({ json }, result, lines) =>
   print((json ? [escapedJson(JSON.stringify(result))] : lines).map((line) => `${line}\n`).join(''))
 
 /**
  * The lines of a table in Kafka's layout. The column `logEndOffset` has the heading LOG-END-OFFSET.
- * @template {string} Column @param {Column[]} columns @param {Record<NoInfer<Column>, unknown>[]} rows
+ * @template {string} Column
+ * @param {Column[]} columns
+ * @param {Record<NoInfer<Column>, unknown>[]} rows
  */
 export function tableOf(columns, rows) {
   const headings = columns.map((name) =>

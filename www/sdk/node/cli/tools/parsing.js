@@ -10,8 +10,13 @@ import { wrong } from './usage.js'
  * @typedef {import('./input.js').Note} Note
  * @typedef {import('./properties.js').Properties} Properties
  * @typedef {[string, Uint8Array | null][]} Headers
- * @typedef {{ key: Uint8Array | null, value: Uint8Array | null, headers: Headers, timestamp?: number,
- *   partition?: number }} Message
+ * @typedef {object} Message
+ * @property {Uint8Array | null} key
+ * @property {Uint8Array | null} value
+ * @property {Headers} headers
+ * @property {number} [timestamp]
+ * @property {number} [partition]
+ *
  * @typedef {Record<string, unknown>} Line
  * @typedef {(line: Buffer, note: Note, encoders: { key?: Encoder, value?: Encoder }) => Message} Parse
  */
@@ -22,10 +27,18 @@ const utf8 = new TextDecoder('utf-8', { fatal: true })
 /** Of UTF-8 or UTF-16, read as Latin-1. */
 const BYTE_ORDER_MARK = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/
 
-/** @param {Uint8Array | null} bytes @param {Note} note @param {Encoder} [encoder] */
+/**
+ * @param {Uint8Array | null} bytes
+ * @param {Note} note
+ * @param {Encoder} [encoder]
+ */
 export const encoded = (bytes, note, encoder) => (bytes && encoder ? encoder.encode(utf8.decode(bytes), note) : bytes)
 
-/** For a part that now begins with its schema's id: readers would trust the header instead. @param {Headers} headers @param {string} part */
+/**
+ * For a part that now begins with its schema's id: readers would trust the header instead.
+ * @param {Headers} headers
+ * @param {string} part
+ */
 const withoutSchemaId = (headers, part) => headers.filter(([name, bytes]) => name !== `__${part}_schema_id` || !bytes)
 
 /**
@@ -36,7 +49,11 @@ const withoutSchemaId = (headers, part) => headers.filter(([name, bytes]) => nam
  */
 export function textParser(properties, keepsMark) {
   const isLenient = properties.isOn('ignore.error')
-  /** Makes a function that gives what is before the separator, and the rest. @param {string} name @param {string} fallback */
+  /**
+   * Makes a function that gives what is before the separator, and the rest.
+   * @param {string} name
+   * @param {string} fallback
+   */
   function splitter(name, fallback, isOptional = isLenient) {
     const text = (properties.exact(name) ?? fallback) || wrong(`${name}: must not be empty`)
     const separator = Buffer.from(text)
@@ -61,7 +78,8 @@ export function textParser(properties, keepsMark) {
 
   /** @param {Buffer | null} rest */
   function headersOf(rest) {
-    /** @type {Headers} */ const headers = []
+    /** @type {Headers} */
+    const headers = []
     while (rest?.length) {
       const [first, others] = splitHeader(rest)
       const [name, value] = splitName(first ?? others)
@@ -76,7 +94,8 @@ export function textParser(properties, keepsMark) {
       note('it begins with a byte order mark, which is sent too. Save the input as UTF-8 without one')
     const [listed, rest] = splitHeaders(line)
     const [key, value] = splitKey(rest)
-    /** @type {Message} */ const message = {
+    /** @type {Message} */
+    const message = {
       key: orNull(key),
       value: orNull(value),
       headers: headersOf(orNull(listed)),
@@ -91,7 +110,8 @@ export function textParser(properties, keepsMark) {
 
 /** Makes a function that warns of the fields that have no effect, and names each one once. */
 export function fieldReporter() {
-  /** @type {Set<string>} */ const named = new Set()
+  /** @type {Set<string>} */
+  const named = new Set()
   return (/** @type {string[]} */ fields, /** @type {Note} */ note) => {
     const added = [...new Set(fields)].filter((name) => !named.has(name))
     if (added.length === 0 || named.size > FIELDS_MAX) return
@@ -100,13 +120,22 @@ export function fieldReporter() {
   }
 }
 
-/** The fields that hold something, and are not among `used`. @param {Line} record @param {string[]} used */
+/**
+ * The fields that hold something, and are not among `used`.
+ * @param {Line} record
+ * @param {string[]} used
+ */
 export const otherFields = (record, used) =>
   Object.entries(record).flatMap(([name, value]) =>
     used.includes(name) || value === null || (Array.isArray(value) && value.length === 0) ? [] : name,
   )
 
-/** The fields from which a key or value is made. @param {Line} record @param {string} part @param {Encoder} [encoder] */
+/**
+ * The fields from which a key or value is made.
+ * @param {Line} record
+ * @param {string} part
+ * @param {Encoder} [encoder]
+ */
 export function fieldsOfPart(record, part, encoder) {
   const endings = ['', 'Base64']
   if (`${part}SchemaId` in record) endings.push('SchemaId', 'Error')
@@ -120,7 +149,9 @@ export function fieldsOfPart(record, part, encoder) {
 /**
  * The format that `consume --json` prints. Retention would delete an old record at once, and the topic may have other
  * partitions, so a record keeps its timestamp and partition only on request.
- * @param {Properties} properties @param {string} topic that gets the records @returns {Parse}
+ * @param {Properties} properties
+ * @param {string} topic that gets the records
+ * @returns {Parse}
  */
 export function recordParser(properties, topic) {
   const timestamps = properties.choice('parse.timestamp', ['true', 'false'])
@@ -144,8 +175,11 @@ export function recordParser(properties, topic) {
 }
 
 /**
- * @param {Buffer} line @param {Note} note @param {{ key?: Encoder, value?: Encoder }} encoders
- * @param {Properties} properties @returns {Message & { record: Line }}
+ * @param {Buffer} line
+ * @param {Note} note
+ * @param {{ key?: Encoder, value?: Encoder }} encoders
+ * @param {Properties} properties
+ * @returns {Message & { record: Line }}
  */
 export function parseJson(line, note, encoders, properties) {
   const text = utf8.decode(line)
@@ -203,7 +237,10 @@ function timestampIn({ timestamp }) {
   return Number.isNaN(time) ? undefined : time
 }
 
-/** @param {{ headers?: unknown }} record @returns {Headers} */
+/**
+ * @param {{ headers?: unknown }} record
+ * @returns {Headers}
+ */
 function headersIn({ headers = [] }) {
   if (
     !Array.isArray(headers) ||
@@ -216,7 +253,11 @@ function headersIn({ headers = [] }) {
   ])
 }
 
-/** @param {Record<string, unknown>} record @param {string} part @returns {import('./copying.js').Origin} */
+/**
+ * @param {Record<string, unknown>} record
+ * @param {string} part
+ * @returns {import('./copying.js').Origin}
+ */
 function originIn(record, part) {
   const [type, schemaHash, deserializer] = ['Type', 'SchemaHash', 'Deserializer'].map((ending) =>
     record[part + ending]?.toString(),
@@ -231,7 +272,10 @@ function originIn(record, part) {
   }
 }
 
-/** @param {Record<string, unknown>} object @param {string} name */
+/**
+ * @param {Record<string, unknown>} object
+ * @param {string} name
+ */
 function base64In(object, name) {
   if (object[name] === undefined) return undefined
   const bytes = Buffer.from(String(object[name]), 'base64')
@@ -245,9 +289,13 @@ function utf8Of(text) {
   return Buffer.from(text)
 }
 
-/** The members as they were written, because JSON.parse rounds numbers. @param {string} json a valid object that has some */
+/**
+ * The members as they were written, because JSON.parse rounds numbers.
+ * @param {string} json a valid object that has some
+ */
 function membersOf(json) {
-  /** @type {[name: string, text: string][]} */ const found = []
+  /** @type {[name: string, text: string][]} */
+  const found = []
   let [depth, isQuoted, start, colon] = [0, false, json.indexOf('{') + 1, 0]
   for (const { 0: token, index } of json.matchAll(/\\.|["{}[\]:,]/g)) {
     if (token === '"') isQuoted = !isQuoted

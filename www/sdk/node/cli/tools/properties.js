@@ -18,9 +18,17 @@ const OF_FLAGS = {
 }
 
 export class Properties {
-  /** @type {Map<string, string>} */ #values = new Map()
-  /** The flags that have set properties. @type {Map<string, string>} */ #flags = new Map()
-  /** @type {Set<string>} */ #used = new Set()
+  /** @type {Map<string, string>} */
+  #values = new Map()
+
+  /**
+   * The flags that have set properties.
+   * @type {Map<string, string>}
+   */
+  #flags = new Map()
+
+  /** @type {Set<string>} */
+  #used = new Set()
 
   /** @param {Record<string, unknown>} values of the flags */
   constructor(values) {
@@ -43,7 +51,10 @@ export class Properties {
     }
   }
 
-  /** @param {string} flag @param {string} text */
+  /**
+   * @param {string} flag
+   * @param {string} text
+   */
   #read(flag, text) {
     for (const { key, value, startingLineNumber } of checked(flag, () => new Parser(text).getProperties())) {
       if (!/^[\w.-]+$/.test(key) || !(value || key.includes('.')))
@@ -52,12 +63,18 @@ export class Properties {
     }
   }
 
-  /** The name under which the user has set a property. @param {string} name */
+  /**
+   * The name under which the user has set a property.
+   * @param {string} name
+   */
   label(name) {
     return this.#flags.get(name) ?? name
   }
 
-  /** A value with its spaces. @param {string} name */
+  /**
+   * A value with its spaces.
+   * @param {string} name
+   */
   exact(name) {
     this.#used.add(name)
     return this.#values.get(name)
@@ -68,7 +85,11 @@ export class Properties {
     return this.exact(names.find((name) => this.#values.has(name)) ?? names[0])?.trim()
   }
 
-  /** @template {string} Choice @param {string} name @param {readonly Choice[]} choices */
+  /**
+   * @template {string} Choice
+   * @param {string} name
+   * @param {readonly Choice[]} choices
+   */
   choice(name, choices) {
     const text = this.text(name)?.toLowerCase()
     if (text === undefined) return undefined

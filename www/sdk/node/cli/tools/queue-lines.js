@@ -20,7 +20,11 @@ const EXPIRATION_MS_MAX = 315_360_000_000
 /** These say where a message was read. */
 const ORIGIN = ['exchange', 'routingKey', 'redelivered']
 
-/** @param {boolean} isJson @param {Sender} sender @returns {(line: Buffer, note: Note) => Publish} */
+/**
+ * @param {boolean} isJson
+ * @param {Sender} sender
+ * @returns {(line: Buffer, note: Note) => Publish}
+ */
 export function messageParser(isJson, sender) {
   const { encoder, properties, queue } = sender
   const usual = { exchange: '', key: Buffer.from(queue), isMandatory: true, properties: propertiesOf({}, sender, []) }
@@ -54,13 +58,23 @@ function warnOfPossibleLoss({ expiration = null, deliveryMode }, ignored, note) 
     note('the message is not persistent, so a restart can lose it. To keep it, remove properties.deliveryMode')
 }
 
-/** @param {unknown} value @returns {value is Line} */
+/**
+ * @param {unknown} value
+ * @returns {value is Line}
+ */
 const isTable = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** @param {Line} record @param {Sender} sender @param {string[]} ignored gets the names of what is left out */
+/**
+ * @param {Line} record
+ * @param {Sender} sender
+ * @param {string[]} ignored gets the names of what is left out
+ */
 function propertiesOf(record, { username, bytesMax }, ignored) {
   const given = isTable(record.properties) ? { ...record.properties } : {}
-  /** @param {Line} table @param {string} name */
+  /**
+   * @param {Line} table
+   * @param {string} name
+   */
   function drop(table, name, path = 'properties') {
     if ((table[name] ?? null) !== null) ignored.push(`${path}.${name}`)
     delete table[name]

@@ -57,14 +57,21 @@ export async function queues(values) {
   await work(connection).finally(() => connection.close())
 }
 
-/** @param {string} portFlag @param {string} urlFlag @returns {(error: Error) => never} */
+/**
+ * @param {string} portFlag
+ * @param {string} urlFlag
+ * @returns {(error: Error) => never}
+ */
 const advise = (portFlag, urlFlag) => (error) => {
   if (error.message.includes('ECONNREFUSED'))
     error.message += `. Start npx tabmq with ${portFlag}, or name another server with ${urlFlag}`
   throw error
 }
 
-/** @param {Values} values @param {Address} address */
+/**
+ * @param {Values} values
+ * @param {Address} address
+ */
 async function list(values, address) {
   const given = values['management-url']
   const place = given ? apiAddressOf('--management-url', given, address.tls, address) : usualApiAddresses(address)[0]
@@ -86,7 +93,13 @@ async function list(values, address) {
   return report(values, rows, tableOf(['name', 'vhost', 'type', 'ready', 'unacked', 'consumers'], rows))
 }
 
-/** @param {string} queue @param {Values} values @param {Properties} properties @param {Address} address @returns {Work} */
+/**
+ * @param {string} queue
+ * @param {Values} values
+ * @param {Properties} properties
+ * @param {Address} address
+ * @returns {Work}
+ */
 function sender(queue, values, properties, { username }) {
   const openEncoder = encoderOf('value', queue, values, properties)
   return async (connection) => {
@@ -114,7 +127,10 @@ function sender(queue, values, properties, { username }) {
   }
 }
 
-/** The content of a body that is only a string or a binary of AMQP 1.0, and else the body. @param {Buffer} body */
+/**
+ * The content of a body that is only a string or a binary of AMQP 1.0, and else the body.
+ * @param {Buffer} body
+ */
 function contentIn(body) {
   const width = { '005377a0': 1, '005377a1': 1, '005377b0': 4, '005377b1': 4 }[body.toString('hex', 0, 4)]
   const text = body.subarray(4 + (width ?? 0))
@@ -123,13 +139,20 @@ function contentIn(body) {
 
 /**
  * It asks for one message at a time. A consumer would get more than it prints, and use up their delivery limits.
- * @param {string} queue @param {Values} values @param {Properties} properties @returns {Promise<Work>}
+ * @param {string} queue
+ * @param {Values} values
+ * @param {Properties} properties
+ * @returns {Promise<Work>}
  */
 async function reader(queue, values, properties) {
   let left = integerOf('--max-messages', values['max-messages']) ?? Infinity
   const decode = await decoderOf('value', values, properties)
   let hasSeenValue = false
-  /** The properties of the last message, as they were sent. @type {Buffer} */ let sent
+  /**
+   * The properties of the last message, as they were sent.
+   * @type {Buffer}
+   */
+  let sent
   /** @param {import('amqplib').GetMessage} message */
   async function lineOf({ content, fields: { exchange, routingKey, redelivered }, properties }) {
     const isEncoded = properties.type === 'amqp-1.0' && !values.json

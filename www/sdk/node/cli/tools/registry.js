@@ -13,7 +13,10 @@ const TIMEOUT_MS = 20_000
 const RESPONSE_BYTES_MAX = 16 << 20
 /** Every registry has this route. */
 const TYPES_PATH = '/schemas/types'
-/** By an error's code. @type {[RegExp, string][]} */
+/**
+ * By an error's code.
+ * @type {[RegExp, string][]}
+ */
 const ADVICE = [
   [/ECONNREFUSED/, 'Start the cluster with --registry-port'],
   [/ECONNRESET/, 'Check the port, and whether it needs https://'],
@@ -25,11 +28,19 @@ const ADVICE = [
 export class Registry {
   #url
   #options
-  /** The login of `--user`, if this registry may get it. */ #brokersLogin
-  /** Set once the registry has been out of service, which says nothing about a record. @type {Error | undefined} */
+  /** The login of `--user`, if this registry may get it. */
+  #brokersLogin
+
+  /**
+   * Set once the registry has been out of service, which says nothing about a record.
+   * @type {Error | undefined}
+   */
   failure
 
-  /** @param {Login} values @param {import('./properties.js').Properties} properties */
+  /**
+   * @param {Login} values
+   * @param {import('./properties.js').Properties} properties
+   */
   constructor(values, properties) {
     const label = properties.label('schema.registry.url')
     const given = properties.text('schema.registry.url')
@@ -52,12 +63,17 @@ export class Registry {
     return (await importRegistry())._openCodec(this)
   }
 
-  /** @param {string} path @param {{ method?: string, body?: unknown }} [init] @returns {Promise<{ status: number, text: () => Promise<string> }>} */
+  /**
+   * @param {string} path
+   * @param {{ method?: string, body?: unknown }} [init]
+   * @returns {Promise<{ status: number, text: () => Promise<string> }>}
+   */
   async fetch(path, { method, body } = {}) {
     const { request } = httpClient(this.#url.startsWith('https:'))
     const headers = { 'content-type': 'application/vnd.schemaregistry.v1+json' }
     const { auth } = this.#options
-    /** @type {NodeJS.Timeout | undefined} */ let timer
+    /** @type {NodeJS.Timeout | undefined} */
+    let timer
     try {
       /** @type {import('node:http').IncomingMessage} */
       const response = await new Promise((resolve, reject) => {
@@ -105,7 +121,9 @@ export class Registry {
 
 /**
  * Unlike SCRAM, HTTP reveals the password, so it goes only to a broker's host, and never over a network without TLS.
- * @param {URL} registry @param {Login} values @param {import('./properties.js').Properties} properties
+ * @param {URL} registry
+ * @param {Login} values
+ * @param {import('./properties.js').Properties} properties
  */
 function brokersLoginFor({ protocol, hostname }, { user, mechanism }, properties) {
   if (user === undefined) return undefined

@@ -2,7 +2,10 @@
 import { report, tableOf, warn } from './output.js'
 import { integerOf, oneOf, wrong } from './usage.js'
 
-/** @typedef {import('./topics.js').Admin} Admin @typedef {import('./groups.js').Values} Values */
+/**
+ * @typedef {import('./topics.js').Admin} Admin
+ * @typedef {import('./groups.js').Values} Values
+ */
 
 const TARGETS = ['to-earliest', 'to-latest', 'to-current', 'to-offset', 'shift-by', 'to-datetime', 'by-duration']
 export const RESET_FLAGS = [...TARGETS, 'topic', 'all-topics', 'dry-run', 'execute']
@@ -11,11 +14,18 @@ export const RESET_FLAGS = [...TARGETS, 'topic', 'all-topics', 'dry-run', 'execu
 const byPartition = (offsets) =>
   new Map(offsets.filter(({ offset }) => offset !== '-1').map(({ partition, offset }) => [partition, Number(offset)]))
 
-/** A group's offsets by topic and partition. @param {Admin} admin @param {string} groupId */
+/**
+ * A group's offsets by topic and partition.
+ * @param {Admin} admin
+ * @param {string} groupId
+ */
 export const committedOf = async (admin, groupId) =>
   new Map((await admin.fetchOffsets({ groupId })).map(({ topic, partitions }) => [topic, byPartition(partitions)]))
 
-/** Checks the flags, and returns the function that resets. @param {Values} values */
+/**
+ * Checks the flags, and returns the function that resets.
+ * @param {Values} values
+ */
 export function resetterOf(values) {
   oneOf(values, TARGETS)
   oneOf(values, ['topic', 'all-topics'])
@@ -30,7 +40,11 @@ export function resetterOf(values) {
     return { topic, partitions: list ? list.split(',').map(Number) : undefined }
   })
 
-  /** Yields the new offsets of each topic. @param {Admin} admin @param {string} group */
+  /**
+   * Yields the new offsets of each topic.
+   * @param {Admin} admin
+   * @param {string} group
+   */
   async function* plan(admin, group) {
     const committed = await committedOf(admin, group)
     if (!named && committed.size === 0) warn(`group '${group}' has no offsets`)
@@ -50,7 +64,10 @@ export function resetterOf(values) {
     }
   }
 
-  /** @param {Admin} admin @param {string[]} groups */
+  /**
+   * @param {Admin} admin
+   * @param {string[]} groups
+   */
   return async (admin, groups) => {
     // Nothing is changed until all is known to be valid.
     const steps = []
@@ -64,7 +81,10 @@ export function resetterOf(values) {
   }
 }
 
-/** In ms since the Unix epoch. @param {Values} values */
+/**
+ * In ms since the Unix epoch.
+ * @param {Values} values
+ */
 function timeOf({ 'to-datetime': datetime, 'by-duration': duration }) {
   if (datetime) {
     const [, local, zone = 'Z'] = /^(\d{4}-\d\d-\d\dT[\d:.]+)(Z|[+-][\d:]+)?$/.exec(datetime) ?? []

@@ -17,7 +17,10 @@ const LOADERS = {
   queues: async () => (await import('./queues.js')).queues,
 }
 
-/** @param {string} name one of TOOLS @param {string[]} args */
+/**
+ * @param {string} name one of TOOLS
+ * @param {string[]} args
+ */
 export async function run(name, args) {
   const tool = /** @type {keyof typeof TOOLS} */ (name)
   onInterrupt((exitCode) => {

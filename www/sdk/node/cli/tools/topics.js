@@ -75,7 +75,11 @@ function settingsOf(values) {
   }
 }
 
-/** The configs that are not Kafka's defaults, by topic. @param {Admin} admin @param {string[]} names */
+/**
+ * The configs that are not Kafka's defaults, by topic.
+ * @param {Admin} admin
+ * @param {string[]} names
+ */
 export async function configsOf(admin, names) {
   const { resources } = await admin.describeConfigs({
     resources: names.map((name) => ({ type: ConfigResourceTypes.TOPIC, name })),
@@ -89,8 +93,10 @@ export async function configsOf(admin, names) {
 }
 
 /**
- * @param {Values} values @param {import('../../../index.js').TopicDescription[]} found
- * @param {Awaited<ReturnType<typeof configsOf>>} configsByTopic @param {string} filter one of FILTERS, or ''
+ * @param {Values} values
+ * @param {import('../../../index.js').TopicDescription[]} found
+ * @param {Awaited<ReturnType<typeof configsOf>>} configsByTopic
+ * @param {string} filter one of FILTERS, or ''
  */
 function describe(values, found, configsByTopic, filter) {
   const onlyTopics = filter === 'topics-with-overrides'

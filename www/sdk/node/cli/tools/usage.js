@@ -10,7 +10,10 @@ import { wrong } from '../arguments.js'
 
 export { wrong }
 
-/** @param {Record<string, import('../help.js').Flag>} flags @param {string[]} given */
+/**
+ * @param {Record<string, import('../help.js').Flag>} flags
+ * @param {string[]} given
+ */
 export function valuesOf(flags, [...given]) {
   const args = []
   const seen = new Set()
@@ -35,7 +38,10 @@ export function valuesOf(flags, [...given]) {
 
 /**
  * The only one of these flags that is given.
- * @template {string} Name @param {object} values @param {readonly Name[]} names @param {Name} [fallback]
+ * @template {string} Name
+ * @param {object} values
+ * @param {readonly Name[]} names
+ * @param {Name} [fallback]
  */
 export function oneOf(values, names, fallback) {
   const [first = fallback, second] = names.filter((name) => name in values)
@@ -45,7 +51,9 @@ export function oneOf(values, names, fallback) {
 
 /**
  * What to do; by default the first action. Refuses the flags that only other actions use.
- * @template {string} Action @param {object} values @param {Record<Action, string[]>} uses
+ * @template {string} Action
+ * @param {object} values
+ * @param {Record<Action, string[]>} uses
  */
 export function actionOf(values, uses) {
   const actions = /** @type {Action[]} */ (Object.keys(uses))
@@ -57,33 +65,52 @@ export function actionOf(values, uses) {
   return action
 }
 
-/** @param {string} name @param {string | undefined} text */
+/**
+ * @param {string} name
+ * @param {string | undefined} text
+ */
 export function integerOf(name, text, min = 0, max = 2 ** 31 - 1) {
   if (text === undefined) return undefined
   const number = /^[+-]?\d+$/.test(text) ? Number(text) : NaN
   return number >= min && number <= max ? number : wrong(`${name}: must be a whole number from ${min} to ${max}`)
 }
 
-/** @param {string} flag @param {string} text NAME=VALUE @returns {[string, string]} */
+/**
+ * @param {string} flag
+ * @param {string} text NAME=VALUE
+ * @returns {[string, string]}
+ */
 export function pairOf(flag, text) {
   const [, name, value] = /^\s*([\w.-]+)\s*=(.*)$/s.exec(text) ?? wrong(`${flag}: must be NAME=VALUE`)
   return [name, value]
 }
 
-/** The names that have a value other than their last one. @param {[string, string][]} pairs */
+/**
+ * The names that have a value other than their last one.
+ * @param {[string, string][]} pairs
+ */
 export function overriddenIn(pairs) {
   const last = new Map(pairs)
   return new Set(pairs.filter(([name, value]) => last.get(name) !== value).map(([name]) => name))
 }
 
-/** As in Kafka, it matches whole names, and a comma separates alternatives. @param {string} flag @param {string} text */
+/**
+ * As in Kafka, it matches whole names, and a comma separates alternatives.
+ * @param {string} flag
+ * @param {string} text
+ */
 export function patternOf(flag, text) {
   // `a.b` must not delete `a-b`.
   const parts = text.split(/\s*,\s*/).map((part) => (/^[\w.-]+$/.test(part) ? part.replaceAll('.', '\\.') : part))
   return checked(flag, () => new RegExp(`^(?:${parts.join('|')})$`))
 }
 
-/** Blames a failure on a flag or property. @template T @param {string} name @param {() => T} read */
+/**
+ * Blames a failure on a flag or property.
+ * @template T
+ * @param {string} name
+ * @param {() => T} read
+ */
 export function checked(name, read) {
   try {
     return read()
@@ -92,5 +119,8 @@ export function checked(name, read) {
   }
 }
 
-/** @param {string} name of the flag or property @param {string} path */
+/**
+ * @param {string} name of the flag or property
+ * @param {string} path
+ */
 export const fileOf = (name, path) => checked(name, () => readLimited(path))

@@ -22,7 +22,10 @@ const OTHER_KEY = new RegExp(
   runtime security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user
   userns_mode uts volume_driver`.replace(/\s+/g, '|')})$`,
 )
-/** The form that a key can't have. @type {Record<string, string[]>} */
+/**
+ * The form that a key can't have.
+ * @type {Record<string, string[]>}
+ */
 const WRONG_FORMS = {
   'a text': ['environment', 'deploy'],
   'a list': ['build', 'deploy', 'extends', 'image', 'network_mode', 'scale'],
@@ -45,18 +48,25 @@ const DEPTH_MAX = 20
  */
 
 /**
- * @param {unknown} service from YAML @param {string} folder where its paths begin
- * @param {Map<string, string>} variables @returns {Declaration}
+ * @param {unknown} service from YAML
+ * @param {string} folder where its paths begin
+ * @param {Map<string, string>} variables
+ * @returns {Declaration}
  */
 export function declarationOf(service, folder, variables) {
-  /** @type {Declaration} */ const declaration = { keys: {}, unset: [], ignored: [], doubts: [], gaps: [], errors: [] }
+  /** @type {Declaration} */
+  const declaration = { keys: {}, unset: [], ignored: [], doubts: [], gaps: [], errors: [] }
   const lookup = {
     get: (/** @type {string} */ name) => variables.get(name),
     unset: (/** @type {string} */ name) => void declaration.unset.push(name),
   }
   let count = 0
 
-  /** @param {unknown} value @param {number} depth @returns {unknown} */
+  /**
+   * @param {unknown} value
+   * @param {number} depth
+   * @returns {unknown}
+   */
   function interpolated(value, depth) {
     if (++count > VALUES_MAX || depth > DEPTH_MAX) throw new Error('a service is too large, or contains itself')
     if (Array.isArray(value)) return value.map((item) => interpolated(item, depth + 1))
@@ -78,7 +88,10 @@ export function declarationOf(service, folder, variables) {
       declaration.doubts.push(`tabmq ignored ${declaration.ignored[mistakes]}`)
   }
 
-  /** @param {string} key @param {unknown} value */
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   */
   function read(key, value) {
     const name = key.replace(REPLACES, '')
     const isRead = KEYS.has(name) || NAME_KEYS.includes(name)
@@ -99,10 +112,16 @@ export function declarationOf(service, folder, variables) {
   return declaration
 }
 
-/** What follows a name may be a secret. @param {string} text */
+/**
+ * What follows a name may be a secret.
+ * @param {string} text
+ */
 const nameIn = (text) => text.slice(0, 100).replace(/[^\w.-].*/s, '…')
 
-/** @param {Mapping} variables @param {string[]} ignored gets the mistakes */
+/**
+ * @param {Mapping} variables
+ * @param {string[]} ignored gets the mistakes
+ */
 const withoutMistakes = (variables, ignored) =>
   Object.fromEntries(
     Object.entries(variables).filter(([name, value]) => {
@@ -112,7 +131,11 @@ const withoutMistakes = (variables, ignored) =>
     }),
   )
 
-/** @param {string} key @param {unknown} value @param {string} folder */
+/**
+ * @param {string} key
+ * @param {unknown} value
+ * @param {string} folder
+ */
 function normalized(key, value, folder) {
   if (key === 'environment') return variablesOf(value)
   if (key === 'networks' && Array.isArray(value)) return {}
@@ -128,7 +151,11 @@ function normalized(key, value, folder) {
   return { ...build, ...context, args: variablesOf(build.args) }
 }
 
-/** A name without a value has null. @param {unknown} value a mapping, or a list of NAME=VALUE @returns {Mapping} */
+/**
+ * A name without a value has null.
+ * @param {unknown} value a mapping, or a list of NAME=VALUE
+ * @returns {Mapping}
+ */
 export function variablesOf(value) {
   if (!Array.isArray(value)) return mappingOf(value)
   return Object.fromEntries(
@@ -142,7 +169,9 @@ export function variablesOf(value) {
 
 /**
  * Gives the names in `environment` without a value that of these variables.
- * @param {Declaration} declaration @param {Map<string, string>} variables @returns {Declaration}
+ * @param {Declaration} declaration
+ * @param {Map<string, string>} variables
+ * @returns {Declaration}
  */
 export function withValues(declaration, variables) {
   const entries = Object.entries(mappingOf(declaration.keys.environment))
@@ -150,7 +179,11 @@ export function withValues(declaration, variables) {
   return { ...declaration, keys: { ...declaration.keys, environment } }
 }
 
-/** @param {Declaration | undefined} base @param {Declaration} over @returns {Declaration} */
+/**
+ * @param {Declaration | undefined} base
+ * @param {Declaration} over
+ * @returns {Declaration}
+ */
 export const merged = (base, over) => ({
   keys: mergedMapping(base?.keys ?? {}, over.keys),
   unset: [...new Set([...(base?.unset ?? []), ...over.unset])],
@@ -160,7 +193,12 @@ export const merged = (base, over) => ({
   errors: [...new Set([...(base?.errors ?? []), ...over.errors])],
 })
 
-/** Mappings are merged by key, and lists are joined. @param {Mapping} base @param {Mapping} over @returns {Mapping} */
+/**
+ * Mappings are merged by key, and lists are joined.
+ * @param {Mapping} base
+ * @param {Mapping} over
+ * @returns {Mapping}
+ */
 function mergedMapping(base, over) {
   const result = new Map(Object.entries(base))
   for (const [key, value] of Object.entries(over)) {

@@ -20,12 +20,17 @@ const EXPANDED_MAX = 1000
 const STAGES_MAX = 100
 
 /**
- * @param {string} text @param {string} context the folder of the build @param {Map<string, string>} args
- * @param {string} target the stage, or '' for the last @returns {Built}
+ * @param {string} text
+ * @param {string} context the folder of the build
+ * @param {Map<string, string>} args
+ * @param {string} target the stage, or '' for the last
+ * @returns {Built}
  */
 export function readDockerfile(text, context, args, target) {
-  /** @type {Built} */ let built = { image: '', env: new Map(), mounts: [], runs: [] }
-  /** @type {Map<string, Built>} */ const stages = new Map()
+  /** @type {Built} */
+  let built = { image: '', env: new Map(), mounts: [], runs: [] }
+  /** @type {Map<string, Built>} */
+  const stages = new Map()
   const known = new Map(args)
   let count = 0
   const expanded = (/** @type {string} */ word) =>
@@ -65,7 +70,10 @@ export function readDockerfile(text, context, args, target) {
 /** @param {string[]} words */
 const pairsIn = (words) => words.map((word) => /^([^=]+)=(.*)$/s.exec(word)?.slice(1)).filter((pair) => !!pair)
 
-/** @param {string} text @returns {string[] | undefined} */
+/**
+ * @param {string} text
+ * @returns {string[] | undefined}
+ */
 function jsonList(text) {
   try {
     return text.startsWith('[') ? JSON.parse(text).map(String) : undefined
@@ -74,7 +82,11 @@ function jsonList(text) {
   }
 }
 
-/** Expands a `*` in a file's name. @param {string} context @param {string} path */
+/**
+ * Expands a `*` in a file's name.
+ * @param {string} context
+ * @param {string} path
+ */
 function matching(context, path) {
   const [head, tail] = posix.basename(path).split('*')
   if (tail === undefined) return [path]
@@ -84,7 +96,11 @@ function matching(context, path) {
   return names.map((name) => posix.join(posix.dirname(path), name))
 }
 
-/** @param {string[]} words of COPY or ADD @param {string} context @param {string} workdir */
+/**
+ * @param {string[]} words of COPY or ADD
+ * @param {string} context
+ * @param {string} workdir
+ */
 function copied(words, context, workdir) {
   const destination = words.at(-1) ?? ''
   const target = posix.resolve(workdir, destination)

@@ -10,7 +10,8 @@ const ESCAPES = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' }
  * @returns {Map<string, string>}
  */
 export function parseEnvFile(text, outer) {
-  /** @type {Map<string, string>} */ const own = new Map()
+  /** @type {Map<string, string>} */
+  const own = new Map()
   const variables = { ...outer, get: (/** @type {string} */ name) => outer.get(name) ?? own.get(name) }
   let at = 0
   const take = (/** @type {RegExp} */ pattern) => {
@@ -46,6 +47,9 @@ export function parseEnvFile(text, outer) {
   return own
 }
 
-/** An `env_file` with `format: raw`, whose quotes and dollar signs are part of the values. @param {string} text */
+/**
+ * An `env_file` with `format: raw`, whose quotes and dollar signs are part of the values.
+ * @param {string} text
+ */
 export const parseRawEnvFile = (text) =>
   new Map([...text.matchAll(/^[ \t]*([^\s#=]+)=(.*)$/gm)].map(([, name, value]) => [name, value]))

@@ -1,17 +1,30 @@
-// Compose's variables: `$NAME`, `${NAME}`, the operators `:-`, `-`, `:+`, `+`, `:?` and `?`, and `$$` for a dollar sign.
+// Compose's variables: `$NAME`, `${NAME}`, the operators `:-`, `-`, `:+`, `+`, `:?` and `?`, and `$$` for a dollar
+// sign.
 
 const DEPTH_MAX = 100
 /** Values that refer to each other could otherwise double with each line. */
 const LENGTH_MAX = 1_000_000
 
-/** @typedef {{ get: (name: string) => string | undefined, unset: (name: string) => void }} Variables */
+/**
+ * @typedef {object} Variables
+ * @property {(name: string) => string | undefined} get
+ * @property {(name: string) => void} unset
+ */
 
-/** Throws for wrong syntax and for a missing required variable. @param {string} text @param {Variables} variables */
+/**
+ * Throws for wrong syntax and for a missing required variable.
+ * @param {string} text
+ * @param {Variables} variables
+ */
 export function interpolate(text, variables) {
   if (!text.includes('$')) return text
   const token = /\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(\}|:?[-+?])|\$\{?|[{}]|[^${}]+/y
 
-  /** Reads to the end of the text, or of an operator's argument. @param {number} depth @param {boolean} isUsed */
+  /**
+   * Reads to the end of the text, or of an operator's argument.
+   * @param {number} depth
+   * @param {boolean} isUsed
+   */
   function read(depth, isUsed) {
     if (depth > DEPTH_MAX) throw new Error(`its variables are nested more than ${DEPTH_MAX} deep`)
     let [result, braces] = ['', 0]
@@ -36,7 +49,13 @@ export function interpolate(text, variables) {
     return value ?? ''
   }
 
-  /** @param {string} name @param {string} operator @param {number} depth @param {boolean} isUsed @returns {string} */
+  /**
+   * @param {string} name
+   * @param {string} operator
+   * @param {number} depth
+   * @param {boolean} isUsed
+   * @returns {string}
+   */
   function applied(name, operator, depth, isUsed) {
     const value = variables.get(name)
     const isSet = operator.startsWith(':') ? Boolean(value) : value !== undefined

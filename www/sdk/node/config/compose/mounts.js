@@ -10,13 +10,24 @@ const PATH_LENGTH_MAX = 4096
 
 /**
  * target: the path in the container. It has a `source` on this machine, or a `content`, or neither: a named volume.
- * @typedef {{ target: string, source?: string, content?: string }} Mount
+ * @typedef {object} Mount
+ * @property {string} target
+ * @property {string} [source]
+ * @property {string} [content]
  */
 
-/** A path of a compose file. @param {string} folder @param {string} path */
+/**
+ * A path of a compose file.
+ * @param {string} folder
+ * @param {string} path
+ */
 export const pathIn = (folder, path) => resolve(folder, path.replace(/^~(?=$|[\\/])/, homedir))
 
-/** @param {unknown} entry of `volumes` @param {string} folder of its file @returns {Mount[]} */
+/**
+ * @param {unknown} entry of `volumes`
+ * @param {string} folder of its file
+ * @returns {Mount[]}
+ */
 export function volumeOf(entry, folder) {
   if (isMapping(entry)) {
     const [source, target] = [scalarOf(entry.source), scalarOf(entry.target)]
@@ -27,7 +38,11 @@ export function volumeOf(entry, folder) {
 }
 
 export class ContainerFiles {
-  /** By target. @type {Map<string, Mount>} */ #mounts
+  /**
+   * By target.
+   * @type {Map<string, Mount>}
+   */
+  #mounts
 
   /** @param {Mount[]} mounts a later one hides an earlier one with the same target */
   constructor(mounts) {
@@ -39,7 +54,11 @@ export class ContainerFiles {
     return [...this.#mounts.keys()]
   }
 
-  /** Where a path of the container is on this machine. @param {string} path @returns {Omit<Mount, 'target'>} */
+  /**
+   * Where a path of the container is on this machine.
+   * @param {string} path
+   * @returns {Omit<Mount, 'target'>}
+   */
   locate(path) {
     if (path.length > PATH_LENGTH_MAX) return {}
     const whole = posix.resolve('/', path)
@@ -57,7 +76,10 @@ export class ContainerFiles {
     return content !== undefined || (source !== undefined && isFile(source))
   }
 
-  /** The files that a command may mean, whatever its working folder and PATH are. @param {string} word */
+  /**
+   * The files that a command may mean, whatever its working folder and PATH are.
+   * @param {string} word
+   */
   find(word) {
     if (word.startsWith('/') && !word.includes(UNKNOWN)) return this.has(word) ? [word] : []
     const tail = posix.join('/', word.split(UNKNOWN).at(-1) ?? '')
@@ -69,19 +91,30 @@ export class ContainerFiles {
     return [...new Set([tail, ...paths])].filter((path) => path.endsWith(tail) && this.has(path))
   }
 
-  /** Undefined if the container gets no such file from this machine. @param {string} path @param {number} [bytesMax] */
+  /**
+   * Undefined if the container gets no such file from this machine.
+   * @param {string} path
+   * @param {number} [bytesMax]
+   */
   read(path, bytesMax) {
     const { source, content } = this.locate(path)
     return content ?? (source === undefined ? undefined : readText(source, bytesMax))
   }
 
-  /** As `read`, for a binary file. @param {string} path @param {number} [bytesMax] */
+  /**
+   * As `read`, for a binary file.
+   * @param {string} path
+   * @param {number} [bytesMax]
+   */
   bytes(path, bytesMax) {
     const { source, content } = this.locate(path)
     return content !== undefined ? Buffer.from(content) : source === undefined ? undefined : readBytes(source, bytesMax)
   }
 
-  /** The files in a folder, in the order of their names. @param {string} folder */
+  /**
+   * The files in a folder, in the order of their names.
+   * @param {string} folder
+   */
   filesIn(folder) {
     const { source } = this.locate(folder)
     const paths = (source ? namesIn(source) : []).map((name) => posix.join(folder, name))

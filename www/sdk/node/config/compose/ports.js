@@ -12,8 +12,10 @@ const PORTS_MAX = 100_000
  *   container's port. addresses: of each of those ports, with '' for all. wrong: how many entries can't be read
  */
 export function publishedPorts(entries, replica) {
-  /** @type {Map<number, number[]>} */ const published = new Map()
-  /** @type {Map<number, string[]>} */ const addresses = new Map()
+  /** @type {Map<number, number[]>} */
+  const published = new Map()
+  /** @type {Map<number, string[]>} */
+  const addresses = new Map()
   let [wrong, count] = [0, 0]
   for (const entry of entries) {
     const { address, host, container, protocol } = isMapping(entry) ? ofLong(entry) : ofShort(scalarOf(entry))

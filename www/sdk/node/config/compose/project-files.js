@@ -14,7 +14,8 @@ const OVERRIDE_NAMES = ['compose', 'docker-compose'].flatMap((name) => [
 
 /**
  * Throws if the folder has no project.
- * @param {string} folder @param {NodeJS.ProcessEnv} env
+ * @param {string} folder
+ * @param {NodeJS.ProcessEnv} env
  * @returns {{ paths: string[], env: NodeJS.ProcessEnv }} env: with the folder's `.env`, as the files may be elsewhere
  */
 export function projectIn(folder, env) {
@@ -26,20 +27,31 @@ export function projectIn(folder, env) {
   return { paths: [path, ...firstIn(folder, OVERRIDE_NAMES)], env }
 }
 
-/** The files that Compose would merge with this one if no file were named. @param {string} path @param {NodeJS.ProcessEnv} env */
+/**
+ * The files that Compose would merge with this one if no file were named.
+ * @param {string} path
+ * @param {NodeJS.ProcessEnv} env
+ */
 export function companionsOf(path, env) {
   const paths = DEFAULT_NAMES.includes(basename(path)) ? projectIn(dirname(path), env).paths : []
   return paths.some((one) => resolve(one) === resolve(path)) ? paths : []
 }
 
-/** @param {string} folder @param {string[]} names */
+/**
+ * @param {string} folder
+ * @param {string[]} names
+ */
 const firstIn = (folder, names) =>
   names
     .map((name) => join(folder, name))
     .filter(isFile)
     .slice(0, 1)
 
-/** @param {NodeJS.ProcessEnv} env @param {string} folder @param {string[]} missing gets a clause for each missing file */
+/**
+ * @param {NodeJS.ProcessEnv} env
+ * @param {string} folder
+ * @param {string[]} missing gets a clause for each missing file
+ */
 export function projectVariables(env, folder, missing) {
   const outer = new Map(Object.entries(env).map(([name, value]) => [name, String(value)]))
   const paths = (env.COMPOSE_ENV_FILES ?? '').split(',').filter(Boolean)
@@ -48,11 +60,14 @@ export function projectVariables(env, folder, missing) {
 }
 
 /**
- * @param {Variables} outer they win @param {string} folder @param {string[]} paths in place of the folder's `.env`
+ * @param {Variables} outer they win
+ * @param {string} folder
+ * @param {string[]} paths in place of the folder's `.env`
  * @param {string[]} missing
  */
 export function withEnvFiles(outer, folder, paths, missing) {
-  /** @type {Variables} */ const own = new Map()
+  /** @type {Variables} */
+  const own = new Map()
   // Most of a `.env` is for other services, so its own unset variables get no warning.
   const lookup = { get: (/** @type {string} */ name) => outer.get(name) ?? own.get(name), unset() {} }
   for (const path of paths.length > 0 ? paths : [join(folder, '.env')]) {

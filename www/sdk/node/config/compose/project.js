@@ -19,10 +19,19 @@ const EXTENDS_MAX = 20
 
 /** @typedef {import('./yaml.js').Mapping} Mapping */
 /** @typedef {import('./declaration.js').Declaration} Declaration */
-/** later: its further YAML documents, which override the first. @typedef {{ path: string, root: Mapping, later?: Mapping[] }} ComposeFile */
+/**
+ * later: its further YAML documents, which override the first.
+ * @typedef {object} ComposeFile
+ * @property {string} path
+ * @property {Mapping} root
+ * @property {Mapping[]} [later]
+ */
 /** @typedef {Map<string, string>} Variables */
 
-/** The services of a file by name; undefined if it is no compose file. @param {Mapping} root */
+/**
+ * The services of a file by name; undefined if it is no compose file.
+ * @param {Mapping} root
+ */
 export function servicesIn(root) {
   const keys = Object.keys(root).map((key) => key.replace(REPLACES, ''))
   if (keys.includes('services') || keys.includes('include'))
@@ -36,14 +45,23 @@ export function servicesIn(root) {
 
 /**
  * Throws if a file is wrong as a whole. What is wrong with one service is among its `errors`.
- * @param {ComposeFile[]} files a later one overrides the earlier ones @param {NodeJS.ProcessEnv} env
+ * @param {ComposeFile[]} files a later one overrides the earlier ones
+ * @param {NodeJS.ProcessEnv} env
  */
 export function loadProject(files, env) {
-  /** @type {string[]} */ const warnings = []
-  /** @type {import('./service.js').Resources} */ const resources = { configs: new Map(), secrets: new Map() }
-  /** @type {Map<string, { declaration: Declaration, variables: Variables }>} */ const declared = new Map()
-  /** Without these files, any service may lack a password. @type {string[]} */ const missing = []
-  /** @type {Map<string, ComposeFile | undefined>} */ const opened = new Map()
+  /** @type {string[]} */
+  const warnings = []
+  /** @type {import('./service.js').Resources} */
+  const resources = { configs: new Map(), secrets: new Map() }
+  /** @type {Map<string, { declaration: Declaration, variables: Variables }>} */
+  const declared = new Map()
+  /**
+   * Without these files, any service may lack a password.
+   * @type {string[]}
+   */
+  const missing = []
+  /** @type {Map<string, ComposeFile | undefined>} */
+  const opened = new Map()
   let includes = 0
 
   /** @param {string} path */
@@ -57,12 +75,18 @@ export function loadProject(files, env) {
     return opened.get(path)
   }
 
-  /** @param {unknown} value @param {Variables} variables */
+  /**
+   * @param {unknown} value
+   * @param {Variables} variables
+   */
   const textOf = (value, variables) =>
     interpolate(scalarOf(value), { get: (name) => variables.get(name), unset: (name) => warnings.push(notSet(name)) })
 
   /**
-   * @param {ComposeFile} file @param {string} name @param {string} folder @param {Variables} variables
+   * @param {ComposeFile} file
+   * @param {string} name
+   * @param {string} folder
+   * @param {Variables} variables
    * @returns {Declaration}
    */
   function extended(file, name, folder, variables, depth = 0) {
@@ -87,7 +111,11 @@ export function loadProject(files, env) {
     return whole
   }
 
-  /** @param {unknown} entry of `include` @param {string} folder @param {Variables} variables */
+  /**
+   * @param {unknown} entry of `include`
+   * @param {string} folder
+   * @param {Variables} variables
+   */
   function include(entry, folder, variables) {
     if (++includes > INCLUDES_MAX) throw new Error(`it includes itself, or more than ${INCLUDES_MAX} files`)
     const long = isMapping(entry) ? entry : { path: entry }
@@ -101,7 +129,11 @@ export function loadProject(files, env) {
     add(found, home, withEnvFiles(variables, home, pathsOf(long.env_file), missing))
   }
 
-  /** @param {ComposeFile[]} some @param {string} folder where their paths begin @param {Variables} variables */
+  /**
+   * @param {ComposeFile[]} some
+   * @param {string} folder where their paths begin
+   * @param {Variables} variables
+   */
   function add(some, folder, variables) {
     for (const file of some.flatMap(documentsOf)) {
       if (`services${REPLACES}` in file.root) declared.clear()
@@ -151,14 +183,21 @@ export function loadProject(files, env) {
   }
 }
 
-/** @param {ComposeFile} file @returns {ComposeFile[]} */
+/**
+ * @param {ComposeFile} file
+ * @returns {ComposeFile[]}
+ */
 const documentsOf = ({ path, root, later = [] }) => [root, ...later].map((one) => ({ path, root: one }))
 
 /** @param {unknown} mapping */
 const untagged = (mapping) =>
   Object.fromEntries(Object.entries(mappingOf(mapping)).map(([key, value]) => [key.replace(REPLACES, ''), value]))
 
-/** A service in each document that has it. @param {ComposeFile} file @param {string} name */
+/**
+ * A service in each document that has it.
+ * @param {ComposeFile} file
+ * @param {string} name
+ */
 const declarationsOf = (file, name) =>
   documentsOf(file).flatMap(({ root }) => {
     const services = servicesIn(root) ?? {}

@@ -13,7 +13,10 @@ import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 /** Of one service, only so many get a warning. */
 const MISTAKES_MAX = 20
 export const DEFINITIONS_BYTES_MAX = 10 << 20
-/** A file that is mounted there runs in place of the image's. @type {[image: RegExp, path: string][]} */
+/**
+ * A file that is mounted there runs in place of the image's.
+ * @type {[image: RegExp, path: string][]}
+ */
 const ENTRYPOINTS = [
   [/redpanda/, '/entrypoint.sh'],
   [/rabbitmq/, '/usr/local/bin/docker-entrypoint.sh'],
@@ -41,8 +44,9 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @property {string[]} gaps the missing files that may have any setting, each as a clause
  * @property {(replica?: number) => Map<number, number[]> | undefined} published the host's ports by the container's;
  *   undefined in the host's network
- * @property {(inside: number, outside?: number, published?: Map<number, number[]>) => string[]} addressesOf the host's addresses at which
- *   a port of the container is published as `outside`, with '' for all. published: of another replica than the first
+ * @property {(inside: number, outside?: number, published?: Map<number, number[]>) => string[]} addressesOf the host's
+ *   addresses at which a port of the container is published as `outside`, with '' for all. published: of another
+ *   replica than the first
  * @property {number} replicas
  * @property {string[]} profiles
  * @property {string[]} warnings
@@ -52,13 +56,20 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
 /** @typedef {Record<'configs' | 'secrets', Map<string, Omit<Mount, 'target'>>>} Resources those of the top level */
 
 /**
- * @param {string} name @param {import('./declaration.js').Declaration} declaration
- * @param {Map<string, string>} variables of the project @param {Resources} resources @returns {Service}
+ * @param {string} name
+ * @param {import('./declaration.js').Declaration} declaration
+ * @param {Map<string, string>} variables of the project
+ * @param {Resources} resources
+ * @returns {Service}
  */
 export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const [unset, errors, doubts] = [new Set(problems.unset), [...problems.errors], [...problems.doubts]]
   const warnings = problems.ignored.slice(0, MISTAKES_MAX).map((what) => `in ${name}, ignored ${what}`)
-  /** A broken service that is no broker must not keep the brokers from starting. @template T @param {() => T} read */
+  /**
+   * A broken service that is no broker must not keep the brokers from starting.
+   * @template T
+   * @param {() => T} read
+   */
   function attempt(read, where = '') {
     try {
       return read()
@@ -70,14 +81,18 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
 
   const given = valuesOf(keys.environment, variables)
   const gaps = [...problems.gaps]
-  /** @param {string} kind of a file that gives variables @param {string} path */
+  /**
+   * @param {string} kind of a file that gives variables
+   * @param {string} path
+   */
   function lacks(kind, path) {
     warnings.push(`the ${kind} ${path} of ${name} is ${absenceOf(path)}`)
     if (!settlesAccess(given)) gaps.push(`its ${kind} ${path} is ${absenceOf(path)}`)
   }
 
   const built = keys.build ? attempt(() => builtBy(mappingOf(keys.build), variables, lacks)) : undefined
-  /** @type {Map<string, string>} */ const env = new Map()
+  /** @type {Map<string, string>} */
+  const env = new Map()
   const lookup = {
     get: (/** @type {string} */ variable) => variables.get(variable) ?? given.get(variable) ?? env.get(variable),
     unset: (/** @type {string} */ variable) => void unset.add(variable),
@@ -98,7 +113,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     ...granted(keys.configs, resources.configs, '/'),
     ...granted(keys.secrets, resources.secrets, '/run/secrets'),
   ])
-  /** @type {string[][]} */ const dropped = []
+  /** @type {string[][]} */
+  const dropped = []
   const split = (/** @type {unknown} */ text) =>
     wordsOf(text, (clause, words) => {
       warnings.push(`a command of ${name} ${clause}`)
@@ -135,7 +151,11 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     )
   const edits = [...ofBuild.edits, ...main.edits]
   const isRestricting = restrictsMoreThan([...env].map((pair) => pair.join('=')).join('\n'))
-  /** Definitions without users leave the logins as they are. @param {string} setting @param {string} path */
+  /**
+   * Definitions without users leave the logins as they are.
+   * @param {string} setting
+   * @param {string} path
+   */
   const ifWithUsers = (setting, path) =>
     attempt(() => files.read(path, DEFINITIONS_BYTES_MAX))?.includes('"users"') === false ? '' : setting
   for (const [target, text] of [...edits, ...foreign.map((pair) => [pair[0], pair.join('=')])])
@@ -197,7 +217,11 @@ const withoutTag = (image) =>
     .split('@')[0]
     .replace(/:[^/:]*$/, '')
 
-/** A name without a value has that of the project, or is not set. @param {unknown} given @param {Map<string, string>} variables */
+/**
+ * A name without a value has that of the project, or is not set.
+ * @param {unknown} given
+ * @param {Map<string, string>} variables
+ */
 const valuesOf = (given, variables) =>
   new Map(
     Object.entries(mappingOf(given)).flatMap(([name, value]) => {
@@ -206,7 +230,11 @@ const valuesOf = (given, variables) =>
     }),
   )
 
-/** @param {import('./yaml.js').Mapping} build @param {Map<string, string>} variables @param {(kind: string, path: string) => void} lacks */
+/**
+ * @param {import('./yaml.js').Mapping} build
+ * @param {Map<string, string>} variables
+ * @param {(kind: string, path: string) => void} lacks
+ */
 function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables, lacks) {
   const path = resolve(String(context), scalarOf(dockerfile) || 'Dockerfile')
   const text = scalarOf(inline) || readText(path)
@@ -214,7 +242,11 @@ function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inli
   return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }
 
-/** @param {unknown} entries of `configs` or `secrets` @param {Resources['configs']} declared @param {string} folder */
+/**
+ * @param {unknown} entries of `configs` or `secrets`
+ * @param {Resources['configs']} declared
+ * @param {string} folder
+ */
 const granted = (entries, declared, folder) =>
   listOf(entries).map((entry) => {
     const { source, target } = isMapping(entry) ? entry : { source: entry, target: entry }

@@ -20,9 +20,17 @@ const KEYWORDS = new Set('if then elif else while until do ! {'.split(' '))
  * @property {Redirection} [input] its `<`, `<<` or `<<<`
  * @property {Redirection} [output] its `>` or `>>`
  */
-/** @typedef {{ operator: string, word?: string, document?: string }} Redirection */
+/**
+ * @typedef {object} Redirection
+ * @property {string} operator
+ * @property {string} [word]
+ * @property {string} [document]
+ */
 
-/** Splits a line by quotes and spaces, and no more. @param {string} text */
+/**
+ * Splits a line by quotes and spaces, and no more.
+ * @param {string} text
+ */
 export function splitWords(text) {
   const words = text.match(new RegExp(String.raw`(?:${QUOTED}|\\.|[^\s\\])+`, 'gs')) ?? []
   return words.map((word) =>
@@ -33,11 +41,23 @@ export function splitWords(text) {
   )
 }
 
-/** A quote that doesn't end is a command of its own, as is a parenthesis. @param {string} script */
+/**
+ * A quote that doesn't end is a command of its own, as is a parenthesis.
+ * @param {string} script
+ */
 export function parse(script) {
-  /** @type {Command[]} */ const commands = [{ words: [] }]
-  /** The redirection whose word comes next. @type {Redirection | undefined} */ let redirection
-  /** Their texts follow this line. @type {Redirection[]} */ const documents = []
+  /** @type {Command[]} */
+  const commands = [{ words: [] }]
+  /**
+   * The redirection whose word comes next.
+   * @type {Redirection | undefined}
+   */
+  let redirection
+  /**
+   * Their texts follow this line.
+   * @type {Redirection[]}
+   */
+  const documents = []
   let isInArray = false
   const tokens = new RegExp(TOKEN)
   for (let token; (token = tokens.exec(script)?.[0]);) {

@@ -8,7 +8,8 @@ const LENGTH_MAX = 1_000_000
 
 /**
  * The result of `${NAME%%:*}` and the like. A pattern can have one `*`, and no other wildcard.
- * @param {string} value @param {string} operation what follows the name
+ * @param {string} value
+ * @param {string} operation what follows the name
  */
 export function modified(value, operation) {
   if (operation === '' || /^:?\?/.test(operation)) return value
@@ -41,7 +42,8 @@ export function modified(value, operation) {
 
 /**
  * Splits a text at the characters of IFS. The last of `most` fields has the rest.
- * @param {string} text @param {string} separators
+ * @param {string} text
+ * @param {string} separators
  */
 export function fieldsOf(text, separators, most = Infinity) {
   if (separators.includes(UNKNOWN)) return [UNKNOWN]
@@ -57,12 +59,17 @@ export function fieldsOf(text, separators, most = Infinity) {
   return fields
 }
 
-/** Without empty lines and comments, which the scripts that read such a list skip. @param {string} text */
+/**
+ * Without empty lines and comments, which the scripts that read such a list skip.
+ * @param {string} text
+ */
 export const linesOf = (text) => text.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line))
 
 /**
  * What a command prints.
- * @param {string[]} words @param {string} input @param {(path: string) => string} read
+ * @param {string[]} words
+ * @param {string} input
+ * @param {(path: string) => string} read
  */
 export function outputOf([name, ...rest], input, read) {
   if (name === 'cat') return rest.length > 0 ? rest.map(read).join('') : input
@@ -71,10 +78,15 @@ export function outputOf([name, ...rest], input, read) {
   return UNKNOWN
 }
 
-/** The result of `test`, if the files decide it. @param {string[]} words @param {(path: string) => boolean} isMounted */
+/**
+ * The result of `test`, if the files decide it.
+ * @param {string[]} words
+ * @param {(path: string) => boolean} isMounted
+ */
 export function tested([name, ...rest], isMounted) {
   const [a, operator, b, more] = rest.slice(Number(rest[0] === '!'), name === 'test' ? undefined : -1)
-  /** @type {boolean | undefined} */ let holds
+  /** @type {boolean | undefined} */
+  let holds
   if (more || rest.join().includes(UNKNOWN)) return undefined
   if (/^-(eq|ne)$/.test(operator) && ![a, b].every((one) => /^(0|[1-9]\d*)$/.test(one))) return undefined
   if (/^-[nz]$/.test(a) && b === undefined) holds = (a === '-z') === !operator
@@ -85,9 +97,14 @@ export function tested([name, ...rest], isMounted) {
   return holds === undefined ? holds : holds !== (rest[0] === '!')
 }
 
-/** The commands that `xargs` runs. @param {string[]} words after its name @param {string} input */
+/**
+ * The commands that `xargs` runs.
+ * @param {string[]} words after its name
+ * @param {string} input
+ */
 export function* xargsCommands(words, input) {
-  /** @type {Map<string, string>} */ const flags = new Map()
+  /** @type {Map<string, string>} */
+  const flags = new Map()
   let at = 0
   for (; words[at]?.startsWith('-'); at++) {
     const [flag, value] = [words[at][1], words[at].slice(2)]

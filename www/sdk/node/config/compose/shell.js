@@ -1,6 +1,6 @@
 // Lists the commands of a container's shell scripts, without running any. It follows variables, arrays, loops,
-// functions, pipes, `sh -c` and mounted scripts. A command whose condition the files don't decide is listed apart, for a
-// warning.
+// functions, pipes, `sh -c` and mounted scripts. A command whose condition the files don't decide is listed apart, for
+// a warning.
 import { posix } from 'node:path'
 import { BRACED, QUOTED, SUBSTITUTION, parse } from './shell-syntax.js'
 import { UNKNOWN, fieldsOf, linesOf, modified, outputOf, tested, xargsCommands } from './shell-text.js'
@@ -8,11 +8,21 @@ import { UNKNOWN, fieldsOf, linesOf, modified, outputOf, tested, xargsCommands }
 export { UNKNOWN }
 
 /** @typedef {import('./shell-syntax.js').Command} Command */
-/** Undefined if only running the script would tell. @typedef {boolean | undefined} Answer */
+/**
+ * Undefined if only running the script would tell.
+ * @typedef {boolean | undefined} Answer
+ */
 /**
  * The fields are those of a service. edits: the variables and files that it changes, each with what may get into it
- * @typedef {{ commands: string[][], inCases: string[][], hereDocuments: string[], edits: string[][], unread: string[],
- *   likely: string[][], assumed?: string[][], isCut?: boolean }} Script
+ * @typedef {object} Script
+ * @property {string[][]} commands
+ * @property {string[][]} inCases
+ * @property {string[]} hereDocuments
+ * @property {string[][]} edits
+ * @property {string[]} unread
+ * @property {string[][]} likely
+ * @property {string[][]} [assumed]
+ * @property {boolean} [isCut]
  */
 
 /** The work for one service, in characters. The rest of a longer script is not read. */
@@ -62,8 +72,10 @@ export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereD
 
 /**
  * A second reading assumes no status and lists all that may run, so an assumption hides no command.
- * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command, or its hooks
- * @param {import('./mounts.js').ContainerFiles} files @returns {Script}
+ * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command, or its
+ *   hooks
+ * @param {import('./mounts.js').ContainerFiles} files
+ * @returns {Script}
  */
 export function commandsOf(starts, files) {
   let usual = readScripts(starts, files, true)
@@ -90,39 +102,74 @@ export function commandsOf(starts, files) {
 }
 
 /**
- * @param {Parameters<typeof commandsOf>[0]} starts @param {import('./mounts.js').ContainerFiles} files
+ * @param {Parameters<typeof commandsOf>[0]} starts
+ * @param {import('./mounts.js').ContainerFiles} files
  * @param {boolean} assumes that steps and waits succeed, and that `set -e` ends a script only at a check
  * @param {Set<string>} [missing] the RabbitMQ users that the scripts have yet to add
  */
 function readScripts(starts, files, assumes, missing) {
   const found = emptyScript()
-  /** What each status has depended on: `?` for the broker, a variable, or ''. @type {string[]} */ const questions = []
-  /** Whether the script only gets here if something other than the broker succeeds. */ let isGuess = false
-  /** @type {Set<string>} */ const guessed = new Set()
-  /** Where each command is last listed. @type {Map<string, number>} */ const lastAt = new Map()
-  /** @type {Map<string, string[] | undefined>} */ let variables = new Map()
-  /** @type {Map<string, Command[]>} */ const functions = new Map()
-  /** The jump that is under way. */ let jump = ''
-  /** The jumps that may be, each with the length that `assigned` had. @type {Map<string, number>} */ const maybe =
-    new Map()
-  /** @type {[string, string[]][]} */ const assigned = []
-  /** Whether the last command has succeeded. @type {Answer} */ let holds = true
+  /**
+   * What each status has depended on: `?` for the broker, a variable, or ''.
+   * @type {string[]}
+   */
+  const questions = []
+  /** Whether the script only gets here if something other than the broker succeeds. */
+  let isGuess = false
+  /** @type {Set<string>} */
+  const guessed = new Set()
+  /**
+   * Where each command is last listed.
+   * @type {Map<string, number>}
+   */
+  const lastAt = new Map()
+  /** @type {Map<string, string[] | undefined>} */
+  let variables = new Map()
+  /** @type {Map<string, Command[]>} */
+  const functions = new Map()
+  /** The jump that is under way. */
+  let jump = ''
+  /**
+   * The jumps that may be, each with the length that `assigned` had.
+   * @type {Map<string, number>}
+   */
+  const maybe = new Map()
+  /** @type {[string, string[]][]} */
+  const assigned = []
+  /**
+   * Whether the last command has succeeded.
+   * @type {Answer}
+   */
+  let holds = true
   /** isUnlikely: in a `case`, after a syntax error, or in a script that is only named. isAsked: in a condition */
   let mode = { isUnsure: false, isUnlikely: false, isAsked: false, call: '' }
   let [budget, depth] = [BUDGET, 0]
   const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
-  /** The words that may name a script, and the texts of the scripts that were read. @type {Set<string>[]} */
+  /**
+   * The words that may name a script, and the texts of the scripts that were read.
+   * @type {Set<string>[]}
+   */
   const [named, followed] = [new Set(), new Set()]
-  /** Each with the variables of its shell. @type {[string, typeof variables][]} */ const traps = []
+  /**
+   * Each with the variables of its shell.
+   * @type {[string, typeof variables][]}
+   */
+  const traps = []
 
-  /** @param {string} name @param {string[]} values */
+  /**
+   * @param {string} name
+   * @param {string[]} values
+   */
   function assign(name, values) {
     found.edits.push([name, `${name}=${values}`])
     variables.set(name, mode.isUnlikely ? [UNKNOWN] : values)
     assigned.push([name, values])
   }
 
-  /** Ends commands that may not have run, so their values and their jump are in doubt. @param {number} from in `assigned` */
+  /**
+   * Ends commands that may not have run, so their values and their jump are in doubt.
+   * @param {number} from in `assigned`
+   */
   function forget(from) {
     budget -= assigned.length - from
     variables.set('?', [UNKNOWN])
@@ -132,14 +179,20 @@ function readScripts(starts, files, assumes, missing) {
     jump = ''
   }
 
-  /** @param {string} text @param {number} [most] */
+  /**
+   * @param {string} text
+   * @param {number} [most]
+   */
   function split(text, most) {
     const separators = variables.get('IFS')?.[0] ?? ' \t\r\n'
     budget -= separators.length
     return fieldsOf(text, separators, most)
   }
 
-  /** @param {string} expansion such as `$1`, `${NAME:-default}`, `${LIST[@]}` or `$(cat FILE)` @returns {string[]} */
+  /**
+   * @param {string} expansion such as `$1`, `${NAME:-default}`, `${LIST[@]}` or `$(cat FILE)`
+   * @returns {string[]}
+   */
   function valuesOf(expansion) {
     const result = /^(\$\(|`)/.test(expansion)
       ? [substituted(expansion.slice(expansion[0] === '`' ? 1 : 2, -1))]
@@ -154,7 +207,10 @@ function readScripts(starts, files, assumes, missing) {
     return contained(true, () => apart(() => walk(parse(script.replace(/^\s*</, 'cat <'))))).trimEnd()
   }
 
-  /** @param {string} text between the braces @returns {string[]} */
+  /**
+   * @param {string} text between the braces
+   * @returns {string[]}
+   */
   function parameter(text) {
     // The arguments are the array `@`.
     const plain = text.replace(/^[@*]$|^[1-9]\b/, (at) => `@[${Number(at) ? Number(at) - 1 : at}]`)
@@ -172,7 +228,10 @@ function readScripts(starts, files, assumes, missing) {
       : [UNKNOWN]
   }
 
-  /** The words that one becomes. @param {string} word */
+  /**
+   * The words that one becomes.
+   * @param {string} word
+   */
   function expand(word, splits = true) {
     if (/^"\$(@|\{\w+\[@\]\})"$/.test(word)) return valuesOf(word.slice(1, -1))
     const words = ['']
@@ -198,9 +257,14 @@ function readScripts(starts, files, assumes, missing) {
   /** @param {string} word */
   const textOf = (word) => expand(word, false).join(' ')
 
-  /** The index of a block's last command. @param {Command[]} commands @param {number} from */
+  /**
+   * The index of a block's last command.
+   * @param {Command[]} commands
+   * @param {number} from
+   */
   function endOf(commands, from) {
-    /** @type {string[]} */ const open = []
+    /** @type {string[]} */
+    const open = []
     for (let at = from; at < commands.length && budget-- > 0; at++) {
       const [first, second] = commands[at].words
       if (ENDS.has(first)) open.push(String(ENDS.get(first)))
@@ -210,7 +274,10 @@ function readScripts(starts, files, assumes, missing) {
     return commands.length
   }
 
-  /** @param {Command | undefined} command @param {string} piped */
+  /**
+   * @param {Command | undefined} command
+   * @param {string} piped
+   */
   function inputOf(command, piped) {
     if (!command?.input) return piped
     const { operator, word = UNKNOWN, document } = command.input
@@ -221,7 +288,11 @@ function readScripts(starts, files, assumes, missing) {
     return text
   }
 
-  /** Splits before each command that matches and is in no block. @param {Command[]} commands @param {RegExp} start */
+  /**
+   * Splits before each command that matches and is in no block.
+   * @param {Command[]} commands
+   * @param {RegExp} start
+   */
   function partsOf(commands, start) {
     const starts = []
     for (let at = 0; at < commands.length; at = endOf(commands, at) + 1)
@@ -229,7 +300,11 @@ function readScripts(starts, files, assumes, missing) {
     return starts.map((at, index, all) => commands.slice(at, all[index + 1]))
   }
 
-  /** @template T @param {Partial<typeof mode>} changes @param {() => T} read */
+  /**
+   * @template T
+   * @param {Partial<typeof mode>} changes
+   * @param {() => T} read
+   */
   function within(changes, read) {
     const outer = mode
     mode = { ...mode, ...changes }
@@ -238,7 +313,12 @@ function readScripts(starts, files, assumes, missing) {
     return result
   }
 
-  /** Reads a block that these jumps leave. @template T @param {string[]} names @param {() => T} read */
+  /**
+   * Reads a block that these jumps leave.
+   * @template T
+   * @param {string[]} names
+   * @param {() => T} read
+   */
   function leftBy(names, read) {
     const own = names.filter((name) => !maybe.has(name))
     const result = read()
@@ -251,7 +331,11 @@ function readScripts(starts, files, assumes, missing) {
     return result
   }
 
-  /** Reads commands whose variables and jumps don't affect the rest. @template T @param {() => T} read */
+  /**
+   * Reads commands whose variables and jumps don't affect the rest.
+   * @template T
+   * @param {() => T} read
+   */
   function apart(read) {
     const outer = variables
     variables = new Map(variables)
@@ -261,24 +345,39 @@ function readScripts(starts, files, assumes, missing) {
     return output
   }
 
-  /** Reads a script in a shell of its own. @param {Command[]} body @param {string[]} args @param {string} flags */
+  /**
+   * Reads a script in a shell of its own.
+   * @param {Command[]} body
+   * @param {string[]} args
+   * @param {string} flags
+   */
   const spawn = (body, args, flags) =>
     apart(() => {
       variables.set('@', args).set('-e', / -[a-z]*e/.test(flags) ? ['-'] : [])
       return within({ isAsked: false }, () => walk(body))
     })
 
-  /** Lists commands only for a warning. @param {() => unknown} read */
+  /**
+   * Lists commands only for a warning.
+   * @param {() => unknown} read
+   */
   const aside = (read) => within({ isUnlikely: true }, () => apart(read))
 
-  /** @template T @param {boolean} isContained its guesses don't concern later commands @param {() => T} read */
+  /**
+   * @template T
+   * @param {boolean} isContained its guesses don't concern later commands
+   * @param {() => T} read
+   */
   function contained(isContained, read) {
     const [outer, result] = [isGuess, read()]
     if (isContained) isGuess = outer
     return result
   }
 
-  /** @param {Answer} runs @param {() => unknown} read */
+  /**
+   * @param {Answer} runs
+   * @param {() => unknown} read
+   */
   function when(runs, read) {
     if (budget <= 0 || runs === false || jump) return
     const from = assigned.length
@@ -286,7 +385,10 @@ function readScripts(starts, files, assumes, missing) {
     if (!runs) forget(from)
   }
 
-  /** Returns what the commands print, if they are one pipeline. @param {Command[]} commands */
+  /**
+   * Returns what the commands print, if they are one pipeline.
+   * @param {Command[]} commands
+   */
   function walk(commands) {
     let output = UNKNOWN
     if (++depth > DEPTH_MAX) budget = 0
@@ -301,7 +403,10 @@ function readScripts(starts, files, assumes, missing) {
     return commands.slice(1).every(({ after }) => after === '|') ? output : UNKNOWN
   }
 
-  /** @param {Command[]} commands pipelines that `&&` and `||` join @returns {string} */
+  /**
+   * @param {Command[]} commands pipelines that `&&` and `||` join
+   * @returns {string}
+   */
   function chain(commands) {
     const parts = partsOf(commands, /^(&&|\|\|)/)
     /** @param {Command[]} part */
@@ -333,13 +438,20 @@ function readScripts(starts, files, assumes, missing) {
     return output
   }
 
-  /** As in `list_users | grep app || add_user app`. @param {Command[]} pipeline */
+  /**
+   * As in `list_users | grep app || add_user app`.
+   * @param {Command[]} pipeline
+   */
   function seeksMissingUser(pipeline) {
     const [, name] = USER_LOOKUP.exec(pipeline.flatMap(({ words }) => words).join(' ')) ?? []
     return name && missing?.has(textOf(name).replace(/^\^|\\[bs]|\[\[:space:\]\]|\$$/g, ''))
   }
 
-  /** An `if`, or one pass of a `while` or an `until`. @param {string} keyword @param {Command[]} body */
+  /**
+   * An `if`, or one pass of a `while` or an `until`.
+   * @param {string} keyword
+   * @param {Command[]} body
+   */
   function branch(keyword, body) {
     const [condition = [], then = [], ...others] = partsOf(body, /^\W+ (then|do|elif|else)$/)
     within({ isAsked: true }, () => walk(condition))
@@ -349,7 +461,10 @@ function readScripts(starts, files, assumes, missing) {
     if (runs === undefined) holds = undefined
   }
 
-  /** @param {Command[]} commands of a pipeline @returns {string} */
+  /**
+   * @param {Command[]} commands of a pipeline
+   * @returns {string}
+   */
   function piped(commands) {
     let output = UNKNOWN
     const asked = questions.length
@@ -381,7 +496,11 @@ function readScripts(starts, files, assumes, missing) {
     return output
   }
 
-  /** @param {string} target a file @param {Command[]} commands that write it @param {string} input */
+  /**
+   * @param {string} target a file
+   * @param {Command[]} commands that write it
+   * @param {string} input
+   */
   function noteEdit(target, commands, input) {
     const words = commands.flatMap((one) => [...one.words, one.input?.document ?? ''])
     const texts = words.filter((word) => word !== target).map((word) => (/\$\(|`/.test(word) ? word : textOf(word)))
@@ -390,7 +509,11 @@ function readScripts(starts, files, assumes, missing) {
     found.edits.push([textOf(target), [...texts, input, ...read].join('\n')])
   }
 
-  /** @param {string[]} words of its first command @param {Command[]} body @param {string} input */
+  /**
+   * @param {string[]} words of its first command
+   * @param {Command[]} body
+   * @param {string} input
+   */
   function loop([keyword, ...head], body, input) {
     const isRead = keyword === 'while' && body[0]?.words.includes('read')
     const [mayHaveFailed, asked, first] = [maybe.has(FAIL), questions.length, assigned.length]
@@ -414,7 +537,8 @@ function readScripts(starts, files, assumes, missing) {
         from = assigned.length
         leftBy(['continue'], () => branch(keyword, body))
       }
-    // A wait is assumed to end in time. That is a guess if it asks more than the broker, the clock and its own variables.
+    // A wait is assumed to end in time. That is a guess if it asks more than the broker, the clock and its own
+    // variables.
     const own = new Set(['?', '(', 'SECONDS', ...assigned.slice(first).map(([name]) => name)])
     const asksMore = questions.slice(asked).some((name) => !own.has(name))
     isGuess ||= asksMore && !assumes
@@ -423,7 +547,11 @@ function readScripts(starts, files, assumes, missing) {
     if (!jump) holds = true
   }
 
-  /** A command with the assignments before it. @param {string[]} words @param {string} input */
+  /**
+   * A command with the assignments before it.
+   * @param {string[]} words
+   * @param {string} input
+   */
   function simple(words, input) {
     budget -= words.join().length
     holds = true
@@ -441,7 +569,8 @@ function readScripts(starts, files, assumes, missing) {
     // As with `${NAME:-}`, a script that asks whether a variable is set expects it from the file.
     if (TEST.test(words[0]) && /^-[nz]$/.test(words[1]))
       words = words.map((word) => word.replace(/^"?\$\{?(\w+)\}?"?$/, '"$${$1:-}"'))
-    /** @type {[string, string[] | undefined][]} */ const outer = []
+    /** @type {[string, string[] | undefined][]} */
+    const outer = []
     for (const [at, word] of words.entries()) {
       const [, name, index, adds, value] = ASSIGNMENT.exec(word) ?? []
       if (!name) {
@@ -464,7 +593,11 @@ function readScripts(starts, files, assumes, missing) {
     return UNKNOWN
   }
 
-  /** Follows the commands of the shell that change variables. @param {string[]} words @param {string} input */
+  /**
+   * Follows the commands of the shell that change variables.
+   * @param {string[]} words
+   * @param {string} input
+   */
   function builtin([name, ...rest], input) {
     const names = rest.filter((word) => /^[A-Za-z_]\w*$/.test(word))
     const flags = rest.filter((word) => word.startsWith('-')).join('')
@@ -488,7 +621,12 @@ function readScripts(starts, files, assumes, missing) {
     }
   }
 
-  /** Returns what it prints. @param {string[]} words @param {string} input @returns {string} */
+  /**
+   * Returns what it prints.
+   * @param {string[]} words
+   * @param {string} input
+   * @returns {string}
+   */
   function visit(words, input) {
     budget -= input.length + words.length * WORD_COST
     if (/(^|\/)xargs$/.test(words[0])) {
@@ -547,7 +685,10 @@ function readScripts(starts, files, assumes, missing) {
     return UNKNOWN
   }
 
-  /** @param {string[]} words of a program @returns {Answer} */
+  /**
+   * @param {string[]} words of a program
+   * @returns {Answer}
+   */
   function statusOf(words) {
     // Another file may be a marker that an earlier run in Docker has left.
     if (TEST.test(words[0])) return tested(words, (path) => /\.(json|sh)$/.test(path) && files.has(pathOf(path)))
@@ -560,7 +701,10 @@ function readScripts(starts, files, assumes, missing) {
     return assumes && step ? true : undefined
   }
 
-  /** @param {string[]} words of a jump, or of `exec` @param {string} input */
+  /**
+   * @param {string[]} words of a jump, or of `exec`
+   * @param {string} input
+   */
   function leave([name, ...rest], input) {
     const [status] = [...rest, ...parameter('?')]
     if (name === 'exec') visit(rest.slice(rest.lastIndexOf('exec') + 1), input)
@@ -569,7 +713,10 @@ function readScripts(starts, files, assumes, missing) {
     return UNKNOWN
   }
 
-  /** Relative if the working folder is the image's, which is not known. @param {string} path */
+  /**
+   * Relative if the working folder is the image's, which is not known.
+   * @param {string} path
+   */
   const pathOf = (path) => (path.startsWith('/') ? path : posix.join(variables.get('PWD')?.[0] ?? '', path))
 
   /** @param {string} path */
@@ -621,7 +768,11 @@ function readScripts(starts, files, assumes, missing) {
   return { ...found, guessed, lastAt, isCut: budget <= 0 }
 }
 
-/** The values of a flag, as `--flag VALUE` or `--flag=VALUE`. @param {string[]} words @param {string[]} names */
+/**
+ * The values of a flag, as `--flag VALUE` or `--flag=VALUE`.
+ * @param {string[]} words
+ * @param {string[]} names
+ */
 export const flagValues = (words, ...names) =>
   words.flatMap((word, at) => {
     const name = names.find((one) => word === one || word.startsWith(`${one}=`))

@@ -13,10 +13,16 @@ const ASKS_FOR_LOGIN = new RegExp(
   'im',
 )
 
-/** Kafka's default protocol map names each protocol. @param {string} text */
+/**
+ * Kafka's default protocol map names each protocol.
+ * @param {string} text
+ */
 const linesIn = (text) => text.replace(/^[ \t]*#.*|\b(\w+):\1\b/gm, '').split('\n')
 
-/** Tells whether settings that are not applied may ask for more of a login or TLS than these. @param {string} applied */
+/**
+ * Tells whether settings that are not applied may ask for more of a login or TLS than these.
+ * @param {string} applied
+ */
 export function restrictsMoreThan(applied) {
   const known = new Set(linesIn(applied))
   const isSecured = [...known].some((line) => SECURE_LISTENER.test(line))
@@ -27,7 +33,10 @@ export function restrictsMoreThan(applied) {
 
 export const mayRestrict = restrictsMoreThan('')
 
-/** True if these variables say who may connect. They win over an env_file and a Dockerfile. @param {Map<string, string>} env */
+/**
+ * True if these variables say who may connect. They win over an env_file and a Dockerfile.
+ * @param {Map<string, string>} env
+ */
 export function settlesAccess(env) {
   const text = [...env].map((pair) => pair.join('=')).join('\n')
   const hasProtocols = /^KAFKA_\w*(PROTOCOL_MAP=.|LISTENERS=PLAINTEXT:[^,\n]*(,CONTROLLER:[^,\n]*)?$)/m.test(text)
@@ -38,7 +47,8 @@ export function settlesAccess(env) {
 
 /**
  * Splits a `command` or an `entrypoint` as Compose does, which uses no shell.
- * @param {unknown} command @param {(clause: string, dropped?: string[]) => void} warn
+ * @param {unknown} command
+ * @param {(clause: string, dropped?: string[]) => void} warn
  */
 export function wordsOf(command, warn) {
   if (typeof command !== 'string') return Array.isArray(command) ? command.map(scalarOf) : undefined
@@ -48,7 +58,8 @@ export function wordsOf(command, warn) {
       if (letter === '\n') warn('continues a line with a backslash, which Compose would remove')
       return { n: '\n', t: '\t', '\n': '' }[letter] ?? letter
     })
-  /** @type {string[]} */ const words = []
+  /** @type {string[]} */
+  const words = []
   for (const match of command.matchAll(new RegExp(String.raw`(\d>|[;&|<>])|(?:${PART.source}|[^\s\\;&|<>])+`, 'gs'))) {
     if (match[1]) {
       warn(`ends at its first ${match[1]}, because Compose uses no shell`, command.slice(match.index).split(/[\s;&|]+/))
@@ -63,7 +74,8 @@ export function wordsOf(command, warn) {
 }
 
 /**
- * @param {Parameters<typeof commandsOf>[0]} starts @param {import('./mounts.js').ContainerFiles} files
+ * @param {Parameters<typeof commandsOf>[0]} starts
+ * @param {import('./mounts.js').ContainerFiles} files
  * @returns {import('./shell.js').Script} whose edits are only those of a broker's settings
  */
 export function scriptOf(starts, files) {

@@ -9,21 +9,37 @@ const KNOWN_TAG = /^(!|!reset|!override|tag:yaml\.org,2002:(str|int|float|bool|n
 
 /** @typedef {Record<string, unknown>} Mapping */
 
-/** The mapping, or an empty one for any other value. @param {unknown} value @returns {Mapping} */
+/**
+ * The mapping, or an empty one for any other value.
+ * @param {unknown} value
+ * @returns {Mapping}
+ */
 export const mappingOf = (value) => (isMapping(value) ? value : {})
 
-/** @param {unknown} value @returns {value is Mapping} */
+/**
+ * @param {unknown} value
+ * @returns {value is Mapping}
+ */
 export const isMapping = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Compose takes a single item in place of many lists. @param {unknown} value @returns {unknown[]} */
+/**
+ * Compose takes a single item in place of many lists.
+ * @param {unknown} value
+ * @returns {unknown[]}
+ */
 export const listOf = (value) => (Array.isArray(value) ? value : value ? [value] : [])
 
-/** The text, or '' for any other value. @param {unknown} value */
+/**
+ * The text, or '' for any other value.
+ * @param {unknown} value
+ */
 export const scalarOf = (value) => (typeof value === 'string' ? value : '')
 
 /**
  * The documents that are not empty. An error or a warning names a line, never its text, which may be a secret.
- * @param {string} text @param {(sentence: string) => void} warn @returns {unknown[]}
+ * @param {string} text
+ * @param {(sentence: string) => void} warn
+ * @returns {unknown[]}
  */
 export function parseYaml(text, warn) {
   const lineCounter = new LineCounter()
@@ -46,7 +62,10 @@ export function parseYaml(text, warn) {
   return documents.map((document) => valueOf(document, lineCounter, warn)).filter(Boolean)
 }
 
-/** A number or a boolean without quotes reaches the container as Go prints it. @param {string} text */
+/**
+ * A number or a boolean without quotes reaches the container as Go prints it.
+ * @param {string} text
+ */
 function printed(text) {
   if (/^(True|TRUE|False|FALSE)$/.test(text)) return text.toLowerCase()
   const [, sign, digits = ''] = (/^[-+.\d].{0,99}$/.test(text) && /^\+?(-?)(.*)$/.exec(text.replaceAll('_', ''))) || []
@@ -60,10 +79,19 @@ function printed(text) {
   return sign + (isPlain ? number : number.toExponential().replace(/(?<=e.)\d$/, '0$&'))
 }
 
-/** @param {import('yaml').Document} document @param {LineCounter} lineCounter @param {(sentence: string) => void} warn */
+/**
+ * @param {import('yaml').Document} document
+ * @param {LineCounter} lineCounter
+ * @param {(sentence: string) => void} warn
+ */
 function valueOf(document, lineCounter, warn) {
-  /** @type {Set<string | undefined>} */ const anchors = new Set()
-  /** By anchor. @type {Map<string, string>} */ const tags = new Map()
+  /** @type {Set<string | undefined>} */
+  const anchors = new Set()
+  /**
+   * By anchor.
+   * @type {Map<string, string>}
+   */
+  const tags = new Map()
   visit(document, {
     Node(key, node) {
       const line = () => `line ${lineCounter.linePos(node.range?.[0] ?? 0).line}`

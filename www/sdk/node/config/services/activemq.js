@@ -16,7 +16,10 @@ const UNSUPPORTED = {
   5445: "HornetQ's protocol is not supported",
   8161: 'the web console is not supported; --ui shows the queues',
 }
-/** The schemes of activemq.xml. @type {Record<string, PortName>} */
+/**
+ * The schemes of activemq.xml.
+ * @type {Record<string, PortName>}
+ */
 const SCHEMES = {
   tcp: 'openwire',
   nio: 'openwire',
@@ -52,7 +55,9 @@ const IGNORED = [
 ]
 
 /**
- * @param {Service} service @param {boolean} isArtemis @param {boolean} [isExposed] other machines reach the ports
+ * @param {Service} service
+ * @param {boolean} isArtemis
+ * @param {boolean} [isExposed] other machines reach the ports
  * @returns {import('./queue-service.js').QueueService}
  */
 export function activemqService(service, isArtemis, isExposed) {
@@ -97,7 +102,10 @@ export function activemqService(service, isArtemis, isExposed) {
   return { name, isJms: true, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
 }
 
-/** ActiveMQ's connectors, or Artemis's acceptors. @param {string} xml */
+/**
+ * ActiveMQ's connectors, or Artemis's acceptors.
+ * @param {string} xml
+ */
 function connectorsIn(xml) {
   const uris = [
     ...elementsIn(xml, 'transportConnector').map(({ uri = '' }) => uri),
@@ -108,7 +116,8 @@ function connectorsIn(xml) {
   const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
   // A file may keep all its connectors local, so it gets none for AMQP that it doesn't list.
   if (uris.length === 0) usual.push('amqp://:5672')
-  /** @type {Map<number, import('./queue-service.js').Served>} */ const served = new Map()
+  /** @type {Map<number, import('./queue-service.js').Served>} */
+  const served = new Map()
   for (const uri of [...usual, ...uris]) {
     const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []
     const [, protocols = 'OPENWIRE'] = /protocols=([\w,]+)/.exec(uri) ?? []
@@ -129,7 +138,9 @@ function connectorsIn(xml) {
 
 /**
  * Neither if anybody may connect.
- * @param {Service} service @param {string} xml @param {(path: RegExp) => string[]} read
+ * @param {Service} service
+ * @param {string} xml
+ * @param {(path: RegExp) => string[]} read
  * @returns {{ users?: Record<string, string>, doubt?: string }}
  */
 function usersOf({ env, files }, xml, read) {
@@ -172,7 +183,12 @@ function usersOf({ env, files }, xml, read) {
   return asking ? { doubt: `its ${asking} asks for a login, but tabmq finds no user with a readable password` } : {}
 }
 
-/** The attributes of each such element. @param {string} xml @param {string} tag @returns {Record<string, string | undefined>[]} */
+/**
+ * The attributes of each such element.
+ * @param {string} xml
+ * @param {string} tag
+ * @returns {Record<string, string | undefined>[]}
+ */
 const elementsIn = (xml, tag) =>
   [...xml.matchAll(new RegExp(`<${tag}\\b([^<>]*)`, 'g'))].map(([, attributes]) =>
     Object.fromEntries(

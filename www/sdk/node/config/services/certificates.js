@@ -10,12 +10,17 @@ import { textOf } from '../text-files.js'
 /** A damaged store can ask for billions of iterations. */
 const DECRYPT_MS_MAX = 30_000
 
-/** Listeners and brokers mostly share a store, and decrypting it is slow. @type {Map<string, string>} */
+/**
+ * Listeners and brokers mostly share a store, and decrypting it is slow.
+ * @type {Map<string, string>}
+ */
 const decrypted = new Map()
 
 /**
  * The contents of a store in PEM. Throws if it is damaged, or a password is wrong.
- * @param {Buffer} bytes @param {string} [password] @param {string | false} [keyPassword] false for a truststore
+ * @param {Buffer} bytes
+ * @param {string} [password]
+ * @param {string | false} [keyPassword] false for a truststore
  */
 export function pemOfStore(bytes, password = '', keyPassword = password) {
   const text = textOf(bytes)
@@ -29,17 +34,27 @@ export function pemOfStore(bytes, password = '', keyPassword = password) {
   return pem
 }
 
-/** In a property, the lines of PEM are joined with spaces. @param {string} text @param {string} kind the end of the label */
+/**
+ * In a property, the lines of PEM are joined with spaces.
+ * @param {string} text
+ * @param {string} kind the end of the label
+ */
 const blocksIn = (text, kind) =>
   [...text.matchAll(/-----BEGIN ([A-Z ]{1,40})-----([\s\w+/=\\]*)-----END/g)].flatMap(([, label, body]) => {
     const lines = body.replace(/\\n|[\s\\]/g, '').replace(/.{1,64}/g, '$&\n')
     return label.endsWith(kind) ? `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n` : []
   })
 
-/** Throws if one is damaged. @param {string} text */
+/**
+ * Throws if one is damaged.
+ * @param {string} text
+ */
 export const certificatesIn = (text) => blocksIn(text, 'CERTIFICATE').map((pem) => new X509Certificate(pem))
 
-/** Java reads keys that are encrypted with DES or RC2. Node does so only with a flag. @param {{ key: string, passphrase: string }} options */
+/**
+ * Java reads keys that are encrypted with DES or RC2. Node does so only with a flag.
+ * @param {{ key: string, passphrase: string }} options
+ */
 function privateKey(options) {
   try {
     return createPrivateKey(options)
@@ -58,13 +73,16 @@ function privateKey(options) {
 
 /**
  * The first key of the text with its chain of certificates, if it has both.
- * @param {string} text @param {string} [passphrase] @returns {Tls | undefined}
+ * @param {string} text
+ * @param {string} [passphrase]
+ * @returns {Tls | undefined}
  */
 export function pairIn(text, passphrase = '') {
   try {
     const key = privateKey({ key: blocksIn(text, 'PRIVATE KEY')[0], passphrase })
     const all = certificatesIn(text)
-    /** @type {X509Certificate[]} */ const chain = []
+    /** @type {X509Certificate[]} */
+    const chain = []
     let next = all.find((one) => one.checkPrivateKey(key))
     while (next && !chain.includes(next)) {
       chain.push(next)

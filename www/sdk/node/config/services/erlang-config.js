@@ -1,7 +1,14 @@
-// RabbitMQ's settings in Erlang's syntax, as in advanced.config or the runtime's arguments, under the keys of rabbitmq.conf.
+// RabbitMQ's settings in Erlang's syntax, as in advanced.config or the runtime's arguments, under the keys of
+// rabbitmq.conf.
 
-/** Atoms, numbers, strings and binaries are all texts. @typedef {string | { isTuple: boolean, items: Term[] }} Term */
-/** A value is '' if rabbitmq.conf has no simple form for it. @typedef {[key: string, value: string]} Setting */
+/**
+ * Atoms, numbers, strings and binaries are all texts.
+ * @typedef {string | { isTuple: boolean, items: Term[] }} Term
+ */
+/**
+ * A value is '' if rabbitmq.conf has no simple form for it.
+ * @typedef {[key: string, value: string]} Setting
+ */
 
 const TOKEN = /%.*|"(?:[^"\\]|\\[^])*"?|'[^']*'|[[\]{}]|[^\s,[\]{}<>"'%#]+/g
 const DEPTH_MAX = 20
@@ -14,9 +21,13 @@ const RENAMED = new Map([
   ['local_path', 'local.path'],
 ])
 
-/** Undefined if the brackets don't match. @param {string} text */
+/**
+ * Undefined if the brackets don't match.
+ * @param {string} text
+ */
 function termsIn(text) {
-  /** @type {Exclude<Term, string>[]} */ const open = [{ isTuple: false, items: [] }]
+  /** @type {Exclude<Term, string>[]} */
+  const open = [{ isTuple: false, items: [] }]
   for (const [token] of text.matchAll(TOKEN)) {
     const { items } = open[0]
     if (token === '[' || token === '{') {
@@ -30,13 +41,20 @@ function termsIn(text) {
   return open.length === 1 ? open[0].items : undefined
 }
 
-/** @param {Term} term @returns {[string, Term] | undefined} */
+/**
+ * @param {Term} term
+ * @returns {[string, Term] | undefined}
+ */
 function pairOf(term) {
   const [name, value, more] = typeof term !== 'string' && term.isTuple ? term.items : []
   return typeof name === 'string' && value !== undefined && more === undefined ? [name, value] : undefined
 }
 
-/** @param {string[]} path the application and the names below it @param {Term} term @returns {Setting[]} */
+/**
+ * @param {string[]} path the application and the names below it
+ * @param {Term} term
+ * @returns {Setting[]}
+ */
 function settingsAt(path, term) {
   const key = path
     .map((name) => RENAMED.get(name) ?? name)
@@ -60,16 +78,23 @@ function settingsAt(path, term) {
   })
 }
 
-/** Undefined if it is no list of applications with their settings. @param {string} text of a `.config` file */
+/**
+ * Undefined if it is no list of applications with their settings.
+ * @param {string} text of a `.config` file
+ */
 export function settingsOfFile(text) {
   const terms = termsIn(text)
   const isValid = terms?.every((term) => typeof term !== 'string' && !term.isTuple && term.items.every(pairOf))
   return isValid ? terms?.flatMap((term) => settingsAt([], term)) : undefined
 }
 
-/** Reads `-APPLICATION KEY VALUE…`. The other flags tune Erlang. Undefined if one is wrong. @param {string} text */
+/**
+ * Reads `-APPLICATION KEY VALUE…`. The other flags tune Erlang. Undefined if one is wrong.
+ * @param {string} text
+ */
 export function settingsOfArguments(text) {
-  /** @type {Setting[]} */ const settings = []
+  /** @type {Setting[]} */
+  const settings = []
   // Files quote these for a shell, too.
   const plain = text
     .replace(/^\s*(["'])([-+].*)\1\s*$/s, '$2')

@@ -18,7 +18,10 @@ const RABBITMQ_SERIES = /^(3(\.([4-9]|1[0-3])(\.|$)|$)|4)/
 const WITH_KAFKAS_NUMBERS = /(^|\/)((apache|bitnami\w*|ubuntu)\/kafka(-native)?|fast-data-dev)$/
 const OF_CONFLUENT = /(^|\/)(cp-(enterprise-)?kafka|cp-server|confluent-local)$/
 
-/** The series of Kafka in the first releases of Confluent Platform. @type {Record<string, string | undefined>} */
+/**
+ * The series of Kafka in the first releases of Confluent Platform.
+ * @type {Record<string, string | undefined>}
+ */
 const EARLY_CONFLUENT = { 3: '0', 4: '1' }
 
 /**

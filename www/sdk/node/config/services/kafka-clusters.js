@@ -11,8 +11,10 @@ import { revokedBy, usersOfCommands } from './kafka-users.js'
 
 /**
  * The brokers that start, with their listeners, and the `others`.
- * @param {Broker[]} brokers @param {import('../compose/service.js').Service[]} senders of commands
- * @param {import('../plan.js').Given} given @param {import('./kafka.js').Warn} warn
+ * @param {Broker[]} brokers
+ * @param {import('../compose/service.js').Service[]} senders of commands
+ * @param {import('../plan.js').Given} given
+ * @param {import('./kafka.js').Warn} warn
  * @returns {{ kept: Secured[], others: Secured[] }}
  */
 export function oneCluster(brokers, senders, given, warn) {
@@ -25,7 +27,10 @@ export function oneCluster(brokers, senders, given, warn) {
         : revokedBy(words).map((revokes) => ({ sender, at, revokes })),
     ),
   )
-  /** @param {import('./kafka-users.js').User} user @param {object} [sender] of the command that adds it */
+  /**
+   * @param {import('./kafka-users.js').User} user
+   * @param {object} [sender] of the command that adds it
+   */
   function isKept(user, sender, at = 0) {
     if (given.hasUsers || !unapplied.some((one) => (one.sender !== sender || one.at > at) && one.revokes(user)))
       return true
@@ -46,7 +51,8 @@ export function oneCluster(brokers, senders, given, warn) {
   )
   const all = brokers.map((broker) => {
     const users = added.flatMap(({ user, targets }) => (targets.some((one) => arePeers(one, broker)) ? [user] : []))
-    /** @type {string[]} */ const warnings = []
+    /** @type {string[]} */
+    const warnings = []
     const demands = demandsOf(broker, { added: users, isKept }, given, (sentence) => void warnings.push(sentence))
     return { ...broker, warnings, listening: listeningOf(broker, demands) }
   })
@@ -71,7 +77,10 @@ export function oneCluster(brokers, senders, given, warn) {
 /** @param {Secured} broker */
 export const demandsIn = ({ listening }) => [...listening.demands.values()]
 
-/** Its own names, its controllers, its ZooKeepers and Redpanda's seeds. @param {Broker} broker */
+/**
+ * Its own names, its controllers, its ZooKeepers and Redpanda's seeds.
+ * @param {Broker} broker
+ */
 function peersOf({ config, service, commands }) {
   const seeds = flagValues(commands.flat().join(' ').split(/\s+/), '--seeds')
   const controllers = [config['controller.quorum.voters'], config['controller.quorum.bootstrap.servers'], ...seeds]
@@ -83,10 +92,17 @@ function peersOf({ config, service, commands }) {
   ].filter((peer) => !service?.published() || !(isLoopback(peer.split(':')[0]) || peer === '0.0.0.0'))
 }
 
-/** True for brokers of one cluster in Docker. @param {Broker} a @param {Broker} b */
+/**
+ * True for brokers of one cluster in Docker.
+ * @param {Broker} a
+ * @param {Broker} b
+ */
 const arePeers = (a, b) => a.service === b.service || peersOf(a).some((peer) => peersOf(b).includes(peer))
 
-/** 0 for a broker without logins and TLS. @param {Secured} broker */
+/**
+ * 0 for a broker without logins and TLS.
+ * @param {Secured} broker
+ */
 function strictness(broker) {
   const all = demandsIn(broker)
   if (!all.some(needsLogin)) return all.some(({ protocol }) => protocol === 'SSL') ? 1 : 0
@@ -94,7 +110,10 @@ function strictness(broker) {
   return 2 + (published.every(needsLogin) ? 2 : 0) + (published.some(({ unmet }) => unmet.length === 0) ? 1 : 0)
 }
 
-/** @param {Secured} broker @param {Secured} model */
+/**
+ * @param {Secured} broker
+ * @param {Secured} model
+ */
 function isLike(broker, model) {
   const isPeer = arePeers(broker, model)
   const [own, wanted] = [broker, model].map((one) => {

@@ -1,4 +1,5 @@
-// The configs of one Kafka service, wherever its image takes them from: a mounted server.properties, variables, and flags.
+// The configs of one Kafka service, wherever its image takes them from: a mounted server.properties, variables, and
+// flags.
 import { posix } from 'node:path'
 import { parseProperties } from '../config-file.js'
 import { within } from '../compose/project.js'
@@ -12,7 +13,10 @@ import { redpandaConfigs, startsRedpanda } from './redpanda.js'
 /** Where the images of Apache and Bitnami look for a file of the user's. */
 const PROPERTIES = ['/mnt/shared/config', '/bitnami/kafka/config', '/opt/bitnami/kafka/config', '/opt/kafka/config']
 
-/** The variables without KAFKA_ of the images of Debezium, Spotify and Lenses. @type {Record<string, string>} */
+/**
+ * The variables without KAFKA_ of the images of Debezium, Spotify and Lenses.
+ * @type {Record<string, string>}
+ */
 const ALIASES = {
   BROKER_ID: 'broker.id',
   NODE_ID: 'node.id',
@@ -27,7 +31,11 @@ const ALIASES = {
   LOG_RETENTION_BYTES: 'log.retention.bytes',
 }
 
-/** A later one overrides an earlier one. @param {Service} service @returns {Config[]} */
+/**
+ * A later one overrides an earlier one.
+ * @param {Service} service
+ * @returns {Config[]}
+ */
 export function kafkaConfigs(service) {
   const { env, commands, files } = service
   if (startsRedpanda({ ...service, commands: service.startCommands })) return redpandaConfigs(service)
@@ -39,7 +47,8 @@ export function kafkaConfigs(service) {
   ].find((one) => files.has(one))
   const mounted = path ? within(path, () => parseProperties(files.read(path) ?? '')) : []
 
-  /** @type {Config[]} */ const variables = [...env].map(([name, value]) => [name, value.trim()])
+  /** @type {Config[]} */
+  const variables = [...env].map(([name, value]) => [name, value.trim()])
   const named = (/** @type {RegExp} */ pattern) => variables.filter(([name, value]) => value && pattern.test(name))
   return [
     ...variables.flatMap(([name, value]) =>
@@ -55,7 +64,10 @@ export function kafkaConfigs(service) {
   ]
 }
 
-/** The file that a command gives to kafka-server-start, if any. @param {string[]} words */
+/**
+ * The file that a command gives to kafka-server-start, if any.
+ * @param {string[]} words
+ */
 export function propertiesOf(words) {
   const at = words.findIndex((word) => word.includes('kafka-server-start'))
   return at < 0
@@ -66,7 +78,11 @@ export function propertiesOf(words) {
         .slice(0, 1)
 }
 
-/** @param {string} name @param {string} value @returns {Config} */
+/**
+ * @param {string} name
+ * @param {string} value
+ * @returns {Config}
+ */
 const pair = (name, value) => [name, value]
 
 /**
@@ -87,5 +103,9 @@ export const withTimestampLimits = (configs) => {
   ]
 }
 
-/** By Kafka's names. @param {Config[]} configs @returns {Record<string, string>} */
+/**
+ * By Kafka's names.
+ * @param {Config[]} configs
+ * @returns {Record<string, string>}
+ */
 export const byName = (configs) => Object.fromEntries(configs.map(([name, value]) => [configNamed(name), value]))

@@ -4,13 +4,17 @@ import { listenersIn, listenersOfFile, needsLogin } from '../../ports/kafka/inde
 import { isLoopback } from '../../ports/hosts.js'
 import { byName } from './kafka-configs.js'
 
-/** @typedef {import('../config-file.js').Config} Config @typedef {import('./kafka.js').Warn} Warn */
+/**
+ * @typedef {import('../config-file.js').Config} Config
+ * @typedef {import('./kafka.js').Warn} Warn
+ */
 
 const KAFKA_PORT = 9092
 
 /**
  * The configs by Kafka's names, without the advertised listeners that can't be read, as after an unset variable.
- * @param {Config[]} configs @param {Warn} warn
+ * @param {Config[]} configs
+ * @param {Warn} warn
  */
 export function usableConfig(configs, warn) {
   const config = byName(configs)
@@ -39,16 +43,24 @@ export function usableConfig(configs, warn) {
 export function listeningOf({ config, published, service }, asked) {
   const listeners = listenersOfFile(config)
   const demands = new Map(asked)
-  /** @param {string} name @param {(typeof listeners)[0]} listener @param {number} inside @param {number} [outside] */
+  /**
+   * @param {string} name
+   * @param {(typeof listeners)[0]} listener
+   * @param {number} inside
+   * @param {number} [outside]
+   */
   function offer(name, listener, inside, outside) {
     const all = service?.addressesOf(inside, outside, published)
     const own = asked.get(listener.name)
     if (own && published) demands.set(name, { ...own, addresses: isLoopback(listener.host ?? '') ? [] : all })
   }
   const byPort = new Map(listeners.map((listener) => [listener.port ?? listener.advertised?.port, listener]))
-  /** @type {Map<number, number>} */ const ports = new Map()
-  /** @type {number[]} */ const otherPorts = []
-  /** @type {{ name: string, protocol: string, port: number }[]} */ const copies = []
+  /** @type {Map<number, number>} */
+  const ports = new Map()
+  /** @type {number[]} */
+  const otherPorts = []
+  /** @type {{ name: string, protocol: string, port: number }[]} */
+  const copies = []
   for (const [inside, outside] of published ?? []) {
     const listener = byPort.get(inside)
     const first = outside.find((port) => port === listener?.advertised?.port) ?? outside.find(Boolean) ?? 0

@@ -8,20 +8,28 @@ import { byName, propertiesOf } from './kafka-configs.js'
 import { certificateOf, trustedBy } from './kafka-tls.js'
 import { mechanismsOf, usersOfListener } from './kafka-users.js'
 
-/** @typedef {import('./kafka.js').Broker} Broker @typedef {import('./kafka.js').Warn} Warn */
+/**
+ * @typedef {import('./kafka.js').Broker} Broker
+ * @typedef {import('./kafka.js').Warn} Warn
+ */
 /** @typedef {import('../../ports/kafka/listener-access.js').Demands} Demands */
 /** @typedef {import('../../ports/kafka/listener-configs.js').ListenerConfig} ListenerConfig */
 
 const LISTENERS_MAX = 100
 
-/** Variables can't tell dots, dashes and underscores apart. @param {string} name */
+/**
+ * Variables can't tell dots, dashes and underscores apart.
+ * @param {string} name
+ */
 const dotted = (name) => name.toLowerCase().replace(/[._-]+/g, '.')
 
 /**
  * By the listeners' names.
- * @param {Broker} broker @param {import('./kafka-users.js').Changes} changes
+ * @param {Broker} broker
+ * @param {import('./kafka-users.js').Changes} changes
  * @param {{ hasUsers?: boolean, hasTls?: boolean, isExposed?: boolean }} flags
- * @param {Warn} warn @returns {Map<string, Demands>}
+ * @param {Warn} warn
+ * @returns {Map<string, Demands>}
  */
 export function demandsOf(broker, changes, flags, warn) {
   const listeners = listenersOfFile(broker.config)
@@ -30,12 +38,21 @@ export function demandsOf(broker, changes, flags, warn) {
   const doubts = doubtsAbout(broker, listeners, { ...flags, isSecured })
   const hasOpenListener = listeners.some(({ protocol }) => !hasLogin(protocol))
 
-  /** @param {ListenerConfig} listener @returns {Demands} */
+  /**
+   * @param {ListenerConfig} listener
+   * @returns {Demands}
+   */
   function of({ name, protocol, port }) {
     const { config, own } = configOf(broker.config, name, listeners)
     const view = { ...broker, config }
-    /** @type {Demands['unmet']} */ const unmet = doubts.map((cause) => ({ need: 'login', cause, flag: '--user' }))
-    /** @template T @param {() => T} read @param {'login' | 'tls'} need @param {string} [flag] */
+    /** @type {Demands['unmet']} */
+    const unmet = doubts.map((cause) => ({ need: 'login', cause, flag: '--user' }))
+    /**
+     * @template T
+     * @param {() => T} read
+     * @param {'login' | 'tls'} need
+     * @param {string} [flag]
+     */
     function attempt(read, need, flag) {
       try {
         return read()
@@ -81,13 +98,16 @@ export function demandsOf(broker, changes, flags, warn) {
 
 /**
  * The broker's configs with a listener's `own` on top, and without those of other listeners.
- * @param {Broker['config']} all @param {string} name @param {ListenerConfig[]} listeners
+ * @param {Broker['config']} all
+ * @param {string} name
+ * @param {ListenerConfig[]} listeners
  */
 function configOf(all, name, listeners) {
   const prefixOf = (/** @type {string} */ one) => `listener.name.${dotted(one)}.`
   const names = [...listeners.map((one) => one.name), ...itemsOf(all['controller.listener.names'] ?? 'CONTROLLER')]
   const prefixes = names.map(prefixOf).sort((a, b) => b.length - a.length)
-  /** @type {Broker['config'][]} */ const [common, own] = [{}, {}]
+  /** @type {Broker['config'][]} */
+  const [common, own] = [{}, {}]
   for (const [key, value] of Object.entries(all)) {
     const isOf = (/** @type {string} */ prefix) =>
       dotted(key).startsWith(prefix) &&
@@ -104,7 +124,10 @@ function configOf(all, name, listeners) {
 
 /**
  * With SASL, only the listener's own setting counts (KIP-684). Bitnami's image requires certificates by default.
- * @param {Broker} broker @param {Broker['config']} own @param {string} name @param {boolean} hasSasl
+ * @param {Broker} broker
+ * @param {Broker['config']} own
+ * @param {string} name
+ * @param {boolean} hasSasl
  */
 function clientAuthOf({ config, images }, own, name, hasSasl) {
   const isBitnami = images.some((image) => image.includes('bitnami'))
@@ -121,7 +144,9 @@ const deniesAnonymous = (config) =>
 
 /**
  * Why the broker may ask for more than its listeners show.
- * @param {Broker} broker @param {ListenerConfig[]} listeners @param {Parameters<typeof closingGaps>[1]} setup
+ * @param {Broker} broker
+ * @param {ListenerConfig[]} listeners
+ * @param {Parameters<typeof closingGaps>[1]} setup
  */
 function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [] }, listeners, setup) {
   const words = commands.flat()
@@ -168,7 +193,10 @@ function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [
   ].slice(0, 1)
 }
 
-/** @param {import('./kafka-users.js').User} user @param {Warn} warn */
+/**
+ * @param {import('./kafka-users.js').User} user
+ * @param {Warn} warn
+ */
 function isValid([name, password], warn) {
   try {
     return checkSecurity({ users: { [name]: password } })

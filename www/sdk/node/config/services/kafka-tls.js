@@ -3,13 +3,18 @@ import { createPrivateKey } from 'node:crypto'
 import { builtin } from '../../security/index.js'
 import { certificatesIn, pairIn, pemOfStore } from './certificates.js'
 
-/** @typedef {Pick<import('./kafka.js').Broker, 'config' | 'read' | 'bytes'>} Broker with the `config` of one listener */
+/**
+ * @typedef {Pick<import('./kafka.js').Broker, 'config' | 'read' | 'bytes'>} Broker with the `config` of one listener
+ */
 
 /** Of the images of Apache and Confluent. */
 const SECRETS = '/etc/kafka/secrets'
 const BITNAMI_FOLDERS = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs']
 
-/** @param {Broker} broker @param {import('./kafka.js').Warn} warn */
+/**
+ * @param {Broker} broker
+ * @param {import('./kafka.js').Warn} warn
+ */
 export function certificateOf(broker, warn) {
   const { 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': chain } = broker.config
   const tls = pairIn(key ? `${key}\n${chain}` : storeOf(broker, 'keystore'), passwordOf(broker, 'key'))
@@ -29,14 +34,20 @@ export function certificateOf(broker, warn) {
   }
 }
 
-/** The certificates by which clients are trusted, in PEM. @param {Broker} broker */
+/**
+ * The certificates by which clients are trusted, in PEM.
+ * @param {Broker} broker
+ */
 export function trustedBy(broker) {
   const trusted = certificatesIn(broker.config['ssl.truststore.certificates'] || storeOf(broker, 'truststore'))
   if (trusted.length === 0) throw new Error('its truststore has no certificate')
   return trusted.join('')
 }
 
-/** @param {Broker} broker @param {'keystore' | 'truststore'} kind */
+/**
+ * @param {Broker} broker
+ * @param {'keystore' | 'truststore'} kind
+ */
 function storeOf(broker, kind) {
   const { config, bytes } = broker
   const { [`ssl.${kind}.filename`]: filename, [`ssl.${kind}.location`]: location } = config
@@ -58,7 +69,10 @@ function storeOf(broker, kind) {
   }
 }
 
-/** @param {Broker} broker @param {'keystore' | 'truststore' | 'key'} kind */
+/**
+ * @param {Broker} broker
+ * @param {'keystore' | 'truststore' | 'key'} kind
+ */
 function passwordOf({ config, read }, kind) {
   const file = config[`ssl.${kind}.credentials`]
   return (

@@ -4,8 +4,8 @@ import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 
 /** @typedef {import('../../../index.js').TopicSpec} TopicSpec */
 /**
- * service: whose command creates it. commands: those that create and alter it. isVague: some of its settings are unknown.
- * isUndecided: its command may not run
+ * service: whose command creates it. commands: those that create and alter it. isVague: some of its settings are
+ * unknown. isUndecided: its command may not run
  * @typedef {TopicSpec & { service?: string, commands?: string[][], isVague?: boolean, isUndecided?: boolean }} Topic
  */
 
@@ -15,13 +15,22 @@ const RPK_FLAG = /^(-[prcX]|--(partitions|replicas|topic-config|brokers|user|pas
 /** Of all topics of one command. A command with more is reported as ignored. */
 const CONFIGS_MAX = 10_000
 
-/** A count that is not given, or not known, is the brokers' default. @param {string} [text] */
+/**
+ * A count that is not given, or not known, is the brokers' default.
+ * @param {string} [text]
+ */
 const countOf = (text = '') => (/^\s*[1-9]\d{0,8}\s*$/.test(text) ? Number(text) : -1)
 
-/** Such a change deletes nothing. @param {{ name: string, value: string }} config */
+/**
+ * Such a change deletes nothing.
+ * @param {{ name: string, value: string }} config
+ */
 const liftsRetention = ({ name, value }) => /^retention\.(ms|bytes)$/.test(name) && value === '-1'
 
-/** @param {Map<string, string>} env of a broker @returns {TopicSpec[]} */
+/**
+ * @param {Map<string, string>} env of a broker
+ * @returns {TopicSpec[]}
+ */
 export function topicsOfVariables(env) {
   const list = env.get('KAFKA_CREATE_TOPICS') ?? env.get('KAFKA_CFG_CREATE_TOPICS') ?? env.get('CREATE_TOPICS') ?? ''
   const separator = env.get('KAFKA_CREATE_TOPICS_SEPARATOR')?.replace(/^\$'\\n'$/, '\n') || ','
@@ -38,11 +47,14 @@ export function topicsOfVariables(env) {
 /**
  * Adds the topics that commands create to those of the variables, and applies `kafka-configs --alter` to all of them.
  * The name of a topic contains UNKNOWN if only running the commands would tell it.
- * @param {Topic[]} known @param {import('../compose/service.js').Service[]} services @returns {Topic[]}
+ * @param {Topic[]} known
+ * @param {import('../compose/service.js').Service[]} services
+ * @returns {Topic[]}
  */
 export function withCommands(known, services) {
   const steps = stepsOf(services)
-  /** @type {Topic[]} */ const created = steps.flatMap(({ sender, words, isUndecided }) =>
+  /** @type {Topic[]} */
+  const created = steps.flatMap(({ sender, words, isUndecided }) =>
     createdBy(words).map((spec) => ({ ...spec, service: sender.name, commands: [words], isUndecided })),
   )
   const altered = steps.map((step) => ({ name: UNKNOWN, configs: [], ...step, ...alteredBy(step.words) }))
@@ -91,7 +103,10 @@ function createdBy(words) {
   return specs(names, rest, ['-p', '--partitions'], ['-r', '--replicas'], ['-c', '--topic-config'])
 }
 
-/** The topic and its new configs, if the command does nothing else. @param {string[]} words */
+/**
+ * The topic and its new configs, if the command does nothing else.
+ * @param {string[]} words
+ */
 function alteredBy(words) {
   if (changeOf(words) !== 'kafka-configs --alter' || flagValues(words, '--delete-config').length > 0) return undefined
   const isTopic = /^topics?$/.test(flagValues(words, '--entity-type').join())
@@ -111,8 +126,11 @@ const entriesOf = (pairs) =>
   })
 
 /**
- * @param {string[]} names @param {string[]} words
- * @param {string[]} partitions the flags for these @param {string[]} replicas @param {string[]} configs
+ * @param {string[]} names
+ * @param {string[]} words
+ * @param {string[]} partitions the flags for these
+ * @param {string[]} replicas
+ * @param {string[]} configs
  * @returns {Topic[]}
  */
 function specs(names, words, partitions, replicas, configs) {

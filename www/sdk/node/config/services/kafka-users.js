@@ -2,8 +2,16 @@
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
-/** Without a mechanism, the password is for all. @typedef {[name: string, password: string, mechanism?: string]} User */
-/** What commands do to the users. @typedef {{ added: User[], isKept: (user: User) => boolean }} Changes */
+/**
+ * Without a mechanism, the password is for all.
+ * @typedef {[name: string, password: string, mechanism?: string]} User
+ */
+/**
+ * What commands do to the users.
+ * @typedef {object} Changes
+ * @property {User[]} added
+ * @property {(user: User) => boolean} isKept
+ */
 /** @typedef {import('./kafka.js').Broker} Broker with the `config` of one listener */
 
 const SCRAM = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
@@ -13,7 +21,10 @@ const BITNAMI_JAAS = ['/opt/bitnami/kafka/config/kafka_jaas.conf', '/bitnami/kaf
 const jaasPathIn = (env) =>
   /-Djava\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec([...env.values()].join(' '))?.[1]
 
-/** The enabled mechanisms that tabmq can check. Throws if there is none. @param {Broker} broker */
+/**
+ * The enabled mechanisms that tabmq can check. Throws if there is none.
+ * @param {Broker} broker
+ */
 export function mechanismsOf({ config }) {
   const enabled = config['sasl.enabled.mechanisms']?.toUpperCase().match(/[\w-]+/g) ?? ['PLAIN', ...SCRAM]
   const known = enabled.filter((name) => name === 'PLAIN' || SCRAM.includes(name))
@@ -28,7 +39,10 @@ export function mechanismsOf({ config }) {
 
 /**
  * Each password with its mechanism. A later one replaces an earlier one. Throws if the users are in a missing file.
- * @param {Broker} broker @param {string} listener @param {Changes} changes @returns {User[]}
+ * @param {Broker} broker
+ * @param {string} listener
+ * @param {Changes} changes
+ * @returns {User[]}
  */
 export function usersOfListener(broker, listener, { added, isKept }) {
   const { usable } = mechanismsOf(broker)
@@ -51,7 +65,11 @@ export function usersOfListener(broker, listener, { added, isKept }) {
   return complete([...passwords, ...stored, ...(isShared ? stored.map((user) => user.with(2, 'PLAIN')) : [])])
 }
 
-/** @param {Broker} broker @param {string} listener @returns {User[]} */
+/**
+ * @param {Broker} broker
+ * @param {string} listener
+ * @returns {User[]}
+ */
 function usersOfBroker({ config, env, read, images, commands, service }, listener) {
   const path = jaasPathIn(env)
   const files = (path && path !== BITNAMI_JAAS[0] ? [path] : BITNAMI_JAAS).map((one) => read(one) ?? '')
@@ -66,7 +84,10 @@ function usersOfBroker({ config, env, read, images, commands, service }, listene
     return kind === 'Plain' ? usersInJaas(text) : []
   })
 
-  /** Bitnami's image also takes each variable from a file. @param {string} kind */
+  /**
+   * Bitnami's image also takes each variable from a file.
+   * @param {string} kind
+   */
   function listOf(kind) {
     const file = env.get(`KAFKA_CLIENT_${kind}S_FILE`)
     const names = [`KAFKA_CLIENT_${kind}`, `KAFKA_CLIENT_${kind}S`, `KAFKA_BROKER_${kind}`]
@@ -85,7 +106,11 @@ function usersOfBroker({ config, env, read, images, commands, service }, listene
   ])
 }
 
-/** The SCRAM users that `kafka-configs`, `kafka-storage` and `rpk` add. @param {string[][]} commands @returns {User[]} */
+/**
+ * The SCRAM users that `kafka-configs`, `kafka-storage` and `rpk` add.
+ * @param {string[][]} commands
+ * @returns {User[]}
+ */
 export function usersOfCommands(commands) {
   const field = (/** @type {string} */ text, /** @type {string} */ name) =>
     new RegExp(`(?:^|,)\\s*${name}="?([^,"]*)`).exec(text)?.[1]
@@ -108,7 +133,11 @@ export function usersOfCommands(commands) {
   )
 }
 
-/** A test for the logins that a command may take away, if any. @param {string[]} words @returns {((user: User) => boolean)[]} */
+/**
+ * A test for the logins that a command may take away, if any.
+ * @param {string[]} words
+ * @returns {((user: User) => boolean)[]}
+ */
 export function revokedBy(words) {
   const [, verb] = /^rpk user (delete|update)$/.exec(changeOf(words) ?? '') ?? []
   const configs = flagValues(words, '--add-config', '--delete-config').join()
@@ -130,7 +159,11 @@ export function revokedBy(words) {
   ]
 }
 
-/** `${file:…}` is a config provider's placeholder. @param {(string | undefined)[][]} users @returns {User[]} */
+/**
+ * `${file:…}` is a config provider's placeholder.
+ * @param {(string | undefined)[][]} users
+ * @returns {User[]}
+ */
 const complete = (users) =>
   users.flatMap(([name, password, mechanism]) =>
     name && password && !(name + password).includes(UNKNOWN) && !/\$\{[\w.]+[:}]/.test(password)
@@ -143,11 +176,13 @@ const QUOTED = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"?|'[^']*'`
 
 /**
  * The body of the section `LISTENER.KafkaServer`, or else of `KafkaServer`, without comments.
- * @param {string} text @param {string} listener
+ * @param {string} text
+ * @param {string} listener
  */
 function serverSections(text, listener) {
   if (!text.includes('KafkaServer')) return []
-  /** @type {Map<string, string>} */ const sections = new Map()
+  /** @type {Map<string, string>} */
+  const sections = new Map()
   let name = ''
   const token = new RegExp(String.raw`${QUOTED}|//[^\n]*|/\*.*?(?:\*/|$)|([\w.-]+)\s*\{|[\w.-]+|.`, 'gs')
   for (const [part, opened] of text.matchAll(token)) {
@@ -157,7 +192,10 @@ function serverSections(text, listener) {
   return sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? []
 }
 
-/** `user_NAME="PASSWORD"`, and the user with whom brokers log in to each other. @param {string} text */
+/**
+ * `user_NAME="PASSWORD"`, and the user with whom brokers log in to each other.
+ * @param {string} text
+ */
 export function usersInJaas(text) {
   const option = new RegExp(String.raw`(?<![^\s;])([^\s=;]+)\s*=\s*(${QUOTED}|[^\s;]+)`, 'g')
   const options = [...text.matchAll(option)].map(([, name, value]) => [

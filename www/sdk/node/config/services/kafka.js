@@ -22,7 +22,13 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
  */
 /** @typedef {(sentence: string) => void} Warn */
 /** @typedef {(name: string, value: string, ofTopic: boolean) => string | undefined} RefusalOf */
-/** countIs: where the number of brokers comes from. @typedef {{ count: number, countIs: string, refusalOf: RefusalOf }} Limits */
+/**
+ * countIs: where the number of brokers comes from.
+ * @typedef {object} Limits
+ * @property {number} count
+ * @property {string} countIs
+ * @property {RefusalOf} refusalOf
+ */
 
 /** They make a cluster, but no broker's config. */
 const READ_HERE = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
@@ -41,7 +47,10 @@ export function nodeIdOf({ config }) {
 /** @param {Broker} broker */
 const clusterIdOf = ({ config, env }) => env.get('CLUSTER_ID') || config['cluster.id'] || config['kraft.cluster.id']
 
-/** @param {Broker[]} brokers @param {Warn} warn */
+/**
+ * @param {Broker[]} brokers
+ * @param {Warn} warn
+ */
 export function clusterIdIn(brokers, warn) {
   const ids = [...new Set(brokers.flatMap((broker) => clusterIdOf(broker)?.trim() || []))]
   const nodeIds = brokers.flatMap((broker) => nodeIdOf(broker) ?? [])
@@ -54,13 +63,17 @@ export function clusterIdIn(brokers, warn) {
 
 /**
  * The configs for `createCluster`. What the brokers would refuse gets a warning, as does what differs between them.
- * @param {Broker[]} brokers @param {Limits & { overridden: string[] }} cluster
- * @param {Warn} warn @returns {Config[]}
+ * @param {Broker[]} brokers
+ * @param {Limits & { overridden: string[] }} cluster
+ * @param {Warn} warn
+ * @returns {Config[]}
  */
 export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }, warn) {
   const hasLogins = brokers.some((broker) => protocolsOf(broker).some((protocol) => protocol !== 'PLAINTEXT'))
-  /** @type {Map<string, Config>} */ const shared = new Map()
-  /** @type {Set<string>} */ const differing = new Set()
+  /** @type {Map<string, Config>} */
+  const shared = new Map()
+  /** @type {Set<string>} */
+  const differing = new Set()
   for (const { configs } of brokers)
     for (const [name, config] of new Map(configs.map((one) => [configNamed(one[0]), one]))) {
       if (!shared.has(name)) shared.set(name, config)

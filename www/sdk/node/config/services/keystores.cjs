@@ -6,12 +6,18 @@ const JKS_MAGIC = 0xfeedfeed
 
 /**
  * All keys and certificates of a JKS or PKCS #12 store. As in Java, the contents decide the format.
- * @param {Buffer} bytes @param {string} password @param {string | false} keyPassword false if no key is needed
+ * @param {Buffer} bytes
+ * @param {string} password
+ * @param {string | false} keyPassword false if no key is needed
  */
 exports.toPem = (bytes, password, keyPassword) =>
   (bytes.readUInt32BE() === JKS_MAGIC ? ofJks(bytes, password, keyPassword) : ofPkcs12(bytes, password)).join('\n')
 
-/** @param {Buffer} bytes @param {string} password @param {string | false} keyPassword */
+/**
+ * @param {Buffer} bytes
+ * @param {string} password
+ * @param {string | false} keyPassword
+ */
 const ofJks = (bytes, password, keyPassword) =>
   jks.parseJks(bytes, password).flatMap((entry) => {
     const chain = 'chain' in entry ? entry.chain : [entry.cert]
@@ -20,7 +26,11 @@ const ofJks = (bytes, password, keyPassword) =>
     return hasKey ? [jks.decrypt(entry.protectedPrivateKey, keyPassword), ...certificates] : certificates[0]
   })
 
-/** jks-js would fail on an entry without an alias, as OpenSSL writes it. @param {Buffer} bytes @param {string} password */
+/**
+ * jks-js would fail on an entry without an alias, as OpenSSL writes it.
+ * @param {Buffer} bytes
+ * @param {string} password
+ */
 const ofPkcs12 = (bytes, password) =>
   pkcs12
     .pkcs12FromAsn1(asn1.fromDer(bytes.toString('latin1')), password)

@@ -6,13 +6,22 @@ import { isLoopback } from '../../ports/hosts.js'
  * Ports of different kinds with the same TLS. addresses: as in access.js.
  * @typedef {import('../../ports/queues/queue-ports.js').PortNumbers & Tls & { stompDialect?: 'activemq' | 'rabbitmq',
  *   addresses?: { [Kind in PortName]?: string[] } }} FilePorts
- * @typedef {{ tls?: { cert?: string, key?: string, ca?: string }, unmet?: import('../../access.js').Unmet[] }} Tls
+ * @typedef {object} Tls
+ * @property {{ cert?: string, key?: string, ca?: string }} [tls]
+ * @property {import('../../access.js').Unmet[]} [unmet]
+ *
  * @typedef {{ kind: PortName, address?: string, secure?: Tls }} Served address: at which it listens in the container
- * @typedef {{ name: string, password: string, vhost?: string }} FileUser
+ * @typedef {object} FileUser
+ * @property {string} name
+ * @property {string} password
+ * @property {string} [vhost]
  */
 /**
  * ignore: of those that a command declares. A command that fails doesn't stop a broker, so this warns instead.
- * @typedef {{ path: string, text: string, ignore?: (why: string) => void }} Definitions
+ * @typedef {object} Definitions
+ * @property {string} path
+ * @property {string} text
+ * @property {(why: string) => void} [ignore]
  */
 /**
  * @typedef {Object} QueueService
@@ -32,10 +41,16 @@ import { isLoopback } from '../../ports/hosts.js'
  * @property {string[]} warnings
  */
 
-/** The `login` of a service with these users. @param {unknown[][]} users each with its password */
+/**
+ * The `login` of a service with these users.
+ * @param {unknown[][]} users each with its password
+ */
 export const loginWith = (users) => JSON.stringify(users.map((user) => JSON.stringify(user)).sort())
 
-/** @param {string} cause @returns {import('../../access.js').Unmet} */
+/**
+ * @param {string} cause
+ * @returns {import('../../access.js').Unmet}
+ */
 export const noCertificate = (cause) => ({ need: 'tls', cause, flag: '--tls-cert with --tls-key' })
 
 /**
@@ -48,13 +63,20 @@ export const noCertificate = (cause) => ({ need: 'tls', cause, flag: '--tls-cert
  */
 export function portsOf(service, served, unsupported, onHostNetwork) {
   const published = service.published() ?? new Map(onHostNetwork.map((port) => [port, [port]]))
-  /** @type {FilePorts[][]} */ const [plain, secured] = [[], []]
-  /** @type {Pick<QueueService, 'skippedPorts' | 'warnings'>} */ const result = { skippedPorts: [], warnings: [] }
+  /** @type {FilePorts[][]} */
+  const [plain, secured] = [[], []]
+  /** @type {Pick<QueueService, 'skippedPorts' | 'warnings'>} */
+  const result = { skippedPorts: [], warnings: [] }
 
-  /** @param {Served} one @param {number} port @param {string[]} addresses */
+  /**
+   * @param {Served} one
+   * @param {number} port
+   * @param {string[]} addresses
+   */
   function add({ kind, address = '', secure }, port, addresses) {
     const free = secure ? undefined : plain.find((ports) => ports[`${kind}Port`] === undefined)
-    /** @type {FilePorts} */ const ports = free ?? { ...secure }
+    /** @type {FilePorts} */
+    const ports = free ?? { ...secure }
     if (!free) (secure ? secured : plain).push(ports)
     ports[`${kind}Port`] = port
     ports.addresses = {

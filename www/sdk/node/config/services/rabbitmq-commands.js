@@ -3,10 +3,18 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
 /** @typedef {Record<string, object[]>} Lists of definitions */
-/** @typedef {{ name: string, password: string, tags: string }} Account */
+/**
+ * @typedef {object} Account
+ * @property {string} name
+ * @property {string} password
+ * @property {string} tags
+ */
 
 export const ALL = { configure: '.*', write: '.*', read: '.*' }
-/** What `rabbitmqadmin declare` makes: the list of the definitions, and the fields. @type {Record<string, string[]>} */
+/**
+ * What `rabbitmqadmin declare` makes: the list of the definitions, and the fields.
+ * @type {Record<string, string[]>}
+ */
 const DECLARED = {
   queue: ['queues', 'name', 'durable', 'auto_delete', 'arguments', 'type', 'queue_type'],
   exchange: ['exchanges', 'name', 'type', 'durable', 'auto_delete', 'internal', 'arguments'],
@@ -18,7 +26,10 @@ const DECLARED = {
 }
 const IN_JSON = ['durable', 'auto_delete', 'internal', 'arguments', 'definition', 'priority']
 
-/** The subcommand of `rabbitmqctl` and its arguments, if all are known. @param {string[]} words */
+/**
+ * The subcommand of `rabbitmqctl` and its arguments, if all are known.
+ * @param {string[]} words
+ */
 function ctlArguments(words) {
   if (!changeOf(words)?.startsWith('rabbitmqctl')) return []
   const takesValue = /^(-[pnt]|--(vhost|node|timeout|priority|apply-to))$/
@@ -29,13 +40,17 @@ function ctlArguments(words) {
 
 /**
  * The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so.
- * @param {string[][]} commands @param {Account} [first] the default user, which they may change or delete
+ * @param {string[][]} commands
+ * @param {Account} [first] the default user, which they may change or delete
  */
 export function accountsOf(commands, first) {
   const initial = first && { ...first }
-  /** @type {Map<string, Account>} */ const users = new Map(initial && [[initial.name, initial]])
-  /** @type {{ name: string }[]} */ const vhosts = []
-  /** @type {Record<string, string>[]} */ const permissions = []
+  /** @type {Map<string, Account>} */
+  const users = new Map(initial && [[initial.name, initial]])
+  /** @type {{ name: string }[]} */
+  const vhosts = []
+  /** @type {Record<string, string>[]} */
+  const permissions = []
   const used = commands.filter((words) => {
     const [action, name, ...rest] = ctlArguments(words)
     const user = users.get(name)
@@ -62,7 +77,9 @@ export function accountsOf(commands, first) {
 
 /**
  * What any other command declares.
- * @param {string[]} words @param {string} [defaultUser] if it is stored @returns {Lists | undefined}
+ * @param {string[]} words
+ * @param {string} [defaultUser] if it is stored
+ * @returns {Lists | undefined}
  */
 export function declaredBy(words, defaultUser) {
   try {
@@ -73,7 +90,10 @@ export function declaredBy(words, defaultUser) {
   }
 }
 
-/** What an undecided command may declare of these definitions: nothing that gives access. @param {string} text */
+/**
+ * What an undecided command may declare of these definitions: nothing that gives access.
+ * @param {string} text
+ */
 export function withoutAccess(text) {
   try {
     const all = JSON.parse(text)
@@ -84,7 +104,10 @@ export function withoutAccess(text) {
   }
 }
 
-/** @param {string[]} words @returns {Lists | undefined} */
+/**
+ * @param {string[]} words
+ * @returns {Lists | undefined}
+ */
 function ofCtl(words) {
   const [action, name, ...rest] = ctlArguments(words)
   const [vhost = '/'] = flagValues(words, '-p', '--vhost')
@@ -99,7 +122,11 @@ function ofCtl(words) {
   return { policies: [{ ...policy, priority: Number(priority), 'apply-to': applyTo }] }
 }
 
-/** Version 1 has `name=jobs`, and version 2 has `--name jobs`. @param {string[]} words @param {string} [defaultUser] */
+/**
+ * Version 1 has `name=jobs`, and version 2 has `--name jobs`.
+ * @param {string[]} words
+ * @param {string} [defaultUser]
+ */
 function ofAdmin(words, defaultUser) {
   const subcommand = changeOf(words)?.split(' ').slice(1) ?? []
   const isNamed = (/** @type {string} */ kind) => subcommand.includes(kind) || subcommand.includes(DECLARED[kind][0])
@@ -107,7 +134,8 @@ function ofAdmin(words, defaultUser) {
   if (!kind || !subcommand.includes('declare')) return undefined
   const [list, ...fields] = DECLARED[kind]
   const rest = words.slice(words.indexOf('declare') + 1)
-  /** @type {Record<string, unknown>} */ const item = { vhost: flagValues(words, '-V', '--vhost')[0] ?? '/' }
+  /** @type {Record<string, unknown>} */
+  const item = { vhost: flagValues(words, '-V', '--vhost')[0] ?? '/' }
   for (const field of fields) {
     const pair = rest.find((word) => word.startsWith(`${field}=`))
     const value = pair?.slice(field.length + 1) ?? flagValues(rest, `--${field.replace('_', '-')}`)[0]

@@ -6,7 +6,10 @@ import { settingsOfArguments, settingsOfFile } from './erlang-config.js'
 
 const FOLDERS = ['/etc/rabbitmq', '/opt/bitnami/rabbitmq/etc/rabbitmq', '/bitnami/rabbitmq/conf']
 
-/** The variables of the official image and of Bitnami's. A later one wins. @type {Record<string, string>} */
+/**
+ * The variables of the official image and of Bitnami's. A later one wins.
+ * @type {Record<string, string>}
+ */
 const VARIABLES = {
   RABBITMQ_USERNAME: 'default_user',
   RABBITMQ_PASSWORD: 'default_pass',
@@ -27,7 +30,10 @@ const FOR_ACCESS = /auth_|ssl|listeners|default_(user|pass)|definitions|loopback
 /** In Erlang's syntax, a list replaces all such keys of rabbitmq.conf. */
 const LIST = /^(\w+\.)?listeners\.(tcp|ssl)|^(auth_backends|auth_mechanisms|loopback_users)/
 
-/** True for a setting whose lack no client notices. @param {string} key */
+/**
+ * True for a setting whose lack no client notices.
+ * @param {string} key
+ */
 export const isHarmless = (key) =>
   /^(log|lager|kernel|cluster_(formation|partition)|disk_free|vm_memory|total_memory|collect_statistics|management_agent|prometheus|hipe)([._]|$)/.test(
     key,
@@ -39,9 +45,15 @@ export const rabbitmqSettings = (service) => read(service).settings
 /** The largest values, in bytes and ms. */
 const LIMITS = { max_message_size: 128 << 20, consumer_timeout: 10 ** 12 }
 
-/** Takes the queue server's limits out of the settings. @param {string} name @param {Map<string, string>} settings @param {string[]} warnings */
+/**
+ * Takes the queue server's limits out of the settings.
+ * @param {string} name
+ * @param {Map<string, string>} settings
+ * @param {string[]} warnings
+ */
 export function takeLimits(name, settings, warnings) {
-  /** @type {Record<string, number>} */ const limits = {}
+  /** @type {Record<string, number>} */
+  const limits = {}
   for (const [key, most] of Object.entries(LIMITS)) {
     const text = settings.get(key)
     const value = key === 'consumer_timeout' && (text === 'undefined' || text === 'false') ? most : Number(text)
@@ -52,14 +64,21 @@ export function takeLimits(name, settings, warnings) {
   return limits
 }
 
-/** Why the service may ask for a login or TLS that its settings don't show. @param {Service} service */
+/**
+ * Why the service may ask for a login or TLS that its settings don't show.
+ * @param {Service} service
+ */
 export const rabbitmqDoubts = (service) => [
   ...service.doubts,
   ...read(service).doubts,
   ...withoutFile(service, Object.keys(VARIABLES)),
 ]
 
-/** The missing files that may have any setting. @param {Service} service @param {import('./kafka.js').Warn} warn */
+/**
+ * The missing files that may have any setting.
+ * @param {Service} service
+ * @param {import('./kafka.js').Warn} warn
+ */
 export function rabbitmqGaps(service, warn) {
   const { name, files, gaps } = service
   const named = withoutFile(service, ['RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'])
@@ -70,10 +89,12 @@ export function rabbitmqGaps(service, warn) {
 
 /** @param {Service} service */
 function read({ env: own, files, images }) {
-  /** @type {string[]} */ const doubts = []
+  /** @type {string[]} */
+  const doubts = []
   const envFiles = [...FOLDERS.map((folder) => `${folder}/rabbitmq-env.conf`), own.get('RABBITMQ_CONF_ENV_FILE') ?? '/']
   const lines = envFiles.map((path) => files.read(path)).join('\n')
-  /** @type {Map<string, string>} */ const env = new Map()
+  /** @type {Map<string, string>} */
+  const env = new Map()
   for (const [, name, value] of lines.matchAll(/^(?:export )?(?:RABBITMQ_)?(\w+)=(.*)$/gm))
     env.set(`RABBITMQ_${name}`, value.trim().replace(/^(["'])(.*)\1$/, '$2'))
   for (const pair of own) env.set(...pair)
@@ -87,7 +108,8 @@ function read({ env: own, files, images }) {
     .concat(ARGUMENTS.flatMap((name) => /(?:^|\s)-config\s+"?([^\s"]+)/.exec(env.get(name) ?? '')?.[1] ?? []))
     .flatMap((path) => [path, `${path}.conf`, `${path}.config`, ...files.filesIn(path)])
   const usual = FOLDERS.flatMap((folder) => [...files.filesIn(folder), ...files.filesIn(`${folder}/conf.d`)])
-  /** @type {[source: string, text: string][]} */ const erlang = []
+  /** @type {[source: string, text: string][]} */
+  const erlang = []
   for (const path of new Set(
     [...usual, ...named].filter((one) => /\.conf(ig)?$/.test(one) && !one.endsWith('-env.conf')),
   )) {
@@ -118,7 +140,10 @@ function read({ env: own, files, images }) {
   return { settings, doubts }
 }
 
-/** @param {Service} service @param {string[]} prefixes */
+/**
+ * @param {Service} service
+ * @param {string[]} prefixes
+ */
 const withoutFile = ({ env, files }, prefixes) =>
   prefixes.flatMap((prefix) => {
     const path = env.get(`${prefix}_FILE`)

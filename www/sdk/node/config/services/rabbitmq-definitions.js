@@ -5,7 +5,11 @@ import { createHash } from 'node:crypto'
 
 const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
 
-/** Undefined if they are not JSON, which the queue server reports. @param {string} text @returns {Record<string, unknown> | undefined} */
+/**
+ * Undefined if they are not JSON, which the queue server reports.
+ * @param {string} text
+ * @returns {Record<string, unknown> | undefined}
+ */
 function parsed(text) {
   try {
     return Object(JSON.parse(text.replace(/^\ufeff/, '')))
@@ -14,7 +18,10 @@ function parsed(text) {
   }
 }
 
-/** Undefined if they are nested too deeply, which the queue server reports too. @param {object} definitions */
+/**
+ * Undefined if they are nested too deeply, which the queue server reports too.
+ * @param {object} definitions
+ */
 export function jsonOf(definitions) {
   try {
     return JSON.stringify(definitions)
@@ -23,16 +30,26 @@ export function jsonOf(definitions) {
   }
 }
 
-/** @param {Record<string, unknown> | undefined} definitions @param {string} list @returns {Item[]} */
+/**
+ * @param {Record<string, unknown> | undefined} definitions
+ * @param {string} list
+ * @returns {Item[]}
+ */
 const itemsOf = (definitions, list) => (Array.isArray(definitions?.[list]) ? definitions[list].map(Object) : [])
 
 /** @param {{ text: string }[]} files */
 export const usersIn = (files) => files.flatMap(({ text }) => itemsOf(parsed(text), 'users'))
 
-/** True for guest with the password guest. This is needed before a queue server runs. @param {Item} user */
+/**
+ * True for guest with the password guest. This is needed before a queue server runs.
+ * @param {Item} user
+ */
 export const isUsualGuest = (user) => user.name === 'guest' && hasPassword(user, 'guest')
 
-/** @param {Item} user @param {string} expected */
+/**
+ * @param {Item} user
+ * @param {string} expected
+ */
 export function hasPassword({ password, password_hash: encoded }, expected) {
   if (password !== undefined) return password === expected
   const hash = Buffer.from(typeof encoded === 'string' ? encoded : '', 'base64')
@@ -40,13 +57,20 @@ export function hasPassword({ password, password_hash: encoded }, expected) {
   return ['sha256', 'sha512', 'md5'].some((algorithm) => hashed(algorithm).digest().equals(hash.subarray(4)))
 }
 
-/** True if they have users, and guest is none of them. @param {{ text: string }[]} files */
+/**
+ * True if they have users, and guest is none of them.
+ * @param {{ text: string }[]} files
+ */
 export function replacesGuest(files) {
   const users = usersIn(files)
   return users.length > 0 && !users.some(isUsualGuest)
 }
 
-/** True if they define the user, or give it a permission. @param {string} text @param {string} user */
+/**
+ * True if they define the user, or give it a permission.
+ * @param {string} text
+ * @param {string} user
+ */
 export const needsUser = (text, user) =>
   usersIn([{ text }]).some(({ name }) => name === user) ||
   itemsOf(parsed(text), 'permissions').some((item) => item.user === user)
@@ -63,7 +87,10 @@ export function localDefinitions(text, { hosts, ports, replaced }) {
   const before = jsonOf(definitions)
   const own = new Set([...hosts, 'localhost', '127.0.0.1'].map((host) => host.toLowerCase()))
 
-  /** @param {unknown} uri @returns {unknown} */
+  /**
+   * @param {unknown} uri
+   * @returns {unknown}
+   */
   function local(uri) {
     const [, scheme, login, host, port, rest = ''] = (typeof uri === 'string' && URI.exec(uri)) || []
     if (!host || !own.has(host.toLowerCase()) || (port && !ports.includes(Number(port)))) return uri

@@ -10,7 +10,8 @@ const PASSWORDS = ['RABBITMQ_DEFAULT_PASS', 'RABBITMQ_PASSWORD']
 
 /**
  * Why tabmq can't check the logins as the service would.
- * @param {import('../compose/service.js').Service} service @param {Map<string, string>} settings
+ * @param {import('../compose/service.js').Service} service
+ * @param {Map<string, string>} settings
  */
 export function loginDoubts(service, settings) {
   const { env, files } = service

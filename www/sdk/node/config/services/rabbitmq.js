@@ -14,7 +14,10 @@ import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
 
-/** The keys of each port, its default, and whether it has TLS. @type {[PortName, RegExp, number, boolean][]} */
+/**
+ * The keys of each port, its default, and whether it has TLS.
+ * @type {[PortName, RegExp, number, boolean][]}
+ */
 const PORTS = [
   ['amqp', /^listeners\.tcp\b/, 5672, false],
   ['amqp', /^listeners\.ssl\b/, 5671, true],
@@ -25,7 +28,10 @@ const PORTS = [
   ['stomp', /^stomp\.listeners\.ssl\b/, 61614, true],
   ['stompWs', /^web_stomp\.ssl\.port$/, 15673, true],
 ]
-/** Where a port has TLS options of its own. @type {Record<string, string[] | undefined>} */
+/**
+ * Where a port has TLS options of its own.
+ * @type {Record<string, string[] | undefined>}
+ */
 const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_opts'], stompWs: ['web_stomp.ssl'] }
 /** The commands that can take a login away. */
 const REVOKES = /(delete|clear|change)[_ ](user|password|permission)|(user|permission)s? delete|\/api\/users/
@@ -61,7 +67,11 @@ const UNSUPPORTED = {
  * @property {import('./kafka.js').Warn} warn
  */
 
-/** @param {Service} service @param {Context} context @returns {import('./queue-service.js').QueueService} */
+/**
+ * @param {Service} service
+ * @param {Context} context
+ * @returns {import('./queue-service.js').QueueService}
+ */
 export function rabbitmqService(service, context) {
   const { name, files } = service
   const settings = rabbitmqSettings(service)
@@ -163,21 +173,35 @@ export function rabbitmqService(service, context) {
   }
 }
 
-/** As in `add_user … || change_password …`. @param {string[]} words @param {{ name: unknown, password?: unknown }} user */
+/**
+ * As in `add_user … || change_password …`.
+ * @param {string[]} words
+ * @param {{ name: unknown, password?: unknown }} user
+ */
 const keeps = (words, { name, password }) =>
   ['change_password', name, password].every((one, at) => one === words.at(at - 3))
 
-/** True if a command may be about this user. @param {string[]} words @param {unknown} user */
+/**
+ * True if a command may be about this user.
+ * @param {string[]} words
+ * @param {unknown} user
+ */
 const names = (words, user) =>
   words.some(
     (word, at) =>
       !/^(-u|--user(name)?)$/.test(words[at - 1]) && (word.includes(UNKNOWN) || word.split(/[/=]/).at(-1) === user),
   )
 
-/** @param {Service} service @param {Map<string, string>} settings @param {boolean} isLocal */
+/**
+ * @param {Service} service
+ * @param {Map<string, string>} settings
+ * @param {boolean} isLocal
+ */
 function rabbitmqPorts(service, settings, isLocal) {
-  /** @type {Map<number, import('./queue-service.js').Served>} */ const served = new Map()
-  /** @type {number[]} */ const onHostNetwork = []
+  /** @type {Map<number, import('./queue-service.js').Served>} */
+  const served = new Map()
+  /** @type {number[]} */
+  const onHostNetwork = []
   for (const [kind, pattern, usual, withTls] of PORTS) {
     const set = [...settings].flatMap(([key, value]) => (pattern.test(key) ? value : []))
     const hasTls = withTls || (kind === 'management' && settings.get('management.listener.ssl') === 'true')
@@ -193,7 +217,12 @@ function rabbitmqPorts(service, settings, isLocal) {
   return { ...portsOf(service, served, UNSUPPORTED, onHostNetwork), amqpPorts }
 }
 
-/** @param {Service} service @param {Map<string, string>} settings @param {PortName} kind @returns {import('./queue-service.js').Tls} */
+/**
+ * @param {Service} service
+ * @param {Map<string, string>} settings
+ * @param {PortName} kind
+ * @returns {import('./queue-service.js').Tls}
+ */
 function tlsOf({ files }, settings, kind) {
   const prefix = TLS_PREFIXES[kind]?.find((own) => settings.has(`${own}.certfile`)) ?? 'ssl_options'
   const option = (/** @type {string} */ key) => settings.get(`${prefix}.${key}`)
@@ -206,7 +235,10 @@ function tlsOf({ files }, settings, kind) {
   return { tls: { ...pair, ...(checksClients && { ca }) }, unmet }
 }
 
-/** @param {Service} service @param {Map<string, string>} settings */
+/**
+ * @param {Service} service
+ * @param {Map<string, string>} settings
+ */
 function definitionPaths({ files, commands }, settings) {
   const imported = commands.flatMap(importedBy)
   const named = [...DEFINITIONS_KEYS.flatMap((key) => settings.get(key)?.replace(/^"|"$/g, '') || []), ...imported]
@@ -218,13 +250,19 @@ function definitionPaths({ files, commands }, settings) {
   })
 }
 
-/** The files of definitions that a command loads. @param {string[]} words */
+/**
+ * The files of definitions that a command loads.
+ * @param {string[]} words
+ */
 const importedBy = (words) =>
   /^rabbitmq(ctl|admin) .*import/.test(changeOf(words) ?? '')
     ? flagValues(words, ...(words.includes('--file') ? ['--file'] : ['import_definitions', 'import']))
     : []
 
-/** @param {string} path @param {Record<string, unknown[]>} lists */
+/**
+ * @param {string} path
+ * @param {Record<string, unknown[]>} lists
+ */
 function asFile(path, lists) {
   const text = Object.values(lists).flat().length > 0 && jsonOf(lists)
   return text ? [{ path, text }] : []
@@ -232,18 +270,25 @@ function asFile(path, lists) {
 
 /**
  * Returns also the commands that are not applied.
- * @param {Service} service @param {ReturnType<typeof accountsOf>} accounts @param {string | undefined} defaultUser
+ * @param {Service} service
+ * @param {ReturnType<typeof accountsOf>} accounts
+ * @param {string | undefined} defaultUser
  * @param {Context} context
  */
 function definitionsOfCommands(service, accounts, defaultUser, { senders, setup, warn }) {
   const unread = senders.flatMap(({ inCases }) => inCases)
   const used = new Set(accounts.used)
-  /** @param {Service} sender @param {string[]} words @param {string} why */
+  /**
+   * @param {Service} sender
+   * @param {string[]} words
+   * @param {string} why
+   */
   function ignore(sender, words, why) {
     setup.mark(words, 'none')
     warn(`ignored the command ${changeOf(words)} of ${sender.name}: ${why}`)
   }
-  /** @type {{ text: string }[]} */ const withheld = []
+  /** @type {{ text: string }[]} */
+  const withheld = []
   const all = stepsOf(senders)
   const disputed = disputedIn(
     all.flatMap(({ words, isUndecided }) =>

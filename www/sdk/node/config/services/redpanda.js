@@ -21,7 +21,10 @@ const PROPERTIES = {
   cluster_id: 'cluster.id',
 }
 
-/** Its image also runs the client rpk. @param {import('../compose/service.js').Service} service */
+/**
+ * Its image also runs the client rpk.
+ * @param {import('../compose/service.js').Service} service
+ */
 export const startsRedpanda = ({ images, commands }) =>
   images.some((image) => /(^|\/)redpanda(-nightly|-unstable)?$/.test(image)) &&
   (commands.length === 0 || /(^|\s)start(\s|$)/.test(commands.flat().join(' ')))
@@ -30,13 +33,15 @@ export const startsRedpanda = ({ images, commands }) =>
 export const redpandaConfigs = (service) => readRedpanda(service, []).configs
 
 /**
- * @param {Service} service @param {Service[]} senders whose commands may turn SASL on
+ * @param {Service} service
+ * @param {Service[]} senders whose commands may turn SASL on
  * @returns {{ configs: import('../config-file.js').Config[], doubts: string[], gaps: string[],
  *   registry: import('./registry.js').RegistrySettings }}
  */
 export function readRedpanda(service, senders) {
   const { commands, files, env } = service
-  /** @type {string[][]} */ const [doubts, gaps] = [[], []]
+  /** @type {string[][]} */
+  const [doubts, gaps] = [[], []]
   /** @param {string} path */
   function yamlAt(path) {
     try {
@@ -85,7 +90,10 @@ export function readRedpanda(service, senders) {
 
   const entriesOf = (/** @type {string} */ key) => listOf(node[key]).map(mappingOf)
   const nameOf = (/** @type {Record<string, unknown>} */ { name }) => scalarOf(name) || 'PLAINTEXT'
-  /** @param {string} flag @param {string} key */
+  /**
+   * @param {string} flag
+   * @param {string} key
+   */
   function listenersOf(flag, key) {
     const items = flagValues(words, flag)
       .flatMap((list) => list.replace(/\|\w+/g, '').split(','))
@@ -97,7 +105,8 @@ export function readRedpanda(service, senders) {
   const bound = listenersOf('--kafka-addr', 'kafka_api')
   const advertised = listenersOf('--advertise-kafka-addr', 'advertised_kafka_api')
   const names = new Set([...bound, ...advertised].map((item) => item.split(':')[0]))
-  /** @type {Record<string, string | undefined>} */ const security = {}
+  /** @type {Record<string, string | undefined>} */
+  const security = {}
   const protocols = [...(names.size > 0 ? names : ['PLAINTEXT'])].map((name) => {
     // An entry whose name no listener has may be meant for any.
     const own = (/** @type {string} */ key) =>
@@ -136,8 +145,10 @@ export function readRedpanda(service, senders) {
 
 /**
  * What one of its listeners asks for counts for all.
- * @param {Record<string, unknown>} section of redpanda.yaml @param {string[]} words of its commands
- * @param {string} text all other settings @returns {import('./registry.js').RegistrySettings}
+ * @param {Record<string, unknown>} section of redpanda.yaml
+ * @param {string[]} words of its commands
+ * @param {string} text all other settings
+ * @returns {import('./registry.js').RegistrySettings}
  */
 function registryIn(section, words, text) {
   const entries = listOf(section.schema_registry_api).map(mappingOf)

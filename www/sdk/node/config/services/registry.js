@@ -39,8 +39,10 @@ const OWN_SCRIPT = /^\/(etc\/confluent\/docker|opt\/(bitnami|karapace))\/|(^|\/)
 
 /**
  * The first registry that publishes its port, or else the first. `skipped` learns of the others.
- * @param {Service[]} services the active ones @param {import('./kafka.js').Broker[]} brokers
- * @param {Map<Service, string>} skipped @param {{ isExposed?: boolean, hasOtherCluster: boolean }} setup
+ * @param {Service[]} services the active ones
+ * @param {import('./kafka.js').Broker[]} brokers
+ * @param {Map<Service, string>} skipped
+ * @param {{ isExposed?: boolean, hasOtherCluster: boolean }} setup
  */
 export function registryOf(services, brokers, skipped, { isExposed, hasOtherCluster }) {
   if (brokers.length === 0) return undefined
@@ -64,7 +66,10 @@ export function registryOf(services, brokers, skipped, { isExposed, hasOtherClus
   return chosen
 }
 
-/** These images also run console tools and a REST proxy. @param {Service} service */
+/**
+ * These images also run console tools and a REST proxy.
+ * @param {Service} service
+ */
 function runsRegistry({ images, startCommands, env, published }) {
   const words = startCommands.flat().join(' ')
   const isOn = (/** @type {string} */ part) =>
@@ -74,7 +79,10 @@ function runsRegistry({ images, startCommands, env, published }) {
   return images.some((image) => IMAGE.test(image)) && !isProxy && !isTool
 }
 
-/** @param {Service} service @returns {RegistrySettings} */
+/**
+ * @param {Service} service
+ * @returns {RegistrySettings}
+ */
 function settingsOf({ env, files, images, edited, unread, startCommands }) {
   const variables = [...env].flatMap(([variable, written]) => {
     const [, name] = /^(?:SCHEMA_REGISTRY|KARAPACE(?:_REGISTRY)?)_(.+)/i.exec(variable) ?? []
@@ -122,7 +130,12 @@ export function placeIn(url) {
   return { host, port: Number(port) }
 }
 
-/** @param {Service} service @param {RegistrySettings} settings @param {boolean} isBuiltIn @param {boolean} [isExposed] */
+/**
+ * @param {Service} service
+ * @param {RegistrySettings} settings
+ * @param {boolean} isBuiltIn
+ * @param {boolean} [isExposed]
+ */
 function described(
   service,
   { listeners, stores, doubts, gaps = [], usesKafkaUsers, level, ignored = [] },
@@ -155,7 +168,11 @@ function described(
   return { name, label, isBuiltIn, port, addresses, tls, unmet, usesKafkaUsers, level, warnings }
 }
 
-/** @param {RegistrySettings['stores']} stores with `chain`, the path of the certificate for a key in PEM @param {Service['files']} files @param {import('./kafka.js').Warn} warn */
+/**
+ * @param {RegistrySettings['stores']} stores with `chain`, the path of the certificate for a key in PEM
+ * @param {Service['files']} files
+ * @param {import('./kafka.js').Warn} warn
+ */
 function certificateIn({ chain, ...config }, files, warn) {
   if (chain) {
     config['ssl.keystore.key'] = files.read(config['ssl.keystore.location']) ?? ''

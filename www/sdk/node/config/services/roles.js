@@ -19,7 +19,10 @@ const STARTS_KAFKA =
 const KAFKA_TOOL =
   /(^|\/)(kafka-(?!server-start|storage|run-class)[a-z-]+|connect-[a-z-]+|zookeeper-server-start|rpk|cub)(\.sh)?$/
 
-/** @param {Service[]} services @returns {Map<Service, Role>} */
+/**
+ * @param {Service[]} services
+ * @returns {Map<Service, Role>}
+ */
 export function rolesOf(services) {
   const roles = new Map(services.map((service) => [service, roleOf(service)]))
   if ([...roles.values()].includes('kafka')) return roles
@@ -34,7 +37,10 @@ export function rolesOf(services) {
   return roles
 }
 
-/** @param {Service} service @returns {Role} */
+/**
+ * @param {Service} service
+ * @returns {Role}
+ */
 function roleOf(service) {
   const { env, startCommands: commands } = service
   const name = service.name.toLowerCase()
@@ -48,7 +54,12 @@ function roleOf(service) {
   if (images.some(isCompanion) && (!isOwnName(name) || !hasKafkaVariables(service))) return 'other'
 
   const ports = service.published()
-  /** By its image, or by two of its name, a port and a variable. @param {RegExp} product @param {number} port @param {string} variable */
+  /**
+   * By its image, or by two of its name, a port and a variable.
+   * @param {RegExp} product
+   * @param {number} port
+   * @param {string} variable
+   */
   const is = (product, port, variable) =>
     images.some((image) => product.test(image)) ||
     (ports?.has(port) && env.has(variable)) ||
@@ -86,7 +97,10 @@ const isOwnName = (name) => KAFKA_NAME.test(name) && !isCompanion(name)
 const hasKafkaVariables = ({ env }) =>
   [...env].some(([name, value]) => KAFKA_VARIABLE.test(name) && value !== 'ignored')
 
-/** True if a port of its listeners is published, or none at all. @param {Service} service */
+/**
+ * True if a port of its listeners is published, or none at all.
+ * @param {Service} service
+ */
 function publishesListener(service) {
   const listeners = [...service.env].flatMap(([name, value]) => (KAFKA_VARIABLE.test(name) ? value : [])).join()
   const named = new Set(listeners.match(/\d+/g)?.map(Number)).add(9092)
@@ -94,7 +108,10 @@ function publishesListener(service) {
   return ports.length === 0 ? service.images.length === 0 : ports.some((port) => named.has(port))
 }
 
-/** False if the service has a broker's image or variables only for a command of its own. @param {Service} service */
+/**
+ * False if the service has a broker's image or variables only for a command of its own.
+ * @param {Service} service
+ */
 function runsKafka(service) {
   const words = service.startCommands.flat()
   if (words.length === 0)
@@ -109,7 +126,10 @@ function runsKafka(service) {
   )
 }
 
-/** @param {Service} service @returns {Role} */
+/**
+ * @param {Service} service
+ * @returns {Role}
+ */
 function kafkaRole(service) {
   const roles = byName(kafkaConfigs(service))['process.roles'] ?? service.env.get('NODE_ROLE')
   const isController = roles

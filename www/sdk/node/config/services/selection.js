@@ -20,8 +20,11 @@ const OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(entrypoint
 
 /**
  * Throws if no service is a broker, or if a broker's declaration is wrong.
- * @param {Service[]} services @param {string[]} profiles the active ones @param {import('./kafka.js').Warn} warn
- * @returns {{ roles: Map<Service, Role>, skipped: Map<Service, string> }} roles: of the services that Compose would start
+ * @param {Service[]} services
+ * @param {string[]} profiles the active ones
+ * @param {import('./kafka.js').Warn} warn
+ * @returns {{ roles: Map<Service, Role>, skipped: Map<Service, string> }} roles: of the services that Compose would
+ *   start
  */
 export function selectServices(services, profiles, warn) {
   const roles = rolesOf(services)
@@ -46,7 +49,8 @@ export function selectServices(services, profiles, warn) {
   const known = new Set(['*', ...services.flatMap((service) => service.profiles)])
   for (const name of profiles) if (!known.has(name)) warn(`no service is in the profile ${name}`)
 
-  /** @type {Map<Service, string>} */ const skipped = new Map()
+  /** @type {Map<Service, string>} */
+  const skipped = new Map()
   for (const service of services) {
     const reason = REASONS[roles.get(service) ?? 'other']
     const isRegistry = REGISTRY.test([service.name, ...service.images].join(' '))
@@ -68,7 +72,10 @@ export function selectServices(services, profiles, warn) {
   return { roles, skipped }
 }
 
-/** @param {Service} service a broker that starts @param {import('./kafka.js').Warn} warn */
+/**
+ * @param {Service} service a broker that starts
+ * @param {import('./kafka.js').Warn} warn
+ */
 export function warnAbout(service, warn) {
   for (const sentence of service.warnings) warn(sentence)
   if (service.edited.length > 0)

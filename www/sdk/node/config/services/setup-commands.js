@@ -6,7 +6,10 @@ import { UNKNOWN } from '../compose/shell.js'
 
 /** These only mention a tool. */
 const PASSIVE = /^(echo|printf|which|type|test|\[\[?|ls|chmod|grep)$/
-/** Each tool, with the words that make it change something. Without them, it always does. @type {[RegExp, RegExp?][]} */
+/**
+ * Each tool, with the words that make it change something. Without them, it always does.
+ * @type {[RegExp, RegExp?][]}
+ */
 const TOOLS = [
   [/^kafka-([a-z-]+-producer|producer-perf-test|delete-records|leader-election)$/],
   [/^kafka-[a-z-]+$/, /^(--(create|alter|delete|delete-offsets|add|remove|execute|add-scram)|upgrade|downgrade)$/],
@@ -26,7 +29,10 @@ const PLUGIN =
   /^rabbitmq_(management(_agent)?|shovel(_management)?|(web_)?stomp|(consistent_hash|delayed_message|random|recent_history|jms_topic)_exchange)$/
 const MANAGEMENT_PATH = /\/api\/(queues|exchanges|bindings|vhosts|users|permissions|policies|parameters|definitions)\b/
 
-/** The tool and subcommand, if the command changes something. @param {string[]} words */
+/**
+ * The tool and subcommand, if the command changes something.
+ * @param {string[]} words
+ */
 export function changeOf(words) {
   if (PASSIVE.test(words[0])) return undefined
   const names = words.map((word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, ''))
@@ -60,16 +66,21 @@ export function changeOf(words) {
 }
 
 /**
- * The undecided commands that give something another form than a second command does. tabmq doesn't choose between them.
+ * The undecided commands that give something another form than a second command does. tabmq doesn't choose between
+ * them.
  * @param {{ words?: string[], key: string, form: unknown }[]} changes words: of the command, if it is undecided
  */
 export function disputedIn(changes) {
-  /** @type {Map<string, Set<unknown>>} */ const forms = new Map()
+  /** @type {Map<string, Set<unknown>>} */
+  const forms = new Map()
   for (const { key, form } of changes) forms.set(key, (forms.get(key) ?? new Set()).add(form))
   return new Set(changes.flatMap(({ key, words }) => (words && forms.get(key)?.size !== 1 ? [words] : [])))
 }
 
-/** The commands that run, or may. @param {Service[]} services */
+/**
+ * The commands that run, or may.
+ * @param {Service[]} services
+ */
 export const stepsOf = (services) =>
   services.flatMap((sender) => {
     const [sure, unsure] = [new Set(sender.commands), new Set(sender.inCases)]
@@ -79,16 +90,27 @@ export const stepsOf = (services) =>
   })
 
 export class SetupCommands {
-  /** @type {Map<string[], Applied>} */ #applied = new Map()
+  /** @type {Map<string[], Applied>} */
+  #applied = new Map()
 
-  /** Notes how much of a command has an effect. Who leaves something out also warns. @param {string[]} words @param {Applied} applied */
+  /**
+   * Notes how much of a command has an effect. Who leaves something out also warns.
+   * @param {string[]} words
+   * @param {Applied} applied
+   */
   mark(words, applied = 'all') {
     this.#applied.set(words, applied)
   }
 
-  /** Names the commands that nothing has read, and the undecided ones. @param {Service} service */
+  /**
+   * Names the commands that nothing has read, and the undecided ones.
+   * @param {Service} service
+   */
   warningFor({ name, commands, inCases, assumed }) {
-    /** @param {string[][]} some @param {Applied} [how] */
+    /**
+     * @param {string[][]} some
+     * @param {Applied} [how]
+     */
     const namesOf = (some, how) =>
       [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')
     const why = "tabmq can't tell whether the script gets there"
@@ -104,7 +126,10 @@ export class SetupCommands {
       .join('; ')
   }
 
-  /** For the line about a skipped service. Undefined if it changes nothing. @param {Service} service */
+  /**
+   * For the line about a skipped service. Undefined if it changes nothing.
+   * @param {Service} service
+   */
   summaryOf(service) {
     const all = new Set(changesOf(service).map((words) => this.#applied.get(words) ?? 'none'))
     if (all.size === 0) return undefined

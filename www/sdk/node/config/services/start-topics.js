@@ -10,16 +10,19 @@ const PARTITIONS_MAX = 10_000
 /**
  * Of topics with the same name, the first counts, as in Kafka.
  * @param {import('./kafka-topics.js').Topic[]} topics
- * @param {import('./kafka.js').Limits & { taken: string[], setup: import('./setup-commands.js').SetupCommands }} cluster
- *   taken: by `--topic`
- * @param {import('./kafka.js').Warn} warn @returns {TopicSpec[]}
+ * @param {import('./kafka.js').Limits & { taken: string[], setup: import('./setup-commands.js').SetupCommands }}
+ *   cluster taken: by `--topic`
+ * @param {import('./kafka.js').Warn} warn
+ * @returns {TopicSpec[]}
  */
 export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }, warn) {
   // In Kafka's metrics, a dot and an underscore are the same, so such names collide.
   const keyOf = (/** @type {string} */ name) => name.replaceAll('.', '_')
   const names = new Map(taken.map((name) => [keyOf(name), name]))
-  /** @type {string[][]} */ const [lowered, undecided] = [[], []]
-  /** @type {Map<string[], import('./setup-commands.js').Applied>} */ const applied = new Map()
+  /** @type {string[][]} */
+  const [lowered, undecided] = [[], []]
+  /** @type {Map<string[], import('./setup-commands.js').Applied>} */
+  const applied = new Map()
   const usable = topics.flatMap((spec) => {
     const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [], service, commands = [] } = spec
     // One command of rpk can create several topics.
@@ -59,7 +62,10 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
   return usable
 }
 
-/** @param {string} topic @param {number} partitions */
+/**
+ * @param {string} topic
+ * @param {number} partitions
+ */
 function problemOf(topic, partitions) {
   if (topic.includes(UNKNOWN)) return "only running the file's commands would tell its name. Use --topic"
   if (/^__(consumer_offsets|transaction_state|share_group_state|cluster_metadata|queues)$/.test(topic))

@@ -4,8 +4,16 @@ import { TabmqOptionError } from '../../../base/index.js'
 import { textOf } from '../../config/text-files.js'
 
 /**
- * @typedef {{ username: string, password: string }} Login
- * @typedef {{ ca?: string, cert?: string, key?: string, servername?: string }} Tls
+ * @typedef {object} Login
+ * @property {string} username
+ * @property {string} password
+ *
+ * @typedef {object} Tls
+ * @property {string} [ca]
+ * @property {string} [cert]
+ * @property {string} [key]
+ * @property {string} [servername]
+ *
  * @typedef {Login & { isSecure: boolean, host: string, port: number, vhost: string, tls: Tls, heartbeat: number,
  *   ignored: string[] }} Address `ignored`: the query parameters without an effect
  * @typedef {Login & { url: URL, tls: Tls }} ApiAddress
@@ -18,12 +26,17 @@ const PARAMETERS = [...Object.values(FILES), 'server_name_indication', 'heartbea
 /** Also how soon the broker notices that a migration's machine is gone, and releases its lock. */
 const HEARTBEAT_S = 30
 
-/** @param {string} given @param {string} [ca] PEM @returns {Address} */
+/**
+ * @param {string} given
+ * @param {string} [ca] PEM
+ * @returns {Address}
+ */
 export function addressOf(given, ca) {
   const url = urlOf('to', given, /^amqps?:$/, 'amqp://USER:PASSWORD@HOST:PORT/VHOST')
   const isSecure = url.protocol === 'amqps:'
   const query = url.searchParams
-  /** @type {Tls} */ const tls = ca === undefined ? {} : { ca }
+  /** @type {Tls} */
+  const tls = ca === undefined ? {} : { ca }
   for (const option of /** @type {const} */ (['ca', 'cert', 'key'])) {
     const path = query.get(FILES[option])
     if (path !== null && !isSecure) throw new TabmqOptionError('to', `${FILES[option]} needs amqps://`)
@@ -49,13 +62,17 @@ export function addressOf(given, ca) {
   }
 }
 
-/** `HOST:PORT`. @param {Address} address */
+/**
+ * `HOST:PORT`.
+ * @param {Address} address
+ */
 export const shown = ({ host, port }) => `${inUrl(host)}:${port}`
 
 /**
- * Where the management API usually is. Hosted brokers serve it on port 443. With an unusual AMQP port there is no guess,
- * because the usual port may then belong to another broker.
- * @param {Address} address @returns {ApiAddress[]}
+ * Where the management API usually is. Hosted brokers serve it on port 443. With an unusual AMQP port there is no
+ * guess, because the usual port may then belong to another broker.
+ * @param {Address} address
+ * @returns {ApiAddress[]}
  */
 export function usualApiAddresses({ isSecure, host, port, username, password, tls }) {
   if (port !== (isSecure ? 5671 : 5672)) return []
@@ -64,7 +81,10 @@ export function usualApiAddresses({ isSecure, host, port, username, password, tl
 }
 
 /**
- * @param {string} option @param {string} given @param {Tls} tls @param {Login} [login] if the URL has none
+ * @param {string} option
+ * @param {string} given
+ * @param {Tls} tls
+ * @param {Login} [login] if the URL has none
  * @returns {ApiAddress}
  */
 export function apiAddressOf(option, given, tls, login = GUEST) {
@@ -73,7 +93,10 @@ export function apiAddressOf(option, given, tls, login = GUEST) {
   return { url: new URL(url.origin + url.pathname.replace(/(\/api)?\/*$/, '/')), username, password, tls }
 }
 
-/** Plain words for an error whose own text is OpenSSL's or the HTTP parser's. @param {{ code?: unknown, message: string }} error */
+/**
+ * Plain words for an error whose own text is OpenSSL's or the HTTP parser's.
+ * @param {{ code?: unknown, message: string }} error
+ */
 export function transportReasonOf({ code, message }) {
   if (/wrong version number|packet length too long/.test(message)) return 'this port does not use TLS'
   return String(code).startsWith('HPE_') ? 'this port does not answer with HTTP' : undefined
@@ -81,7 +104,12 @@ export function transportReasonOf({ code, message }) {
 
 const inUrl = (/** @type {string} */ host) => (host.includes(':') ? `[${host}]` : host)
 
-/** @param {string} option @param {string} given @param {RegExp} scheme @param {string} example */
+/**
+ * @param {string} option
+ * @param {string} given
+ * @param {RegExp} scheme
+ * @param {string} example
+ */
 function urlOf(option, given, scheme, example) {
   const url = URL.canParse(given) ? new URL(given) : undefined
   // With an unescaped character in the password, a part of the password would pass for the host.
@@ -89,11 +117,17 @@ function urlOf(option, given, scheme, example) {
   throw new TabmqOptionError(option, `must be a URL such as ${example}, with special characters percent-encoded`)
 }
 
-/** @param {string} option @param {URL} url */
+/**
+ * @param {string} option
+ * @param {URL} url
+ */
 const loginOf = (option, { username, password }) =>
   username || password ? { username: decoded(option, username), password: decoded(option, password) } : undefined
 
-/** @param {string} option @param {string} text */
+/**
+ * @param {string} option
+ * @param {string} text
+ */
 function decoded(option, text) {
   try {
     return decodeURIComponent(text)

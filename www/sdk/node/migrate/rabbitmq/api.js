@@ -9,15 +9,26 @@ const GUESS_TIMEOUT_MS = 3000
 /** An address that answers with more is no management API. */
 const RESPONSE_BYTES_MAX = 256 << 20
 
-/** Joins the steps of a path below /api/. @param {...string} steps */
+/**
+ * Joins the steps of a path below /api/.
+ * @param {...string} steps
+ */
 export const pathOf = (...steps) => steps.map(encodeURIComponent).join('/')
 
 export class Api {
   #address
   #signal
-  /** Those of the user, after `logIn`. @type {string[]} */ tags = []
 
-  /** @param {import('./address.js').ApiAddress} address @param {AbortSignal} signal */
+  /**
+   * Those of the user, after `logIn`.
+   * @type {string[]}
+   */
+  tags = []
+
+  /**
+   * @param {import('./address.js').ApiAddress} address
+   * @param {AbortSignal} signal
+   */
   constructor(address, signal) {
     this.#address = address
     this.#signal = signal
@@ -43,13 +54,23 @@ export class Api {
     return this
   }
 
-  /** Undefined if there is no such thing. @template T @param {string} path @returns {Promise<T | undefined>} */
+  /**
+   * Undefined if there is no such thing.
+   * @template T
+   * @param {string} path
+   * @returns {Promise<T | undefined>}
+   */
   async get(path) {
     const answer = await this.send('GET', path)
     return answer.status === 404 ? undefined : /** @type {T} */ (this.#parsed(path, answer))
   }
 
-  /** Undefined if the user may not see it, either. @template T @param {string} path @returns {Promise<T[] | undefined>} */
+  /**
+   * Undefined if the user may not see it, either.
+   * @template T
+   * @param {string} path
+   * @returns {Promise<T[] | undefined>}
+   */
   async list(path) {
     const answer = await this.send('GET', path)
     if ([401, 403, 404].includes(answer.status)) return undefined
@@ -59,19 +80,25 @@ export class Api {
   }
 
   /**
-   * False if this is known to be the API of another broker. RabbitMQ lists a new connection only after seconds, and tabmq's
-   * clusters all have one name.
+   * False if this is known to be the API of another broker. RabbitMQ lists a new connection only after seconds, and
+   * tabmq's clusters all have one name.
    * @param {import('./connection.js').Connection} connection
    */
   async mayBelongTo(connection) {
-    /** @type {{ cluster_name?: string, product_name?: string }} */ const overview = (await this.get('overview')) ?? {}
+    /** @type {{ cluster_name?: string, product_name?: string }} */
+    const overview = (await this.get('overview')) ?? {}
     if (connection.isToTabmq !== (overview.product_name === 'tabmq')) return false
     // Others see only their own connections, and the two logins may differ.
     if (connection.isToTabmq) return !this.may('administrator') || connection.isIn(await this.list('connections'))
     return connection.clusterName === undefined || connection.clusterName === overview.cluster_name
   }
 
-  /** Resolves with the response's text. @param {'PUT' | 'POST'} method @param {string} path @param {object} body */
+  /**
+   * Resolves with the response's text.
+   * @param {'PUT' | 'POST'} method
+   * @param {string} path
+   * @param {object} body
+   */
   async call(method, path, body) {
     const answer = await this.send(method, path, body)
     if (answer.status >= 300) throw this.#refusal(method, path, answer)
@@ -79,7 +106,10 @@ export class Api {
   }
 
   /**
-   * @param {string} method @param {string} path @param {object} [body] @param {number} [timeout] ms
+   * @param {string} method
+   * @param {string} path
+   * @param {object} [body]
+   * @param {number} [timeout] ms
    * @returns {Promise<{ status: number, text: string }>}
    */
   async send(method, path, body, timeout = TIMEOUT_MS) {
@@ -112,14 +142,22 @@ export class Api {
     }
   }
 
-  /** @param {string} path @param {{ status: number, text: string }} answer @returns {unknown} */
+  /**
+   * @param {string} path
+   * @param {{ status: number, text: string }} answer
+   * @returns {unknown}
+   */
   #parsed(path, answer) {
     const json = answer.status === 200 && jsonOf(answer.text)
     if (json) return json
     throw this.#refusal('GET', path, answer)
   }
 
-  /** @param {string} method @param {string} path @param {{ status: number, text: string }} answer */
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {{ status: number, text: string }} answer
+   */
   #refusal(method, path, { status, text }) {
     const { reason = 'a response that is not understood' } = /** @type {{ reason?: unknown }} */ (jsonOf(text) ?? {})
     // The reason for a shovel may quote its URI.
@@ -137,8 +175,10 @@ export class Api {
 
 /**
  * Logs in to the target's API. Without one, `absence` says why.
- * @param {import('./address.js').Address} address @param {string | false | undefined} given
- * @param {import('./connection.js').Connection} connection to that broker @param {AbortSignal} signal
+ * @param {import('./address.js').Address} address
+ * @param {string | false | undefined} given
+ * @param {import('./connection.js').Connection} connection to that broker
+ * @param {AbortSignal} signal
  * @returns {Promise<{ api?: Api, absence?: string }>}
  */
 export async function findApi(address, given, connection, signal) {
@@ -161,7 +201,10 @@ export async function findApi(address, given, connection, signal) {
   return { absence }
 }
 
-/** @param {string} text @returns {unknown} */
+/**
+ * @param {string} text
+ * @returns {unknown}
+ */
 function jsonOf(text) {
   try {
     return JSON.parse(text)

@@ -1,5 +1,5 @@
-// Reads the source's journal and topics. Nothing is consumed: the journal is fetched once into a private file, from which
-// src/queues/core/export.rs takes each queue's messages.
+// Reads the source's journal and topics. Nothing is consumed: the journal is fetched once into a private file, from
+// which src/queues/core/export.rs takes each queue's messages.
 import { randomUUID } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,8 +20,8 @@ const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JO
 ]
 
 /**
- * Positions rise within a lane, which is `persistent`, `transient`, or the number of a partition. Transient messages have
- * their own, since only some runs see them.
+ * Positions rise within a lane, which is `persistent`, `transient`, or the number of a partition. Transient messages
+ * have their own, since only some runs see them.
  * @typedef {Object} Message
  * @property {string} lane
  * @property {number} position its id or offset
@@ -39,21 +39,41 @@ const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JO
  * @typedef {{ partition: number, start: number, end: number }} Span the committed offsets of a partition
  */
 
-/** @type {Promise<unknown> | undefined} */ let wasm
+/** @type {Promise<unknown> | undefined} */
+let wasm
 
 export class Backlog {
-  /** @type {string[]} */ warnings = []
-  /** The only `user_id` that the target accepts, if it checks them. @type {string | undefined} */ user
-  /** @type {JournalExport} */ #journal
-  /** @type {number | undefined} */ #file
-  /** The ends of the topics, as they were first seen. @type {Map<string, string>} */ #ends = new Map()
+  /** @type {string[]} */
+  warnings = []
+
+  /**
+   * The only `user_id` that the target accepts, if it checks them.
+   * @type {string | undefined}
+   */
+  user
+
+  /** @type {JournalExport} */
+  #journal
+  /** @type {number | undefined} */
+  #file
+
+  /**
+   * The ends of the topics, as they were first seen.
+   * @type {Map<string, string>}
+   */
+  #ends = new Map()
+
   #holes
   #reader
   #admin
   #signal
   #pause
 
-  /** Resolves with undefined if the source has no queues. @param {import('../../../migrate/step.js').Source} source @param {AbortSignal} signal */
+  /**
+   * Resolves with undefined if the source has no queues.
+   * @param {import('../../../migrate/step.js').Source} source
+   * @param {AbortSignal} signal
+   */
   static async open(source, signal) {
     const backlog = new Backlog(source, signal)
     try {
@@ -68,7 +88,10 @@ export class Backlog {
     return backlog.close().then(() => undefined)
   }
 
-  /** @param {import('../../../migrate/step.js').Source} source @param {AbortSignal} signal */
+  /**
+   * @param {import('../../../migrate/step.js').Source} source
+   * @param {AbortSignal} signal
+   */
   constructor({ kafka, holes }, signal) {
     this.#holes = holes
     this.#reader = new BatchReader(kafka)
@@ -82,18 +105,30 @@ export class Backlog {
     return JSON.parse(this.#journal.definitions())
   }
 
-  /** @param {number} queue @param {number} id */
+  /**
+   * @param {number} queue
+   * @param {number} id
+   */
   has(queue, id) {
     return this.#journal.has(queue, id)
   }
 
-  /** Adds the messages that the source's management API has shown. @param {number} queue @param {string} response */
+  /**
+   * Adds the messages that the source's management API has shown.
+   * @param {number} queue
+   * @param {string} response
+   */
   add(queue, response) {
     reading('a message of the running source', () => this.#journal.add(queue, response))
     this.#flush()
   }
 
-  /** The messages of a queue from an id on, oldest first. @param {number} queue @param {number} from @param {boolean} isDelayed */
+  /**
+   * The messages of a queue from an id on, oldest first.
+   * @param {number} queue
+   * @param {number} from
+   * @param {boolean} isDelayed
+   */
   async *ofQueue(queue, from, isDelayed) {
     const file = {
       read: (/** @type {number} */ position, /** @type {number} */ length) => {
@@ -111,7 +146,11 @@ export class Backlog {
     }
   }
 
-  /** Undefined if the source has no such topic. @param {string} topic @returns {Promise<{ id: string, spans: Span[] } | undefined>} */
+  /**
+   * Undefined if the source has no such topic.
+   * @param {string} topic
+   * @returns {Promise<{ id: string, spans: Span[] } | undefined>}
+   */
   async topic(topic) {
     try {
       const { topics } = await this.#admin.describeTopics({ topics: [topic] })
@@ -137,10 +176,19 @@ export class Backlog {
     return false
   }
 
-  /** The committed records of a partition, as messages. @param {string} topic @param {Span} span */
+  /**
+   * The committed records of a partition, as messages.
+   * @param {string} topic
+   * @param {Span} span
+   */
   async *ofTopic(topic, { partition, start, end }) {
-    /** @type {Set<number> | undefined} */ let aborted
-    /** By producer, whether its current transaction is aborted. @type {Map<number, boolean>} */ const open = new Map()
+    /** @type {Set<number> | undefined} */
+    let aborted
+    /**
+     * By producer, whether its current transaction is aborted.
+     * @type {Map<number, boolean>}
+     */
+    const open = new Map()
     for await (const { batch, bytes } of this.#batches(topic, partition, start, (next) => next < end)) {
       const { control, transactional, producerId, lastOffset } = batch
       if (control && JournalExport.hasHole(bytes)) this.#holes.push({ topic, partition })
@@ -161,10 +209,16 @@ export class Backlog {
     await this.#admin.disconnect()
   }
 
-  /** The last offset of the first batch of each. @param {string} topic @param {Span} span */
+  /**
+   * The last offset of the first batch of each.
+   * @param {string} topic
+   * @param {Span} span
+   */
   async #abortedTransactions(topic, { partition, start, end }) {
-    /** @type {Map<number, number>} */ const open = new Map()
-    /** @type {Set<number>} */ const aborted = new Set()
+    /** @type {Map<number, number>} */
+    const open = new Map()
+    /** @type {Set<number>} */
+    const aborted = new Set()
     for await (const { batch } of this.#batches(topic, partition, start, (next) => next < end || open.size > 0)) {
       const { control, transactional, producerId, lastOffset } = batch
       const first = open.get(producerId)
@@ -176,7 +230,12 @@ export class Backlog {
     return aborted
   }
 
-  /** @param {string} topic @param {number} partition @param {number} from @param {(next: number) => boolean} goesOn */
+  /**
+   * @param {string} topic
+   * @param {number} partition
+   * @param {number} from
+   * @param {(next: number) => boolean} goesOn
+   */
   async *#batches(topic, partition, from, goesOn) {
     for (let next = from; goesOn(next);) {
       const { bytes } = await this.#reader.fetch({ topic, partition, offset: next, signal: this.#signal })
@@ -217,7 +276,9 @@ export class Backlog {
     }
   }
 
-  /** Follows the journal to its current end: a running server may move an old message there, and delete its first copy. */
+  /**
+   * Follows the journal to its current end: a running server may move an old message there, and delete its first copy.
+   */
   async #fetchJournal() {
     this.#discard()
     this.#journal = new JournalExport()
@@ -251,7 +312,11 @@ export class Backlog {
 
 const endsOf = (/** @type {Span[]} */ spans) => String(spans.map(({ end }) => end))
 
-/** @template T @param {string} what @param {() => T} read throws the wasm's texts */
+/**
+ * @template T
+ * @param {string} what
+ * @param {() => T} read throws the wasm's texts
+ */
 function reading(what, read) {
   try {
     return read()
@@ -260,7 +325,10 @@ function reading(what, read) {
   }
 }
 
-/** @template T @param {() => T} use */
+/**
+ * @template T
+ * @param {() => T} use
+ */
 function usingFile(use) {
   try {
     return use()
@@ -270,7 +338,11 @@ function usingFile(use) {
   }
 }
 
-/** @param {Uint8Array} packed @param {string} [lane] @returns {Message[]} */
+/**
+ * @param {Uint8Array} packed
+ * @param {string} [lane]
+ * @returns {Message[]}
+ */
 function unpack(packed, lane) {
   const bytes = Buffer.from(packed.buffer, packed.byteOffset, packed.length)
   const messages = []

@@ -1,5 +1,5 @@
-// Compares a queue of the target with the source. Reading a queue would mark all its messages as redelivered, so its length
-// and its first message stand for it: clients take messages from the head, and add them at the tail.
+// Compares a queue of the target with the source. Reading a queue would mark all its messages as redelivered, so its
+// length and its first message stand for it: clients take messages from the head, and add them at the tail.
 
 /** The two sides don't expire a message at the same instant. */
 const EXPIRY_MARGIN_MS = 250
@@ -9,7 +9,8 @@ const EXPIRY_MARGIN_MS = 250
 /** The messages that the target should have. */
 export class Expected {
   count = 0
-  /** @type {number[]} */ #deadlines = []
+  /** @type {number[]} */
+  #deadlines = []
   #ttlOf
 
   /** @param {(message: Message) => number} ttlOf the ms after which it may leave by itself */
@@ -30,7 +31,10 @@ export class Expected {
     return this.#deadlines.reduce((count, deadline) => count + Number(deadline <= now), 0)
   }
 
-  /** How many a queue of this length lacks, beyond those. @param {number} length */
+  /**
+   * How many a queue of this length lacks, beyond those.
+   * @param {number} length
+   */
   missingAt(length) {
     return length >= this.count ? 0 : Math.max(0, this.count - this.expired - length)
   }
@@ -38,7 +42,8 @@ export class Expected {
 
 /**
  * Whether a classic queue begins as these messages do. Undefined if the user may not read it.
- * @param {import('./connection.js').Connection} connection @param {import('./definitions.js').Queue} queue
+ * @param {import('./connection.js').Connection} connection
+ * @param {import('./definitions.js').Queue} queue
  * @param {AsyncIterable<Message[]>} copied
  */
 export async function beginsWith(connection, { name, args }, copied) {
@@ -50,7 +55,8 @@ export async function beginsWith(connection, { name, args }, copied) {
   })
   if (refusal) return undefined
   if (!head) return true
-  /** The lanes whose first message is another one. */ const passed = new Set()
+  /** The lanes whose first message is another one. */
+  const passed = new Set()
   for await (const messages of copied)
     for (const { lane, ttl, body, key } of messages) {
       if (passed.has(lane)) continue
@@ -62,7 +68,8 @@ export async function beginsWith(connection, { name, args }, copied) {
 
 /**
  * The queues that dead letters and delayed messages may reach, whatever their routing keys.
- * @param {import('./definitions.js').Vhost} vhost @param {{ exchange: unknown, key: unknown }[]} deadLetters of each queue
+ * @param {import('./definitions.js').Vhost} vhost
+ * @param {{ exchange: unknown, key: unknown }[]} deadLetters of each queue
  */
 export function receiversIn({ queues, exchanges, bindings, policies }, deadLetters) {
   const passed = new Set([

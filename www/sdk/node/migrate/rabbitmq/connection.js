@@ -1,4 +1,5 @@
-// A connection to one virtual host of the target. Every wait ends: with the signal, with the connection, or after a time.
+// A connection to one virtual host of the target. Every wait ends: with the signal, with the connection, or after a
+// time.
 import { randomUUID } from 'node:crypto'
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { within } from '../../../platform/index.js'
@@ -21,23 +22,38 @@ export const [ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED] = [403, 404, 406]
 /**
  * @typedef {import('amqplib').ConfirmChannel} Channel
  * @typedef {{ code: number, text: string }} Refusal how the broker has closed a channel
- * @typedef {{ signal: AbortSignal, log: { warn: (text: string) => void } }} Watchers
+ * @typedef {object} Watchers
+ * @property {AbortSignal} signal
+ * @property {{ warn: (text: string) => void }} log
  */
 
 export class Connection {
   #model
   #where
   #signal
-  /** For `ask`. @type {Channel | undefined} */ #channel
-  /** @type {Set<(error: unknown) => void>} */ #waiting = new Set()
-  /** @type {unknown} */ #failure
-  /** @type {NodeJS.Timeout | undefined} */ #blockTimer
-  /** In the client's properties, by which a management API shows whether it is this broker's. */ id = ''
-  /** While a plan is made, a blocked connection is reported at once. */ isPatient = false
+
+  /**
+   * For `ask`.
+   * @type {Channel | undefined}
+   */
+  #channel
+
+  /** @type {Set<(error: unknown) => void>} */
+  #waiting = new Set()
+  /** @type {unknown} */
+  #failure
+  /** @type {NodeJS.Timeout | undefined} */
+  #blockTimer
+  /** In the client's properties, by which a management API shows whether it is this broker's. */
+  id = ''
+  /** While a plan is made, a blocked connection is reported at once. */
+  isPatient = false
 
   /**
    * Resolves with undefined if the virtual host is missing, or the user has no access to it.
-   * @param {import('./address.js').Address} address @param {string} vhost @param {Watchers} watchers
+   * @param {import('./address.js').Address} address
+   * @param {string} vhost
+   * @param {Watchers} watchers
    */
   static async open(address, vhost, watchers, name = 'tabmq migrate') {
     const { isSecure, host, port, username, password, heartbeat, tls } = address
@@ -68,7 +84,11 @@ export class Connection {
     }
   }
 
-  /** @param {import('amqplib').ChannelModel} model @param {string} where @param {Watchers} watchers */
+  /**
+   * @param {import('amqplib').ChannelModel} model
+   * @param {string} where
+   * @param {Watchers} watchers
+   */
   constructor(model, where, { signal, log }) {
     this.#model = model
     this.#where = where
@@ -107,7 +127,8 @@ export class Connection {
 
   /** @param {(bytes: Buffer) => void} received gets each message's properties before amqplib drops their types */
   onProperties(received) {
-    /** @type {{ unparsed: { bytes: Buffer }, recvFrame: () => unknown }} */ const own = Object(this.#model.connection)
+    /** @type {{ unparsed: { bytes: Buffer }, recvFrame: () => unknown }} */
+    const own = Object(this.#model.connection)
     const receive = own.recvFrame.bind(own)
     own.recvFrame = () => {
       const properties = propertiesIn(own.unparsed.bytes)
@@ -123,12 +144,14 @@ export class Connection {
 
   /**
    * Makes a request that the broker may refuse.
-   * @template T @param {(channel: Channel) => Promise<T>} request
+   * @template T
+   * @param {(channel: Channel) => Promise<T>} request
    * @returns {Promise<{ value: T, refusal?: undefined } | { value?: undefined, refusal: Refusal }>}
    */
   async attempt(request) {
     const channel = (this.#channel ??= await this.openChannel())
-    /** @type {Refusal | undefined} */ let refusal
+    /** @type {Refusal | undefined} */
+    let refusal
     const closed = (/** @type {Error & { code?: number }} */ error) => {
       refusal = { code: error.code ?? 0, text: reasonOf(error) }
       this.#channel = undefined
@@ -144,7 +167,11 @@ export class Connection {
     }
   }
 
-  /** Makes a request that must succeed. @template T @param {(channel: Channel) => Promise<T>} request */
+  /**
+   * Makes a request that must succeed.
+   * @template T
+   * @param {(channel: Channel) => Promise<T>} request
+   */
   async ask(request) {
     const answer = await this.attempt(request)
     if (answer.refusal) throw this.refused(answer.refusal.text)
@@ -156,10 +183,15 @@ export class Connection {
     return this.#error(`refuses: ${reason}`)
   }
 
-  /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
+  /**
+   * @template T
+   * @param {() => Promise<T>} work
+   * @returns {Promise<T>}
+   */
   async wait(work) {
     if (this.#failure) throw this.#failure
-    /** @type {(error: unknown) => void} */ let fail = () => {}
+    /** @type {(error: unknown) => void} */
+    let fail = () => {}
     const timer = setTimeout(() => this.#fail(this.#error(`has not answered for ${ANSWER_MS / 1000} s`)), ANSWER_MS)
     try {
       return await new Promise((resolve, reject) => {
@@ -198,11 +230,17 @@ export class Connection {
     for (const fail of this.#waiting) fail(this.#failure)
   }
 
-  /** @param {string} text @param {unknown} [cause] */
+  /**
+   * @param {string} text
+   * @param {unknown} [cause]
+   */
   #error(text, cause) {
     return new KafkaJSNonRetriableError(`${this.#where} ${text}`, { cause })
   }
 }
 
-/** The broker's own words, if amqplib quotes them. @param {Error & { code?: unknown }} error */
+/**
+ * The broker's own words, if amqplib quotes them.
+ * @param {Error & { code?: unknown }} error
+ */
 export const reasonOf = ({ message, code }) => /with message "(.*)"$/s.exec(message)?.[1] ?? (message || String(code))

@@ -10,15 +10,25 @@ import { EXCHANGE } from './names.js'
  * @property {Record<string, number>} cursors
  * @property {{ length: number, bytes: number }} room in the target's queue
  *
- * @typedef {{ backlog: import('./backlog.js').Backlog, target: Pick<import('./target.js').Target, 'takes'> }} Ends
- * @typedef {{ tooLarge: number, tooMany: number }} Skipped
+ * @typedef {object} Ends
+ * @property {import('./backlog.js').Backlog} backlog
+ * @property {Pick<import('./target.js').Target, 'takes'>} target
+ *
+ * @typedef {object} Skipped
+ * @property {number} tooLarge
+ * @property {number} tooMany
  */
 
 export const NO_LIMIT = { length: Infinity, bytes: Infinity }
 
 export const messagesText = (/** @type {number} */ count) => (count === 1 ? '1 message' : `${count} messages`)
 
-/** In order, without those that the target can't take. @param {Selection} selection @param {Ends} ends @param {Skipped} [skipped] counts these */
+/**
+ * In order, without those that the target can't take.
+ * @param {Selection} selection
+ * @param {Ends} ends
+ * @param {Skipped} [skipped] counts these
+ */
 export async function* selected(selection, { backlog, target }, skipped = { tooLarge: 0, tooMany: 0 }) {
   let { length, bytes } = selection.room
   for await (const messages of remaining(selection, backlog))
@@ -29,14 +39,22 @@ export async function* selected(selection, { backlog, target }, skipped = { tooL
     })
 }
 
-/** The messages that the source still has of those that earlier runs have copied or skipped. @param {Selection} selection @param {Ends} ends */
+/**
+ * The messages that the source still has of those that earlier runs have copied or skipped.
+ * @param {Selection} selection
+ * @param {Ends} ends
+ */
 export async function* copiedBefore({ cursors, ...selection }, { backlog }) {
   if (Object.keys(cursors).length === 0) return
   for await (const messages of remaining({ ...selection, cursors: {} }, backlog))
     yield messages.filter(({ lane, position }) => position < (cursors[lane] ?? 0))
 }
 
-/** The number of all messages. @param {number} id @param {import('./backlog.js').Backlog} backlog */
+/**
+ * The number of all messages.
+ * @param {number} id
+ * @param {import('./backlog.js').Backlog} backlog
+ */
 export async function countOf(id, backlog) {
   let count = 0
   for await (const some of remaining({ id, isDelayed: false, cursors: {}, room: NO_LIMIT }, backlog))
@@ -45,7 +63,8 @@ export async function countOf(id, backlog) {
 }
 
 /**
- * @param {Selection} selection @param {Ends} ends
+ * @param {Selection} selection
+ * @param {Ends} ends
  * @param {((message: Message) => string)[]} routers for each, the survey has the exchanges that it chooses
  */
 export async function survey(selection, ends, routers) {
@@ -79,7 +98,10 @@ export async function survey(selection, ends, routers) {
   return { ...found, routes }
 }
 
-/** @param {Selection} selection @param {import('./backlog.js').Backlog} backlog */
+/**
+ * @param {Selection} selection
+ * @param {import('./backlog.js').Backlog} backlog
+ */
 async function* remaining({ id, isDelayed, topic, cursors }, backlog) {
   const from = Math.min(cursors.persistent ?? 0, cursors.transient ?? 0)
   if (id !== undefined)

@@ -1,5 +1,5 @@
-// Publishes the messages of one queue, a window at a time. Before each window, the progress gets what is confirmed and what
-// is sent next. So no interruption loses a message, and none repeats more than one window.
+// Publishes the messages of one queue, a window at a time. Before each window, the progress gets what is confirmed and
+// what is sent next. So no interruption loses a message, and none repeats more than one window.
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { sleep } from '../../../platform/index.js'
 import { RECEIPTS } from './names.js'
@@ -34,8 +34,11 @@ const RECEIPT = {
 
 /**
  * The counts of a queue, once it is long enough or the time is over.
- * @param {Connection} connection @param {string} name @param {(length: number) => boolean} isEnough
- * @param {number} ms @param {AbortSignal} signal
+ * @param {Connection} connection
+ * @param {string} name
+ * @param {(length: number) => boolean} isEnough
+ * @param {number} ms
+ * @param {AbortSignal} signal
  */
 export async function countsOf(connection, name, isEnough, ms, signal) {
   for (const end = performance.now() + ms; ; await sleep(50, signal)) {
@@ -47,7 +50,9 @@ export async function countsOf(connection, name, isEnough, ms, signal) {
 /**
  * Counts the messages of an interrupted window that have arrived. If a receipt has followed a message that was refused,
  * the comparison finds the queue too short.
- * @param {QueueState} state @param {Connection} connection @returns {Promise<QueueState>}
+ * @param {QueueState} state
+ * @param {Connection} connection
+ * @returns {Promise<QueueState>}
  */
 export async function settled({ sending, ...state }, connection) {
   if (!sending) return state
@@ -59,9 +64,12 @@ export async function settled({ sending, ...state }, connection) {
 }
 
 /**
- * @param {AsyncIterable<Message[]>} messages @param {Destination} destination
+ * @param {AsyncIterable<Message[]>} messages
+ * @param {Destination} destination
  * @param {{ connection: Connection, progress: import('./progress.js').Progress }} target
- * @param {QueueState} first @param {(count: number) => void} onCopied @returns {Promise<QueueState>} not yet saved
+ * @param {QueueState} first
+ * @param {(count: number) => void} onCopied
+ * @returns {Promise<QueueState>} not yet saved
  */
 export async function copy(messages, destination, { connection, progress }, first, onCopied) {
   const { name, key, exchangeOf, isMandatory } = destination
@@ -96,10 +104,17 @@ export async function copy(messages, destination, { connection, progress }, firs
   return state
 }
 
-/** @param {Message} message @returns {[string, number]} */
+/**
+ * @param {Message} message
+ * @returns {[string, number]}
+ */
 const placeOf = ({ lane, position }) => [lane, position]
 
-/** @param {QueueState} state @param {[string, number][]} places of messages that have arrived @returns {QueueState} */
+/**
+ * @param {QueueState} state
+ * @param {[string, number][]} places of messages that have arrived
+ * @returns {QueueState}
+ */
 const after = (state, places) => ({
   ...state,
   cursors: { ...state.cursors, ...Object.fromEntries(places.map(([lane, position]) => [lane, position + 1])) },
@@ -108,7 +123,8 @@ const after = (state, places) => ({
 
 /** @param {AsyncIterable<Message[]>} messages */
 async function* windowsOf(messages) {
-  /** @type {Message[]} */ let window = []
+  /** @type {Message[]} */
+  let window = []
   let bytes = 0
   for await (const some of messages)
     for (const message of some) {

@@ -5,30 +5,80 @@ import { createHash } from 'node:crypto'
  * `Exact` values are those of src/queues/management/messages/exact.rs.
  * @typedef {string | { base64: string }} ExactText
  * @typedef {[ExactText, string, unknown][]} ExactTable
- * @typedef {{ typed: Record<string, unknown>, plain: Record<string, unknown> }} Arguments for amqplib, and as JSON has them
+ * @typedef {{ typed: Record<string, unknown>, plain: Record<string, unknown> }} Arguments for amqplib, and as JSON has
+ *   them
  *
- * @typedef {{ name: string, type: string, durable: boolean, auto_delete: boolean, internal: boolean, id?: number | null }} ExchangeFields
- *   `id`: that of its delayed messages
- * @typedef {{ name: string, type: string, durable: boolean, auto_delete: boolean, id: number, policy?: string | null,
- *   topic?: string | null, topic_id?: string | null, positions?: [number, number][], is_of_shovel?: boolean }} QueueFields
- * @typedef {{ source: string, destination: string, destination_type: string, routing_key: ExactText, rank?: number | null }} BindingFields
+ * @typedef {{ name: string, type: string, durable: boolean, auto_delete: boolean, internal: boolean, id?: number | null
+ *   }} ExchangeFields `id`: that of its delayed messages
+ * @typedef {object} QueueFields
+ * @property {string} name
+ * @property {string} type
+ * @property {boolean} durable
+ * @property {boolean} auto_delete
+ * @property {number} id
+ * @property {string | null} [policy]
+ * @property {string | null} [topic]
+ * @property {string | null} [topic_id]
+ * @property {[number, number][]} [positions]
+ * @property {boolean} [is_of_shovel]
+ *
+ * @typedef {object} BindingFields
+ * @property {string} source
+ * @property {string} destination
+ * @property {string} destination_type
+ * @property {ExactText} routing_key
+ * @property {number | null} [rank]
+ *
  * @typedef {ExchangeFields & { args: Arguments }} Exchange
  * @typedef {QueueFields & { args: Arguments, isMadeDurable?: boolean }} Queue
- * @typedef {{ source: string, destination: string, isToQueue: boolean, key: string, args: Arguments }} Binding
- * @typedef {{ name: string, pattern: string, 'apply-to': string, priority: number, definition: Record<string, unknown> }} Policy
- * @typedef {{ name: string, component: string, value: Record<string, unknown> }} Parameter
- * @typedef {{ user: string, configure: string, write: string, read: string }} Permission
- * @typedef {{ name: string, password_hash: string, hashing_algorithm: string, tags: string[] }} User
- * @typedef {{ name: string, metadata: { description: string, tags: string[], default_queue_type: string },
- *   permissions: Permission[], policies: Policy[], parameters: Parameter[] }} VhostFields
+ * @typedef {object} Binding
+ * @property {string} source
+ * @property {string} destination
+ * @property {boolean} isToQueue
+ * @property {string} key
+ * @property {Arguments} args
+ *
+ * @typedef {{ name: string, pattern: string, 'apply-to': string, priority: number, definition: Record<string, unknown>
+ *   }} Policy
+ * @typedef {object} Parameter
+ * @property {string} name
+ * @property {string} component
+ * @property {Record<string, unknown>} value
+ *
+ * @typedef {object} Permission
+ * @property {string} user
+ * @property {string} configure
+ * @property {string} write
+ * @property {string} read
+ *
+ * @typedef {object} User
+ * @property {string} name
+ * @property {string} password_hash
+ * @property {string} hashing_algorithm
+ * @property {string[]} tags
+ *
+ * @typedef {object} VhostFields
+ * @property {string} name
+ * @property {{ description: string, tags: string[], default_queue_type: string }} metadata
+ * @property {Permission[]} permissions
+ * @property {Policy[]} policies
+ * @property {Parameter[]} parameters
+ *
  * @typedef {VhostFields & { exchanges: Exchange[], queues: Queue[], bindings: Binding[] }} Vhost
- * @typedef {{ users: User[], global_parameters: { name: string, value: unknown }[] }} Globals
+ * @typedef {object} Globals
+ * @property {User[]} users
+ * @property {{ name: string, value: unknown }[]} global_parameters
+ *
  * @typedef {Globals & { vhosts: Vhost[] }} Definitions
- * @typedef {Globals & { vhosts: (VhostFields & { exchanges: (ExchangeFields & { arguments: ExactTable })[],
- *   queues: (QueueFields & { arguments: ExactTable })[], bindings: (BindingFields & { arguments: ExactTable })[] })[] }} Exported
+ * @typedef {Globals & { vhosts: (VhostFields & { exchanges: (ExchangeFields & { arguments: ExactTable })[], queues:
+ *   (QueueFields & { arguments: ExactTable })[], bindings: (BindingFields & { arguments: ExactTable })[] })[] }}
+ *   Exported
  */
 
-/** Each virtual host has them. @param {string} name */
+/**
+ * Each virtual host has them.
+ * @param {string} name
+ */
 export const isBuiltIn = (name) => name === '' || name.startsWith('amq.')
 
 /** @param {Vhost} vhost */
@@ -36,25 +86,46 @@ export const isUsed = ({ queues, exchanges, policies, parameters, bindings }) =>
   queues.length + policies.length + parameters.length + bindings.length > 0 ||
   exchanges.some(({ name }) => !isBuiltIn(name))
 
-/** The name in a plan. @param {{ name: string }} vhost @param {string} name */
+/**
+ * The name in a plan.
+ * @param {{ name: string }} vhost
+ * @param {string} name
+ */
 export const nameIn = (vhost, name) => (vhost.name === '/' ? name : `${vhost.name}/${name}`)
 
-/** Stands for a definition in the progress. @param {...unknown} parts */
+/**
+ * Stands for a definition in the progress.
+ * @param {...unknown} parts
+ */
 export const digestOf = (...parts) => createHash('sha256').update(canonical(parts)).digest('base64url').slice(0, 12)
 
-/** JSON in which the order of keys does not count. @param {unknown} value */
+/**
+ * JSON in which the order of keys does not count.
+ * @param {unknown} value
+ */
 export const canonical = (value) =>
   JSON.stringify(value, (_, part) =>
     part?.constructor === Object ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
   )
 
-/** @param {Record<string, unknown>} plain @returns {Arguments} */
+/**
+ * @param {Record<string, unknown>} plain
+ * @returns {Arguments}
+ */
 export const fromJson = (plain) => ({ typed: { ...plain }, plain: { ...plain } })
 
-/** A binding of the management API. @param {BindingFields & { arguments: Record<string, unknown> }} binding @returns {Binding} */
+/**
+ * A binding of the management API.
+ * @param {BindingFields & { arguments: Record<string, unknown> }} binding
+ * @returns {Binding}
+ */
 export const bindingOfJson = (binding) => bindingOf(binding, fromJson(binding.arguments))
 
-/** @param {Exported} exported @param {import('../../../migrate/step.js').Omission[]} leftOut @returns {Definitions} */
+/**
+ * @param {Exported} exported
+ * @param {import('../../../migrate/step.js').Omission[]} leftOut
+ * @returns {Definitions}
+ */
 export function definitionsOf(exported, leftOut) {
   const vhosts = exported.vhosts.map((vhost) => {
     const withArguments = /** @template {{ arguments: ExactTable }} T @param {T} one */ (one) => ({
@@ -81,7 +152,11 @@ export function definitionsOf(exported, leftOut) {
   return { ...exported, vhosts }
 }
 
-/** @param {BindingFields} fields @param {Arguments} args @returns {Binding} */
+/**
+ * @param {BindingFields} fields
+ * @param {Arguments} args
+ * @returns {Binding}
+ */
 const bindingOf = ({ source, destination, destination_type: type, routing_key: key }, args) => ({
   source,
   destination,
@@ -90,7 +165,10 @@ const bindingOf = ({ source, destination, destination_type: type, routing_key: k
   args,
 })
 
-/** @param {ExactTable} table @returns {Arguments} */
+/**
+ * @param {ExactTable} table
+ * @returns {Arguments}
+ */
 function argumentsOf(table) {
   // Backwards, because of two equal names the first counts.
   const values = table.map(([name, type, value]) => ({ name: String(textOf(name)), ...valueOf(type, value) })).reverse()
@@ -102,7 +180,11 @@ function argumentsOf(table) {
 
 const textOf = (/** @type {ExactText} */ text) => (typeof text === 'string' ? text : Buffer.from(text.base64, 'base64'))
 
-/** @param {string} type @param {unknown} value @returns {{ typed: unknown, plain: unknown }} */
+/**
+ * @param {string} type
+ * @param {unknown} value
+ * @returns {{ typed: unknown, plain: unknown }}
+ */
 function valueOf(type, value) {
   if (type === 'void' || type === 'bool') return { typed: value, plain: value }
   if (type === 'longstr' || type === 'binary') {

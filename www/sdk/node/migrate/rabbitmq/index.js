@@ -34,7 +34,10 @@ const OWN_USERS = new Map([
  * @typedef {import('./definitions.js').Definitions} Definitions
  */
 
-/** @param {Context} context @returns {Promise<Step>} */
+/**
+ * @param {Context} context
+ * @returns {Promise<Step>}
+ */
 export async function planRabbitmq(context) {
   const step = new RabbitmqStep(context)
   try {
@@ -47,16 +50,29 @@ export async function planRabbitmq(context) {
 }
 
 class RabbitmqStep {
-  /** @type {Step['items']} */ items = []
-  /** @type {Step['conflicts']} */ conflicts = []
-  /** @type {Step['missingPermissions']} */ missingPermissions = []
-  /** @type {Step['leftOut']} */ leftOut = []
-  /** @type {string[]} */ warnings = []
+  /** @type {Step['items']} */
+  items = []
+  /** @type {Step['conflicts']} */
+  conflicts = []
+  /** @type {Step['missingPermissions']} */
+  missingPermissions = []
+  /** @type {Step['leftOut']} */
+  leftOut = []
+  /** @type {string[]} */
+  warnings = []
   #context
   #target
-  /** @type {Backlog | undefined} */ #backlog
-  /** The name on the target of each virtual host that moves. @type {Map<string, string>} */ #names = new Map()
-  /** @type {VhostMove[]} */ #moves = []
+  /** @type {Backlog | undefined} */
+  #backlog
+
+  /**
+   * The name on the target of each virtual host that moves.
+   * @type {Map<string, string>}
+   */
+  #names = new Map()
+
+  /** @type {VhostMove[]} */
+  #moves = []
   #hasMemoryChanged = async () => false
   #vhosts
   #accounts
@@ -110,7 +126,10 @@ class RabbitmqStep {
     return { messages: done }
   }
 
-  /** Shovels change the lengths of queues, so they start only when these are verified. @type {Step['verify']} */
+  /**
+   * Shovels change the lengths of queues, so they start only when these are verified.
+   * @type {Step['verify']}
+   */
   async verify({ onProgress }) {
     let done = 0
     for (const move of this.#moves) {
@@ -142,7 +161,11 @@ class RabbitmqStep {
     return this.#moves.reduce((sum, { count }) => sum + count, 0)
   }
 
-  /** @param {Definitions} definitions @param {Backlog} backlog @param {Parameters<typeof ownApi>[0] | undefined} queues */
+  /**
+   * @param {Definitions} definitions
+   * @param {Backlog} backlog
+   * @param {Parameters<typeof ownApi>[0] | undefined} queues
+   */
   async #addFromMemory(definitions, backlog, queues) {
     const api = (await this.#sourceApi()) ?? (queues && ownApi(queues))
     if (api) {
@@ -184,7 +207,10 @@ class RabbitmqStep {
     return keepsName ? undefined : main
   }
 
-  /** @param {Definitions} definitions @param {Backlog} backlog */
+  /**
+   * @param {Definitions} definitions
+   * @param {Backlog} backlog
+   */
   async #planVhosts({ vhosts }, backlog) {
     const target = this.#target
     const renamed = await this.#renamed(vhosts.filter(isUsed))
@@ -227,7 +253,11 @@ class RabbitmqStep {
     return moves
   }
 
-  /** Resolves with the users that move. @param {Definitions} definitions @param {Set<string>} done */
+  /**
+   * Resolves with the users that move.
+   * @param {Definitions} definitions
+   * @param {Set<string>} done
+   */
   async #planAccounts(definitions, done) {
     const target = this.#target
     const logins = [target.address.username, target.api?.username]
@@ -257,10 +287,15 @@ class RabbitmqStep {
     return users
   }
 
-  /** @param {Definitions} definitions @param {Set<string>} users that move @param {Set<string>} done */
+  /**
+   * @param {Definitions} definitions
+   * @param {Set<string>} users that move
+   * @param {Set<string>} done
+   */
   async #planShovels({ vhosts }, users, done) {
     const target = this.#target
-    /** @type {boolean | undefined} */ let hasPlugin
+    /** @type {boolean | undefined} */
+    let hasPlugin
     for (const vhost of vhosts) {
       const name = this.#names.get(vhost.name)
       if (name === undefined) continue

@@ -9,13 +9,22 @@ const ADVICE = `Delete it on the target too. To keep it, delete only the queue '
 /**
  * What the progress keeps of a definition, to find it again. A setting has a path and a tag, and a queue has its id in
  * the journal. `source` is the last one that has moved it.
- * @typedef {{ kind: string, name: string, path?: string, tag?: import('./settings.js').Setting['tag'],
- *   binding?: import('./definitions.js').Binding, id?: number, source?: string }} Moved
+ * @typedef {object} Moved
+ * @property {string} kind
+ * @property {string} name
+ * @property {string} [path]
+ * @property {import('./settings.js').Setting['tag']} [tag]
+ * @property {import('./definitions.js').Binding} [binding]
+ * @property {number} [id]
+ * @property {string} [source]
  */
 
 /**
- * Gives a source what it has moved under other ids, such as those of its earlier snapshots. A durable queue reveals them.
- * @param {Map<string, Moved>} moved @param {string} source @param {import('./definitions.js').Queue[]} queues its own
+ * Gives a source what it has moved under other ids, such as those of its earlier snapshots. A durable queue reveals
+ * them.
+ * @param {Map<string, Moved>} moved
+ * @param {string} source
+ * @param {import('./definitions.js').Queue[]} queues its own
  */
 export function adopt(moved, source, queues) {
   const aliases = new Set()
@@ -28,7 +37,8 @@ export function adopt(moved, source, queues) {
 
 /**
  * Reports those that the target still has, and forgets the others.
- * @param {Map<string, Moved>} moved @param {string} source
+ * @param {Map<string, Moved>} moved
+ * @param {string} source
  * @param {Pick<import('./queue.js').Context, 'target' | 'topology' | 'vhost'>} context
  */
 export async function planLeftovers(moved, source, { target, topology, vhost }) {
@@ -52,14 +62,22 @@ export async function planLeftovers(moved, source, { target, topology, vhost }) 
     )
 }
 
-/** @param {Moved} one @param {Pick<import('./queue.js').Context, 'target' | 'topology'>} context */
+/**
+ * @param {Moved} one
+ * @param {Pick<import('./queue.js').Context, 'target' | 'topology'>} context
+ */
 async function exists({ kind, name, path }, { target, topology }) {
   if (path) return Boolean(await target.api?.get(path))
   const check = kind === 'queue' ? 'checkQueue' : 'checkExchange'
   return (await topology.connection?.attempt((channel) => channel[check](name)))?.refusal?.code !== NOT_FOUND
 }
 
-/** The progress of each virtual host has all settings. @template {{ kind: string, name: string }} T @param {T[]} findings @param {T} one */
+/**
+ * The progress of each virtual host has all settings.
+ * @template {{ kind: string, name: string }} T
+ * @param {T[]} findings
+ * @param {T} one
+ */
 function addOnce(findings, one) {
   if (!findings.some(({ kind, name }) => kind === one.kind && name === one.name)) findings.push(one)
 }

@@ -3,8 +3,14 @@ import { createRequire } from 'node:module'
 
 const load = (/** @type {string} */ name) => createRequire(import.meta.url)(name)
 
-/** The bundle of amqplib.js. @returns {typeof import('./amqplib.js')} */
+/**
+ * The bundle of amqplib.js.
+ * @returns {typeof import('./amqplib.js')}
+ */
 export const amqplib = () => load('./amqplib.cjs')
 
-/** @param {boolean} isSecure @returns {typeof import('node:https')} */
+/**
+ * @param {boolean} isSecure
+ * @returns {typeof import('node:https')}
+ */
 export const httpClient = (isSecure) => load(isSecure ? 'node:https' : 'node:http')

@@ -8,7 +8,10 @@ import { RECEIPTS, RECORDS } from './names.js'
 const REFUSED_KEY = /^(ha-|federation-)/
 const LIMITING_KEYS = ['message-ttl', 'expires', 'max-length', 'max-length-bytes']
 
-/** @param {Policy} policy @param {string[]} denied further keys that this target refuses */
+/**
+ * @param {Policy} policy
+ * @param {string[]} denied further keys that this target refuses
+ */
 export function withoutRefusedKeys(policy, denied) {
   const refused = Object.keys(policy.definition).filter((key) => REFUSED_KEY.test(key) || denied.includes(key))
   const definition = Object.fromEntries(Object.entries(policy.definition).filter(([key]) => !refused.includes(key)))
@@ -25,7 +28,9 @@ export function withoutRefusedKeys(policy, denied) {
 
 /**
  * The policy that each queue gets. Of two with the same priority, the later one wins.
- * @param {Policy[]} policies @param {{ name: string, type: string }[]} queues @param {string[]} [warnings]
+ * @param {Policy[]} policies
+ * @param {{ name: string, type: string }[]} queues
+ * @param {string[]} [warnings]
  */
 export function policiesOf(policies, queues, warnings = []) {
   const chooser = new PolicyChooser()
@@ -39,7 +44,8 @@ export function policiesOf(policies, queues, warnings = []) {
 
 /**
  * The lowest value of each limit; Infinity for none.
- * @param {import('./definitions.js').Queue} queue @param {(Policy | undefined)[]} policies
+ * @param {import('./definitions.js').Queue} queue
+ * @param {(Policy | undefined)[]} policies
  */
 export function limitsOf({ args }, policies) {
   const values = (/** @type {string} */ key) =>
@@ -51,7 +57,10 @@ export function limitsOf({ args }, policies) {
   return { ttl, expires, length, bytes, hasMaxAge: values('max-age').length > 0, deadLetters }
 }
 
-/** A policy that keeps these away from the migration's own queues, if they would limit them. @param {Policy[]} policies */
+/**
+ * A policy that keeps these away from the migration's own queues, if they would limit them.
+ * @param {Policy[]} policies
+ */
 export function shieldFrom(policies) {
   const limits = (/** @type {Policy} */ policy) => LIMITING_KEYS.some((key) => key in policy.definition)
   const own = [RECORDS, RECEIPTS].map((name) => ({ name, type: 'classic' }))

@@ -4,12 +4,17 @@ import { randomUUID } from 'node:crypto'
 import { ACCESS_REFUSED, PRECONDITION_FAILED } from './connection.js'
 import { EXCHANGE, NOWHERE } from './names.js'
 
-/** @typedef {import('./connection.js').Connection} Connection @typedef {'configure' | 'write' | 'read'} Operation */
+/**
+ * @typedef {import('./connection.js').Connection} Connection
+ * @typedef {'configure' | 'write' | 'read'} Operation
+ */
 
 /**
  * A permission is a pattern of names, which holds for queues and exchanges alike. The broker checks it first, and then
  * finds that the request is invalid or has no effect.
- * @param {Connection} connection @param {Operation} operation @param {string} name
+ * @param {Connection} connection
+ * @param {Operation} operation
+ * @param {string} name
  */
 export async function isPermitted(connection, operation, name) {
   const { refusal } = await connection.attempt(async (channel) => {
@@ -21,10 +26,17 @@ export async function isPermitted(connection, operation, name) {
   return !(refusal?.code === ACCESS_REFUSED && refusal.text.includes(subject))
 }
 
-/** True if the user may publish with the `user_id` of another, as the tag `impersonator` allows. @param {Connection} connection */
+/**
+ * True if the user may publish with the `user_id` of another, as the tag `impersonator` allows.
+ * @param {Connection} connection
+ */
 export const mayImpersonate = async (connection) => !(await publishNowhere(connection, 0, { userId: NOWHERE }))
 
-/** The target's limit for a body, if it is below this size. @param {Connection} connection @param {number} bytes */
+/**
+ * The target's limit for a body, if it is below this size.
+ * @param {Connection} connection
+ * @param {number} bytes
+ */
 export async function bodyLimitBelow(connection, bytes) {
   const refusal = await publishNowhere(connection, bytes, {})
   if (refusal?.code !== PRECONDITION_FAILED) return undefined
@@ -33,7 +45,8 @@ export async function bodyLimitBelow(connection, bytes) {
 
 /**
  * False if the exchange's plugin is missing. RabbitMQ 3 then closes the connection, so this needs one of its own.
- * @param {Connection} connection @param {import('./definitions.js').Exchange} exchange
+ * @param {Connection} connection
+ * @param {import('./definitions.js').Exchange} exchange
  */
 export async function hasExchangeType(connection, { type, args }) {
   const invalid = { arguments: { ...args.typed, 'alternate-exchange': 0 } }
@@ -46,7 +59,10 @@ export async function hasExchangeType(connection, { type, args }) {
 /**
  * False if the target refuses such a queue, which depends on its release and its configuration. RabbitMQ closes the
  * connection over a deprecated feature, so this needs one of its own.
- * @param {Connection} connection @param {string} type @param {boolean} durable @param {Record<string, unknown>} args
+ * @param {Connection} connection
+ * @param {string} type
+ * @param {boolean} durable
+ * @param {Record<string, unknown>} args
  */
 export async function takesQueue(connection, type, durable, args) {
   const name = `${EXCHANGE}.probe.${randomUUID()}`
@@ -62,7 +78,11 @@ export async function takesQueue(connection, type, durable, args) {
   return true
 }
 
-/** @param {Connection} connection @param {number} bytes @param {import('amqplib').Options.Publish} properties */
+/**
+ * @param {Connection} connection
+ * @param {number} bytes
+ * @param {import('amqplib').Options.Publish} properties
+ */
 async function publishNowhere(connection, bytes, properties) {
   const { refusal } = await connection.attempt((channel) => {
     channel.publish('', NOWHERE, Buffer.alloc(bytes), properties)

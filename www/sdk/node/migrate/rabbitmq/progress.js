@@ -32,28 +32,66 @@ const PERSISTENT = Buffer.from([0x10, 0, 2])
  * @property {{ id: string } | undefined} [topic] the topic from which messages came
  * @property {boolean} [isShort] the target's queue has lost some of its messages, and nobody knows which
  *
- * @typedef {{ version: number, number: number, isFull: boolean, queues: Record<string, QueueState>, done: string[],
- *   moved?: Record<string, import('./leftovers.js').Moved> }} Entry
- * @typedef {{ entry: Entry, message: import('amqplib').Message }} Held
+ * @typedef {object} Entry
+ * @property {number} version
+ * @property {number} number
+ * @property {boolean} isFull
+ * @property {Record<string, QueueState>} queues
+ * @property {string[]} done
+ * @property {Record<string, import('./leftovers.js').Moved>} [moved]
+ *
+ * @typedef {object} Held
+ * @property {Entry} entry
+ * @property {import('amqplib').Message} message
  */
 
 export class Progress {
-  /** @type {Map<string, QueueState>} */ queues = new Map()
-  /** The digests of the definitions that have moved. @type {Set<string>} */ done = new Set()
-  /** The definitions that a run has begun to move. @type {Map<string, import('./leftovers.js').Moved>} */ moved =
-    new Map()
+  /** @type {Map<string, QueueState>} */
+  queues = new Map()
+
+  /**
+   * The digests of the definitions that have moved.
+   * @type {Set<string>}
+   */
+  done = new Set()
+
+  /**
+   * The definitions that a run has begun to move.
+   * @type {Map<string, import('./leftovers.js').Moved>}
+   */
+  moved = new Map()
+
   #connection
   #signal
-  /** Also publishes the messages, so that none arrives after the lock is gone. @type {import('./connection.js').Channel | undefined} */
+
+  /**
+   * Also publishes the messages, so that none arrives after the lock is gone.
+   * @type {import('./connection.js').Channel | undefined}
+   */
   #channel
-  /** Why the broker has closed that channel. @type {string | undefined} */ #closed
-  /** @type {Held[]} */ #held = []
+
+  /**
+   * Why the broker has closed that channel.
+   * @type {string | undefined}
+   */
+  #closed
+
+  /** @type {Held[]} */
+  #held = []
   #onDelivery = () => {}
   #number = 0
   #fullNumber = 0
-  /** Why the last returned message had no route. @type {string | undefined} */ #returned
 
-  /** @param {import('./connection.js').Connection} connection @param {AbortSignal} signal */
+  /**
+   * Why the last returned message had no route.
+   * @type {string | undefined}
+   */
+  #returned
+
+  /**
+   * @param {import('./connection.js').Connection} connection
+   * @param {AbortSignal} signal
+   */
   constructor(connection, signal) {
     this.#connection = connection
     this.#signal = signal
@@ -101,7 +139,10 @@ export class Progress {
       else this.queues.delete(key)
   }
 
-  /** @param {string} key @param {QueueState} state */
+  /**
+   * @param {string} key
+   * @param {QueueState} state
+   */
   async save(key, state) {
     this.queues.set(key, state)
     if (this.#number - this.#fullNumber > 100 + this.queues.size) return this.saveAll()
@@ -216,7 +257,11 @@ export class Progress {
 /** @param {string} key the id and the name of a queue or a delayed exchange */
 const nameOf = (key) => key.slice(key.indexOf(' ') + 1)
 
-/** A message that is no record gets the version 0. @param {Buffer} body @returns {Entry} */
+/**
+ * A message that is no record gets the version 0.
+ * @param {Buffer} body
+ * @returns {Entry}
+ */
 function entryOf(body) {
   const foreign = { version: 0, number: 0, isFull: false, queues: {}, done: [] }
   try {

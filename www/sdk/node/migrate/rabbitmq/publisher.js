@@ -1,6 +1,6 @@
-// Publishes messages with their properties as they are stored. amqplib's `publish` encodes them anew, which would damage
-// strings that are not UTF-8, reorder headers, and drop `cluster_id`. So these frames are made here, and amqplib's
-// channel sends them and tracks their confirms.
+// Publishes messages with their properties as they are stored. amqplib's `publish` encodes them anew, which would
+// damage strings that are not UTF-8, reorder headers, and drop `cluster_id`. So these frames are made here, and
+// amqplib's channel sends them and tracks their confirms.
 
 const [METHOD, HEADER, BODY, FRAME_END] = [1, 2, 3, 0xce]
 /** The bytes of a frame besides its payload, and those of a header frame besides the properties. */
@@ -9,14 +9,24 @@ export const HEADER_FRAME_BYTES = FRAME_BYTES + 12
 
 /**
  * `properties`: as AMQP sends them. An unroutable message is returned.
- * @typedef {{ exchange: string, key: Buffer, properties: Buffer, body: Buffer, isMandatory: boolean }} Publish
- * @typedef {{ ch: number, pushConfirmCallback: (confirmed: (error: Error | null) => void) => void, connection: {
- *   frameMax: number, channels: ({ buffer: import('node:stream').Writable } | null)[] } }} Internals
+ * @typedef {object} Publish
+ * @property {string} exchange
+ * @property {Buffer} key
+ * @property {Buffer} properties
+ * @property {Buffer} body
+ * @property {boolean} isMandatory
+ *
+ * @typedef {object} Internals
+ * @property {number} ch
+ * @property {(confirmed: (error: Error | null) => void) => void} pushConfirmCallback
+ * @property {{ frameMax: number, channels: ({ buffer: import('node:stream').Writable } | null)[] }} connection
  */
 
 /**
  * Sends messages in one write. Resolves with whether the broker has accepted each.
- * @param {import('./connection.js').Channel} channel @param {Publish[]} messages @returns {Promise<boolean[]>}
+ * @param {import('./connection.js').Channel} channel
+ * @param {Publish[]} messages
+ * @returns {Promise<boolean[]>}
  */
 export async function publishAll(channel, messages) {
   const own = /** @type {Internals} */ (/** @type {unknown} */ (channel))
@@ -27,13 +37,20 @@ export async function publishAll(channel, messages) {
   return Promise.all(messages.map(() => new Promise((resolve) => own.pushConfirmCallback((error) => resolve(!error)))))
 }
 
-/** Undefined unless the bytes begin with a whole header frame. @param {Buffer} bytes */
+/**
+ * Undefined unless the bytes begin with a whole header frame.
+ * @param {Buffer} bytes
+ */
 export function propertiesIn(bytes) {
   const end = bytes[0] === HEADER && bytes.length > FRAME_BYTES ? bytes.readUInt32BE(3) + FRAME_BYTES : Infinity
   return end <= bytes.length ? bytes.subarray(HEADER_FRAME_BYTES - 1, end - 1) : undefined
 }
 
-/** @param {number} channel @param {Publish} message @param {number} frameBytesMax */
+/**
+ * @param {number} channel
+ * @param {Publish} message
+ * @param {number} frameBytesMax
+ */
 function framesOf(channel, { exchange, key, properties, body, isMandatory }, frameBytesMax) {
   const name = Buffer.from(exchange)
   const method = [0, 60, 0, 40, 0, 0, name.length, ...name, key.length, ...key, Number(isMandatory)]
@@ -47,7 +64,11 @@ function framesOf(channel, { exchange, key, properties, body, isMandatory }, fra
   return frames
 }
 
-/** @param {number} type @param {number} channel @param {ArrayLike<number>} payload */
+/**
+ * @param {number} type
+ * @param {number} channel
+ * @param {ArrayLike<number>} payload
+ */
 function frame(type, channel, payload) {
   const bytes = Buffer.allocUnsafe(FRAME_BYTES + payload.length)
   bytes[0] = type

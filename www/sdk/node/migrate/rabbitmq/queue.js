@@ -21,29 +21,51 @@ const START_OVER = 'To start over, delete the queue on the target, and run this 
  * @property {import('./definitions.js').Vhost} vhost
  * @property {boolean} isDryRun
  * @typedef {ReturnType<typeof import('./policies.js').limitsOf>} Limits
- * @typedef {{ connection: Connection, progress: Progress }} Session
+ * @typedef {object} Session
+ * @property {Connection} connection
+ * @property {Progress} progress
  */
 
-/** @type {QueueState} */ const UNTOUCHED = { cursors: {}, copied: 0, repeated: 0 }
+/** @type {QueueState} */
+const UNTOUCHED = { cursors: {}, copied: 0, repeated: 0 }
 
 export class QueueMove {
-  /** The messages that this run copies. */ count = 0
-  /** Some expire, so the bindings and policies for their dead letters must be there first. */ isLate = false
-  /** @type {QueueState} */ state
+  /** The messages that this run copies. */
+  count = 0
+  /** Some expire, so the bindings and policies for their dead letters must be there first. */
+  isLate = false
+  /** @type {QueueState} */
+  state
   #context
   #queue
   #limits
   #name
-  /** @type {import('./contents.js').Selection} */ #selection
-  /** Those through which its messages go. @type {Set<string>} */ #exchanges = new Set()
+  /** @type {import('./contents.js').Selection} */
+  #selection
+
+  /**
+   * Those through which its messages go.
+   * @type {Set<string>}
+   */
+  #exchanges = new Set()
+
   #expected
-  /** It is a stream whose retention also applies on the source. */ #hasRetention
-  /** On the target, when the plan was made. @type {import('./topology.js').Counts | undefined} */ #counts
+  /** It is a stream whose retention also applies on the source. */
+  #hasRetention
+
+  /**
+   * On the target, when the plan was made.
+   * @type {import('./topology.js').Counts | undefined}
+   */
+  #counts
+
   #isBegun = false
 
   /**
-   * @param {Context} context @param {import('./definitions.js').Queue} queue
-   * @param {Limits} limits on the target @param {Limits} own on the source. Only these excuse a missing message.
+   * @param {Context} context
+   * @param {import('./definitions.js').Queue} queue
+   * @param {Limits} limits on the target
+   * @param {Limits} own on the source. Only these excuse a missing message.
    */
   constructor(context, queue, limits, own) {
     const isStream = queue.type === 'stream'
@@ -66,7 +88,10 @@ export class QueueMove {
     return this.#limits.deadLetters.exchange !== undefined ? this.#expected.expired : 0
   }
 
-  /** @param {QueueState | undefined} stored @param {import('./topology.js').Counts | undefined} counts */
+  /**
+   * @param {QueueState | undefined} stored
+   * @param {import('./topology.js').Counts | undefined} counts
+   */
   async plan(stored, counts) {
     const { target, topology } = this.#context
     const [queue, limits] = [this.#queue, this.#limits]
@@ -112,7 +137,10 @@ export class QueueMove {
     return found
   }
 
-  /** Reports how the target's queue differs from what the source has now. @param {number} released by the virtual host's queues */
+  /**
+   * Reports how the target's queue differs from what the source has now.
+   * @param {number} released by the virtual host's queues
+   */
   async compare(released) {
     if (!this.#counts) return
     const { source, target, topology, isDryRun } = this.#context
@@ -153,7 +181,10 @@ export class QueueMove {
     if (repeated > 0) this.#warn(`may have ${messagesText(repeated)} twice, because a run was interrupted`)
   }
 
-  /** @param {Session} session @param {(count: number) => void} onCopied */
+  /**
+   * @param {Session} session
+   * @param {(count: number) => void} onCopied
+   */
   async run(session, onCopied) {
     const { connection, progress } = session
     const { topology } = this.#context
@@ -189,7 +220,10 @@ export class QueueMove {
     if (bound.length > 0) await progress.save(this.key, this.state)
   }
 
-  /** @param {Session} session @param {() => number} released by the virtual host's queues so far */
+  /**
+   * @param {Session} session
+   * @param {() => number} released by the virtual host's queues so far
+   */
   async verify(session, released) {
     if (this.#limits.expires < Infinity && this.#missingAt(0) === 0) return
     const [length, most] = [await this.#measure(session), (this.#counts?.messageCount ?? 0) + this.count]
@@ -204,7 +238,10 @@ export class QueueMove {
     return /** @type {Connection} */ (this.#context.topology.connection)
   }
 
-  /** Retention removes any number of a stream's segments, but never the last one. @param {number} length */
+  /**
+   * Retention removes any number of a stream's segments, but never the last one.
+   * @param {number} length
+   */
   #missingAt(length) {
     return this.#hasRetention && length > 0 ? 0 : this.#expected.missingAt(length)
   }
@@ -215,7 +252,10 @@ export class QueueMove {
     return countsOf(this.#connection, this.#queue.name, isEnough, lagMs, this.#context.target.signal)
   }
 
-  /** Resolves with the queue's length, unless it lacks messages. @param {Session} session */
+  /**
+   * Resolves with the queue's length, unless it lacks messages.
+   * @param {Session} session
+   */
   async #measure({ progress }) {
     const { messageCount: length } = await this.#countsWhenFull()
     const missing = this.#missingAt(length)
@@ -224,12 +264,19 @@ export class QueueMove {
     throw this.#difference(length, length + missing, 'A client has taken the others, or a policy has dropped them')
   }
 
-  /** @param {number} length @param {number} most */
+  /**
+   * @param {number} length
+   * @param {number} most
+   */
   #checkAtMost(length, most) {
     if (length > most) throw this.#difference(length, most, 'It has got messages of its own since the plan was made')
   }
 
-  /** @param {number} length @param {number} wanted @param {string} cause */
+  /**
+   * @param {number} length
+   * @param {number} wanted
+   * @param {string} cause
+   */
   #difference(length, wanted, cause) {
     return new KafkaJSNonRetriableError(
       `The queue '${this.#name}' has ${messagesText(length)} on the target instead of ${wanted}. ${cause}. ${START_OVER}.`,
@@ -249,9 +296,8 @@ export class QueueMove {
     const found = topic ? await backlog.topic(topic) : undefined
     if (!topic || !found) return
     const id = await source.topicId(topic)
-    /** @type {Record<string, number>} */ const positions = Object.fromEntries(
-      !readId || readId === found.id ? read : [],
-    )
+    /** @type {Record<string, number>} */
+    const positions = Object.fromEntries(!readId || readId === found.id ? read : [])
     const { cursors, topic: before = { id } } = this.state
     const hasCopied = found.spans.some(({ partition }) => partition in cursors)
     if (hasCopied && before.id !== id)
@@ -277,13 +323,18 @@ export class QueueMove {
 export class DelayedMove {
   count = 0
   isLate = true
-  /** @type {QueueState} */ state = UNTOUCHED
+  /** @type {QueueState} */
+  state = UNTOUCHED
   #context
   #exchange
   #expected = new Expected(({ ttl }) => ttl)
-  /** @type {import('./contents.js').Selection} */ #selection
+  /** @type {import('./contents.js').Selection} */
+  #selection
 
-  /** @param {Context} context @param {import('./definitions.js').Exchange} exchange */
+  /**
+   * @param {Context} context
+   * @param {import('./definitions.js').Exchange} exchange
+   */
   constructor(context, exchange) {
     this.#context = context
     this.#exchange = exchange
@@ -311,7 +362,10 @@ export class DelayedMove {
     target.findings.items.push({ kind: 'delayed messages', name: this.name, action, counts: { messages: this.count } })
   }
 
-  /** @param {Session} session @param {(count: number) => void} onCopied */
+  /**
+   * @param {Session} session
+   * @param {(count: number) => void} onCopied
+   */
   async run(session, onCopied) {
     const { name, key } = this
     // RabbitMQ's plugin returns every mandatory message that it delays.
@@ -336,15 +390,20 @@ export class DelayedMove {
   async verify() {}
 }
 
-/** @param {Connection} connection @param {QueueState['bound']} bound */
+/**
+ * @param {Connection} connection
+ * @param {QueueState['bound']} bound
+ */
 export async function unbind(connection, bound = []) {
   for (const { queue, source, key } of bound)
     await connection.attempt((channel) => channel.unbindQueue(queue, source, key))
 }
 
 /**
- * @param {Awaited<ReturnType<typeof survey>>} found @param {import('./target.js').Target} target
- * @param {string} kind @param {string} name
+ * @param {Awaited<ReturnType<typeof survey>>} found
+ * @param {import('./target.js').Target} target
+ * @param {string} kind
+ * @param {string} name
  */
 function reportSurvey({ tooLarge, tooMany, otherUsers, openWireBodies, jobFiles, converted }, target, kind, name) {
   /** @type {[number, boolean, string][]} */

@@ -1,24 +1,32 @@
-// Chooses the exchange through which a message reaches its queue. Its own exchange is used if that leads to this queue and
-// to no other, so that consumers see the same name. The routing key is kept in any case.
+// Chooses the exchange through which a message reaches its queue. Its own exchange is used if that leads to this queue
+// and to no other, so that consumers see the same name. The routing key is kept in any case.
 import { EXCHANGE } from './names.js'
 
 const CACHED_KEYS_MAX = 10_000
 
 /**
  * An exchange that the user may publish to, with all the bindings that it will have during the copy.
- * @typedef {{ keys: import('../../../queues.js').BindingKeys | undefined,
- *   bindings: Pick<import('./definitions.js').Binding, 'destination' | 'isToQueue' | 'key'>[] }} Routing
+ * @typedef {object} Routing
+ * @property {import('../../../queues.js').BindingKeys | undefined} keys
+ * @property {Pick<import('./definitions.js').Binding, 'destination' | 'isToQueue' | 'key'>[]} bindings
+ *
  * @typedef {Pick<import('./backlog.js').Message, 'exchange' | 'key' | 'hasMoreKeys'>} Envelope
  */
 
 /**
- * @param {string} queue @param {(exchange: string) => Routing | undefined} routingOf
+ * @param {string} queue
+ * @param {(exchange: string) => Routing | undefined} routingOf
  * @returns {(message: Envelope) => string}
  */
 export function routerFor(queue, routingOf) {
-  /** @type {Map<string, Routing | undefined>} */ const routings = new Map()
-  /** @type {Map<string, boolean>} */ const known = new Map()
-  /** @param {Envelope} message @param {string} key */
+  /** @type {Map<string, Routing | undefined>} */
+  const routings = new Map()
+  /** @type {Map<string, boolean>} */
+  const known = new Map()
+  /**
+   * @param {Envelope} message
+   * @param {string} key
+   */
   function reachesOnlyQueue({ exchange, hasMoreKeys }, key) {
     if (exchange === '') return key === queue && !hasMoreKeys
     if (!routings.has(exchange)) routings.set(exchange, routingOf(exchange))

@@ -1,5 +1,5 @@
-// What a running queue server has only in memory: transient messages, and queues and exchanges that are not durable. Its
-// management API shows them without delivering anything.
+// What a running queue server has only in memory: transient messages, and queues and exchanges that are not durable.
+// Its management API shows them without delivering anything.
 import { KafkaJSNonRetriableError, TabmqOptionError } from '../../../base/index.js'
 import { pathOf } from './api.js'
 import { messagesText } from './contents.js'
@@ -10,16 +10,28 @@ const READ_COUNT = 500
 
 /**
  * @typedef {Pick<import('./api.js').Api, 'get' | 'call'> & { isOwn?: boolean }} SourceApi
- * @typedef {{ vhost: string, arguments: Record<string, unknown> }} Listed
+ * @typedef {object} Listed
+ * @property {string} vhost
+ * @property {Record<string, unknown>} arguments
+ *
  * @typedef {Listed & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean, messages: number,
  *   kafka_only?: boolean }} ListedQueue
  * @typedef {{ ready_count: number, unacked_count: number, ready: number[], unacked: [number, unknown][] }} Ids
  *   `ready`: the first id and the length of each run
  */
 
-/** The API of a queue server that this process has opened. @param {Pick<import('../../../amqp.js').Queues, 'api'>} queues @returns {SourceApi} */
+/**
+ * The API of a queue server that this process has opened.
+ * @param {Pick<import('../../../amqp.js').Queues, 'api'>} queues
+ * @returns {SourceApi}
+ */
 export function ownApi(queues) {
-  /** @template T @param {'GET' | 'PUT' | 'POST'} method @param {string} path @param {object} [given] */
+  /**
+   * @template T
+   * @param {'GET' | 'PUT' | 'POST'} method
+   * @param {string} path
+   * @param {object} [given]
+   */
   async function ask(method, path, given) {
     const { status, body } = await queues.api(method, `/api/${path}`, given)
     if (status === 404 && method === 'GET') return undefined
@@ -33,12 +45,17 @@ export function ownApi(queues) {
   }
 }
 
-/** Changes whenever a queue gains or loses a message. @param {SourceApi} api */
+/**
+ * Changes whenever a queue gains or loses a message.
+ * @param {SourceApi} api
+ */
 export async function digestOfMemory(api) {
-  /** @type {ListedQueue[]} */ const queues = (await api.get('queues?disable_stats=true')) ?? []
+  /** @type {ListedQueue[]} */
+  const queues = (await api.get('queues?disable_stats=true')) ?? []
   let digest = ''
   for (const { vhost, name } of queues.filter(({ type }) => type !== 'stream')) {
-    /** @type {Ids | undefined} */ const ids = await api.get(pathOf('tabmq', 'queues', vhost, name, 'ids'))
+    /** @type {Ids | undefined} */
+    const ids = await api.get(pathOf('tabmq', 'queues', vhost, name, 'ids'))
     digest = digestOf(
       digest,
       vhost,
@@ -53,15 +70,16 @@ export async function digestOfMemory(api) {
 
 /**
  * Adds them to the definitions and the backlog.
- * @param {SourceApi} api @param {import('./definitions.js').Definitions} definitions
- * @param {import('./backlog.js').Backlog} backlog @param {import('../../../migrate/step.js').Omission[]} leftOut
+ * @param {SourceApi} api
+ * @param {import('./definitions.js').Definitions} definitions
+ * @param {import('./backlog.js').Backlog} backlog
+ * @param {import('../../../migrate/step.js').Omission[]} leftOut
  */
 export async function addFromMemory(api, definitions, backlog, leftOut) {
   let lastId = 0
   for (const vhost of definitions.vhosts) {
-    /** @type {ListedQueue[] | undefined} */ const all = await api.get(
-      `${pathOf('queues', vhost.name)}?disable_stats=true`,
-    )
+    /** @type {ListedQueue[] | undefined} */
+    const all = await api.get(`${pathOf('queues', vhost.name)}?disable_stats=true`)
     const listed = all?.filter((queue) => !queue.kafka_only) ?? []
     const stored = new Map(vhost.queues.map((queue) => [queue.name, queue]))
     const names = new Set(all?.map(({ name }) => name))
@@ -94,9 +112,15 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
   }
 }
 
-/** @param {SourceApi} api @param {import('./definitions.js').Vhost} vhost */
+/**
+ * @param {SourceApi} api
+ * @param {import('./definitions.js').Vhost} vhost
+ */
 async function addRouting(api, vhost) {
-  /** @type {{ exchanges: (Listed & import('./definitions.js').ExchangeFields)[], bindings: (Listed & import('./definitions.js').BindingFields)[] } | undefined} */
+  /**
+   * @type {{ exchanges: (Listed & import('./definitions.js').ExchangeFields)[], bindings: (Listed &
+   *   import('./definitions.js').BindingFields)[] } | undefined}
+   */
   const listed = await api.get(pathOf('definitions', vhost.name))
   for (const exchange of listed?.exchanges.filter(({ durable }) => !durable) ?? [])
     vhost.exchanges.push({ ...exchange, args: fromJson(exchange.arguments) })
@@ -110,17 +134,23 @@ async function addRouting(api, vhost) {
 
 /**
  * Resolves with the number of messages whose ids the server has not listed.
- * @param {SourceApi} api @param {string} path @param {number} queue @param {import('./backlog.js').Backlog} backlog
+ * @param {SourceApi} api
+ * @param {string} path
+ * @param {number} queue
+ * @param {import('./backlog.js').Backlog} backlog
  */
 async function addMessages(api, path, queue, backlog) {
-  /** @type {Ids | undefined} */ const listed = await api.get(`${path}/ids`)
+  /** @type {Ids | undefined} */
+  const listed = await api.get(`${path}/ids`)
   if (!listed) return 0
   let unlisted = listed.ready_count + listed.unacked_count
-  /** @type {number[]} */ let ids = []
+  /** @type {number[]} */
+  let ids = []
   async function read() {
     const response = await api.call('POST', `${path}/read`, { ids })
     backlog.add(queue, response)
-    /** @type {{ more: boolean, messages: { id: number }[] }} */ const { more, messages } = JSON.parse(response)
+    /** @type {{ more: boolean, messages: { id: number }[] }} */
+    const { more, messages } = JSON.parse(response)
     ids = more ? ids.slice(Math.max(0, ids.indexOf(messages.at(-1)?.id ?? -1)) + 1) : []
   }
   const runs = [...listed.ready, ...listed.unacked.flatMap(([id]) => [id, 1])]

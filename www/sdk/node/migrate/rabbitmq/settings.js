@@ -21,11 +21,18 @@ const URI = /^amqps?:\/\/(?:([^:@/]*)(?::[^@/]*)?@)?([^/?]*)(?:\/([^?]*))?/i
  * @typedef {Pick<import('./target.js').Target, 'api' | 'absence' | 'findings' | 'settings'>} Context
  */
 
-/** @param {Json} body @returns {Setting['differences']} */
+/**
+ * @param {Json} body
+ * @returns {Setting['differences']}
+ */
 const differencesFrom = (body) => (existing) =>
   Object.keys(body).filter((key) => canonical(body[key]) !== canonical(existing[key]))
 
-/** @param {import('./definitions.js').Vhost} vhost @param {string} target its name there @returns {Setting} */
+/**
+ * @param {import('./definitions.js').Vhost} vhost
+ * @param {string} target its name there
+ * @returns {Setting}
+ */
 export const vhostSetting = ({ metadata }, target) => ({
   kind: 'virtual host',
   name: target,
@@ -35,7 +42,12 @@ export const vhostSetting = ({ metadata }, target) => ({
   differences: () => [],
 })
 
-/** @param {{ name: string }} vhost @param {string} target @param {import('./definitions.js').Policy} policy @returns {Setting} */
+/**
+ * @param {{ name: string }} vhost
+ * @param {string} target
+ * @param {import('./definitions.js').Policy} policy
+ * @returns {Setting}
+ */
 export function policySetting(vhost, target, { name, pattern, 'apply-to': appliesTo, priority, definition }) {
   const body = { pattern, 'apply-to': appliesTo, priority, definition }
   const path = pathOf('policies', target, name)
@@ -49,7 +61,10 @@ export function policySetting(vhost, target, { name, pattern, 'apply-to': applie
   }
 }
 
-/** @param {import('./definitions.js').User} user @returns {Setting} */
+/**
+ * @param {import('./definitions.js').User} user
+ * @returns {Setting}
+ */
 export function userSetting({ name, password_hash: hash, hashing_algorithm: algorithm, tags }) {
   const differences = (/** @type {Json} */ existing) => [
     ...(existing.password_hash === hash ? [] : ['password hash']),
@@ -59,13 +74,21 @@ export function userSetting({ name, password_hash: hash, hashing_algorithm: algo
   return { kind: 'user', name, path: pathOf('users', name), body, tag: 'administrator', differences }
 }
 
-/** @param {{ name: string }} vhost @param {string} target @param {import('./definitions.js').Permission} permission @returns {Setting} */
+/**
+ * @param {{ name: string }} vhost
+ * @param {string} target
+ * @param {import('./definitions.js').Permission} permission
+ * @returns {Setting}
+ */
 export function permissionSetting(vhost, target, { user, ...body }) {
   const [name, path] = [nameIn(vhost, user), pathOf('permissions', target, user)]
   return { kind: 'permission', name, path, body, tag: 'administrator', differences: differencesFrom(body) }
 }
 
-/** @param {import('./definitions.js').Globals} globals @returns {Setting[]} */
+/**
+ * @param {import('./definitions.js').Globals} globals
+ * @returns {Setting[]}
+ */
 export const globalSettings = ({ global_parameters: parameters }) =>
   parameters
     .filter(({ name }) => !CLUSTER_PARAMETERS.includes(name))
@@ -81,8 +104,10 @@ export const globalSettings = ({ global_parameters: parameters }) =>
 /**
  * Every shovel of tabmq works within its server, so its URIs become ones without a host. Undefined if it uses a virtual
  * host that does not move.
- * @param {{ name: string }} vhost @param {import('./definitions.js').Parameter} shovel
- * @param {Map<string, string>} targets the names of the virtual hosts on the target @param {Set<string>} users that move
+ * @param {{ name: string }} vhost
+ * @param {import('./definitions.js').Parameter} shovel
+ * @param {Map<string, string>} targets the names of the virtual hosts on the target
+ * @param {Set<string>} users that move
  * @returns {Setting | undefined}
  */
 export function shovelSetting(vhost, { name, value: given }, targets, users) {
@@ -112,11 +137,16 @@ export function shovelSetting(vhost, { name, value: given }, targets, users) {
 /** @param {import('./api.js').Api} api */
 export async function hasShovelPlugin(api) {
   if ((await api.send('GET', 'shovels')).status !== 404) return true
-  /** @type {{ applications?: { name: string }[] }[] | undefined} */ const nodes = await api.list('nodes')
+  /** @type {{ applications?: { name: string }[] }[] | undefined} */
+  const nodes = await api.list('nodes')
   return nodes?.some((node) => node.applications?.some(({ name }) => name === 'rabbitmq_shovel') ?? true) ?? true
 }
 
-/** Why the user can't make such a setting. @param {Context} context @param {Setting['tag']} tag */
+/**
+ * Why the user can't make such a setting.
+ * @param {Context} context
+ * @param {Setting['tag']} tag
+ */
 export function obstacleTo({ api, absence }, tag) {
   if (!api) return `needs the management API, but ${absence}`
   return api.may(tag) ? undefined : `needs the tag '${tag}', which the user '${api.username}' lacks`
@@ -125,7 +155,8 @@ export function obstacleTo({ api, absence }, tag) {
 /** Settings that are made together. */
 export class Settings {
   #context
-  /** @type {Setting[]} */ #pending = []
+  /** @type {Setting[]} */
+  #pending = []
 
   /** @param {Context} context */
   constructor(context) {
@@ -139,7 +170,9 @@ export class Settings {
 
   /**
    * Adds one to the plan.
-   * @param {Setting} setting @param {Set<string>} done @param {boolean} [isNew] its virtual host does not exist yet
+   * @param {Setting} setting
+   * @param {Set<string>} done
+   * @param {boolean} [isNew] its virtual host does not exist yet
    */
   async plan(setting, done, isNew = false) {
     const { api, findings, settings } = this.#context
@@ -151,7 +184,8 @@ export class Settings {
     if (text) return void findings.leftOut.push({ kind, name, text, losesMessages: true })
     const isDone = done.has(digestOf(path, body))
     if (isDone && setting.mayVanish) return list('none')
-    /** @type {Json | undefined} */ const existing = isNew ? undefined : await api?.get(path)
+    /** @type {Json | undefined} */
+    const existing = isNew ? undefined : await api?.get(path)
     const differences = existing ? setting.differences(existing) : []
     if (differences.length > 0) {
       const text = `exists on the target, and differs in: ${differences.join(', ')}. Delete it on one side, or make them equal`
@@ -169,7 +203,8 @@ export class Settings {
 
   async verify() {
     for (const { kind, name, path, differences, mayVanish } of this.#pending) {
-      /** @type {Json | undefined} */ const existing = await this.#context.api?.get(path)
+      /** @type {Json | undefined} */
+      const existing = await this.#context.api?.get(path)
       const fields = existing ? differences(existing) : []
       if (existing ? fields.length === 0 : mayVanish) continue
       const how = existing ? `differs on the target in: ${fields.join(', ')}` : 'is missing on the target'

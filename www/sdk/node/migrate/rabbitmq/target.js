@@ -8,26 +8,67 @@ import { HEADER_FRAME_BYTES } from './publisher.js'
 
 const STANDARD_TYPES = ['direct', 'fanout', 'topic', 'headers']
 
-/** @typedef {Pick<import('../../../migrate/step.js').Step, 'items' | 'conflicts' | 'missingPermissions' | 'leftOut' | 'warnings'>} Findings */
+/**
+ * @typedef {Pick<import('../../../migrate/step.js').Step, 'items' | 'conflicts' | 'missingPermissions' | 'leftOut' |
+ *   'warnings'>} Findings
+ */
 
 export class Target {
-  /** @type {import('./api.js').Api | undefined} */ api
-  /** Why there is no API. @type {string | undefined} */ absence
-  /** Those that the API lists. @type {Map<string, { default_queue_type?: string }>} */ vhosts = new Map()
-  /** The only `user_id` that the broker accepts, if it checks them. @type {string | undefined} */ onlyUser
-  /** By path, all settings of the source, with a value for those that move. @type {Map<string, import('./leftovers.js').Moved | undefined>} */
+  /** @type {import('./api.js').Api | undefined} */
+  api
+
+  /**
+   * Why there is no API.
+   * @type {string | undefined}
+   */
+  absence
+
+  /**
+   * Those that the API lists.
+   * @type {Map<string, { default_queue_type?: string }>}
+   */
+  vhosts = new Map()
+
+  /**
+   * The only `user_id` that the broker accepts, if it checks them.
+   * @type {string | undefined}
+   */
+  onlyUser
+
+  /**
+   * By path, all settings of the source, with a value for those that move.
+   * @type {Map<string, import('./leftovers.js').Moved | undefined>}
+   */
   settings = new Map()
-  /** The largest body that is known to be accepted. */ #acceptedBytes = 0
+
+  /** The largest body that is known to be accepted. */
+  #acceptedBytes = 0
   #bodyBytesMax = Infinity
-  /** @type {Map<string, Connection>} */ #connections = new Map()
-  /** The virtual host for probes. @type {string} */ #home
-  /** @type {Connection} */ #homeConnection
-  /** Those of the probes. @type {Map<string, boolean>} */ #answers = new Map(
-    STANDARD_TYPES.map((type) => [type, true]),
-  )
+  /** @type {Map<string, Connection>} */
+  #connections = new Map()
+
+  /**
+   * The virtual host for probes.
+   * @type {string}
+   */
+  #home
+
+  /** @type {Connection} */
+  #homeConnection
+
+  /**
+   * Those of the probes.
+   * @type {Map<string, boolean>}
+   */
+  #answers = new Map(STANDARD_TYPES.map((type) => [type, true]))
+
   #watchers
 
-  /** @param {import('./address.js').Address} address @param {Findings} findings @param {import('./connection.js').Watchers} watchers */
+  /**
+   * @param {import('./address.js').Address} address
+   * @param {Findings} findings
+   * @param {import('./connection.js').Watchers} watchers
+   */
   constructor(address, findings, watchers) {
     this.address = address
     this.findings = findings
@@ -50,8 +91,8 @@ export class Target {
     }
     this.#home = own ? address.vhost : '/'
     this.#homeConnection = home
-    /** @type {{ name: string, default_queue_type?: string }[] | undefined} */ const vhosts =
-      await this.api?.list('vhosts')
+    /** @type {{ name: string, default_queue_type?: string }[] | undefined} */
+    const vhosts = await this.api?.list('vhosts')
     this.vhosts = new Map(vhosts?.map((vhost) => [vhost.name, vhost]))
     this.onlyUser = (await mayImpersonate(home)) ? undefined : address.username
   }
@@ -65,7 +106,10 @@ export class Target {
     return this.#homeConnection.isIn(listed)
   }
 
-  /** Undefined if the virtual host is missing, or the user has no access to it. @param {string} vhost */
+  /**
+   * Undefined if the virtual host is missing, or the user has no access to it.
+   * @param {string} vhost
+   */
   async connect(vhost) {
     const connection = this.#connections.get(vhost) ?? (await Connection.open(this.address, vhost, this.#watchers))
     if (connection) this.#connections.set(vhost, connection)
@@ -78,14 +122,21 @@ export class Target {
     return this.#probe(name, (connection) => hasExchangeType(connection, exchange))
   }
 
-  /** @param {string} type @param {boolean} durable @param {Record<string, unknown>} args */
+  /**
+   * @param {string} type
+   * @param {boolean} durable
+   * @param {Record<string, unknown>} args
+   */
   takesQueue(type, durable, args) {
     return this.#probe(JSON.stringify([type, durable, args]), (connection) =>
       takesQueue(connection, type, durable, args),
     )
   }
 
-  /** @param {string} question @param {(connection: Connection) => Promise<boolean>} ask may lose its connection */
+  /**
+   * @param {string} question
+   * @param {(connection: Connection) => Promise<boolean>} ask may lose its connection
+   */
   async #probe(question, ask) {
     if (!this.#answers.has(question)) {
       const connection = await Connection.open(this.address, this.#home, this.#watchers)
@@ -94,7 +145,10 @@ export class Target {
     return this.#answers.get(question) ?? true
   }
 
-  /** Finds out whether bodies of this size are accepted. False if `takes` has changed by that. @param {number} bytes */
+  /**
+   * Finds out whether bodies of this size are accepted. False if `takes` has changed by that.
+   * @param {number} bytes
+   */
   async tryBodySize(bytes) {
     if (bytes <= this.#acceptedBytes) return true
     const limit = await bodyLimitBelow(this.#homeConnection, bytes)

@@ -11,7 +11,9 @@ import { isPermitted } from './probes.js'
  * @typedef {import('./definitions.js').Queue} Queue
  * @typedef {import('./definitions.js').Binding} Binding
  * @typedef {import('./connection.js').Connection} Connection
- * @typedef {{ messageCount: number, consumerCount: number }} Counts
+ * @typedef {object} Counts
+ * @property {number} messageCount
+ * @property {number} consumerCount
  */
 
 const digestOfExchange = (/** @type {Exchange} */ { name, type, durable, auto_delete: autoDelete, internal, args }) =>
@@ -21,29 +23,74 @@ const endsOf = (/** @type {Omit<Binding, 'args'>} */ { source, destination, isTo
 const digestOfBinding = (/** @type {Binding} */ binding) => digestOf(endsOf(binding), binding.args.plain)
 
 export class Topology {
-  /** Undefined until a new virtual host is made. @type {Connection | undefined} */ connection
-  /** What the progress gets at the end. @type {string[]} */ digests = []
-  /** The source's definitions, for the progress. @type {Map<string, import('./leftovers.js').Moved>} */ moved =
-    new Map()
+  /**
+   * Undefined until a new virtual host is made.
+   * @type {Connection | undefined}
+   */
+  connection
+
+  /**
+   * What the progress gets at the end.
+   * @type {string[]}
+   */
+  digests = []
+
+  /**
+   * The source's definitions, for the progress.
+   * @type {Map<string, import('./leftovers.js').Moved>}
+   */
+  moved = new Map()
+
   #target
   #vhost
   #name
-  /** Those that the target will have. @type {Map<string, Exchange>} */ #exchanges = new Map()
-  /** @type {Exchange[]} */ #newExchanges = []
-  /** @type {Map<string, Queue>} */ #queues = new Map()
-  /** @type {Binding[]} */ #bindings = []
-  /** Those that have moved, and that the source has removed since. @type {Binding[]} */ #oldBindings = []
-  /** @type {Map<string, BindingKeys | undefined>} */ #keys = new Map()
-  /** @type {Binding[]} */ #newBindings = []
-  /** By source. @type {Map<string, Binding[]>} */ #newBySource = new Map()
-  /** The target's bindings, for the exchanges of which they are known. @type {Map<string, Binding[]>} */ #existing =
-    new Map()
-  /** @type {Map<string, boolean>} */ #permitted = new Map()
-  /** @type {Set<string>} */ #reported = new Set()
 
   /**
-   * @param {import('./target.js').Target} target @param {import('./definitions.js').Vhost} vhost
-   * @param {string} name on the target @param {Connection | undefined} connection
+   * Those that the target will have.
+   * @type {Map<string, Exchange>}
+   */
+  #exchanges = new Map()
+
+  /** @type {Exchange[]} */
+  #newExchanges = []
+  /** @type {Map<string, Queue>} */
+  #queues = new Map()
+  /** @type {Binding[]} */
+  #bindings = []
+
+  /**
+   * Those that have moved, and that the source has removed since.
+   * @type {Binding[]}
+   */
+  #oldBindings = []
+
+  /** @type {Map<string, BindingKeys | undefined>} */
+  #keys = new Map()
+  /** @type {Binding[]} */
+  #newBindings = []
+
+  /**
+   * By source.
+   * @type {Map<string, Binding[]>}
+   */
+  #newBySource = new Map()
+
+  /**
+   * The target's bindings, for the exchanges of which they are known.
+   * @type {Map<string, Binding[]>}
+   */
+  #existing = new Map()
+
+  /** @type {Map<string, boolean>} */
+  #permitted = new Map()
+  /** @type {Set<string>} */
+  #reported = new Set()
+
+  /**
+   * @param {import('./target.js').Target} target
+   * @param {import('./definitions.js').Vhost} vhost
+   * @param {string} name on the target
+   * @param {Connection | undefined} connection
    */
   constructor(target, vhost, name, connection) {
     this.#target = target
@@ -52,7 +99,10 @@ export class Topology {
     this.connection = connection
   }
 
-  /** @param {import('./probes.js').Operation} operation @param {string} name */
+  /**
+   * @param {import('./probes.js').Operation} operation
+   * @param {string} name
+   */
   async may(operation, name) {
     const key = `${operation} ${name}`
     if (this.connection && !this.#permitted.has(key))
@@ -60,7 +110,12 @@ export class Topology {
     return this.#permitted.get(key) ?? true
   }
 
-  /** Reports it if it is missing. @param {import('./probes.js').Operation} operation @param {'Queue' | 'Exchange'} resourceType @param {string} name */
+  /**
+   * Reports it if it is missing.
+   * @param {import('./probes.js').Operation} operation
+   * @param {'Queue' | 'Exchange'} resourceType
+   * @param {string} name
+   */
   async need(operation, resourceType, name) {
     if ((await this.may(operation, name)) || this.#reported.has(`${operation} ${name}`)) return
     this.#reported.add(`${operation} ${name}`)
@@ -68,7 +123,10 @@ export class Topology {
     this.#target.findings.missingPermissions.push({ on: 'rabbitmq', operation, resourceType, name: shown })
   }
 
-  /** @param {Exchange[]} exchanges @param {Set<string>} done */
+  /**
+   * @param {Exchange[]} exchanges
+   * @param {Set<string>} done
+   */
   async planExchanges(exchanges, done) {
     /** @type {{ name: string, arguments: object }[] | undefined} */
     const listed =
@@ -101,7 +159,10 @@ export class Topology {
     return this.#newExchanges.includes(exchange)
   }
 
-  /** Resolves with the queue's counts on the target, if it exists. @param {Queue} queue */
+  /**
+   * Resolves with the queue's counts on the target, if it exists.
+   * @param {Queue} queue
+   */
   async planQueue(queue) {
     const { name } = queue
     const found = await this.connection?.attempt((channel) => channel.checkQueue(name))
@@ -119,7 +180,10 @@ export class Topology {
     return queue.type === 'classic' && !(await this.#declareQueue({ ...queue, args }))
   }
 
-  /** Reports if the virtual host's `max-queues` leaves no room for the planned queues. @param {string[]} more */
+  /**
+   * Reports if the virtual host's `max-queues` leaves no room for the planned queues.
+   * @param {string[]} more
+   */
   async planQueueLimit(more) {
     const api = this.connection && this.#target.api
     /** @type {{ value: Record<string, number> }[] | undefined} */
@@ -135,7 +199,9 @@ export class Topology {
 
   /**
    * Without the management API, all of them are made again, which does not change those that exist.
-   * @param {Binding[]} bindings @param {Set<string>} done @param {{ queue: string, source: string, key: string }[]} temporary
+   * @param {Binding[]} bindings
+   * @param {Set<string>} done
+   * @param {{ queue: string, source: string, key: string }[]} temporary
    * @param {Binding[]} earlier that other runs have moved
    */
   async planBindings(bindings, done, temporary, earlier) {
@@ -182,7 +248,9 @@ export class Topology {
 
   /**
    * How an exchange routes while a queue is filled. Undefined if that is not known, or the user can't publish to it.
-   * @param {string} name @param {string} queue @param {boolean} isBound all bindings are made by then
+   * @param {string} name
+   * @param {string} queue
+   * @param {boolean} isBound all bindings are made by then
    */
   routing(name, queue, isBound) {
     const [exchange, existing] = [this.#exchanges.get(name), this.#existing.get(name)]
@@ -195,7 +263,11 @@ export class Topology {
     return { keys: this.#keys.get(name), bindings: [...existing, ...added] }
   }
 
-  /** A queue's own bindings, which it has while it is filled. @param {string} source @param {string} queue */
+  /**
+   * A queue's own bindings, which it has while it is filled.
+   * @param {string} source
+   * @param {string} queue
+   */
   temporaryBindings(source, queue) {
     // Removing the last binding would delete such an exchange.
     if (this.#exchanges.get(source)?.auto_delete) return []
@@ -208,7 +280,10 @@ export class Topology {
     for (const exchange of this.#newExchanges) this.#must(await this.#declareExchange(exchange))
   }
 
-  /** Declares a queue that is missing, or has expired since the plan. @param {Queue} queue */
+  /**
+   * Declares a queue that is missing, or has expired since the plan.
+   * @param {Queue} queue
+   */
   async ensureQueue(queue) {
     const { refusal } = await this.#open.attempt((channel) => channel.checkQueue(queue.name))
     if (refusal) this.#must(await this.#declareQueue(queue))
@@ -248,12 +323,19 @@ export class Topology {
         throw missing(`binding from '${nameIn(this.#vhost, binding.source)}' to '${binding.destination}'`)
   }
 
-  /** @param {string} kind @param {string} name @param {string} text */
+  /**
+   * @param {string} kind
+   * @param {string} name
+   * @param {string} text
+   */
   conflict(kind, name, text) {
     this.#target.findings.conflicts.push({ kind, name: nameIn(this.#vhost, name), text })
   }
 
-  /** True if the source has both its ends, but not this binding. @param {Binding} binding */
+  /**
+   * True if the source has both its ends, but not this binding.
+   * @param {Binding} binding
+   */
   #isSurplus(binding) {
     const { source, destination, isToQueue } = binding
     const hasEnds = this.#exchanges.has(source) && (isToQueue ? this.#queues : this.#exchanges).has(destination)
@@ -282,8 +364,8 @@ export class Topology {
   }
 
   /**
-   * A queue that was declared without a type is declared so again. The application will do the same, and RabbitMQ refuses
-   * that unless the queue has the virtual host's default type.
+   * A queue that was declared without a type is declared so again. The application will do the same, and RabbitMQ
+   * refuses that unless the queue has the virtual host's default type.
    * @param {Queue} queue
    */
   async #declareQueue({ name, type, durable, auto_delete: autoDelete, args }) {
@@ -298,7 +380,11 @@ export class Topology {
     return refusal?.code === PRECONDITION_FAILED ? declare(typed) : refusal
   }
 
-  /** @param {'Queue' | 'Exchange'} type @param {string} name @param {unknown} other its dead-letter or alternate exchange */
+  /**
+   * @param {'Queue' | 'Exchange'} type
+   * @param {string} name
+   * @param {unknown} other its dead-letter or alternate exchange
+   */
   async #needToDeclare(type, name, other) {
     await this.need('configure', type, name)
     if (typeof other !== 'string') return
@@ -308,7 +394,9 @@ export class Topology {
 
   /**
    * Declaring what exists changes nothing, and fails if it differs. True if it is equal.
-   * @param {string} kind @param {string} name @param {import('./connection.js').Refusal | undefined} refusal
+   * @param {string} kind
+   * @param {string} name
+   * @param {import('./connection.js').Refusal | undefined} refusal
    */
   #compared(kind, name, refusal) {
     if (refusal?.code === ACCESS_REFUSED) {

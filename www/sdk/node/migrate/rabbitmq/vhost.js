@@ -26,20 +26,40 @@ const CLASSIC_ONLY = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-qu
 /** @typedef {import('./definitions.js').Policy} Policy */
 
 export class VhostMove {
-  /** @type {Set<string>} */ done = new Set()
+  /** @type {Set<string>} */
+  done = new Set()
   #context
   #name
   #policies
   #shield
-  /** Includes the journal's id, because two clusters may have been given the same one. */ #sourceId = ''
-  /** @type {Progress | undefined} */ #progress
-  /** @type {(QueueMove | DelayedMove)[]} */ #moves = []
-  /** The queues with `x-expires`. @type {Set<string>} */ #expiring = new Set()
-  /** The queues that may get released messages, as the plan names them. @type {Set<string>} */ #receivers = new Set()
-  /** Of an interrupted run. @type {NonNullable<import('./progress.js').QueueState['bound']>} */ #leftBound = []
+  /** Includes the journal's id, because two clusters may have been given the same one. */
+  #sourceId = ''
+  /** @type {Progress | undefined} */
+  #progress
+  /** @type {(QueueMove | DelayedMove)[]} */
+  #moves = []
 
   /**
-   * @param {Omit<import('./queue.js').Context, 'topology'>} context @param {string} name on the target
+   * The queues with `x-expires`.
+   * @type {Set<string>}
+   */
+  #expiring = new Set()
+
+  /**
+   * The queues that may get released messages, as the plan names them.
+   * @type {Set<string>}
+   */
+  #receivers = new Set()
+
+  /**
+   * Of an interrupted run.
+   * @type {NonNullable<import('./progress.js').QueueState['bound']>}
+   */
+  #leftBound = []
+
+  /**
+   * @param {Omit<import('./queue.js').Context, 'topology'>} context
+   * @param {string} name on the target
    * @param {import('./connection.js').Connection | undefined} connection undefined if it is still to be made
    */
   constructor(context, name, connection) {
@@ -65,7 +85,8 @@ export class VhostMove {
     await topology.planExchanges(exchanges, this.done)
     const { moved, theirs, operator } = await this.#planPolicies()
     if (this.#progress) adopt(this.#progress.moved, this.#sourceId, vhost.queues)
-    /** @type {Awaited<ReturnType<Topology['planQueue']>>[]} */ const found = []
+    /** @type {Awaited<ReturnType<Topology['planQueue']>>[]} */
+    const found = []
     for (const queue of queues) found.push(await topology.planQueue(queue))
     await topology.planQueueLimit([RECORDS, RECEIPTS])
     const earlier = [...(this.#progress?.moved.values() ?? [])].flatMap(
@@ -162,7 +183,10 @@ export class VhostMove {
     await this.#policies.verify()
   }
 
-  /** From now on, applications may use what has moved. @param {string[]} digests of other definitions that have moved */
+  /**
+   * From now on, applications may use what has moved.
+   * @param {string[]} digests of other definitions that have moved
+   */
   async finish(digests) {
     const { progress } = this.#session
     for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined })
@@ -179,7 +203,10 @@ export class VhostMove {
     await progress.saveAll()
   }
 
-  /** The dead letters and delayed messages that the target can have routed to a queue by itself. @param {{ name: string }} move */
+  /**
+   * The dead letters and delayed messages that the target can have routed to a queue by itself.
+   * @param {{ name: string }} move
+   */
   #releasedTo({ name }) {
     if (!this.#receivers.has(name)) return 0
     return this.#moves.reduce((sum, { released }) => sum + released, 0)
@@ -211,7 +238,11 @@ export class VhostMove {
   /** Lists what RabbitMQ can't have, and returns the rest. */
   async #representable() {
     const { target, vhost, backlog } = this.#context
-    /** @param {string} kind @param {{ name: string, id?: number | null }} holder @param {string} text */
+    /**
+     * @param {string} kind
+     * @param {{ name: string, id?: number | null }} holder
+     * @param {string} text
+     */
     const leaveOut = async (kind, { name, id }, text, isLoss = false) => {
       const count = id ? await countOf(id, backlog) : 0
       this.#leaveOut(
@@ -275,7 +306,10 @@ export class VhostMove {
     return { ...queue, args: { typed, plain } }
   }
 
-  /** Adapts a queue to what this target accepts. @param {import('./definitions.js').Queue} queue */
+  /**
+   * Adapts a queue to what this target accepts.
+   * @param {import('./definitions.js').Queue} queue
+   */
   async #accepted(queue) {
     const { target } = this.#context
     const [typed, plain] = [{ ...queue.args.typed }, { ...queue.args.plain }]
@@ -306,7 +340,8 @@ export class VhostMove {
       (isNew ? undefined : await target.api?.list(pathOf(kind, this.#name))) ?? []
     const [existing, operator] = [await list('policies'), await list('operator-policies')]
     const canMove = !obstacleTo(target, 'policymaker')
-    /** @type {Map<string, Policy>} */ const moved = new Map()
+    /** @type {Map<string, Policy>} */
+    const moved = new Map()
     for (const given of vhost.policies.filter(({ name }) => name !== EXCHANGE)) {
       const locator = given.definition['queue-master-locator']
       const isDenied = locator && !(await target.takesQueue('classic', true, { 'x-queue-master-locator': locator }))
@@ -353,7 +388,11 @@ export class VhostMove {
       )
   }
 
-  /** @param {string} kind @param {string} name @param {string} text */
+  /**
+   * @param {string} kind
+   * @param {string} name
+   * @param {string} text
+   */
   #leaveOut(kind, name, text, losesMessages = false) {
     const { target, vhost } = this.#context
     target.findings.leftOut.push({ kind, name: nameIn(vhost, name), text, losesMessages })

@@ -19,7 +19,8 @@ export const advertiseRule = {
 
 /**
  * What each broker advertises. Throws TabmqOptionError.
- * @param {string | string[] | undefined} advertise @param {number} lastId the highest id of a broker
+ * @param {string | string[] | undefined} advertise
+ * @param {number} lastId the highest id of a broker
  * @returns {AdvertisedOf}
  */
 export function advertising(advertise, lastId) {
@@ -40,14 +41,21 @@ export function advertising(advertise, lastId) {
   return (id) => all[id - 1] ?? {}
 }
 
-/** @param {Advertised} first of broker 1 @param {number} lastId @returns {AdvertisedOf} */
+/**
+ * @param {Advertised} first of broker 1
+ * @param {number} lastId
+ * @returns {AdvertisedOf}
+ */
 function consecutive({ host, port }, lastId) {
   if (!port) return () => ({ host })
   if (port + lastId - 1 > PORT_MAX) throw refusal(`the last broker would advertise port ${port + lastId - 1}`)
   return (id) => (port + id - 1 > PORT_MAX ? {} : { host, port: port + id - 1 })
 }
 
-/** @param {string} address HOST or HOST:PORT, where the host may be empty @returns {Advertised | null} */
+/**
+ * @param {string} address HOST or HOST:PORT, where the host may be empty
+ * @returns {Advertised | null}
+ */
 export function parsedAddress(address) {
   const match = /^(?:\[([\da-f.]*:[\w:.%]+)\]|([\w.-]*))(?::(\d{1,5}))?$/i.exec(address)
   if (!match) return null
@@ -57,7 +65,11 @@ export function parsedAddress(address) {
   return { host: host || undefined, port: port === undefined ? undefined : Number(port) }
 }
 
-/** The first item that the list has twice. @template T @param {T[]} items */
+/**
+ * The first item that the list has twice.
+ * @template T
+ * @param {T[]} items
+ */
 export function repeated(items) {
   const seen = new Set()
   return items.find((item) => seen.size === seen.add(item).size)

@@ -1,4 +1,5 @@
-// The name by which a client with TLS knows the brokers. It must lead to this machine, and the certificate must have it.
+// The name by which a client with TLS knows the brokers. It must lead to this machine, and the certificate must have
+// it.
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
@@ -9,7 +10,8 @@ const HOSTS_FILE =
 
 export class CertificateNames {
   #certificate
-  /** @type {string[] | undefined} */ #loopbackNames
+  /** @type {string[] | undefined} */
+  #loopbackNames
 
   /** @param {string} cert in PEM */
   constructor(cert) {
@@ -41,7 +43,8 @@ export class CertificateNames {
 
 /**
  * The host for the URL of a port. With TLS it is one that the certificate names, if that leads to `address`.
- * @param {string} address @param {{ cert: string }} [tls]
+ * @param {string} address
+ * @param {{ cert: string }} [tls]
  * @param {(host: string) => boolean} [admits] for a port that checks the Host header
  */
 export function hostInUrl(address, tls, admits = () => true) {

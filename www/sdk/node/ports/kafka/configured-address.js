@@ -1,9 +1,11 @@
-// Where a listener from Kafka's configs listens, and which address it tells its clients. Such configs were mostly written
-// for a container or another machine, so their advertised address may not lead to this process.
+// Where a listener from Kafka's configs listens, and which address it tells its clients. Such configs were mostly
+// written for a container or another machine, so their advertised address may not lead to this process.
 import { release } from 'node:os'
 import { CONTAINER_HOSTS, EVERYWHERE, isLoopback } from '../hosts.js'
 
-/** Docker Desktop passes a container's connections to the loopback address, where they look like those of this machine. */
+/**
+ * Docker Desktop passes a container's connections to the loopback address, where they look like those of this machine.
+ */
 const MAY_HAVE_DOCKER_DESKTOP = process.platform !== 'linux' || /microsoft/i.test(release())
 
 /**
@@ -12,18 +14,27 @@ const MAY_HAVE_DOCKER_DESKTOP = process.platform !== 'linux' || /microsoft/i.tes
  * @typedef {Object} Origin
  * @property {number} defaultPort that the broker binds without `listeners`
  * @property {boolean} isFromFile
- * @property {boolean} isWholeSetup the configs have `listeners` or several advertised ones. A single advertised listener
- *   may have been set only to name a proxy
+ * @property {boolean} isWholeSetup the configs have `listeners` or several advertised ones. A single advertised
+ *   listener may have been set only to name a proxy
  * @property {Map<number, number>} [published] for a service of a compose file, this machine's port by the container's
  */
 
-/** True if the listener is meant for clients on the broker's own machine. @param {Configured} listener */
+/**
+ * True if the listener is meant for clients on the broker's own machine.
+ * @param {Configured} listener
+ */
 export const isForThisMachine = ({ advertised }) => !advertised?.host || isLoopback(advertised.host)
 
-/** This machine's port for a listener of a compose file, if it has one. @param {Configured} listener */
+/**
+ * This machine's port for a listener of a compose file, if it has one.
+ * @param {Configured} listener
+ */
 export const publishedPort = ({ published, port, advertised }) => published?.get(port ?? advertised?.port ?? 0)
 
-/** The port at which the configs send clients to this machine. Nothing else forwards it. @param {Configured} listener */
+/**
+ * The port at which the configs send clients to this machine. Nothing else forwards it.
+ * @param {Configured} listener
+ */
 export function localPort(listener) {
   const { advertised, published, isWholeSetup } = listener
   const isLocal = isLoopback(advertised?.host ?? '') && (isWholeSetup || published)
@@ -42,7 +53,9 @@ export function localPort(listener) {
 
 /**
  * What the broker tells its clients. Without a host or a port, it tells them the one that they have used.
- * @param {Configured} listener @param {Opened} opened @returns {import('./advertised.js').Advertised}
+ * @param {Configured} listener
+ * @param {Opened} opened
+ * @returns {import('./advertised.js').Advertised}
  */
 export function advertisedBy(listener, opened) {
   const { advertised } = listener
@@ -53,7 +66,9 @@ export function advertisedBy(listener, opened) {
 
 /**
  * True if the advertised address is that of a proxy or a mapped port, which can only be taken on trust.
- * @param {Configured} listener @param {{ host?: string, port: number }} advertised @param {Opened} opened
+ * @param {Configured} listener
+ * @param {{ host?: string, port: number }} advertised
+ * @param {Opened} opened
  */
 function isForwarded({ port: bound, defaultPort, published, isFromFile, isWholeSetup }, { host = '', port }, opened) {
   // The command replaces Docker, and the file's other services don't run.
@@ -65,7 +80,11 @@ function isForwarded({ port: bound, defaultPort, published, isFromFile, isWholeS
   return !isKafkasOwn || (bound === undefined && !isFromFile && !(isServiceName(host) && isLoopback(opened.host)))
 }
 
-/** @param {Configured} listener @param {string} host that it advertises @param {Opened} opened */
+/**
+ * @param {Configured} listener
+ * @param {string} host that it advertises
+ * @param {Opened} opened
+ */
 function leadsHere({ advertised, published, isFromFile }, host, { isFirst, names, ...own }) {
   const isAsConfigured = own.port === advertised?.port
   if (isLoopback(host)) {
@@ -82,5 +101,8 @@ function leadsHere({ advertised, published, isFromFile }, host, { isFirst, names
   return isFirst && !isFromFile && !isServiceName(host)
 }
 
-/** The names in a compose network have no dots. @param {string} host */
+/**
+ * The names in a compose network have no dots.
+ * @param {string} host
+ */
 const isServiceName = (host) => !/[.:]/.test(host)

@@ -22,16 +22,22 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
  * @property {(door: import('../../../net/listeners.js').Door, users: NonNullable<Demands['users']>) => void} [opened]
  * @typedef {import('./listener-access.js').Demands} Demands
- * @typedef {{ config: Record<string, unknown>, published?: Map<number, number>, demands?: Map<string, Demands> }} Service
+ * @typedef {object} Service
+ * @property {Record<string, unknown>} config
+ * @property {Map<number, number>} [published]
+ * @property {Map<string, Demands>} [demands]
+ *
  * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean, demands: Demands }} Configured
  * @typedef {import('./listeners.js').Listener} Listener
- * @typedef {import('./listeners.js').Setting & { port?: number, advertise?: string | string[], command?: Command }} Options
+ * @typedef {import('./listeners.js').Setting & { port?: number, advertise?: string | string[], command?: Command }}
+ *   Options
  */
 
 /**
  * The options `port` and `advertise` apply to the first listener. The others never fail for a port that is in use.
  * Throws TabmqOptionError.
- * @param {Record<string, unknown>} config of all brokers @param {Options} options
+ * @param {Record<string, unknown>} config of all brokers
+ * @param {Options} options
  * @returns {{ listeners: Listener[], warnings: string[] }}
  */
 export function configuredListeners(config, options) {
@@ -51,21 +57,32 @@ export function configuredListeners(config, options) {
     return { listeners: [{ name: protocol, protocol, host, portOf, advertisedOf }], warnings: [] }
   }
 
-  /** @type {string[]} */ const warnings = []
+  /** @type {string[]} */
+  const warnings = []
   const byName = brokers.map((own) => matched(own, firstOf(own, options).chosen, brokers[0], chosen))
-  /** The listener of each broker. A broker beyond the files' has the last one's, with the next ports. @param {string} name */
+  /**
+   * The listener of each broker. A broker beyond the files' has the last one's, with the next ports.
+   * @param {string} name
+   */
   const across = (name) => (/** @type {number} */ id) => {
     const listener = byName[Math.min(id, brokers.length) - 1].get(name)
     return listener && shifted(listener, Math.max(0, id - brokers.length))
   }
 
-  /** @param {Configured} configured of broker 1 @param {(listener: Configured) => number} portFor @returns {Listener} */
+  /**
+   * @param {Configured} configured of broker 1
+   * @param {(listener: Configured) => number} portFor
+   * @returns {Listener}
+   */
   function listenerOf(configured, portFor) {
     const { name } = configured
     const isFirst = configured === chosen
     // `users` and `tls` hold for all listeners, unless the configs say which ones they are for.
     const deciding = isFirst ? candidates : brokers[0]
-    /** @param {typeof hasTls} has @param {boolean} [isFromFiles] */
+    /**
+     * @param {typeof hasTls} has
+     * @param {boolean} [isFromFiles]
+     */
     const gets = (has, isFromFiles) =>
       has(configured.protocol) || (!isFromFiles && !deciding.some((one) => has(one.protocol)))
     const isSecured = brokers[0].some(({ demands }) => needsLogin(demands))
@@ -131,8 +148,10 @@ export function configuredListeners(config, options) {
 }
 
 /**
- * @param {Service} service @param {boolean} isFromFile
- * @param {Options} options whose `advertise` takes the place of a malformed config @returns {Configured[]}
+ * @param {Service} service
+ * @param {boolean} isFromFile
+ * @param {Options} options whose `advertise` takes the place of a malformed config
+ * @returns {Configured[]}
  */
 function listenersOf({ config, published, demands }, isFromFile, options) {
   const read = isFromFile ? listenersOfFile : listenersIn
@@ -158,8 +177,10 @@ function listenersOf({ config, published, demands }, isFromFile, options) {
 
 /**
  * A broker's listeners by the names that they have on broker 1. Those with other names are paired in their order.
- * @param {Configured[]} own @param {Configured | undefined} ownFirst
- * @param {Configured[]} model the listeners of broker 1 @param {Configured} modelFirst
+ * @param {Configured[]} own
+ * @param {Configured | undefined} ownFirst
+ * @param {Configured[]} model the listeners of broker 1
+ * @param {Configured} modelFirst
  */
 function matched(own, ownFirst, model, modelFirst) {
   const byName = new Map(own.map((one) => [one.name, one]))
@@ -175,9 +196,10 @@ function matched(own, ownFirst, model, modelFirst) {
 }
 
 /**
- * The containers of a compose file can all have the same port. A broker then takes the first one after it that no broker
- * before it has.
- * @param {(id: number) => number} wantedOf @returns {(id: number) => number}
+ * The containers of a compose file can all have the same port. A broker then takes the first one after it that no
+ * broker before it has.
+ * @param {(id: number) => number} wantedOf
+ * @returns {(id: number) => number}
  */
 const withoutClashes = (wantedOf) => (id) => {
   const taken = new Set()
@@ -193,7 +215,11 @@ const withoutClashes = (wantedOf) => (id) => {
 /** @param {Configured} listener */
 const portsOf = (listener) => [localPort(listener), listener.port, listener.advertised?.port]
 
-/** The listener of the broker that comes `by` after this one's. @param {Configured} listener @param {number} by */
+/**
+ * The listener of the broker that comes `by` after this one's.
+ * @param {Configured} listener
+ * @param {number} by
+ */
 function shifted(listener, by) {
   const next = (/** @type {number} */ port) => (port && port + by <= PORT_MAX ? port + by : 0)
   const { port, advertised, published } = listener

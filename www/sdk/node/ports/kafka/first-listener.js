@@ -14,7 +14,8 @@ const FOR_OUTSIDE = /HOST|EXTERNAL|OUTSIDE|PUBLIC/
 
 /**
  * `candidates`: the listeners that clients reach best, of which `chosen` is one.
- * @param {Configured[]} listeners of one broker @param {Options} options
+ * @param {Configured[]} listeners of one broker
+ * @param {Options} options
  * @returns {{ chosen: Configured | undefined, candidates: Configured[] }}
  */
 export function firstOf(listeners, { port, users, tls, command }) {
@@ -43,6 +44,10 @@ export function firstOf(listeners, { port, users, tls, command }) {
   return { chosen, candidates }
 }
 
-/** @template T @param {T[]} items @param {((item: T) => boolean)[]} preferences the strongest first */
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {((item: T) => boolean)[]} preferences the strongest first
+ */
 const preferred = (items, preferences) =>
   preferences.reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), items)

@@ -13,17 +13,29 @@ export class Gate {
   #connect
   #accepts
   #security
-  /** Null while the port is closed. @type {import('node:net').Server | null} */ #server = null
-  /** For `listenBeside`. @type {import('node:net').Server | null} */ #secondServer = null
-  /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
+
+  /**
+   * Null while the port is closed.
+   * @type {import('node:net').Server | null}
+   */
+  #server = null
+
+  /**
+   * For `listenBeside`.
+   * @type {import('node:net').Server | null}
+   */
+  #secondServer = null
+
+  /** @type {Set<import('node:net').Socket>} */
+  #sockets = new Set()
   /** The port, also while it is closed. */
   port = 0
 
   /**
    * @param {string} host the address to listen on
-   * @param {(client: string, reached: string, serverName?: string) => import('../splice.js').PortLike} connect connects a
-   *   client to the broker. client: its address; reached: the address at which it has reached this port; serverName: from
-   *   SNI. Throws if the broker is not running
+   * @param {(client: string, reached: string, serverName?: string) => import('../splice.js').PortLike} connect connects
+   *   a client to the broker. client: its address; reached: the address at which it has reached this port; serverName:
+   *   from SNI. Throws if the broker is not running
    * @param {{ accepts?: () => (chunk: Uint8Array) => boolean, security?: Security }} [options]
    *   accepts: makes the `accepts` of a connection (splice.js)
    */
@@ -88,7 +100,10 @@ export class Gate {
     return server.on('error', () => {})
   }
 
-  /** @param {import('node:net').Socket & { servername?: string | false }} socket @param {string} [reached] */
+  /**
+   * @param {import('node:net').Socket & { servername?: string | false }} socket
+   * @param {string} [reached]
+   */
   #accept(socket, reached = plain(socket.localAddress)) {
     let broker
     try {

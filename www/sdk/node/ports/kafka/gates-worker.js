@@ -9,16 +9,31 @@ import { Security } from '../../security/index.js'
 /**
  * What this thread knows of a listener. configuredHosts: as in `CertificateNames.hostFor`.
  * certificates: of each broker, where further brokers take the last. Empty without TLS.
- * @typedef {{ host: string, certificates: import('../../security/options.js').Tls[], mustLogIn: boolean,
- *   mayLogIn?: boolean, configuredHosts: string[] }} Served
+ * @typedef {object} Served
+ * @property {string} host
+ * @property {import('../../security/options.js').Tls[]} certificates
+ * @property {boolean} mustLogIn
+ * @property {boolean} [mayLogIn]
+ * @property {string[]} configuredHosts
  */
 
 /** @type {{ listeners: Served[] }} */
 const { listeners } = workerData
-/** By listener and broker. @type {Map<number, Gate>[]} */ const gates = listeners.map(() => new Map())
-/** By broker. @type {Map<number, MessagePort | null>} */ const acceptors = new Map()
+/**
+ * By listener and broker.
+ * @type {Map<number, Gate>[]}
+ */
+const gates = listeners.map(() => new Map())
+/**
+ * By broker.
+ * @type {Map<number, MessagePort | null>}
+ */
+const acceptors = new Map()
 
-/** @param {number} listener @param {number} id */
+/**
+ * @param {number} listener
+ * @param {number} id
+ */
 function newGate(listener, id) {
   const { host, certificates, mustLogIn, mayLogIn, configuredHosts } = listeners[listener]
   const tls = certificates.at(id - 1) ?? certificates.at(-1)
@@ -38,7 +53,10 @@ function newGate(listener, id) {
 const calls = {
   /**
    * Resolves with the port's number.
-   * @param {number} listener @param {number} id @param {number} port @param {number} [patience]
+   * @param {number} listener
+   * @param {number} id
+   * @param {number} port
+   * @param {number} [patience]
    */
   async open(listener, id, port, patience) {
     const gate = gates[listener].get(id) ?? newGate(listener, id)
@@ -46,11 +64,17 @@ const calls = {
     await gate.open(port, patience)
     return gate.port
   },
-  /** @param {number} listener @param {number} id */
+  /**
+   * @param {number} listener
+   * @param {number} id
+   */
   shut(listener, id) {
     gates[listener].get(id)?.shut()
   },
-  /** @param {number} id @param {MessagePort | null} acceptor */
+  /**
+   * @param {number} id
+   * @param {MessagePort | null} acceptor
+   */
   useAcceptor(id, acceptor) {
     // The connections to a broker that was killed silently end when it is back.
     for (const byBroker of gates) byBroker.get(id)?.hangUp()

@@ -3,7 +3,8 @@ import { followAcceptors } from '../acceptors.js'
 import { PortsThread } from '../ports-thread.js'
 
 export class Gates {
-  /** @type {PortsThread<import('./gates-worker.js').GateCalls>} */ #thread
+  /** @type {PortsThread<import('./gates-worker.js').GateCalls>} */
+  #thread
   #unfollow = () => {}
 
   /** @param {import('./gates-worker.js').Served[]} listeners */
@@ -13,7 +14,9 @@ export class Gates {
 
   /**
    * The port of a broker on a listener.
-   * @param {number} listener its number @param {number} id @returns {import('../../../net/listeners.js').BrokerGate}
+   * @param {number} listener its number
+   * @param {number} id
+   * @returns {import('../../../net/listeners.js').BrokerGate}
    */
   gateOf(listener, id) {
     const gate = {
@@ -37,9 +40,13 @@ export class Gates {
     return gate
   }
 
-  /** Resolves when the ports pass their connections to the brokers. @param {import('../../../net/listeners.js').Door} door */
+  /**
+   * Resolves when the ports pass their connections to the brokers.
+   * @param {import('../../../net/listeners.js').Door} door
+   */
   async serve(door) {
-    /** @type {Promise<void> | undefined} */ let last
+    /** @type {Promise<void> | undefined} */
+    let last
     this.#unfollow = followAcceptors(door, (id, acceptor) => (last = this.#thread.call('useAcceptor', id, acceptor)))
     await last
   }

@@ -3,8 +3,14 @@ import { accessTo } from '../../access.js'
 import { isLoopback } from '../hosts.js'
 import { hasLogin, hasTls, protocolWith } from './protocols.js'
 
-/** @typedef {import('../../security/options.js').Tls} Tls @typedef {import('../../access.js').Unmet} Unmet */
-/** @typedef {import('./configured-listeners.js').Options} Options @typedef {import('./listeners.js').Listener} Listener */
+/**
+ * @typedef {import('../../security/options.js').Tls} Tls
+ * @typedef {import('../../access.js').Unmet} Unmet
+ */
+/**
+ * @typedef {import('./configured-listeners.js').Options} Options
+ * @typedef {import('./listeners.js').Listener} Listener
+ */
 /**
  * What one listener of one broker asks of its clients.
  * @typedef {Object} Demands
@@ -23,14 +29,17 @@ export const needsLogin = ({ protocol, needsCertificate, unmet }) =>
 
 /**
  * For configs that come from no file, and so bring no users and no stores.
- * @param {import('./listener-configs.js').ListenerConfig} listener @param {Record<string, unknown>} config
- * @param {Options} options @returns {Demands}
+ * @param {import('./listener-configs.js').ListenerConfig} listener
+ * @param {Record<string, unknown>} config
+ * @param {Options} options
+ * @returns {Demands}
  */
 export function demandsOfConfigs({ name, protocol }, config, { users, tls, command }) {
   const clientAuth =
     config[`listener.name.${name.toLowerCase()}.ssl.client.auth`] ?? (protocol === 'SSL' && config['ssl.client.auth'])
   const needsCertificate = hasTls(protocol) && /required/i.test(String(clientAuth))
-  /** @type {Unmet[]} */ const unmet = []
+  /** @type {Unmet[]} */
+  const unmet = []
   if (hasLogin(protocol) && !users) unmet.push({ need: 'login', cause: 'users is not set', flag: '--user' })
   if (hasTls(protocol) && !tls) unmet.push({ need: 'tls', cause: 'tls is not set', flag: '--tls-cert' })
   if (needsCertificate && (command || !users))
@@ -40,7 +49,8 @@ export function demandsOfConfigs({ name, protocol }, config, { users, tls, comma
 
 /**
  * A listener has one protocol on all brokers, because clients are sent from one to another.
- * @param {string} name @param {Demands[]} all of each broker
+ * @param {string} name
+ * @param {Demands[]} all of each broker
  * @param {{ getsUsers: boolean, getsTls: boolean, isPrivate: boolean, isBesideSasl: boolean }} given gets…: the option
  *   applies to the listener
  * @param {Options} options
@@ -99,15 +109,17 @@ export function listenerAccess(
 
 /**
  * A listener of `--listener` must not be a way around the logins of the file that it overrides.
- * @param {Listener} listener @param {Options} options @returns {Listener}
+ * @param {Listener} listener
+ * @param {Options} options
+ * @returns {Listener}
  */
 export function withinFile(listener, { host, command }) {
   const all = command?.services?.flatMap(({ demands }) => [...(demands?.values() ?? [])]) ?? []
   if (hasLogin(listener.protocol) || !all.some(needsLogin))
     return { ...listener, users: all.flatMap(({ users = [] }) => users) }
   const open = all.filter((one) => !needsLogin(one) && one.addresses?.length !== 0)
-  /** @type {Unmet[]} */ const unmet =
-    open.length > 0 ? [] : [{ need: 'login', cause: 'the file asks every client for a login' }]
+  /** @type {Unmet[]} */
+  const unmet = open.length > 0 ? [] : [{ need: 'login', cause: 'the file asks every client for a login' }]
   const addresses = open.flatMap((one) => one.addresses ?? [])
   const access = accessTo(
     { name: `listener ${listener.name}`, addresses, unmet },
@@ -118,7 +130,8 @@ export function withinFile(listener, { host, command }) {
 
 /**
  * The brokers have one list of users. If other machines can log in, it leaves out those of the private listeners.
- * @param {Listener[]} listeners the open ones @param {(warning: string) => void} warn
+ * @param {Listener[]} listeners the open ones
+ * @param {(warning: string) => void} warn
  */
 export function usersOfFiles(listeners, warn) {
   const exposed = listeners.filter(({ host, protocol }) => hasLogin(protocol) && !isLoopback(host))

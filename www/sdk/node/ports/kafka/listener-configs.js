@@ -18,11 +18,13 @@ export const KAFKA_PORT = 9092
 
 /**
  * A broker's listeners, without the controller's. Throws TabmqOptionError for a malformed `advertised.listeners`.
- * @param {Record<string, unknown>} config under Kafka's names @returns {ListenerConfig[]}
+ * @param {Record<string, unknown>} config under Kafka's names
+ * @returns {ListenerConfig[]}
  */
 export function listenersIn(config) {
   const protocols = protocolMapOf(config)
-  /** @type {Map<string, ListenerConfig>} */ const listeners = new Map()
+  /** @type {Map<string, ListenerConfig>} */
+  const listeners = new Map()
   /** @param {string} name */
   function named(name) {
     const listener = listeners.get(name) ?? {
@@ -42,7 +44,10 @@ export function listenersIn(config) {
   return [...listeners.values()]
 }
 
-/** As `listenersIn`, with Kafka's default if there is none. @param {Record<string, unknown>} config */
+/**
+ * As `listenersIn`, with Kafka's default if there is none.
+ * @param {Record<string, unknown>} config
+ */
 export function listenersOfFile(config) {
   const listeners = listenersIn(config)
   return listeners.length > 0
@@ -50,7 +55,10 @@ export function listenersOfFile(config) {
     : listenersIn({ ...config, 'controller.listener.names': '', ...legacyListener(config) })
 }
 
-/** Kafka's default listener, with the configs that described it before Kafka 3. @param {Record<string, unknown>} config */
+/**
+ * Kafka's default listener, with the configs that described it before Kafka 3.
+ * @param {Record<string, unknown>} config
+ */
 function legacyListener(config) {
   const portIn = (/** @type {string} */ name) =>
     Number(config[name]) <= PORT_MAX ? parseInt(String(config[name])) : NaN
@@ -72,7 +80,11 @@ const protocolMapOf = (config) =>
     }),
   )
 
-/** Undefined if the configs give a listener no valid one. @param {Record<string, unknown>} config @param {string} name */
+/**
+ * Undefined if the configs give a listener no valid one.
+ * @param {Record<string, unknown>} config
+ * @param {string} name
+ */
 export const protocolOf = (config, name) => protocolNamed(protocolMapOf(config).get(name.toUpperCase()) ?? name)
 
 /** @param {unknown} list as a config has it */
@@ -93,7 +105,10 @@ function endpointOf(item) {
   return { name: name.toUpperCase(), ...(host && !EVERYWHERE.includes(host) && { host }), port: Number(port) }
 }
 
-/** @param {string} item @returns {never} */
+/**
+ * @param {string} item
+ * @returns {never}
+ */
 function malformed(item) {
   throw new TabmqOptionError('config', `advertised.listeners needs NAME://HOST:PORT, not '${item}'`)
 }

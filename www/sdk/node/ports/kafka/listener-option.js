@@ -14,7 +14,10 @@ import { PROTOCOLS, hasLogin, hasTls, protocolNamed, protocolWith } from './prot
 
 export const LISTENERS_MAX = 16
 
-/** @typedef {import('./listeners.js').Listener} Listener @typedef {import('./listeners.js').Setting} Setting */
+/**
+ * @typedef {import('./listeners.js').Listener} Listener
+ * @typedef {import('./listeners.js').Setting} Setting
+ */
 
 /** @type {import('../../../base/options.js').Rule<object[] | undefined>} */
 export const listenersRule = {
@@ -47,7 +50,9 @@ const OPTIONS = {
 
 /**
  * Throws TabmqOptionError.
- * @param {object[]} given as `listenersRule` has passed them @param {Setting} setting @returns {Listener[]}
+ * @param {object[]} given as `listenersRule` has passed them
+ * @param {Setting} setting
+ * @returns {Listener[]}
  */
 export function givenListeners(given, setting) {
   const listeners = given.map((options, at) => {
@@ -75,7 +80,11 @@ export function givenListeners(given, setting) {
   return listeners
 }
 
-/** @param {object} options @param {Setting} setting @returns {Listener} */
+/**
+ * @param {object} options
+ * @param {Setting} setting
+ * @returns {Listener}
+ */
 function listenerOf(options, { host, ids, users, tls }) {
   const { name, protocol: asked, port, advertise } = check(options, OPTIONS)
   const protocol = asked ?? protocolNamed(name) ?? protocolWith(users, tls)
@@ -89,7 +98,10 @@ function listenerOf(options, { host, ids, users, tls }) {
   return { name: name ?? protocol, protocol, host, portOf, advertisedOf: advertising(advertise, lastId) }
 }
 
-/** A broker that is added later gets a free port. @param {number[]} ports */
+/**
+ * A broker that is added later gets a free port.
+ * @param {number[]} ports
+ */
 const listedPorts = (ports) => (/** @type {number} */ id) => ports[id - 1] ?? 0
 
 /** @param {string} reason */

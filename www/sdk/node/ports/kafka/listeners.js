@@ -22,13 +22,20 @@ export class Listeners {
   #door
   #setting
   #gates
-  /** @type {{ listener: Listener, ports: Listening }[]} */ #all
+  /** @type {{ listener: Listener, ports: Listening }[]} */
+  #all
 
-  /** Of the other ports. @type {Listening['urls'] & { registryUrl?: string }} */ urls = {}
+  /**
+   * Of the other ports.
+   * @type {Listening['urls'] & { registryUrl?: string }}
+   */
+  urls = {}
 
   /**
    * Starts the thread of the ports, which `end` ends.
-   * @param {import('../../../net/listeners.js').Door} door @param {Listener[]} listeners @param {Setting} setting
+   * @param {import('../../../net/listeners.js').Door} door
+   * @param {Listener[]} listeners
+   * @param {Setting} setting
    */
   constructor(door, listeners, setting) {
     this.#door = door
@@ -48,7 +55,10 @@ export class Listeners {
     }))
   }
 
-  /** Opens all ports. If it rejects, call `end`. @param {Listener['users']} users */
+  /**
+   * Opens all ports. If it rejects, call `end`.
+   * @param {Listener['users']} users
+   */
   async open(users) {
     // In their order, because a listener that can move gives way to those before it.
     for (const { ports } of this.#all) await ports.open()
@@ -80,7 +90,10 @@ export class Listeners {
     await Promise.all(this.#all.map(({ ports }) => ports.settled()))
   }
 
-  /** Empty for one that is not open. @param {Listener} listener */
+  /**
+   * Empty for one that is not open.
+   * @param {Listener} listener
+   */
   portsOf(listener) {
     return this.#all.flatMap((one) => (one.listener === listener ? one.ports.byBroker().map(([, port]) => port) : []))
   }
@@ -98,10 +111,17 @@ export class Listeners {
   }
 }
 
-/** @param {Listener} listener @param {Setting} setting */
+/**
+ * @param {Listener} listener
+ * @param {Setting} setting
+ */
 const certificatesOf = ({ certificates, protocol }, { tls }) => certificates ?? (tls && hasTls(protocol) ? [tls] : [])
 
-/** For the command's table of ports. @param {Listener} listener @param {number[]} ports */
+/**
+ * For the command's table of ports.
+ * @param {Listener} listener
+ * @param {number[]} ports
+ */
 export const rowOf = ({ name, isOpen = true, host, protocol, certificates = [] }, ports) => ({
   name,
   isOpen,
@@ -114,7 +134,10 @@ export const rowOf = ({ name, isOpen = true, host, protocol, certificates = [] }
 
 /** @typedef {[id: number, port: number][]} Ports */
 
-/** @param {Listener} listener @param {Ports} ports */
+/**
+ * @param {Listener} listener
+ * @param {Ports} ports
+ */
 function portWarnings({ name, portOf }, ports) {
   const moved = ports.filter(([id, port]) => portOf(id) !== 0 && portOf(id) !== port)
   return moved.map(
@@ -122,7 +145,11 @@ function portWarnings({ name, portOf }, ports) {
   )
 }
 
-/** One warning is enough, since the brokers' addresses are alike. @param {Listener} listener @param {Ports} ports */
+/**
+ * One warning is enough, since the brokers' addresses are alike.
+ * @param {Listener} listener
+ * @param {Ports} ports
+ */
 function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports) {
   const warnings = ports.flatMap(([id, port]) => {
     const configured = configuredOf?.(id)
@@ -138,7 +165,11 @@ function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports)
   return warnings.slice(0, 1)
 }
 
-/** @param {Listener} listener @param {Ports} ports @param {Setting} setting */
+/**
+ * @param {Listener} listener
+ * @param {Ports} ports
+ * @param {Setting} setting
+ */
 function certificateWarnings(listener, ports, setting) {
   const { name, host: own, advertisedOf } = listener
   const certificates = certificatesOf(listener, setting)

@@ -11,8 +11,14 @@ export const hasLogin = (protocol) => protocol.startsWith('SASL')
 /** @param {Protocol} protocol */
 export const hasTls = (protocol) => protocol.endsWith('SSL')
 
-/** @param {unknown} login @param {unknown} tls each counts as true or false */
+/**
+ * @param {unknown} login
+ * @param {unknown} tls each counts as true or false
+ */
 export const protocolWith = (login, tls) => PROTOCOLS[(login ? 2 : 0) + (tls ? 1 : 0)]
 
-/** Undefined if no protocol has this name. @param {string | undefined} name */
+/**
+ * Undefined if no protocol has this name.
+ * @param {string | undefined} name
+ */
 export const protocolNamed = (name) => PROTOCOLS.find((protocol) => protocol === name?.toUpperCase())

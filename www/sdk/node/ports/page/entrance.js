@@ -34,15 +34,22 @@ export class Entrance {
   #answer
   #token = ''
   #pages = 0
-  /** The second is for `listenBeside`. @type {import('node:http').Server[]} */ #httpServers = []
-  #port = 0
-  /** @type {import('ws').WebSocketServer} */ #server
 
   /**
-   * @param {{ command: 'attach' | 'pipe' | 'ui', host: string, origins: string[], onPage: (socket: import('ws').WebSocket) =>
-   *   void, onRefused: (sentence: string) => void, answer?: import('node:http').RequestListener }} parts origins:
-   *   sites that may join, besides those on this machine; onPage: gets the WebSocket of each page that may join; answer:
-   *   answers requests that are not for a WebSocket
+   * The second is for `listenBeside`.
+   * @type {import('node:http').Server[]}
+   */
+  #httpServers = []
+
+  #port = 0
+  /** @type {import('ws').WebSocketServer} */
+  #server
+
+  /**
+   * @param {{ command: 'attach' | 'pipe' | 'ui', host: string, origins: string[], onPage: (socket:
+   *   import('ws').WebSocket) => void, onRefused: (sentence: string) => void, answer?:
+   *   import('node:http').RequestListener }} parts origins: sites that may join, besides those on this machine; onPage:
+   *   gets the WebSocket of each page that may join; answer: answers requests that are not for a WebSocket
    */
   constructor({
     command,
@@ -113,7 +120,10 @@ export class Entrance {
     return `ws://${host}:${this.#port}/${this.#command}/${this.#token}`
   }
 
-  /** The address of the page that `answer` serves. @param {string} parameter that gets the token */
+  /**
+   * The address of the page that `answer` serves.
+   * @param {string} parameter that gets the token
+   */
   pageUrl(parameter) {
     return `http://${new URL(this.url).host}/?${parameter}=${this.#token}`
   }
@@ -126,7 +136,8 @@ export class Entrance {
 
   /**
    * Why a page may not join; null if it may.
-   * @param {import('node:http').IncomingMessage} request @param {string} protocol '' for a page that names no version
+   * @param {import('node:http').IncomingMessage} request
+   * @param {string} protocol '' for a page that names no version
    */
   #objection({ headers: { host, origin }, url = '' }, protocol) {
     // Programs that are no browsers have no origin, and a page that comes from here has this one.
@@ -150,7 +161,10 @@ export class Entrance {
   }
 }
 
-/** Pings a page, and ends its connection when it stops answering. @param {import('ws').WebSocket} socket */
+/**
+ * Pings a page, and ends its connection when it stops answering.
+ * @param {import('ws').WebSocket} socket
+ */
 export function keepAlive(socket) {
   let isThere = true
   const beats = setInterval(() => {
@@ -162,7 +176,11 @@ export function keepAlive(socket) {
   socket.on('close', () => clearInterval(beats))
 }
 
-/** Why a page's WebSocket was closed. @param {number} code @param {string} reason */
+/**
+ * Why a page's WebSocket was closed.
+ * @param {number} code
+ * @param {string} reason
+ */
 export function whyClosed(code, reason) {
   if (reason) return reason
   return code === 1001 ? 'it was closed or reloaded' : 'its connection broke off'

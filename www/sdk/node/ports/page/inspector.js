@@ -18,15 +18,30 @@ const ONLY_ADMINISTRATORS = 'The inspector needs the login of a user with the ta
 /**
  * @typedef {{ pages: import('node:worker_threads').MessagePort, folder: string }} InspectorLink from
  *   `inspectorLinkOf`. folder: that of the package
- * @typedef {{ status: number, body: string | Buffer, headers?: Record<string, string> }} Answer
+ * @typedef {object} Answer
+ * @property {number} status
+ * @property {string | Buffer} body
+ * @property {Record<string, string>} [headers]
  */
 
 export class Inspector {
   #link
   #isAdministrator
-  /** The Authorization headers of administrators. @type {Set<string>} */ #logins = new Set()
-  /** The header that each ticket was given for. @type {Map<string, string>} */ #tickets = new Map()
-  /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
+
+  /**
+   * The Authorization headers of administrators.
+   * @type {Set<string>}
+   */
+  #logins = new Set()
+
+  /**
+   * The header that each ticket was given for.
+   * @type {Map<string, string>}
+   */
+  #tickets = new Map()
+
+  /** @type {Set<import('node:stream').Duplex>} */
+  #sockets = new Set()
 
   /**
    * @param {InspectorLink} link
@@ -37,7 +52,12 @@ export class Inspector {
     this.#isAdministrator = isAdministrator
   }
 
-  /** The page or one of its files. @param {string} url @param {string} authorization @returns {Promise<Answer>} */
+  /**
+   * The page or one of its files.
+   * @param {string} url
+   * @param {string} authorization
+   * @returns {Promise<Answer>}
+   */
   async answer(url, authorization) {
     const isPage = /^\/(index\.html)?(\?|$)/.test(url)
     // The page loads its views when they are opened, also while the queue server is busy.
@@ -56,7 +76,9 @@ export class Inspector {
 
   /**
    * Takes a request for a WebSocket, whose Host and Origin are checked.
-   * @param {import('node:http').IncomingMessage} request @param {import('node:stream').Duplex} socket @param {Buffer} head
+   * @param {import('node:http').IncomingMessage} request
+   * @param {import('node:stream').Duplex} socket
+   * @param {Buffer} head
    */
   async upgrade(request, socket, head) {
     this.#sockets.add(socket.on('close', () => this.#sockets.delete(socket)))
@@ -79,7 +101,10 @@ export class Inspector {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  /** An administrator who has killed the queue server from the page stays one. @param {string} authorization */
+  /**
+   * An administrator who has killed the queue server from the page stays one.
+   * @param {string} authorization
+   */
   async #check(authorization) {
     const may = await this.#isAdministrator(authorization)
     if (may) trim(this.#logins.add(authorization))
@@ -87,7 +112,10 @@ export class Inspector {
     return this.#logins.has(authorization) || may
   }
 
-  /** @param {import('ws').WebSocket} page @param {string} authorization */
+  /**
+   * @param {import('ws').WebSocket} page
+   * @param {string} authorization
+   */
   #relay(page, authorization) {
     const { port1, port2 } = new MessageChannel()
     this.#link.pages.postMessage(port2, [port2])
@@ -105,7 +133,11 @@ export class Inspector {
   }
 }
 
-/** @param {number} status @param {string} text @returns {Answer} */
+/**
+ * @param {number} status
+ * @param {string} text
+ * @returns {Answer}
+ */
 export const plainText = (status, text) => ({
   status,
   body: `${text}\n`,

@@ -14,10 +14,15 @@ import { packageFolder } from './site.js'
 
 const WEBSOCKET_OPEN = /** @type {const} */ (1)
 
-/** @param {PageSocket} socket @param {Admit} admit @param {{ restartKey?: string, compatibility?: string }} [hello] see ui.js */
+/**
+ * @param {PageSocket} socket
+ * @param {Admit} admit
+ * @param {{ restartKey?: string, compatibility?: string }} [hello] see ui.js
+ */
 export function servePage(socket, admit, hello) {
   const id = randomUUID()
-  /** @type {FarPort | null} */ let port = null
+  /** @type {FarPort | null} */
+  let port = null
   const tunnel = new Tunnel(socket, (message) => {
     if (port) return port.heard(message)
     // The page is ready to hear the state of the cluster.
@@ -36,7 +41,8 @@ export function servePage(socket, admit, hello) {
  * @returns {import('./inspector.js').InspectorLink}
  */
 export function inspectorLinkOf(cluster) {
-  /** @type {Admit} */ const admit = Object(cluster)[QUEUE_LINK].admitPage
+  /** @type {Admit} */
+  const admit = Object(cluster)[QUEUE_LINK].admitPage
   const { port1, port2 } = new MessageChannel()
   port1.on('message', (/** @type {NodePort} */ page) => {
     /** @type {PageSocket} */

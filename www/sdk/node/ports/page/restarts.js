@@ -1,9 +1,9 @@
 // Leads the open pages of `npx tabmq --ui` to the command's next run (js/shell/restart.js in the page).
 //
-// Between two runs, any local user can listen on the page's port, read the token of a reload, and plant a service worker.
-// So each run has a new port and token. The next run only says at the old port where it is, encrypted with a key that
-// the pages got after they joined, and that they never send. Another program at that port can neither read nor forge
-// the address. Two runs belong to one command if they have the same folder and arguments.
+// Between two runs, any local user can listen on the page's port, read the token of a reload, and plant a service
+// worker. So each run has a new port and token. The next run only says at the old port where it is, encrypted with a
+// key that the pages got after they joined, and that they never send. Another program at that port can neither read nor
+// forge the address. Two runs belong to one command if they have the same folder and arguments.
 //
 // Each command has a file that only its user can read, with `{ version: 1, port, key }` of the last run that a page
 // joined. That run keeps the file's time fresh, so the key expires KEY_LIFE_MS after the run ends.
@@ -37,7 +37,8 @@ async function removeIfExpired(path) {
 
 /**
  * Rejects if there is none. It also deletes the expired files of all commands.
- * @param {string} command @returns {Promise<{ port: number, key: string, lifeMs: number }>}
+ * @param {string} command
+ * @returns {Promise<{ port: number, key: string, lifeMs: number }>}
  */
 export async function lastRun(command) {
   const folder = dirname(fileOf(command))
@@ -57,7 +58,11 @@ export async function lastRun(command) {
   }
 }
 
-/** Returns the key for this run's pages, or '' if it can't be stored. @param {string} command @param {number} port */
+/**
+ * Returns the key for this run's pages, or '' if it can't be stored.
+ * @param {string} command
+ * @param {number} port
+ */
 export function noteRun(command, port) {
   const key = randomBytes(32).toString('hex')
   try {
@@ -74,8 +79,10 @@ export function noteRun(command, port) {
 
 /**
  * Answers `/running/CHALLENGE`, and returns false for other requests. The challenge makes a recorded answer useless.
- * @param {import('node:http').IncomingMessage} request @param {import('node:http').ServerResponse} response
- * @param {string} key @param {string} address of the page
+ * @param {import('node:http').IncomingMessage} request
+ * @param {import('node:http').ServerResponse} response
+ * @param {string} key
+ * @param {string} address of the page
  */
 export function tellAddress({ url = '' }, response, key, address) {
   if (!key || !url.startsWith('/running/')) return false

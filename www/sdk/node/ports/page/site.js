@@ -28,7 +28,11 @@ export const site = async (request, response) => {
   response.writeHead(200, { 'content-type': file.type, 'cache-control': 'no-cache' }).end(file.bytes)
 }
 
-/** Null if the page has no such file. @param {string} folder of the package @param {string} url */
+/**
+ * Null if the page has no such file.
+ * @param {string} folder of the package
+ * @param {string} url
+ */
 export async function fileAt(folder, url) {
   if (!folder || !URL.canParse(url, 'http://localhost')) return null
   // URL resolves `..`. An escaped slash stays escaped, so the path can't leave the folder.

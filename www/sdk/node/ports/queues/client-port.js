@@ -1,7 +1,8 @@
 // A TCP port for the clients of queues. Their bytes pass through this thread unread, to and from the queue server.
 //
-// Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server learns
-// which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client does.
+// Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server
+// learns which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client
+// does.
 import { addressOf, postBytes } from '../../../base/index.js'
 import { Servers, plain } from '../bind.js'
 
@@ -20,14 +21,21 @@ export const CONNECTIONS_MAX = 10000
 /** The options of a port's server. */
 export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
 
-/** Throws if no server takes connections. @typedef {(name: string) => import('../splice.js').PortLike} Connect */
+/**
+ * Throws if no server takes connections.
+ * @typedef {(name: string) => import('../splice.js').PortLike} Connect
+ */
 
 export class ClientPort {
   #connect
   #servers
-  /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
+  /** @type {Set<import('node:net').Socket>} */
+  #sockets = new Set()
 
-  /** @param {Connect} connect @param {import('../../security/index.js').Security} security */
+  /**
+   * @param {Connect} connect
+   * @param {import('../../security/index.js').Security} security
+   */
   constructor(connect, security) {
     this.#servers = new Servers(() => {
       const server = security.createServer(TCP, (socket) => this.#accept(socket))
@@ -37,7 +45,11 @@ export class ClientPort {
     this.#connect = connect
   }
 
-  /** Resolves with the port's number. @param {string} host @param {number} port 0 for a free one */
+  /**
+   * Resolves with the port's number.
+   * @param {string} host
+   * @param {number} port 0 for a free one
+   */
   open(host, port) {
     return this.#servers.open(host, port)
   }
@@ -65,23 +77,31 @@ export class ClientPort {
   }
 }
 
-/** The addresses of both ends. @param {import('node:net').Socket} socket */
+/**
+ * The addresses of both ends.
+ * @param {import('node:net').Socket} socket
+ */
 export const nameOf = ({ remoteAddress, remotePort = 0, localAddress, localPort = 0 }) =>
   `${addressOf(plain(remoteAddress), remotePort)} -> ${addressOf(plain(localAddress), localPort)}`
 
 /**
- * Joins a client's socket and its connection to the queue server. What arrives from one side in one turn of the event loop
- * goes to the other in one piece: a system call or a message between threads costs more than copying a small chunk.
- * @param {import('node:stream').Duplex} socket @param {import('../splice.js').PortLike} port
+ * Joins a client's socket and its connection to the queue server. What arrives from one side in one turn of the event
+ * loop goes to the other in one piece: a system call or a message between threads costs more than copying a small
+ * chunk.
+ * @param {import('node:stream').Duplex} socket
+ * @param {import('../splice.js').PortLike} port
  */
 export function join(socket, port) {
-  /** @type {Buffer[]} */ let incoming = []
-  /** @type {Uint8Array[]} */ let outgoing = []
+  /** @type {Buffer[]} */
+  let incoming = []
+  /** @type {Uint8Array[]} */
+  let outgoing = []
   /** Bytes that the server has still to use. */
   let ahead = 0
   let unreported = 0
   let isEnded = false
-  /** @type {NodeJS.Timeout | undefined} */ let linger
+  /** @type {NodeJS.Timeout | undefined} */
+  let linger
 
   function post() {
     if (incoming.length === 0) return

@@ -9,14 +9,25 @@ const LAST_MESSAGES_MS = 100
 /** @typedef {import('../../../amqp/messages.js').ApiResponse} ApiResponse */
 
 export class DirectQueues {
-  /** The running server, or the response while there is none. Null while clients wait. @type {Run | ApiResponse | null} */
+  /**
+   * The running server, or the response while there is none. Null while clients wait.
+   * @type {Run | ApiResponse | null}
+   */
   #target = null
-  /** By number. @type {Map<number, Run>} */ #runs = new Map()
-  /** @type {((target: Run | ApiResponse) => void)[]} */ #waiting = []
+
+  /**
+   * By number.
+   * @type {Map<number, Run>}
+   */
+  #runs = new Map()
+
+  /** @type {((target: Run | ApiResponse) => void)[]} */
+  #waiting = []
 
   /**
    * Sets where new connections and requests go.
-   * @param {MessagePort | ApiResponse | null} target an acceptor, or as `#target` @param {number} run the acceptor's number
+   * @param {MessagePort | ApiResponse | null} target an acceptor, or as `#target`
+   * @param {number} run the acceptor's number
    */
   use(target, run) {
     const next = target && 'postMessage' in target ? new Run(target) : /** @type {ApiResponse | null} */ (target)
@@ -25,7 +36,10 @@ export class DirectQueues {
     if (next) for (const work of this.#waiting.splice(0)) work(next)
   }
 
-  /** The server no longer reads this acceptor. @param {number} run */
+  /**
+   * The server no longer reads this acceptor.
+   * @param {number} run
+   */
   release(run) {
     const ended = this.#runs.get(run)
     this.#runs.delete(run)
@@ -36,7 +50,8 @@ export class DirectQueues {
   /** @type {import('../../../net/queue-tunnel.js').QueueServer['connect']} */
   connect(name, protocol) {
     const { port1: client, port2: end } = new MessageChannel()
-    /** @type {Set<MessagePort> | undefined} */ let open
+    /** @type {Set<MessagePort> | undefined} */
+    let open
     const close = client.close.bind(client)
     let isClosed = false
     client.close = () => {
@@ -69,8 +84,10 @@ export class DirectQueues {
 
 /** One acceptor, with the connections and requests that have passed through it. */
 class Run {
-  /** @type {Set<MessagePort>} */ clients = new Set()
-  /** @type {Map<number, (response: ApiResponse) => void>} */ #requests = new Map()
+  /** @type {Set<MessagePort>} */
+  clients = new Set()
+  /** @type {Map<number, (response: ApiResponse) => void>} */
+  #requests = new Map()
   #lastRequest = 0
   #acceptor
 
@@ -84,12 +101,18 @@ class Run {
     }
   }
 
-  /** @param {import('../../../amqp/messages.js').ToAcceptor} message @param {MessagePort[]} [transfer] */
+  /**
+   * @param {import('../../../amqp/messages.js').ToAcceptor} message
+   * @param {MessagePort[]} [transfer]
+   */
   post(message, transfer = []) {
     this.#acceptor.postMessage(message, transfer)
   }
 
-  /** @param {import('../../../amqp/messages.js').ApiRequest} request @returns {Promise<ApiResponse>} */
+  /**
+   * @param {import('../../../amqp/messages.js').ApiRequest} request
+   * @returns {Promise<ApiResponse>}
+   */
   request(request) {
     const id = ++this.#lastRequest
     this.post({ type: 'request', id, ...request })

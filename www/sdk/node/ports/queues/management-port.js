@@ -18,7 +18,10 @@ const API_POINTER =
 const INSPECTOR_POINTER = 'Open this address in a browser to inspect the queues.'
 const NO_INSPECTOR =
   'The inspector needs brokers that run in this process. With tabmq attach, use the tab that runs the cluster. With --journal, there is only the API. If the Kafka of a compose file has a login, use --ui.'
-/** What RabbitMQ serves beside its API, by the first part of the path. @type {Map<string, string>} */
+/**
+ * What RabbitMQ serves beside its API, by the first part of the path.
+ * @type {Map<string, string>}
+ */
 const NOT_SERVED = new Map([
   ['metrics', 'tabmq has no Prometheus plugin. Use an exporter that reads the management API.'],
   ['cli', 'tabmq does not serve rabbitmqadmin. Install it from its own releases.'],
@@ -36,8 +39,8 @@ export class ManagementPort {
   /**
    * @param {import('../../../net/queue-tunnel.js').QueueServer['request']} request rejects if no server answers
    * @param {import('../../security/index.js').Security} security
-   * @param {{ listeners: import('./queue-ports.js').Listener[], inspector?: import('../page/inspector.js').InspectorLink }}
-   *   process listeners: all open ports, at any time
+   * @param {{ listeners: import('./queue-ports.js').Listener[], inspector?:
+   *   import('../page/inspector.js').InspectorLink }} process listeners: all open ports, at any time
    */
   constructor(request, security, { listeners, inspector }) {
     this.#request = request
@@ -59,7 +62,10 @@ export class ManagementPort {
     })
   }
 
-  /** @param {import('node:http').IncomingMessage} request @param {import('node:http').ServerResponse} response */
+  /**
+   * @param {import('node:http').IncomingMessage} request
+   * @param {import('node:http').ServerResponse} response
+   */
   async #serve(request, response) {
     const { status, body, headers } = await this.#answer(request).catch((error) =>
       refusal(503, 'service_unavailable', error.message),
@@ -75,7 +81,10 @@ export class ManagementPort {
     response.end(body)
   }
 
-  /** Resolves with the port's number. @param {number} port 0 for a free one */
+  /**
+   * Resolves with the port's number.
+   * @param {number} port 0 for a free one
+   */
   open(port) {
     return this.#servers.open(MANAGEMENT_HOST, port)
   }
@@ -86,7 +95,10 @@ export class ManagementPort {
     await closed
   }
 
-  /** @param {import('node:http').IncomingMessage} request @returns {Answer | undefined} */
+  /**
+   * @param {import('node:http').IncomingMessage} request
+   * @returns {Answer | undefined}
+   */
   #objection({ headers: { host = '', origin } }) {
     if (!isLocalName(nameIn(host)))
       return refusal(403, 'forbidden', 'This host name is not admitted. Use 127.0.0.1 or localhost.')
@@ -94,7 +106,10 @@ export class ManagementPort {
       return refusal(403, 'forbidden', "Pages can't use this port. In a page, call api() of openQueues().")
   }
 
-  /** @param {import('node:http').IncomingMessage} request @returns {Promise<Answer>} */
+  /**
+   * @param {import('node:http').IncomingMessage} request
+   * @returns {Promise<Answer>}
+   */
   async #answer(request) {
     const { method = '', url = '', headers } = request
     const objection = this.#objection(request)
@@ -118,7 +133,10 @@ export class ManagementPort {
     return { status: 201, body: '', headers: { location: JSON.parse(answer.body).location } }
   }
 
-  /** @param {import('node:http').IncomingMessage} request @returns {Answer | Promise<Answer>} */
+  /**
+   * @param {import('node:http').IncomingMessage} request
+   * @returns {Answer | Promise<Answer>}
+   */
   #answerOutsideApi({ method, url = '', headers: { accept = '', authorization = '' } }) {
     const [, first] = url.split(/[/?]/)
     const reason = NOT_SERVED.get(first)
@@ -132,7 +150,10 @@ export class ManagementPort {
     return this.#inspector.answer(url, authorization)
   }
 
-  /** Undefined if no queue server can tell. @param {string} authorization */
+  /**
+   * Undefined if no queue server can tell.
+   * @param {string} authorization
+   */
   async #isAdministrator(authorization) {
     const login = loginOf(authorization)
     if (!login) return false
@@ -160,7 +181,8 @@ export class ManagementPort {
  */
 function upgradingToWebSockets() {
   class Request extends builtin('http').IncomingMessage {}
-  /** @type {WeakSet<Request>} */ const upgrading = new WeakSet()
+  /** @type {WeakSet<Request>} */
+  const upgrading = new WeakSet()
   Object.defineProperty(Request.prototype, 'upgrade', {
     get() {
       return upgrading.has(this) && /^websocket$/i.test(this.headers.upgrade)
@@ -172,17 +194,29 @@ function upgradingToWebSockets() {
   return Request
 }
 
-/** @param {number} status @param {string} error @param {string} reason @returns {Answer} */
+/**
+ * @param {number} status
+ * @param {string} error
+ * @param {string} reason
+ * @returns {Answer}
+ */
 const refusal = (status, error, reason) => ({ status, body: JSON.stringify({ error, reason }) })
 
-/** Puts them first, so that they win over the client's. @param {string} url @param {Record<string, unknown>} parameters */
+/**
+ * Puts them first, so that they win over the client's.
+ * @param {string} url
+ * @param {Record<string, unknown>} parameters
+ */
 function withParameters(url, parameters) {
   const [, path, query] = /^([^?]*)\??(.*)$/s.exec(url) ?? []
   const given = Object.entries(parameters).filter(([, value]) => value !== undefined)
   return `${path}?${given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&')}&${query}`
 }
 
-/** The field `file` of a form, as `curl -F` sends it; any other body as it is. @param {Buffer} body */
+/**
+ * The field `file` of a form, as `curl -F` sends it; any other body as it is.
+ * @param {Buffer} body
+ */
 async function fileOf(body, type = '') {
   if (!/^multipart\/form-data/i.test(type)) return body
   const form = new Response(new Uint8Array(body), { headers: { 'content-type': type } }).formData()

@@ -26,8 +26,16 @@ export async function openQueuePortsInThread(cluster, door, starting) {
   })
 
   const link = /** @type {import('../../../amqp/messages.js').Link} */ (linkOf(cluster))
-  /** The servers that have the brokers' acceptors. @type {WeakSet<ServerWorker>} */ const supplied = new WeakSet()
-  /** The server whose acceptor the thread uses. @type {ServerWorker | undefined} */ let current
+  /**
+   * The servers that have the brokers' acceptors.
+   * @type {WeakSet<ServerWorker>}
+   */
+  const supplied = new WeakSet()
+  /**
+   * The server whose acceptor the thread uses.
+   * @type {ServerWorker | undefined}
+   */
+  let current
   let run = 0
 
   function follow() {

@@ -4,12 +4,15 @@ import { serveCalls } from '../ports-calls.js'
 import { openQueuePorts } from './queue-ports.js'
 
 const server = new DirectQueues()
-/** @type {import('./queue-ports.js').QueuePorts | undefined} */ let ports
+/** @type {import('./queue-ports.js').QueuePorts | undefined} */
+let ports
 
 const calls = {
   /**
-   * Resolves with the URLs. @param {Parameters<typeof openQueuePorts>[1]} options
-   * @param {import('node:worker_threads').MessagePort} pages @param {string} folder both for the inspector
+   * Resolves with the URLs.
+   * @param {Parameters<typeof openQueuePorts>[1]} options
+   * @param {import('node:worker_threads').MessagePort} pages
+   * @param {string} folder both for the inspector
    */
   async open(options, pages, folder) {
     ports = await openQueuePorts(server, options, { pages, folder })
@@ -26,7 +29,8 @@ const calls = {
   use: server.use.bind(server),
   release: server.release.bind(server),
 }
-/** @type {Promise<unknown> | undefined} */ let closing
+/** @type {Promise<unknown> | undefined} */
+let closing
 serveCalls(calls)
 
 /** @typedef {typeof calls} QueuePortCalls */

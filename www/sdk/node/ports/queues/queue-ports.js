@@ -1,5 +1,5 @@
-// The ports of a queue server: one for each protocol, and the management API. Several services, such as the RabbitMQ and
-// the ActiveMQ of a compose file, can share the server, each with its own ports, users and STOMP dialect.
+// The ports of a queue server: one for each protocol, and the management API. Several services, such as the RabbitMQ
+// and the ActiveMQ of a compose file, can share the server, each with its own ports, users and STOMP dialect.
 import { X509Certificate } from 'node:crypto'
 import { addressOf } from '../../../base/index.js'
 import { ClientPort } from './client-port.js'
@@ -52,11 +52,17 @@ export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(KINDS))
  * @returns {Promise<QueuePorts>}
  */
 export async function openQueuePorts(server, { host, origins = [], services = [], ...own }, inspector) {
-  /** @type {{ close(): Promise<unknown> }[]} */ const open = []
-  /** @type {Listener[]} */ const listeners = []
+  /** @type {{ close(): Promise<unknown> }[]} */
+  const open = []
+  /** @type {Listener[]} */
+  const listeners = []
   const close = () => Promise.all(open.map((port) => port.close()))
 
-  /** @param {PortName} name @param {Service} service @param {Security} security */
+  /**
+   * @param {PortName} name
+   * @param {Service} service
+   * @param {Security} security
+   */
   function create(name, { stompDialect, hasLocalGuest }, security) {
     if (name === 'management')
       return new ManagementPort(
@@ -75,7 +81,13 @@ export async function openQueuePorts(server, { host, origins = [], services = []
       : new ClientPort(connect, security)
   }
 
-  /** Resolves with the port's URL. @param {PortName} name @param {number} number @param {Service} service @param {Security} security */
+  /**
+   * Resolves with the port's URL.
+   * @param {PortName} name
+   * @param {number} number
+   * @param {Service} service
+   * @param {Security} security
+   */
   async function openPort(name, number, service, security) {
     const port = create(name, service, security)
     open.push(port)
@@ -96,9 +108,11 @@ export async function openQueuePorts(server, { host, origins = [], services = []
     const { users = service.refusesGuest ? [] : undefined, tls } = checkSecurity(service)
     return { service, security: new Security({ users, tls }) }
   })
-  /** @type {Urls[]} */ const opened = []
+  /** @type {Urls[]} */
+  const opened = []
   for (const { service, security } of all) {
-    /** @type {Urls} */ const urls = {}
+    /** @type {Urls} */
+    const urls = {}
     for (const name of PORT_NAMES) {
       const number = service[`${name}Port`]
       try {

@@ -3,9 +3,15 @@
 const LINE_FEED = 10
 
 export class StompFrames {
-  /** The beginning of a frame. @type {Buffer[]} */ #pieces = []
+  /**
+   * The beginning of a frame.
+   * @type {Buffer[]}
+   */
+  #pieces = []
+
   #length = 0
-  /** That frame has at least so many bytes. */ #needed = 0
+  /** That frame has at least so many bytes. */
+  #needed = 0
   #trailerBytes
 
   /** @param {number} [trailerBytes] those after each frame's zero byte, such as RabbitMQ's line feed */
@@ -13,7 +19,10 @@ export class StompFrames {
     this.#trailerBytes = trailerBytes
   }
 
-  /** The frames and heartbeats that these bytes complete. @param {Buffer} chunk */
+  /**
+   * The frames and heartbeats that these bytes complete.
+   * @param {Buffer} chunk
+   */
   push(chunk) {
     const mayEnd = chunk.includes(0) || this.#pieces.at(-1)?.at(-1) === 0
     const isWithinFrame = this.#pieces.push(chunk) > 1
@@ -33,7 +42,8 @@ export class StompFrames {
 
 /**
  * The length of the first frame; if that is not whole, a length that it has at least.
- * @param {Buffer} bytes @param {number} trailerBytes
+ * @param {Buffer} bytes
+ * @param {number} trailerBytes
  */
 function leastLength(bytes, trailerBytes) {
   if (bytes[0] === LINE_FEED) return 1

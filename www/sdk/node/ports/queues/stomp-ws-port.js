@@ -1,4 +1,5 @@
-// The port for STOMP over WebSocket. Any site can try to open a WebSocket to this machine, so Host and Origin are checked.
+// The port for STOMP over WebSocket. Any site can try to open a WebSocket to this machine, so Host and Origin are
+// checked.
 import { isUtf8 } from 'node:buffer'
 import { Duplex } from 'node:stream'
 import { Servers } from '../bind.js'
@@ -19,13 +20,17 @@ export class StompWsPort {
   #origins
   #isRabbitMq
   #security
-  /** @type {Servers | undefined} */ #servers
-  /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
+  /** @type {Servers | undefined} */
+  #servers
+  /** @type {Set<import('node:stream').Duplex>} */
+  #sockets = new Set()
   #hasWarned = false
 
   /**
-   * @param {import('./client-port.js').Connect} connect @param {string[]} origins besides those of this machine
-   * @param {import('../../security/index.js').Security} security @param {string} [dialect]
+   * @param {import('./client-port.js').Connect} connect
+   * @param {string[]} origins besides those of this machine
+   * @param {import('../../security/index.js').Security} security
+   * @param {string} [dialect]
    */
   constructor(connect, origins, security, dialect) {
     this.#security = security
@@ -34,7 +39,11 @@ export class StompWsPort {
     this.#origins = origins.map(originOf)
   }
 
-  /** Resolves with the port's number. @param {string} host @param {number} port 0 for a free one */
+  /**
+   * Resolves with the port's number.
+   * @param {string} host
+   * @param {number} port 0 for a free one
+   */
   async open(host, port) {
     const server = new (await webSocketServer())({
       noServer: true,
@@ -79,19 +88,28 @@ export class StompWsPort {
     clearTimeout(timer)
   }
 
-  /** @param {import('node:http').IncomingMessage} request @param {string} host */
+  /**
+   * @param {import('node:http').IncomingMessage} request
+   * @param {string} host
+   */
   #objection({ headers }, host) {
     const reason = objectionTo(headers, host, this.#origins)
     return reason ? { status: '403 Forbidden', reason } : null
   }
 
-  /** ActiveMQ takes any path, and RabbitMQ only one. @param {import('node:http').IncomingMessage} request */
+  /**
+   * ActiveMQ takes any path, and RabbitMQ only one.
+   * @param {import('node:http').IncomingMessage} request
+   */
   #wrongPath({ url = '' }) {
     if (!this.#isRabbitMq || /^\/ws\/?(\?|$)/.test(url)) return null
     return { status: '404 Not Found', reason: "in RabbitMQ's dialect, the path is /ws" }
   }
 
-  /** @param {import('ws').WebSocket} client @param {import('node:http').IncomingMessage} request */
+  /**
+   * @param {import('ws').WebSocket} client
+   * @param {import('node:http').IncomingMessage} request
+   */
   #accept(client, request) {
     client.on('error', () => {})
     try {
@@ -103,7 +121,11 @@ export class StompWsPort {
   }
 }
 
-/** A message for each frame: text if it is UTF-8. @param {import('ws').WebSocket} client @param {StompFrames} frames */
+/**
+ * A message for each frame: text if it is UTF-8.
+ * @param {import('ws').WebSocket} client
+ * @param {StompFrames} frames
+ */
 function streamOf(client, frames) {
   const stream = new Duplex({
     read: () => client.resume(),

@@ -15,13 +15,28 @@ const PREFLIGHT = {
   'access-control-allow-headers': 'authorization, *',
 }
 
-/** @typedef {{ status: number, body: string, headers?: object }} Answer */
-/** It never rejects. @typedef {(method: string, target: string, body: string) => Answer | Promise<Answer>} Serve */
-/** @typedef {{ host: string, port: number, origins?: string[], tls?: import('../../security/options.js').Tls }} Place */
+/**
+ * @typedef {object} Answer
+ * @property {number} status
+ * @property {string} body
+ * @property {object} [headers]
+ */
+/**
+ * It never rejects.
+ * @typedef {(method: string, target: string, body: string) => Answer | Promise<Answer>} Serve
+ */
+/**
+ * @typedef {object} Place
+ * @property {string} host
+ * @property {number} port
+ * @property {string[]} [origins]
+ * @property {import('../../security/options.js').Tls} [tls]
+ */
 
 /**
  * Rejects with a TabmqListenError that has its `option`.
- * @param {Serve} serve @param {Place} place
+ * @param {Serve} serve
+ * @param {Place} place
  * @param {(login: import('../http.js').Login) => boolean | Promise<boolean | undefined>} [admits] undefined if it
  *   can't tell now. Without it, nobody has to log in
  */
@@ -36,7 +51,10 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
     return login?.user && login.password ? admits?.(login) : false
   })
 
-  /** @param {import('node:http').IncomingMessage} request @returns {Promise<Answer>} */
+  /**
+   * @param {import('node:http').IncomingMessage} request
+   * @returns {Promise<Answer>}
+   */
   async function answer(request) {
     const { method = '', url = '', headers } = request
     if (method === 'OPTIONS') return { status: 200, body: '', headers: PREFLIGHT }
@@ -85,12 +103,21 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
   }
 }
 
-/** @param {number} status @param {string} message @returns {Answer} */
+/**
+ * @param {number} status
+ * @param {string} message
+ * @returns {Answer}
+ */
 const refusal = (status, message) => ({ status, body: JSON.stringify({ error_code: status, message }) })
 
-/** @template T @param {(header: string) => T} judge @returns {(header: string) => T} */
+/**
+ * @template T
+ * @param {(header: string) => T} judge
+ * @returns {(header: string) => T}
+ */
 function remembered(judge) {
-  /** @type {Map<string, T>} */ const verdicts = new Map()
+  /** @type {Map<string, T>} */
+  const verdicts = new Map()
   let until = 0
   return (header) => {
     if (performance.now() > until || verdicts.size >= VERDICTS_MAX) {

@@ -8,14 +8,18 @@ import { PortsThread } from '../ports-thread.js'
 
 /** @typedef {import('./registry-worker.js').RegistryCalls} Calls */
 
-/** @param {import('../../../net/listeners.js').Door} door @param {Parameters<Calls['open']>[0]} options */
+/**
+ * @param {import('../../../net/listeners.js').Door} door
+ * @param {Parameters<Calls['open']>[0]} options
+ */
 export async function openRegistryPortInThread(door, options) {
   const file = join(packageFolder(), 'registry-thread.js')
   if (!packageFolder() || !existsSync(file))
     throw new TabmqStartError(
       `registryPort needs ${file}. If a bundler has moved the package, leave 'tabmq' out of the bundle.`,
     )
-  /** @type {PortsThread<Calls>} */ const thread = new PortsThread('tabmq schema registry', null, file)
+  /** @type {PortsThread<Calls>} */
+  const thread = new PortsThread('tabmq schema registry', null, file)
   const unfollow = followAcceptors(door, (id, acceptor) => thread.call('useAcceptor', id, acceptor))
   // In shared memory, so that no request after a reset gets a deleted schema.
   const deletions = new Int32Array(new SharedArrayBuffer(4))

@@ -6,7 +6,11 @@ import { isAmong } from '../http.js'
 import { serveCalls } from '../ports-calls.js'
 import { openRegistryPort } from './registry-port.js'
 
-/** By broker. @type {Map<number, MessagePort | null>} */ const acceptors = new Map()
+/**
+ * By broker.
+ * @type {Map<number, MessagePort | null>}
+ */
+const acceptors = new Map()
 const connections = new Connections()
 /** @type {import('../../../remote/remote-kafka.js').Route} */
 const route = {
@@ -20,7 +24,8 @@ const route = {
     ),
   close() {},
 }
-/** @type {Awaited<ReturnType<typeof openRegistryPort>> | undefined} */ let port
+/** @type {Awaited<ReturnType<typeof openRegistryPort>> | undefined} */
+let port
 
 const calls = {
   /**
@@ -36,7 +41,10 @@ const calls = {
     return port.url
   },
   close: () => port?.close(),
-  /** @param {number} id @param {MessagePort | null} acceptor */
+  /**
+   * @param {number} id
+   * @param {MessagePort | null} acceptor
+   */
   useAcceptor(id, acceptor) {
     acceptors.get(id)?.close()
     acceptors.set(id, acceptor)
