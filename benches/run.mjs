@@ -84,7 +84,8 @@ function refuse(reason) {
 }
 
 function readArguments() {
-  const [flag, text] = /** @type {const} */ ([{ type: 'boolean' }, { type: 'string' }])
+  const flag = { type: 'boolean' }
+  const text = { type: 'string' }
   const options = {
     help: flag,
     write: flag,

@@ -315,7 +315,8 @@ async function registryGlue() {
 }
 
 async function bundleRegistry() {
-  const [source, wasm] = ['registry.js', 'schemas_bg.wasm']
+  const source = 'registry.js'
+  const wasm = 'schemas_bg.wasm'
   const texts = {
     'glue.js': await registryGlue(),
     'file-urls.js': NO_FILES.replace('undefined', `new URL('./${wasm}', import.meta.url)`),

@@ -56,7 +56,8 @@ export async function generate(source) {
   const full = { name: 'coded', type: 'Option<Coded>', doc: ['In Node: what is full, and what helps.'], fields: [] }
   events.find(({ name }) => name === 'StorageFull')?.fields.push(full)
   const types = await readFile(TYPES, 'utf8')
-  const [from, to] = [types.indexOf(GENERATED), types.indexOf(END)]
+  const from = types.indexOf(GENERATED)
+  const to = types.indexOf(END)
   if (from < 0 || to < from) throw new Error(`${TYPES} must have the lines "${GENERATED}" and "${END}"`)
   const frequent = frequentOf(source, events).map((name) => `'${camelCase(name)}'`)
   const texts = {
@@ -78,7 +79,8 @@ function itemsOf(source, head) {
   if (!body) throw new Error(`event.rs has no \`${head}\`: give its JavaScript type in scripts/event-types.mjs`)
   /** @type {Item[]} */
   const items = []
-  let [into, doc] = [items, /** @type {string[]} */ ([])]
+  let into = items
+  let doc = /** @type {string[]} */ ([])
   for (const line of body.split('\n').map((line) => line.trim())) {
     const [, name, type, opens] = line.match(/^(?:pub )?(\w+)(?:: (.+),|( \{)|,)$/) ?? []
     if (line.startsWith('///')) doc.push(line.slice(4))

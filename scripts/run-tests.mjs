@@ -112,7 +112,8 @@ async function run(file) {
   const name = nameOf(file)
   const begun = performance.now()
   const folder = mkdtempSync(join(tmpdir(), 'tabmq-tests-'))
-  const [log, tap] = [join(folder, 'log'), join(folder, 'tap')]
+  const log = join(folder, 'log')
+  const tap = join(folder, 'tap')
   // Not a pipe, which a process that outlives the test would hold open.
   const output = openSync(log, 'w')
   const reporters = Object.entries({ spec: 'stdout', tap }).flatMap(([reporter, to]) => [

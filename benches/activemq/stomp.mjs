@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { connect } from 'node:net'
 
-const [OUTSTANDING, BODY_BYTES] = [100, 1024]
+const OUTSTANDING = 100
+const BODY_BYTES = 1024
 
 /**
  * Resolves with a connection's socket. Bodies are text, so a zero byte ends each frame.
@@ -39,7 +40,8 @@ function open(url, answer) {
 export async function send(url, queue, count, kind = 'usual') {
   const body = randomBytes((BODY_BYTES * 3) / 4).toString('base64')
   const frame = `SEND\ndestination:/queue/${queue}\npersistent:true\nkind:${kind}\nreceipt:r\n\n${body}\0`
-  let [sent, stored] = [Math.min(OUTSTANDING, count), 0]
+  let sent = Math.min(OUTSTANDING, count)
+  let stored = 0
   /** @type {(value: null) => void} */
   let finish
   const done = new Promise((resolve) => (finish = resolve))

@@ -12,7 +12,8 @@ import { fromRoot, shell } from '../harness/tools.mjs'
 import { freePorts, start, stopAll } from '../kafka/servers.mjs'
 import { writeAndRead } from '../kafka/workload.js'
 
-const [BATCHES, WARM_UP] = [sized(1000, 25), sized(600, 1)]
+const BATCHES = sized(1000, 25)
+const WARM_UP = sized(600, 1)
 const KAFKA_TOOLS = fromRoot('scripts/unix/kafka-tools.sh')
 
 /** @typedef {{ address: string, pid: number | undefined, ready: number }} Server `ready`: in ms */
@@ -83,7 +84,8 @@ async function run({ address, pid }, topic, batches) {
 }
 
 async function startTabmq() {
-  const [[port], folder] = [await freePorts(1), await scratchFolder()]
+  const [port] = await freePorts(1)
+  const folder = await scratchFolder()
   const args = [join(job.dist, 'sdk/cli.js'), '--brokers', '1', '--port', `${port}`, '--data-dir', folder]
   return timedStart(`127.0.0.1:${port}`, () => start(process.execPath, args))
 }

@@ -42,7 +42,8 @@ export async function createTopic(cluster, topic, options) {
  */
 export async function timeOfReading(consumer, topic, count) {
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
-  let [read, begun] = [0, 0]
+  let read = 0
+  let begun = 0
   /** @type {number} */
   const ms = await new Promise((resolve, reject) => {
     const eachMessage = async () => {

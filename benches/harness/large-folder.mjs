@@ -2,7 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import { nodePackage, progress, scratchFolder, sized } from './job.mjs'
 
-const [SENDS, RECORDS_EACH, PARTITIONS] = [sized(2500, 5), 400, 4]
+const SENDS = sized(2500, 5)
+const RECORDS_EACH = 400
+const PARTITIONS = 4
 export const RECORDS = SENDS * RECORDS_EACH
 
 export async function largeFolder() {

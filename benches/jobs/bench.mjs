@@ -11,7 +11,8 @@ import { freePorts, start } from '../kafka/servers.mjs'
  *   counts(): Promise<object> }} System
  */
 
-const [COUNT, CONCURRENCY] = [sized(10_000, 200), 100]
+const COUNT = sized(10_000, 200)
+const CONCURRENCY = 100
 const TEXT = 'x'.repeat(100)
 
 const redisPath = () => shell('PATH="$PATH:$CACHE/redis/bin"; command -v redis-server || true')
@@ -25,13 +26,16 @@ export function prepare() {
 }
 
 export async function measure() {
-  const [[port], host] = [await freePorts(1), '127.0.0.1']
+  const [port] = await freePorts(1)
+  const host = '127.0.0.1'
   const storage = ['--dir', await scratchFolder(), '--appendonly', 'yes', '--save', '']
   const printed = start(redisPath(), ['--bind', host, '--port', `${port}`, ...storage])
   await until(() => printed().includes('Ready to accept'))
   const require = createRequire(import.meta.url)
-  const [{ Queue, Worker }, Redis] = [require('bullmq'), require('ioredis')]
-  const [connection, redis] = [{ host, port }, new Redis(port, host)]
+  const { Queue, Worker } = require('bullmq')
+  const Redis = require('ioredis')
+  const connection = { host, port }
+  const redis = new Redis(port, host)
   const defaultJobOptions = { attempts: 5, backoff: { type: 'exponential', delay: 1000 }, removeOnComplete: true }
   const queue = new Queue('bench', { connection, defaultJobOptions })
   /** @type {System} */

@@ -16,7 +16,8 @@ import { writeAndRead } from './workload.js'
 const APACHE = 'Apache Kafka'
 const BATCHES = sized(200, 25)
 /** Batches that do not count. Java needs longer to compile its code. */
-const [WARM_UP, JAVA_WARM_UP] = [sized(50, 1), sized(600, 1)]
+const WARM_UP = sized(50, 1)
+const JAVA_WARM_UP = sized(600, 1)
 /** A ratio says nothing if its rounds differ by a larger factor. */
 const RANGE_MAX = 3
 

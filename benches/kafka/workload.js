@@ -2,7 +2,8 @@
 import { noise } from '../harness/cluster.js'
 import { timed } from '../harness/figures.js'
 
-const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
+const BATCH_RECORDS = 100
+const RECORD_BYTES = 1024
 
 /**
  * @typedef {{ topic: string, replicas: number, batches: number, later?: number }} Round `later`
@@ -18,7 +19,8 @@ const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
  * @returns {Promise<Rates>}
  */
 export async function writeAndRead(kafka, toValue, { topic, replicas, batches, later = 0 }) {
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 50 })
   await Promise.all([admin.connect(), producer.connect(), consumer.connect()])
   await admin.createTopics({
@@ -37,7 +39,8 @@ export async function writeAndRead(kafka, toValue, { topic, replicas, batches, l
   await consumer.subscribe({ topic, fromBeginning: true })
   /** @type {number} */
   const read = await new Promise((resolve, reject) => {
-    let [count, begun] = [0, 0]
+    let count = 0
+    let begun = 0
     const running = consumer.run({
       async eachBatch({ batch }) {
         // The time begins after the first fetch, so that joining the group does not count.

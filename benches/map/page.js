@@ -41,10 +41,12 @@ export async function useHandlers(isWanted) {
  */
 export async function watch(ms) {
   const services = await servicesOf('kafka')
-  const [before, begun] = [services.counts(), performance.now()]
+  const before = services.counts()
+  const begun = performance.now()
   let frames = 0
   for (; performance.now() - begun < ms; frames++) await new Promise(requestAnimationFrame)
-  const [{ sent, completed }, seconds] = [services.counts(), (performance.now() - begun) / 1000]
+  const { sent, completed } = services.counts()
+  const seconds = (performance.now() - begun) / 1000
   return {
     frames: frames / seconds,
     sent: (sent - before.sent) / seconds,

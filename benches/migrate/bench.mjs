@@ -16,9 +16,13 @@ import { startApacheKafka, stopAll } from '../kafka/servers.mjs'
 
 export { prepare } from '../folder/bench.mjs'
 
-const [SMALL_MB, LARGE_MB] = [sized(250, 2), sized(1000, 4)]
-const [PARTITIONS, SEND_RECORDS, RECORD_BYTES] = [4, 400, 1000]
-const [MIGRATED, WRITTEN] = ['events', 'plain']
+const SMALL_MB = sized(250, 2)
+const LARGE_MB = sized(1000, 4)
+const PARTITIONS = 4
+const SEND_RECORDS = 400
+const RECORD_BYTES = 1000
+const MIGRATED = 'events'
+const WRITTEN = 'plain'
 const MESSAGES = Array.from({ length: SEND_RECORDS }, (_, at) => ({
   partition: at % PARTITIONS,
   value: randomBytes(RECORD_BYTES),
@@ -39,7 +43,8 @@ export async function measure() {
   const target = { address, kafka: new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry }) }
   progress('warming up')
   await writeWithKafkajs(target, LARGE_MB)
-  const [folders, snapshots] = [/** @type {string[][]} */ ([]), /** @type {string[][]} */ ([])]
+  const folders = /** @type {string[][]} */ ([])
+  const snapshots = /** @type {string[][]} */ ([])
   for (const megabytes of [SMALL_MB, LARGE_MB]) {
     const dataDir = await filled(1, megabytes)
     folders.push(await row('data folder', dataDir, megabytes, target, 3))
@@ -106,7 +111,8 @@ async function snapshotOf(dataDir) {
  * @param {number} megabytes
  */
 async function writeWithKafkajs(target, megabytes) {
-  const [admin, producer] = [target.kafka.admin(), target.kafka.producer()]
+  const admin = target.kafka.admin()
+  const producer = target.kafka.producer()
   await Promise.all([admin.connect(), producer.connect()])
   await admin.createTopics({ topics: [{ topic: WRITTEN, numPartitions: PARTITIONS }], waitForLeaders: false })
   const send = () => producer.send({ topic: WRITTEN, acks: -1, messages: MESSAGES })

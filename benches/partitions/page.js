@@ -49,7 +49,8 @@ export const throughput = (sends) => produceRate(cluster, topic, sends)
  * @param {number} count
  */
 export async function latency(numPartitions, count) {
-  const [producer, consumer] = [cluster.kafka().producer(), cluster.kafka().consumer({ groupId: 'readers' })]
+  const producer = cluster.kafka().producer()
+  const consumer = cluster.kafka().consumer({ groupId: 'readers' })
   let missing = numPartitions + 1
   let arrived = () => {}
   /**

@@ -2,7 +2,8 @@
 import { noise } from '../harness/cluster.js'
 import { timed } from '../harness/figures.js'
 
-const [SEND_RECORDS, RECORD_BYTES] = [1000, 100]
+const SEND_RECORDS = 1000
+const RECORD_BYTES = 100
 
 const values = Array.from({ length: SEND_RECORDS }, () => noise(RECORD_BYTES))
 let keys = 0

@@ -6,7 +6,9 @@ import { callsOf, openChromium } from '../harness/browser.mjs'
 import { median, ratio, spread, timed, whole } from '../harness/figures.js'
 import { progress, report, rounds, scratchFolder, sized } from '../harness/job.mjs'
 
-const [PHOTOS, VIDEO_MB, BACKLOG] = [sized(50, 2), sized(1000, 20), sized(100_000, 200)]
+const PHOTOS = sized(50, 2)
+const VIDEO_MB = sized(1000, 20)
+const BACKLOG = sized(100_000, 200)
 
 export async function measure() {
   const folder = await scratchFolder()
@@ -26,7 +28,8 @@ export async function measure() {
   const rates = own.map(({ addMs }, at) => peer[at].addMs / addMs)
   const reopenings = own.map(({ fullMs, emptyMs }) => fullMs / emptyMs)
   const video = fileOf(join(folder, 'video.mp4'), VIDEO_MB)
-  const [peerVideo, { adding, checking }] = [await withVideo(true, video), await withVideo(false, video)]
+  const peerVideo = await withVideo(true, video)
+  const { adding, checking } = await withVideo(false, video)
   const [listMs, cancelMs] = await inTab(false, [], ({ call }) => call('backlog', BACKLOG))
   await report(
     'photos',
@@ -134,7 +137,8 @@ const withVideo = (isPeer, video) =>
  */
 async function withPeak(memory, work) {
   // From the lowest point so far, since the browser may still be freeing what it has needed earlier.
-  let [least, riseMb] = [memory(), 0]
+  let least = memory()
+  let riseMb = 0
   const sampler = setInterval(() => {
     const now = memory()
     least = Math.min(least, now)

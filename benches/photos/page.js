@@ -57,7 +57,9 @@ export async function add() {
 
 /** Resolves when a handler has got the last file, with the longest time between two frames until then, in ms. */
 export async function check() {
-  let [longest, last, isChecked] = [0, performance.now(), false]
+  let longest = 0
+  let last = performance.now()
+  let isChecked = false
   jobs.work(({ data }) => void (isChecked ||= Number(data.file?.size) > 1))
   while (!isChecked) {
     await new Promise(requestAnimationFrame)

@@ -119,7 +119,8 @@ async function compareAmqp1() {
   for (const url of Object.values(urls)) await overTcp(url).flow({ count: 1, name: 'rhea' })
   /** @param {import('./rhea.mjs').Work} work */
   const rates = (work) => inTurns(Object.values(urls).map((url) => () => rateOf(work, url, 'rhea-0', MANY.count)))
-  const [published, consumed] = [await rates(publish), await rates(consume)]
+  const published = await rates(publish)
+  const consumed = await rates(consume)
   await Promise.all([rabbitmq.close(), stopAll()])
   await report(
     'rabbitmq-amqp1',
@@ -129,7 +130,9 @@ async function compareAmqp1() {
 }
 
 async function underLoad() {
-  const [plain, many, filled] = [await inNode(1), await inNode(1), await inNode(1)]
+  const plain = await inNode(1)
+  const many = await inNode(1)
+  const filled = await inNode(1)
   await filled.fill({ count: MILLION, bytes: 16 })
   const rates = await inTurns([
     () => plain.flow(MANY),

@@ -11,7 +11,8 @@ import { BODY_BYTES, NOISE, PREFETCH, UNCONFIRMED } from './workload.js'
 export const publish = (connection, address, count) =>
   new Promise((resolve, reject) => {
     const sender = connection.open_sender(address)
-    let [sent, accepted] = [0, 0]
+    let sent = 0
+    let accepted = 0
     function send() {
       while (sender.sendable() && sent < Math.min(accepted + UNCONFIRMED, count)) {
         const bytes = Buffer.from(NOISE.buffer, (sent++ * BODY_BYTES) % NOISE.length, BODY_BYTES)

@@ -11,7 +11,9 @@
  * @property {number} [bytes] of a body
  */
 
-export const [PREFETCH, UNCONFIRMED, BODY_BYTES] = [100, 1000, 1024]
+export const PREFETCH = 100
+export const UNCONFIRMED = 1000
+export const BODY_BYTES = 1024
 /** Random bytes, because the browser compresses others before it stores them. */
 export const NOISE = crypto.getRandomValues(new Uint8Array(65536))
 
@@ -35,7 +37,8 @@ async function declare(connection, { queues = 1, name = 'speed' }) {
  */
 async function publish(connection, Bytes, names, { count, unconfirmed = UNCONFIRMED, bytes = BODY_BYTES }) {
   const channel = await connection.createConfirmChannel()
-  let [sent, confirmed] = [0, 0]
+  let sent = 0
+  let confirmed = 0
   await new Promise((resolve, reject) => {
     function send() {
       const from = (sent * bytes) % (NOISE.length - bytes)
@@ -83,7 +86,8 @@ export const workload = (connect, Bytes) => ({
    * @param {Round} round
    */
   async flow(round) {
-    const [sender, receiver] = [await connect(), await connect()]
+    const sender = await connect()
+    const receiver = await connect()
     const names = await declare(sender, round)
     const { done, channel } = await consume(receiver, names, round.count)
     const begun = performance.now()

@@ -15,7 +15,8 @@ import { lookUp } from './load.mjs'
 
 export { prepare } from '../folder/bench.mjs'
 
-const [SCHEMAS, LOOKUPS] = [sized(10_000, 100), sized(30_000, 1000)]
+const SCHEMAS = sized(10_000, 100)
+const LOOKUPS = sized(30_000, 1000)
 const COMMAND = join(job.dist, 'sdk/cli.js')
 const RECORD = 'two apples'
 

@@ -3,7 +3,8 @@
 import { connect } from 'node:net'
 import { timed } from '../harness/figures.js'
 
-const [CONNECTIONS, PIPELINED] = [8, 10]
+const CONNECTIONS = 8
+const PIPELINED = 10
 const STATUS_LINE = /HTTP\/1\.1 \d{3}/g
 const OK = 'HTTP/1.1 200'
 
@@ -19,7 +20,8 @@ export async function lookUp(port, ids, lookups) {
   const connection = () =>
     new Promise((resolve, reject) => {
       const socket = connect({ host: '127.0.0.1', port, noDelay: true }).setEncoding('latin1')
-      let [pending, tail] = [0, '']
+      let pending = 0
+      let tail = ''
       function send() {
         if (sent >= lookups) return resolve(socket.destroy())
         pending = PIPELINED

@@ -35,7 +35,8 @@ export async function measure() {
 
   /** @param {(results: Results) => string} text */
   const cell = (text) => (text(engines[0]) ? engines.map(text).join(' / ') : '')
-  const [rates, ratios] = /** @type {string[][][]} */ ([[], []])
+  const rates = []
+  const ratios = []
   for (const size of Object.keys(SIZES)) {
     for (const [store, label] of STORES) {
       /** @param {(theirs: number[], ours: number[]) => string} text */

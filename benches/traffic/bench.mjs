@@ -48,7 +48,8 @@ async function serve(args, dist = job.dist) {
  * @param {Awaited<ReturnType<typeof serve>>} watched
  */
 async function throughput(page, watched) {
-  const [plain, other] = [await serve([]), job.baseline && (await serve([], job.baseline))]
+  const plain = await serve([])
+  const other = job.baseline && (await serve([], job.baseline))
   async function withViewer() {
     await page.goto(`${watched.pageUrl}&lang=en#/traffic/rabbitmq`)
     await page.waitForSelector('tabmq-recent-messages .virtual-row')
@@ -92,7 +93,8 @@ async function scrolling(page, server) {
   progress('filling a queue and a topic')
   await server.fill({ count: BACKLOG, name: 'scroll', bytes: 100 })
   const kafka = await (await nodePackage()).connectKafka({ brokers: [server.broker] })
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   await admin.createTopics({ topics: [{ topic: 'scroll', numPartitions: 1 }] })
   for (let sent = 0; sent < BACKLOG; sent += BATCH) {
     const messages = Array.from({ length: BATCH }, () => ({ value: crypto.getRandomValues(new Uint8Array(100)) }))
@@ -134,7 +136,10 @@ async function scroll(page) {
   const frames = page.evaluate(async (ms) => {
     const frame = () => /** @type {Promise<number>} */ (new Promise(requestAnimationFrame))
     const begun = await frame()
-    let [last, count, longestMs, unread] = [begun, 0, 0, 0]
+    let last = begun
+    let count = 0
+    let longestMs = 0
+    let unread = 0
     for (; last - begun < ms; count++) {
       const now = await frame()
       ;[longestMs, last] = [Math.max(longestMs, now - last), now]

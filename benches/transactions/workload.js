@@ -2,7 +2,9 @@
 import { NO_JOIN_DELAY, createTopic, noise, timeOfReading } from '../harness/cluster.js'
 import { timed } from '../harness/figures.js'
 
-const [BATCH_RECORDS, RECORD_BYTES, TRANSACTIONS] = [1000, 100, 20]
+const BATCH_RECORDS = 1000
+const RECORD_BYTES = 100
+const TRANSACTIONS = 20
 
 /**
  * @typedef {{ brokers: number, batches: number, rounds: number }} Plan `batches` are sent plainly, and read by each
@@ -32,11 +34,9 @@ export async function compare(createCluster, { brokers, batches, rounds }) {
  */
 async function round(cluster, topic, batches) {
   const kafka = cluster.kafka()
-  const [admin, producer, inTransactions] = [
-    kafka.admin(),
-    kafka.producer(),
-    kafka.producer({ transactionalId: topic }),
-  ]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
+  const inTransactions = kafka.producer({ transactionalId: topic })
   const messages = Array.from({ length: BATCH_RECORDS }, () => ({ value: noise(RECORD_BYTES) }))
   const count = (batches + 1) * BATCH_RECORDS
   await createTopic(cluster, topic)

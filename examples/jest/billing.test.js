@@ -4,7 +4,8 @@ const { startBilling } = require('./billing')
 // The error that kafkajs would print is what this test is about.
 process.env.KAFKAJS_LOG_LEVEL = 'NOTHING'
 
-let cluster, brokers
+let cluster
+let brokers
 
 beforeAll(async () => {
   cluster = await createCluster({ profile: 'test' })

@@ -4,7 +4,8 @@ import { after, before, beforeEach, test } from 'node:test'
 import { createCluster } from 'tabmq'
 import { startBilling } from './billing.js'
 
-let cluster, brokers
+let cluster
+let brokers
 
 before(async () => {
   const config = {

@@ -91,7 +91,8 @@ function showList(jobs, list) {
 
 function newRow(jobs, { id, data: { file } }) {
   const row = $('template').content.firstElementChild.cloneNode(true)
-  const [picture, [retry, cancel]] = [row.querySelector('img'), row.querySelectorAll('button')]
+  const picture = row.querySelector('img')
+  const [retry, cancel] = row.querySelectorAll('button')
   row.dataset.id = id
   row.querySelector('b').textContent = file.name
   picture.src = URL.createObjectURL(file)

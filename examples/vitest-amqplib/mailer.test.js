@@ -3,7 +3,8 @@ import { createCluster } from 'tabmq'
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { startMailer } from './mailer.js'
 
-let cluster, url
+let cluster
+let url
 
 beforeAll(async () => {
   cluster = await createCluster({ brokers: 1 })

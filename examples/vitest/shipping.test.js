@@ -5,7 +5,8 @@ import { startShipping } from './shipping.js'
 // The errors that kafkajs would print are what this test is about.
 process.env.KAFKAJS_LOG_LEVEL = 'NOTHING'
 
-let cluster, brokers
+let cluster
+let brokers
 
 beforeAll(async () => {
   const config = {

@@ -87,7 +87,8 @@ test('the generated reference has each option, member and event of a cluster, an
     ClusterEventFacts: 'events.d.ts',
   }
   for (const [name, file] of Object.entries(files)) {
-    const [html, members] = [generated(`interfaces/${name}`), membersOf(file, name)]
+    const html = generated(`interfaces/${name}`)
+    const members = membersOf(file, name)
     assert.notEqual(members.length, 0)
     assert.deepEqual(
       members.filter((member) => !html.includes(` id="${member.toLowerCase()}"`)),

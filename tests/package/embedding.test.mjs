@@ -35,7 +35,8 @@ const use = (page, from = '/sdk/index.js', options = {}) =>
 /** Uses the package in two tabs, which share the cluster. */
 async function bothTabs(t, url, from, browser) {
   browser ??= await openChromium(t)
-  const [first, second] = [await browser.open(url + PAGE), await browser.open(url + PAGE)]
+  const first = await browser.open(url + PAGE)
+  const second = await browser.open(url + PAGE)
   assert.deepEqual(
     [await use(first, from), await use(second, from)],
     [
@@ -100,7 +101,8 @@ test('tabs whose pages have the package from different places share a cluster', 
   const url = await site(t, () => ({ 'access-control-allow-origin': '*' }))
   const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
   const browser = await openChromium(t)
-  const [first, second] = [await browser.open(url + PAGE), await browser.open(url + PAGE)]
+  const first = await browser.open(url + PAGE)
+  const second = await browser.open(url + PAGE)
   assert.equal((await use(first)).role, 'owner')
   assert.equal((await use(second, `${cdn}/sdk/index.js`)).role, 'joined')
 })
@@ -170,10 +172,12 @@ test('a file that a bundler left behind is named, with the setting that helps', 
 })
 
 test('hubUrl is loaded or gets a warning, and a cluster in memory has no database', { timeout: 120_000 }, async (t) => {
-  const [requested, warnings] = [[], []]
+  const requested = []
+  const warnings = []
   const url = await site(t, (path) => (requested.push(path), {}))
   const browser = await openChromium(t)
-  const [first, second] = [await browser.open(url + PAGE), await browser.open(url + PAGE)]
+  const first = await browser.open(url + PAGE)
+  const second = await browser.open(url + PAGE)
   second.on('console', (line) => warnings.push(line.text()))
   const warned = (pattern) => until(`${pattern}`, () => warnings.some((text) => pattern.test(text)))
 

@@ -34,7 +34,8 @@ async function sourceOf(...folders) {
  */
 function callsIn(source) {
   return [...source.matchAll(/\bcoded!?\(\s*["'](\w+)["']/g)].map(({ 1: code, index }) => {
-    let [depth, end] = [0, source.indexOf('(', index)]
+    let depth = 0
+    let end = source.indexOf('(', index)
     do depth += Number(source[end] === '(') - Number(source[end++] === ')')
     while (depth > 0)
     const call = source.slice(index, end)
@@ -164,7 +165,8 @@ const brokerReasons = (page) =>
   })
 
 test('the Korean page says mistakes and reasons in Korean, also in a second tab', async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const options = { view: 'topics', query: 'demo=off&lang=ko' }
   const page = await openPage(browser, site, options)
   const loaded = await page.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => name))

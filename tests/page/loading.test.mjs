@@ -59,7 +59,8 @@ test('a first visit makes at most 30 requests, and the HTML starts those for the
 
 for (const [name, open] of Object.entries({ Firefox: openFirefox, WebKit: openWebKit })) {
   test(`${name} downloads the preloaded engine once`, async (t) => {
-    const [{ site, requests }, browser] = [await watchSite(t), await open(t)]
+    const { site, requests } = await watchSite(t)
+    const browser = await open(t)
     if (!browser) return
     await browser.navigate(`${site.url}/?demo=off`)
     await until('the cluster is open', () => browser.execute('return document.body.dataset.ready'))

@@ -21,7 +21,8 @@ async function checkPage(t, cluster) {
   const address = cluster ? (await cluster.listen())[0] : await startKafka(t, { brokers: 3 })
   const kafka = await connectKafka({ brokers: [address], logLevel: 0 })
   defer(t, () => kafka.close())
-  const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 'shop', transactionTimeout: 600_000 })]
+  const admin = kafka.admin()
+  const producer = kafka.producer({ transactionalId: 'shop', transactionTimeout: 600_000 })
   await admin.createTopics({ topics: [{ topic, numPartitions: 1, replicationFactor: 3 }] })
   await producer.send({ topic, messages: ['apples', 'pears', 'plums'].map((value) => ({ key: 'ann', value })) })
   await admin.setOffsets({ groupId: 'billing', topic, partitions: [{ partition: 0, offset: '1' }] })

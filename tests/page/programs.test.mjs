@@ -98,7 +98,8 @@ test('saved programs do what their setups say', { timeout: 240_000 }, async (t) 
 
   for (const broker of /** @type {const} */ (['kafka', 'rabbitmq', 'activemq']))
     await t.test(`on ${broker}, services pass results on, retry, keep dead letters and end a cycle`, async (t) => {
-      const [a, b] = [[{ name: 'a' }], [{ name: 'b' }]]
+      const a = [{ name: 'a' }]
+      const b = [{ name: 'b' }]
       const services = [
         { name: 'source', outputs: a, count: 1, key: NAME, keys: 2, text: `{tea|cake} ${TEXT}` },
         { name: NAME, inputs: a, outputs: b, text: '{n}<{body}>' },

@@ -22,7 +22,8 @@ test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and
   await picture(page, 'ui.png')
 
   const kafka = kafkajs([address])
-  const [producer, admin] = [kafka.producer(), kafka.admin()]
+  const producer = kafka.producer()
+  const admin = kafka.admin()
   await Promise.all([producer.connect(), admin.connect()])
   assert.deepEqual(await admin.listTopics(), [], 'opening the page has created no topic')
   await producer.send({ topic: 'greetings', messages: [{ key: 'ann', value: 'from outside' }] })
@@ -51,7 +52,8 @@ test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and
 })
 
 test('an open page connects again, and follows a restart of the command, but not another program at its port', async (t) => {
-  const [cache, { env }] = [await temporaryProfile(t), process]
+  const cache = await temporaryProfile(t)
+  const { env } = process
   const start = async () => {
     process.env = { ...env, XDG_CACHE_HOME: cache }
     const { child, printed, closed } = tabmq(t, '--ui', '--port', '0')
@@ -107,7 +109,8 @@ test('an open page connects again, and follows a restart of the command, but not
   assert.equal(await page.getAttribute('[data-note=restarted] a', 'href'), `${third.url}&lang=en#/code`)
 
   await third.end()
-  const [keys, longAgo] = [join(cache, 'tabmq/ui'), new Date(Date.now() - 11 * 60_000)]
+  const keys = join(cache, 'tabmq/ui')
+  const longAgo = new Date(Date.now() - 11 * 60_000)
   utimesSync(join(keys, readdirSync(keys)[0]), longAgo, longAgo)
   await start()
   assert.deepEqual(readdirSync(keys), [], 'an expired key is deleted')

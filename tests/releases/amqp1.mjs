@@ -38,7 +38,8 @@ export async function fillAmqp1(t, amqpUrl) {
   const { channel } = await client(t, amqpUrl)
   await channel.assertQueue('parcels', { arguments: { 'x-queue-type': 'quorum' } })
   const peer = await connect(t, amqpUrl)
-  const [sender, receiver] = [await peer.sender(ADDRESS), await peer.receiver(ADDRESS)]
+  const sender = await peer.sender(ADDRESS)
+  const receiver = await peer.receiver(ADDRESS)
   assert.equal(await sender.send(MESSAGE), 'accepted')
   // A header has no type for a symbol, so a second one keeps it.
   const annotations = { 'x-opt-why': 'busy', 'x-opt-zone': symbol('north') }

@@ -47,7 +47,8 @@ async function tabsOf(t) {
 
 for (const commit of OLDER)
   test(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
-    const [released, tabOf] = [buildOf(commit), await tabsOf(t)]
+    const released = buildOf(commit)
+    const tabOf = await tabsOf(t)
     const old = await tabOf(released)
     const contents = await inTab(old, 'shop', 'fill')
     await inTab(old, 'shop', 'open')
@@ -71,7 +72,8 @@ for (const commit of OLDER)
 
 for (const commit of RELEASES.slice(OLDER.length))
   test(`tabs of ${commit} and of this build share a cluster, and take it over from each other`, async (t) => {
-    const [released, tabOf] = [buildOf(commit), await tabsOf(t)]
+    const released = buildOf(commit)
+    const tabOf = await tabsOf(t)
     let owner = await tabOf(released)
     const contents = await inTab(owner, 'shop', 'fill')
     await inTab(owner, 'shop', 'open')

@@ -74,7 +74,9 @@ export const DEPLOYMENTS = {
   },
 
   async 'a Web Worker gets the jobs, although one old tab has the cluster and another the queue server'(app) {
-    const [owner, host, standby] = [await app.oldTab(), await app.oldTab(), await app.oldTab()]
+    const owner = await app.oldTab()
+    const host = await app.oldTab()
+    const standby = await app.oldTab()
     for (const old of [host, standby]) await works(old, 'start')
     await works(standby, 'add', 1)
 
@@ -101,7 +103,8 @@ export const DEPLOYMENTS = {
   },
 
   async 'takeOver waits for no old tab that hangs, and such a tab gets nothing back when it wakes'(app) {
-    const [owner, host] = [await app.oldTab(), await app.oldTab()]
+    const owner = await app.oldTab()
+    const host = await app.oldTab()
     await works(host, 'start')
     await works(owner, 'start')
     await works(host, 'add', 1)
@@ -150,7 +153,8 @@ export const DEPLOYMENTS = {
     const old = await app.oldTab()
     await works(old, 'start')
     await works(old, 'add', 1)
-    const [first, second] = [await app.newTab({ takeOver: true }), await app.newTab({ takeOver: true })]
+    const first = await app.newTab({ takeOver: true })
+    const second = await app.newTab({ takeOver: true })
     await second.page.close()
     await works(old, 'add', 2)
     assert.equal(await old('role'), 'owner')

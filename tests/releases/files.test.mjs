@@ -31,7 +31,8 @@ const GENERATOR = {
 
 /** The scenario as 0.4.0 read it, with the services that its clients stand for. */
 function withServices({ generators: _g, members: _m, producers: _p, demo: _d, rabbitmq, activemq, ...rest }) {
-  const [orders, news] = [[{ kind: 'exchange', name: 'orders' }], [{ kind: 'topic', name: 'news' }]]
+  const orders = [{ kind: 'exchange', name: 'orders' }]
+  const news = [{ kind: 'topic', name: 'news' }]
   const setupOf = (broker, { consumers: _c, producers: _p, ...setup }, consumer, producer) => [
     {
       ...setup,

@@ -48,7 +48,8 @@ test('a data folder of version 1 with one broker opens whole, and takes records'
 
 test('a data folder of version 2 opens, and gets the current version', async (t) => {
   const dataDir = scratch(t)
-  const [file, options] = [join(dataDir, 'tabmq.json'), { dataDir, brokers: 1, config: {} }]
+  const file = join(dataDir, 'tabmq.json')
+  const options = { dataDir, brokers: 1, config: {} }
   const stored = () => JSON.parse(readFileSync(file, 'utf8'))
   const first = await open(t, options)
   await sendTo(first.kafka().producer(), 'orders', 'one')

@@ -143,7 +143,9 @@ function* formatsOfChunks(chunks) {
         if (isControl) yield `control record ${key.readInt16BE(2)}, version ${value.readInt16BE()}`
         else if (isMetadata) {
           const record = new Reader(value)
-          const [frame, type, version] = [record.unsigned(), record.unsigned(), record.unsigned()]
+          const frame = record.unsigned()
+          const type = record.unsigned()
+          const version = record.unsigned()
           yield `metadata record ${type}, version ${frame}.${version}`
           if (type !== TOPIC_RECORD) continue
           const name = record.take(record.unsigned() - 1).toString()

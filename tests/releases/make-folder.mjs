@@ -33,7 +33,8 @@ test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
   const topics = [{ topic: 'orders', numPartitions: 2, configEntries: [{ name: 'segment.bytes', value: '1024' }] }]
   const cluster = await createCluster({ dataDir, brokers: 3, profile: 'lab', config, topics })
   defer(t, () => cluster.close())
-  const [producer, admin] = [cluster.kafka().producer(), cluster.kafka().admin()]
+  const producer = cluster.kafka().producer()
+  const admin = cluster.kafka().admin()
   for (let order = 0; order < 60; order++)
     await producer.send({ topic: 'orders', messages: [{ key: `key ${order % 7}`, value: `order ${order}` }] })
   await producer.send({ topic: 'deleted', messages: [{ value: 'gone' }] })
@@ -45,7 +46,9 @@ test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
   await fillSchemas(cluster, openRegistry)
   // `contentsOf` decodes with the wasm of this build, which a cluster must have loaded.
   await open(t, { brokers: 1, config: {} })
-  const [snapshot, contents, { settings }] = [await cluster.snapshot(), await contentsOf(cluster), cluster]
+  const snapshot = await cluster.snapshot()
+  const contents = await contentsOf(cluster)
+  const { settings } = cluster
   delete contents.topics.__queues
   await cluster.close()
 

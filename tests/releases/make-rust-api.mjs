@@ -26,7 +26,8 @@ const work = join(root, 'target/rust-api')
 function document(target) {
   const folder = join(work, `${commit}-${target ?? 'native'}`)
   if (existsSync(folder)) return folder
-  const [cwd, output] = [join(work, 'checkout'), join(work, target ?? '', 'doc')]
+  const cwd = join(work, 'checkout')
+  const output = join(work, target ?? '', 'doc')
   for (const stale of [cwd, output]) rmSync(stale, { recursive: true, force: true })
   mkdirSync(cwd, { recursive: true })
   const input = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: Infinity })

@@ -138,8 +138,10 @@ async function liveNames({ createCluster }) {
   const cluster = await createCluster()
   try {
     const kafka = cluster.kafka()
-    const [admin, producer] = [kafka.admin(), kafka.producer()]
-    const [consumer, shareConsumer] = [kafka.consumer({ groupId: 'g' }), kafka.shareConsumer({ groupId: 'g' })]
+    const admin = kafka.admin()
+    const producer = kafka.producer()
+    const consumer = kafka.consumer({ groupId: 'g' })
+    const shareConsumer = kafka.shareConsumer({ groupId: 'g' })
     const objects = { cluster, kafka, admin, producer, consumer, shareConsumer }
     const names = Object.entries(objects).flatMap(([name, object]) => [
       ...[...Object.keys(object), ...Object.getOwnPropertyNames(Object.getPrototypeOf(object))]

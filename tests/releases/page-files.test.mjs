@@ -59,7 +59,8 @@ function shapesOf(files) {
   const pathsOf = (zipped) => Object.keys(zipped).map((path) => path.replace(/\d{20}/, 'OFFSET'))
   const inflated = (packed) => JSON.parse(unpack(packed, 1e6).text)
   for (const [name, contents] of Object.entries(files)) {
-    const [kind, text] = [name.split('.')[0], String(contents)]
+    const kind = name.split('.')[0]
+    const text = String(contents)
     if (name.endsWith('.zip')) {
       const zipped = unzip(name, Buffer.from(contents))
       const manifest = JSON.parse(Buffer.from(zipped['manifest.json'] ?? '{}').toString())

@@ -70,7 +70,8 @@ export const PROGRAMS = {
   'goes on when the network is back, however often fetch has failed': [
     { values: 'abc', heard: 'Failed to fetch' },
     async ({ kafka }) => {
-      let [failures, heard] = [0, '']
+      let failures = 0
+      let heard = ''
       const each = (consumer, { value }) => {
         consumer.on(
           consumer.events.CRASH,

@@ -5,7 +5,8 @@ import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
 const { createCluster, mirror } = await import(pathToFileURL(resolve(process.argv[2], 'sdk/node.js')).href)
-const [cluster, target] = [await createCluster(), await createCluster()]
+const cluster = await createCluster()
+const target = await createCluster()
 const messages = [...'abcdef'].map((value) => ({ key: 'be'.includes(value) ? 'ann' : value, value }))
 for (const topic of ['orders', 'copied']) await cluster.kafka().producer().send({ topic, messages })
 

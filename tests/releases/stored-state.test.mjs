@@ -88,7 +88,8 @@ for (const [name, stored] of Object.entries(STORED)) {
   })
 
   test(`a mirror goes on from the state of ${name}`, async (t) => {
-    const [{ cluster: from, stateOf }, { cluster: to }] = [await filled(t, 'copied'), await filled(t, 'copied')]
+    const { cluster: from, stateOf } = await filled(t, 'copied')
+    const { cluster: to } = await filled(t, 'copied')
     const { group, state } = stateOf(ofMirror)
     await commit(to, group, 'copied', state)
     await sendTo(from.kafka().producer(), 'copied', 'g')
@@ -143,7 +144,8 @@ test('a running outbox ends with an error when a newer tabmq commits', async (t)
 })
 
 test('a mirror refuses the state of a newer tabmq, and changes nothing', async (t) => {
-  const [{ cluster: from, stateOf }, { cluster: to, admin }] = [await filled(t, 'copied'), await filled(t, 'copied')]
+  const { cluster: from, stateOf } = await filled(t, 'copied')
+  const { cluster: to, admin } = await filled(t, 'copied')
   const { group } = stateOf(STORED['3576a2af'].split('\n')[1])
   await commit(to, group, 'copied', { offset: '3', metadata: NEWER })
   await assert.rejects(mirror({ from, to, topics: ['copied'] }), REFUSAL)

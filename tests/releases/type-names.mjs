@@ -32,7 +32,8 @@ export async function typeNames(root) {
       }
     }
   }
-  const [own, reachable] = [[], []]
+  const own = []
+  const reachable = []
 
   /**
    * @param {string} path

@@ -76,7 +76,8 @@ for (const [name, headers] of Object.entries(POLICIES))
 
 test("an app's snapshot finds the checksum that the npm package has given the file of a job", async (t) => {
   const open = await start(t)
-  const [rust, npm] = [await open('plain', 'a'), await open('given', 'b')]
+  const rust = await open('plain', 'a')
+  const npm = await open('given', 'b')
   await shows(rust, 'a b')
   await npm.evaluate(async () => {
     const jobs = await (await import('/sdk/jobs.js')).openJobs(globalThis.givenCluster, 'uploads')
@@ -86,7 +87,8 @@ test("an app's snapshot finds the checksum that the npm package has given the fi
 })
 
 test('an app that has run through 8 hours of sleep stores the record of a new tab', async (t) => {
-  const [{ site, browser }, slept] = [await start(t), 8 * 3_600_000]
+  const { site, browser } = await start(t)
+  const slept = 8 * 3_600_000
   const old = await openAfterSleep(browser.context, `${site.url}/plain.html#a`)
   await shows(old, 'a')
   await sleep(old, slept)

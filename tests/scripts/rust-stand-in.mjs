@@ -12,7 +12,8 @@ if (args[0] === '--version') console.log(`${program} ${versions[program]}`)
 else if (program === 'rustc') console.log(libraries)
 else if (args[0] === 'metadata') console.log(JSON.stringify(metadata))
 else if (program === 'wasm-bindgen') {
-  const [out, name] = [valueOf('--out-dir'), valueOf('--out-name')]
+  const out = valueOf('--out-dir')
+  const name = valueOf('--out-name')
   // The real one needs cargo's file too.
   readFileSync(args.at(-1))
   mkdirSync(out, { recursive: true })

@@ -30,7 +30,8 @@ test('a shared Chromium', async (t) => {
   })
 
   await t.test('reaches the next test without pages, listeners and data, even at the same origin', async (t) => {
-    const [before, browser] = [requests, await openChromium(t)]
+    const before = requests
+    const browser = await openChromium(t)
     assert.ok(browser.context === first.context() && first.isClosed())
     assert.deepEqual(await stateOf(await browser.open(url)), EMPTY)
     assert.equal(requests, before)

@@ -17,7 +17,8 @@ const QUICK = ['package/node/registry-port', 'package/node/data-folder', 'client
 function checkOut(folder) {
   const names = outputOf(['git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard']).split('\0')
   for (const name of names.filter((name) => name && fs.existsSync(fromRoot(name)))) {
-    const [from, to] = [fromRoot(name), join(folder, name)]
+    const from = fromRoot(name)
+    const to = join(folder, name)
     fs.mkdirSync(dirname(to), { recursive: true })
     fs.writeFileSync(to, fs.lstatSync(from).isSymbolicLink() ? fs.readlinkSync(from) : fs.readFileSync(from))
   }

@@ -63,7 +63,8 @@ export async function certificate(t, names) {
   const { cert, key } = names ? selfSigned('tabmq-test', names) : selfSigned('localhost', 'DNS:localhost,IP:127.0.0.1')
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-tls-'))
   defer(t, () => rm(folder, { recursive: true }))
-  const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
+  const certFile = join(folder, 'cert.pem')
+  const keyFile = join(folder, 'key.pem')
   await Promise.all([writeFile(certFile, cert), writeFile(keyFile, key, { mode: 0o600 })])
   return { cert, key, certFile, keyFile }
 }

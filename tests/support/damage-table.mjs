@@ -22,7 +22,9 @@ export const optionsOf = (brokers) => ({
 export function casesOf(kinds, brokers) {
   const below = seeded(Number(SEED ?? 1))
   return kinds.flatMap((kind, row) => {
-    const [broker, permille, bit] = [1 + below(brokers), below(1000), below(8)]
+    const broker = 1 + below(brokers)
+    const permille = below(1000)
+    const bit = below(8)
     const placeIn = (bytes) => Math.floor((bytes.length * permille) / 1000)
     const ways = Object.entries({
       deleted: () => null,

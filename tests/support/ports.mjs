@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 /** Below the ports that the system hands out, so that no other test gets one before the program listens on it. */
-const [LOWEST, HIGHEST] = [20_000, 32_000]
+const LOWEST = 20_000
+const HIGHEST = 32_000
 const TRIES = 100
 
 /**

@@ -15,11 +15,13 @@ import { fromRoot } from './root.mjs'
  */
 export async function startRabbitMq(ports, { stomp = false, version } = {}) {
   const [port, managementPort = port + 1] = ports ?? [await freePorts(stomp ? 6 : 4)]
-  const [stompPort, stompWsPort] = [managementPort + 3, managementPort + 4]
+  const stompPort = managementPort + 3
+  const stompWsPort = managementPort + 4
   const env = { ...process.env, ...(stomp && { STOMP_PORT: `${stompPort}`, WEB_STOMP_PORT: `${stompWsPort}` }) }
   if (version) Object.assign(env, { RABBITMQ_RELEASE: version })
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
-  const [script, args] = [fromRoot('scripts/unix/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`]]
+  const script = fromRoot('scripts/unix/rabbitmq.sh')
+  const args = [folder, `${port}`, `${managementPort}`]
   /** @type {() => Promise<void>} */
   let kill
   async function start() {

@@ -50,7 +50,8 @@ class Clients {
    * @param {string[]} names
    */
   async send(bytes, numbers, names) {
-    let [n, at] = [0, 0]
+    let n = 0
+    let at = 0
     const optional = () => (Number.isNaN(numbers[n++]) ? undefined : numbers[n - 1])
     const piece = () => (numbers[n++] < 0 ? null : bytes.subarray(at, (at += numbers[n - 1])))
     /** @type {{ topic: string, messages: MessageInput[] }[]} */
@@ -250,7 +251,8 @@ class Reader {
    */
   #noteDelivery(batch, index) {
     if (!this.#delivered) return
-    const [key, at] = [`${batch.topic}-${batch.partition}`, Number(batch.messages[index].offset)]
+    const key = `${batch.topic}-${batch.partition}`
+    const at = Number(batch.messages[index].offset)
     const known = this.#delivered.get(key)
     // After a rebalance, delivery can start again at an earlier offset.
     const open = known && known.next <= at ? known.open : new Set()

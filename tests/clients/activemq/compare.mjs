@@ -16,7 +16,8 @@ for (const [protocol, run] of Object.entries({ stomp: runStomp, jms: runJms }))
   test(`tabmq answers ${protocol} as ActiveMQ does, or differences.mjs says why not`, async (t) => {
     const activemq = await startActiveMq()
     defer(t, activemq.close)
-    const [theirs, ours] = [await run(activemq), await run(await startTabmq(t))]
+    const theirs = await run(activemq)
+    const ours = await run(await startTabmq(t))
     assert.doesNotMatch(format(theirs), /the case has failed/)
     if (process.env.UPDATE) await writeFile(recordingOf(protocol), format(theirs))
     for (const [name, lines] of Object.entries(theirs))

@@ -38,7 +38,8 @@ export async function runStomp(broker) {
  * @param {string} name
  */
 async function runCase({ stompUrl, settleMs, crash }, name) {
-  const [lines, clients] = [[], []]
+  const lines = []
+  const clients = []
   const log = (line) =>
     lines.push(line.replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\0', '\\0').trimEnd())
   const keep = (client) => (clients.push(client), client)

@@ -60,7 +60,8 @@ async function partiesOf(t, withJava = false) {
 const SEND = {
   jms: ({ jms }, queue, kind) => jms.send(`queue://${queue}`, kind),
   async stomp({ stomp }, queue, kind) {
-    const [sent, { body, contentType }] = [times(), KINDS[kind]]
+    const sent = times()
+    const { body, contentType } = KINDS[kind]
     const fields = { persistent: true, priority: 7, 'correlation-id': 'c-1', type: 'order' }
     const headers = { ...AS_TEXT, ...fields, 'reply-to': '/topic/answers', ...sent }
     if (kind === 'json') headers['content-type'] = contentType
@@ -69,7 +70,8 @@ const SEND = {
     return sent
   },
   async amqp({ amqp }, queue, kind) {
-    const [sent, { body, contentType }] = [{ ...times(), id: 'ID:m-1' }, KINDS[kind]]
+    const sent = { ...times(), id: 'ID:m-1' }
+    const { body, contentType } = KINDS[kind]
     const headers = {
       ...properties(({ value, amqp }) => ({ '!': amqp, value })),
       'x-jms-timestamp': { '!': 'long', value: sent.timestamp },
@@ -81,7 +83,8 @@ const SEND = {
     return sent
   },
   async kafka({ kafka }, topic, kind) {
-    const [sent, { body, contentType }] = [{ ...times(), id: 'ID:m-1' }, KINDS[kind]]
+    const sent = { ...times(), id: 'ID:m-1' }
+    const { body, contentType } = KINDS[kind]
     const headers = {
       ...AS_TEXT,
       'x-jms-timestamp': String(sent.timestamp),
@@ -133,7 +136,8 @@ const CHECK = {
     })
   },
   async amqp({ amqp }, queue, kind, { id, timestamp, expires }, isTyped) {
-    const [message, { body, contentType }] = [await amqp.receive(queue), KINDS[kind]]
+    const message = await amqp.receive(queue)
+    const { body, contentType } = KINDS[kind]
     assert.deepEqual(message.body, body)
     assertId(message.properties.messageId, id)
     const fields = { deliveryMode: 2, priority: 7, correlationId: 'c-1', type: 'order', replyTo: 'topic://answers' }
@@ -146,7 +150,8 @@ const CHECK = {
     })
   },
   async kafka({ kafka }, topic, kind, { id, timestamp, expires }, isTyped) {
-    const [{ headers, ...record }, { body, contentType }] = [await kafka.receive(topic), KINDS[kind]]
+    const { headers, ...record } = await kafka.receive(topic)
+    const { body, contentType } = KINDS[kind]
     assert.deepEqual(record.body, body)
     assertId(headers['amqp.message-id'], id)
     assertHas(headers, {
@@ -241,7 +246,8 @@ async function listenToNews({ stomp, amqp, kafka }) {
 }
 
 async function assertNews({ stomp, amqp, kafka }, text) {
-  const [frame, body] = [await stomp.receive('/topic/news.*'), Buffer.from(text)]
+  const frame = await stomp.receive('/topic/news.*')
+  const body = Buffer.from(text)
   assert.deepEqual([frame.headers.destination, frame.body], ['/topic/news.rain', body])
   assertHas(await amqp.receive('inbox'), { route: ['amq.topic', 'news.rain'], body })
   assertHas(await kafka.receive('archive'), { key: 'news.rain', body })

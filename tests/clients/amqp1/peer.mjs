@@ -280,7 +280,8 @@ class Link {
   /** Writes a message at once, in frames with at most `size` of its bytes. Returns the delivery id. */
   transfer(message, { size = 60_000, ...fields } = {}) {
     const { session, handle } = this
-    const [bytes, id] = [encodeMessage(message), session.nextId]
+    const bytes = encodeMessage(message)
+    const id = session.nextId
     for (let at = 0; at === 0 || at < bytes.length; at += size) {
       const first = at === 0 && { id, tag: Buffer.from(`${id}`), format: 0, settled: false }
       const more = at + size < bytes.length
@@ -335,7 +336,8 @@ class Link {
 
   /** Settles the range of these deliveries. `state` is an outcome's name or a composite. */
   settle(deliveries, state = 'accepted', fields = {}) {
-    const [first, last] = [deliveries[0].id, deliveries.at(-1).id]
+    const first = deliveries[0].id
+    const last = deliveries.at(-1).id
     const outcome = typeof state === 'string' ? make(state, fields) : state
     this.session.write('disposition', { isReceiver: true, first, last, settled: true, state: outcome })
   }

@@ -69,7 +69,8 @@ function toolsFor({ url, stompUrl, opening }, log, cleanUps) {
 
 /** Resolves with the lines of one case. `more` adds the tools of a dialect. */
 export async function runCase(body, broker, more) {
-  const [lines, cleanUps] = [[], []]
+  const lines = []
+  const cleanUps = []
   const tools = toolsFor(broker, (line) => void lines.push(normalized(line)), cleanUps)
   try {
     await body(Object.assign(tools, await more(tools)))

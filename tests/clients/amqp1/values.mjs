@@ -106,9 +106,11 @@ export function encodeMessage(message) {
  * @returns {{ name: string, typed: any, bytes: Buffer }[]}
  */
 export function sectionsOf(bytes) {
-  const [reader, sections] = [new types.Reader(bytes), []]
+  const reader = new types.Reader(bytes)
+  const sections = []
   while (reader.remaining()) {
-    const [start, typed] = [reader.position, reader.read()]
+    const start = reader.position
+    const typed = reader.read()
     const name = SECTIONS[typed.descriptor.value - 0x70] ?? typed.descriptor.value
     sections.push({ name, typed, bytes: bytes.subarray(start, reader.position) })
   }

@@ -11,7 +11,8 @@ import { startTabmq } from './tabmq.mjs'
  * @param {string[]} names of cases
  */
 async function compare(t, names) {
-  const [broker, answers] = [await startTabmq(t), await recorded()]
+  const broker = await startTabmq(t)
+  const answers = await recorded()
   for (const name of names)
     await t.test(name, async () => assert.deepEqual(await run(broker, name), expected(name, answers[name])))
 }

@@ -12,7 +12,8 @@ import { CASES, RECORDING, format, recorded, run } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
 
 test('tabmq answers as RabbitMQ does, or differences.mjs says why not', async (t) => {
-  const [rabbitmq, tabmq] = [await startRabbitMq(), await startTabmq(t)]
+  const rabbitmq = await startRabbitMq()
+  const tabmq = await startTabmq(t)
   defer(t, rabbitmq.close)
   const recording = await recorded()
   /** @type {Record<string, string[]>} */

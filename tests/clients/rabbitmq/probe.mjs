@@ -129,7 +129,8 @@ export class Connection {
   #receive(bytes) {
     this.received = Buffer.concat([this.received, bytes])
     while (this.received.length >= 8 && this.received.length >= this.received.readUInt32BE(3) + 8) {
-      const [type, inbox] = [this.received[0], this.inbox(this.received.readUInt16BE(1))]
+      const type = this.received[0]
+      const inbox = this.inbox(this.received.readUInt16BE(1))
       const payload = this.received.subarray(7, 7 + this.received.readUInt32BE(3))
       this.received = this.received.subarray(payload.length + 8)
       const last = inbox.at(-1)

@@ -91,7 +91,8 @@ async function afterDelay({ channel, queue }, headers) {
 export const RABBITMQ_CASES = {
   'the version that clients and tools read': {
     async run({ connection, api }) {
-      const [overview, definitions] = [await api('GET', 'overview'), await api('GET', 'definitions')]
+      const overview = await api('GET', 'overview')
+      const definitions = await api('GET', 'definitions')
       const versions = [
         connection.connection.serverProperties.version,
         overview.body.rabbitmq_version,

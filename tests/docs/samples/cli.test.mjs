@@ -50,7 +50,8 @@ test("the configs' sample applies, and the package has the defaults that the pag
 test('a benchmark replaces its table, and names its hardware only if the page states another', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'tabmq-benchmarks-'))
   defer(t, () => rmSync(folder, { recursive: true }))
-  const [file, page] = [join(folder, 'page.md'), read('docs/reference/benchmarks.md')]
+  const file = join(folder, 'page.md')
+  const page = read('docs/reference/benchmarks.md')
   writeFileSync(file, page)
   const block = /(?<=<!-- bench:start-up -->\n\n).*?(?=\n\n<!--)/s
   publish(file, 'start-up', '| new |', 'a laptop')

@@ -18,7 +18,8 @@ import { read, samplesOf, sectionOf } from '../pages.mjs'
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('../../../dist/sdk/node.js').Kafka} Kafka */
 
-const [DATA, FORMATS] = ['docs/operate/data.md', 'docs/dev/formats.md']
+const DATA = 'docs/operate/data.md'
+const FORMATS = 'docs/dev/formats.md'
 const TIMEOUT = { timeout: 180_000 }
 const SINGLE = { brokers: 1, config: {} }
 const NPX = `npx() { shift; exec node ${LATE_TIER_UP} "$COMMAND" "$@"; }`
@@ -160,7 +161,8 @@ test('the commands of the manual migrate each kind of source, and serve the move
 
   const { cert, key, certFile } = await certificate(t)
   const secure = { port: 0, tls: { cert, key }, users: { alice: 'your-password', admin: 'your-password' } }
-  const [kafka, rabbit] = [await open(t, SINGLE), await open(t, SINGLE)]
+  const kafka = await open(t, SINGLE)
+  const rabbit = await open(t, SINGLE)
   const { host } = new URL((await rabbit.listen({ ...secure, amqpPort: 0 })).amqpUrl)
   const addresses = {
     5672: 0,

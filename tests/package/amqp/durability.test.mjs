@@ -13,7 +13,8 @@ for (const engine of ENGINES)
     `after kill -9 of the whole browser each confirmed message is there, once and in order (${engine}, ${ROUNDS} rounds)`,
     { timeout: 60_000 + ROUNDS * 60_000 },
     async (t) => {
-      const [site, profile] = [await startShopSite(t), await temporaryProfile(t)]
+      const site = await startShopSite(t)
+      const profile = await temporaryProfile(t)
       let next = 0
       for (let round = 0; ; round++) {
         const tab = await openTab(await openWholeChromium(t, { profile, engine }), site)
@@ -37,7 +38,8 @@ for (const engine of ENGINES)
   )
 
 test('a full disk blocks publishers, until consumers have emptied the queue', { timeout: 300_000 }, async (t) => {
-  const [site, browser] = [await startShopSite(t), await openWholeChromium(t)]
+  const site = await startShopSite(t)
+  const browser = await openWholeChromium(t)
   const tab = await openTab(browser, site)
   const devtools = await browser.context.newCDPSession(tab.page)
   // With 35 MB the reserve takes half, and little more than the room that brokers want beside it is left.

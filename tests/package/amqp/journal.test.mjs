@@ -37,7 +37,8 @@ test('the command says why publishers are blocked, and that acks behind an old m
   const { printed } = tabmq(t, '--memory-bytes', '20000000', '--port', `${port}`, '--amqp-port', `${port + 1}`)
   await until('it is ready', () => /^ready$/m.test(printed.out), SLOWLY)
   const url = `amqp://127.0.0.1:${port + 1}`
-  const [sender, worker] = [await channelTo(t, url), await channelTo(t, url)]
+  const sender = await channelTo(t, url)
+  const worker = await channelTo(t, url)
   await publish(sender, 'old', 1)
   const filling = publish(sender, 'jobs', 2200)
   await until('the block is reported', () => printed.err.includes('publishers are blocked (diskFull)'), SLOWLY)

@@ -37,7 +37,8 @@ test(
       defer(t, site.close)
       return site
     }
-    const [site, cdn] = [await start(() => headers), await start(() => ({ 'access-control-allow-origin': '*' }))]
+    const site = await start(() => headers)
+    const cdn = await start(() => ({ 'access-control-allow-origin': '*' }))
     const browser = await openChromium(t)
     const strict = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'"
     const trusted = "require-trusted-types-for 'script'; trusted-types tabmq"

@@ -27,7 +27,8 @@ import {
 test('confirmed messages survive kill and start, and a listener sees each state and each step', async (t) => {
   const { cluster, queues } = await openShop(t)
   assert.equal(await openQueues(cluster), queues)
-  const [states, steps] = [statesOf(queues), []]
+  const states = statesOf(queues)
+  const steps = []
   const stopTrace = queues.on('trace', (events) => steps.push(...events.map(({ type }) => type)))
   const channel = await channelOf(t, queues)
   await channel.assertQueue('scratch', { durable: false })
@@ -110,7 +111,8 @@ test('wrong options, definitions, files and arguments are named, and the next ca
 
 test('connections stay open while the leader of the journal is killed, and each message arrives once', async (t) => {
   const { cluster, queues } = await openShop(t, {})
-  const [publisher, consumer] = [await channelOf(t, queues), await channelOf(t, queues)]
+  const publisher = await channelOf(t, queues)
+  const consumer = await channelOf(t, queues)
   const got = []
   await consumer.consume('orders', (message) => {
     got.push(String(message.content))
@@ -197,9 +199,11 @@ test("a program that has joined a cluster starts that process's server, and does
   const far = await openQueues(joined, { definitions: { ...DEFINITIONS, exchanges: many } })
   const near = await openQueues(cluster)
   assert.ok((await near.api('GET', '/api/exchanges')).body.length > 400)
-  const [states, steps] = [statesOf(near), []]
+  const states = statesOf(near)
+  const steps = []
   far.on('trace', (events) => steps.push(...events))
-  const [farChannel, nearChannel] = [await channelOf(t, far), await channelOf(t, near)]
+  const farChannel = await channelOf(t, far)
+  const nearChannel = await channelOf(t, near)
   await publish(farChannel, 'orders', ['x'.repeat(3_000_000)])
   assert.equal((await get(farChannel, 'orders')).content.length, 3_000_000)
   await until('the steps have come', () => steps.length === 2)

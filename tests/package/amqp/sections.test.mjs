@@ -207,7 +207,8 @@ test("RabbitMQ's port keeps values, and says where it differs", async (t) => {
   const declare = (name, args = {}) => api('PUT', `queues/%2F/${name}`, { durable: true, arguments: args })
   const matching = (pattern) => warnings.filter((text) => pattern.test(text))
   const warns = (pattern) => until(`a warning: ${pattern}`, () => matching(pattern).length === 1)
-  const [peer, channel] = [await connect(), await channelOf(t, queues)]
+  const peer = await connect()
+  const channel = await channelOf(t, queues)
   const send = async (address, message, fields = {}) => (await peer.sender(address, fields)).send(message)
 
   await t.test('modified annotations keep their types, which no other protocol sees', async () => {

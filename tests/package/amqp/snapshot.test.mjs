@@ -36,7 +36,8 @@ test('reset leaves only the given definitions, and restore brings queues and mes
 
 test('a queue goes on in its restored topic, also if that is renumbered or was replaced', async (t) => {
   const { cluster, queues } = await openShop(t)
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer()
   const topics = ['kept', 'trimmed', 'replaced']
   const send = (topic, values) => producer.send({ topic, messages: values.map((value) => ({ value, partition: 0 })) })
   const hasTaken = (topic, count) => until(topic, async () => (await counts(queues))[`${topic}.work`] >= count)
@@ -110,7 +111,8 @@ test('snapshots under load have each message that was confirmed before them', as
   const channel = await channelOf(t, queues)
   await channel.assertQueue('busy')
   await channel.consume('busy', (message) => channel.ack(message))
-  let [confirmed, isOver] = [0, false]
+  let confirmed = 0
+  let isOver = false
   const load = (async () => {
     for (; !isOver; confirmed++) {
       await publish(channel, 'busy', Array(20).fill('x'.repeat(10_000)))

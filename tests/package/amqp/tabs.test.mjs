@@ -13,7 +13,8 @@ const LIMIT = { timeout: 180_000 }
  * @param {number} count
  */
 async function openTabs(t, count) {
-  const [site, browser] = [await startShopSite(t), await openWholeChromium(t)]
+  const site = await startShopSite(t)
+  const browser = await openWholeChromium(t)
   const tabs = []
   while (tabs.length < count) {
     tabs.push(await openTab(browser, site))

@@ -105,7 +105,9 @@ test('nothing is recorded until cluster.ui() is called, and then each message ha
     'cake: server > [failed]',
     'bill: till > [bills], delivered till, acked till',
   ])
-  const [cake, letter, last] = [messages[0], messages[5], messages[6]]
+  const cake = messages[0]
+  const letter = messages[5]
+  const last = messages[6]
   assert.deepEqual([Object(cake.steps.at(-1)).message, letter.origin?.cause], [letter.id, cake.id])
   assert.deepEqual([cake.jms, last.jms, bill.headers['x-tabmq-id']], [false, true, String(last.id)])
 
@@ -155,7 +157,8 @@ test('a message that the journal has not stored is not reported as delivered', a
   const { cluster, queues, api, client, recent, record } = await start(t, {})
   await record()
   const cook = await client('cook')
-  const [got, traced] = [[], []]
+  const got = []
+  const traced = []
   await cook.assertQueue('work')
   await cook.consume('work', (message) => got.push(String(message?.content)))
   queues.on('trace', (events) => traced.push(...events.map(({ type }) => type)))

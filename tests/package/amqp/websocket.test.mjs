@@ -75,7 +75,8 @@ test('a socket without a server, or closed before it opens, gets `error` and `cl
   const Refused = webSocketClass(() => assert.fail('no queues'))
   assert.throws(() => new Refused('amqp://tabmq'), { name: 'SyntaxError' })
   for (const closesEarly of [false, true]) {
-    const [socket, events] = [new Refused('ws://tabmq'), []]
+    const socket = new Refused('ws://tabmq')
+    const events = []
     socket.onopen = socket.onerror = ({ type }) => events.push(type)
     if (closesEarly) socket.close()
     const { code } = await new Promise((resolve) => (socket.onclose = resolve))

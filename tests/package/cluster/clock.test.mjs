@@ -23,7 +23,8 @@ async function openTab(browser, site, slept) {
 }
 
 test('after 8 hours of sleep, an overdue job runs, an old and a new tab send, and a new delay outlasts a reload', async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const old = await openTab(browser, site, 0)
   await old.evaluate((delay) => globalThis.jobs.add('overdue', { delay }), HOUR)
   await sleep(old, 8 * HOUR)

@@ -210,7 +210,8 @@ test("a send to a topic that can't be created fails with the reason, and its rec
 
 test('a paused leader is replaced, and is in sync again after resume', async (t) => {
   const cluster = await open(t)
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka({ requestTimeout: 1000, logLevel: 0 }).producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka({ requestTimeout: 1000, logLevel: 0 }).producer()
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }] })
   const partition = async () => (await admin.describeTopics({ topics: ['orders'] })).topics[0].partitions[0]
   const send = async () => (await producer.send({ topic: 'orders', messages: [{ value: 'x' }] }))[0].baseOffset

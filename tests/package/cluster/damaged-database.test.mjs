@@ -67,7 +67,8 @@ const filled = (page, brokers) =>
  */
 const reopened = (page, databases) =>
   page.evaluate(async (databases) => {
-    const [{ tabmq, load, served, dump }, warnings] = [globalThis.tools, []]
+    const { tabmq, load, served, dump } = globalThis.tools
+    const warnings = []
     console.warn = (warning) => warnings.push(warning)
     for (const { name } of await indexedDB.databases()) indexedDB.deleteDatabase(name)
     await load(JSON.parse(databases))
@@ -88,7 +89,8 @@ for (const brokers of [1, 3])
         for (let tries = 0; !rowIn(whole) && tries < 8; tries++) whole = await filled(page, brokers)
         const databases = structuredClone(whole)
         const row = rowIn(databases)
-        const [before, after] = [bytesOf(row), damage(bytesOf(row))]
+        const before = bytesOf(row)
+        const after = damage(bytesOf(row))
         row[1] = after && { base64: after.toString('base64') }
         // The row of an inline entry stays, as that of a transaction without one.
         if (!after && kind !== 'an inline entry')

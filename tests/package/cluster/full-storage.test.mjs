@@ -61,7 +61,8 @@ const openCluster = (page) =>
     const cluster = await open()
     const events = []
     cluster.on('event', (event) => events.push(event))
-    const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+    const admin = cluster.kafka().admin()
+    const producer = cluster.kafka().producer()
     Object.assign(globalThis, { cluster, events, admin, producer, noise })
   })
 

@@ -31,10 +31,12 @@ for (const [sends, engine] of /** @type {const} */ ([
     `after kill -9 of the browser and ${sends} sends to 200 partitions, all acked ones are there (${engine})`,
     LONG,
     async (t) => {
-      const [site, profile] = [await startSite(t), await temporaryProfile(t)]
+      const site = await startSite(t)
+      const profile = await temporaryProfile(t)
       const page = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
       const kill = await killerOf(page)
-      let [acked, reports] = [0, 0]
+      let acked = 0
+      let reports = 0
       await page.exposeFunction('report', (count) => {
         acked = count
         if (reports++ === sends) setImmediate(kill)
@@ -70,7 +72,8 @@ for (const engine of ENGINES)
         const database = await of(indexedDB.open('tabmq/test/1'))
         const transaction = database.transaction('journal', 'readwrite')
         const store = transaction.objectStore('journal')
-        const [keys, values] = [await of(store.getAllKeys()), await of(store.getAll())]
+        const keys = await of(store.getAllKeys())
+        const values = await of(store.getAll())
         // A large entry has several rows.
         const first = keys.findIndex(([, number]) => number === keys.at(-1)[1])
         values[first][10] ^= 1

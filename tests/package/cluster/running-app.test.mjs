@@ -135,7 +135,8 @@ test('a reset waits for a restore, and a snapshot during either fails', async (t
 
 test('a reset ends the fault that holds up a restore, and does nothing if it is aborted meanwhile', async (t) => {
   const cluster = await open(t, ALONE)
-  const [file, given] = [await seed(cluster), new AbortController()]
+  const file = await seed(cluster)
+  const given = new AbortController()
   await cluster.pause(1)
   const restored = cluster.restore(file, { reset: true })
   const reset = assert.rejects(cluster.reset({ signal: given.signal }), { name: 'AbortError' })
@@ -219,12 +220,14 @@ test('a snapshot replaces queues whose clients keep publishing', async (t) => {
 })
 
 test('the control port loads its snapshot again while kafkajs keeps running', async (t) => {
-  const [path, file] = [join(scratch(t), 'seed.zip'), await seed(await open(t, ALONE), 'billing')]
+  const path = join(scratch(t), 'seed.zip')
+  const file = await seed(await open(t, ALONE), 'billing')
   fs.writeFileSync(path, file)
   const { printed } = tabmq(t, '--port', '0', '--profile', 'lab', '--control-port', '0', '--load', path)
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const [url, broker] = ['the control port', 'broker 1'].map((it) => RegExp(`${it} is at (.*)`).exec(printed.out)[1])
-  const [app, own] = [kafkajs([broker]), await connectKafka({ brokers: [broker] })]
+  const app = kafkajs([broker])
+  const own = await connectKafka({ brokers: [broker] })
   defer(t, () => own.close())
   const admin = own.admin()
   const options = { groupId: 'billing', heartbeatInterval: 100, maxWaitTimeInMs: 100, retry: PATIENT }

@@ -36,7 +36,8 @@ function filesOf(profile, name) {
  * @param {(file: string) => void} damage
  */
 function damaged(file, damage) {
-  const [bytes, { atimeMs, mtimeMs }] = [fs.readFileSync(file), fs.statSync(file)]
+  const bytes = fs.readFileSync(file)
+  const { atimeMs, mtimeMs } = fs.statSync(file)
   damage(file)
   return () => {
     fs.writeFileSync(file, bytes)
@@ -50,7 +51,8 @@ function damaged(file, damage) {
  * @param {number} brokers
  */
 async function stored(t, brokers) {
-  const [site, profile] = [await startSite(t), await temporaryProfile(t)]
+  const site = await startSite(t)
+  const profile = await temporaryProfile(t)
   let browser
   const restart = async () => {
     browser = await openChromium(t, { profile, engine: 'LevelDB' })
@@ -86,16 +88,19 @@ test(
       damaged(fileOf('record 11'), fs.rmSync),
     ]
     fs.rmSync(fileOf('job 1'))
-    const [first, warnings] = [await restart(), []]
+    const first = await restart()
+    const warnings = []
     first.on('console', (line) => warnings.push(line.text()))
     const found = await first.evaluate(async (url) => {
-      const [tools, ran] = [globalThis.tools, []]
+      const tools = globalThis.tools
+      const ran = []
       await tools.open()
       const offsets = await tools.offsetsUpToNew()
       const jobs = await (await import(url)).openJobs(tools.cluster, 'work')
       jobs.work(({ data }) => void ran.push(data.at))
       await tools.until('two jobs have run', () => ran.length === 2)
-      const [backup, losses] = [await tools.cluster.snapshot(), tools.cluster.losses()]
+      const backup = await tools.cluster.snapshot()
+      const losses = tools.cluster.losses()
       await tools.cluster.close()
       await tools.open({ name: 'copy', storage: 'memory' })
       await tools.cluster.restore(backup)
@@ -273,9 +278,11 @@ test("the reserve keeps its files' handles, and writes go on while its files do 
 test('an app that empties its private file system meanwhile is not told of a full quota', LONG, async (t) => {
   const page = await tab(await openChromium(t), await startSite(t))
   const types = await page.evaluate(async () => {
-    const [tools, root] = [globalThis.tools, Object(await navigator.storage.getDirectory())]
+    const tools = globalThis.tools
+    const root = Object(await navigator.storage.getDirectory())
     await tools.open({ topics: ['t'] })
-    const [producer, messages] = [tools.cluster.kafka().producer(), [{ value: tools.large('record', 1_000_000) }]]
+    const producer = tools.cluster.kafka().producer()
+    const messages = [{ value: tools.large('record', 1_000_000) }]
     for (const empty of [() => root.removeEntry('tabmq-reserve', { recursive: true }), () => root.remove()]) {
       const timer = setInterval(() => empty().catch(() => {}), 5)
       for (let at = 0; at < 40; at++) await producer.send({ topic: 't', messages })
@@ -309,7 +316,8 @@ test('a page is told that the settings block its cookies', LONG, async (t) => {
 })
 
 test('a call that does not end is named by the broker, an event, the page and the clients', LONG, async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const page = await tab(browser, site)
   await page.evaluate(() => globalThis.tools.open({ topics: ['t'] }).then(() => globalThis.tools.send('first')))
   const playground = await openPage(browser, site, { query: 'demo=off&lang=en&name=test' })
@@ -342,7 +350,8 @@ test(
   "when the site's data is cleared, both tabs are told and closed, and a new tab opens an empty cluster",
   LONG,
   async (t) => {
-    const [site, browser] = [await startSite(t), await openChromium(t, { engine: 'LevelDB' })]
+    const site = await startSite(t)
+    const browser = await openChromium(t, { engine: 'LevelDB' })
     const opened = async (page) => (await page.evaluate(() => globalThis.tools.open({ topics: ['t'] })), page)
     const reasonOf = (page) =>
       until('it closes', () => page.evaluate(() => globalThis.tools.cluster.closed.reason?.name))

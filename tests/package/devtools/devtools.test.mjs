@@ -279,7 +279,8 @@ test('wrong arguments and a missing script are reported', async (t) => {
 
 for (const name of ['Firefox', 'WebKit'])
   test(`the panel and a lesson work in ${name}`, async (t) => {
-    const [site, browser] = [await startSite(t), await BROWSERS[name](t)]
+    const site = await startSite(t)
+    const browser = await BROWSERS[name](t)
     if (browser)
       assert.equal(
         (await runPage(browser, site.url, { module: 'embedding/devtools', call: 'show' })).mode,

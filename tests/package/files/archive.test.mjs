@@ -68,7 +68,8 @@ test('each flipped bit and each cut gives the same files, or a refusal with its 
 
 test('a directory that lies is refused', () => {
   const whole = Buffer.from(pack({ a: bytesOf('first'), b: bytesOf('other') }))
-  const [directory, entryBytes] = [whole.indexOf('PK\x01\x02'), 47]
+  const directory = whole.indexOf('PK\x01\x02')
+  const entryBytes = 47
   const [first, second] = [0, 1].map((n) =>
     whole.subarray(directory + n * entryBytes, directory + (n + 1) * entryBytes),
   )
@@ -111,8 +112,10 @@ test('a .zip of 2 GB is read without a copy, and one byte more is neither writte
     MODULES,
     ({ archive }) => {
       // Zeros that nobody has written take no memory.
-      const [small, zip] = [archive.pack({ a: new Uint8Array() }), new Uint8Array(2e9)]
-      const [size, view] = [zip.length - small.length, new DataView(zip.buffer)]
+      const small = archive.pack({ a: new Uint8Array() })
+      const zip = new Uint8Array(2e9)
+      const size = zip.length - small.length
+      const view = new DataView(zip.buffer)
       const crcOfZeros = 0x99fdff49
       zip.set(small.subarray(0, 31))
       zip.set(small.subarray(31), 31 + size)

@@ -25,13 +25,16 @@ function copy(from, to, pattern) {
 }
 
 test('a backup has all that was confirmed before it, while a busy queue has __queues trimmed', async (t) => {
-  const [dataDir, indexLast, indexFirst] = [scratch(t), scratch(t), scratch(t)]
+  const dataDir = scratch(t)
+  const indexLast = scratch(t)
+  const indexFirst = scratch(t)
   const command = await serving(t, '--port', '0', '--control-port', '0', '--data-dir', dataDir)
   const [address, control] = [/broker 1 is at (\S+)/, /control port is at (\S+)/].map((line) =>
     String(line.exec(command.printed.out)?.[1]),
   )
   const kafka = await connectKafka({ brokers: [address] })
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   defer(t, () => Promise.all([admin.disconnect(), producer.disconnect()]))
   const { channel } = await client(t, command.amqpUrl)
   for (const queue of ['old', 'busy', 'growing']) await channel.assertQueue(queue)
@@ -40,7 +43,8 @@ test('a backup has all that was confirmed before it, while a busy queue has __qu
   copy(dataDir, indexFirst, /index$/)
 
   await channel.consume('busy', (message) => message && channel.ack(message))
-  let [confirmed, isBusy] = [0, true]
+  let confirmed = 0
+  let isBusy = true
   const busy = (async () => {
     for (; isBusy; confirmed++) {
       await publish(channel, 'busy', Array(10).fill('x'.repeat(4000)))
@@ -86,7 +90,8 @@ test('a backup has all that was confirmed before it, while a busy queue has __qu
 /** A snapshot with a queue, a group and these topics, and what a restore makes of it. */
 async function saved(t, topics) {
   const cluster = await open(t, ONE)
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer()
   for (const topic of topics) await sendTo(producer, topic, `a record of ${topic}`)
   await admin.setOffsets({ groupId: 'billing', topic: topics[0], partitions: [{ partition: 0, offset: '1' }] })
   await admin.alterConfigs({
@@ -103,7 +108,8 @@ async function saved(t, topics) {
 
 test('after Ctrl-C or SIGKILL during --load, the same command loads everything', async (t) => {
   const { file, contents } = await saved(t, numbers(10))
-  const [dataDir, path] = [scratch(t), join(scratch(t), 'saved.zip')]
+  const dataDir = scratch(t)
+  const path = join(scratch(t), 'saved.zip')
   fs.writeFileSync(path, file)
   const args = ['--port', '0', '--data-dir', dataDir, '--load', path, '--profile', 'lab']
   const has = async (text) => {
@@ -135,7 +141,8 @@ test('a start removes an interrupted restore and says so, unless a client has wr
   const { file, contents } = await saved(t, ['a', 'b'])
   const warn = t.mock.method(console, 'warn', () => {})
   const warnings = () => warn.mock.calls.map((call) => call.arguments[0]).join('\n')
-  const [dataDir, untouched] = [scratch(t), scratch(t)]
+  const dataDir = scratch(t)
+  const untouched = scratch(t)
   const first = await open(t, { ...ONE, dataDir })
   first.injectFault({ api: 'OffsetCommit', delayMs: 60_000, count: 'always' })
   first.restore(file).catch(() => {})

@@ -89,7 +89,8 @@ test('an import keeps interleaved transactions across files, and aborts one that
 
 test('a cancelled import leaves neither a topic nor an open transaction', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
-  const [admin, cancel] = [cluster.kafka().admin(), new AbortController()]
+  const admin = cluster.kafka().admin()
+  const cancel = new AbortController()
   await fill(cluster.kafka())
   const importing = cluster.importTopic('copy', await cluster.exportTopic('orders'), {
     signal: cancel.signal,
@@ -109,7 +110,8 @@ test("Apache Kafka takes an import with transactions, and an export has Kafka's 
   defer(t, () => rm(data, { recursive: true }))
   const address = await startKafka(t, { configs: [`log.dirs=${data}`] })
   if (!address) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
-  const [cluster, kafka] = [await open(t, { brokers: 1, config: {} }), await connectKafka({ brokers: [address] })]
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const kafka = await connectKafka({ brokers: [address] })
   defer(t, () => kafka.close())
   await fill(cluster.kafka())
   assert.equal((await kafka.importTopic('copy', await cluster.exportTopic('orders'))).offsetsKept, true)

@@ -26,13 +26,15 @@ test(`backups during writes, compaction, retention and transactions are complete
   const pick = (below) => (seed = (seed * 48271) % 0x7fffffff) % below
   const topics = [spec('table', COMPACTED), spec('ring', { 'retention.bytes': 1.5e6, 'segment.bytes': 3e5 })]
   const cluster = await open(t, { ...EAGER, topics })
-  const [producer, till] = [cluster.kafka().producer(), cluster.kafka().producer({ transactionalId: 'till' })]
+  const producer = cluster.kafka().producer()
+  const till = cluster.kafka().producer({ transactionalId: 'till' })
   // These take several reads, so the cleaner gets to the other keys first.
   for (let n = 0; n < 4; n++)
     await producer.send({ topic: 'table', messages: [{ key: `idle ${n}`, value: ' '.repeat(600_000) }] })
   /** The table after each committed step. */
   const states = [Object.fromEntries(times(4, (n) => [`idle ${n}`, '']))]
-  let [steps, isOver] = [0, false]
+  let steps = 0
+  let isOver = false
   const traffic = (async () => {
     for (; !isOver; steps++) {
       const messages = times(6, () => ({ key: `key ${pick(10)}`, value: pick(6) ? String(steps) : null }))
@@ -88,7 +90,8 @@ test('a table that is written again and trimmed during a snapshot, like the jour
     ...STILL,
     topics: [spec(topic, { 'cleanup.policy': 'compact,delete', 'segment.bytes': 4e5 })],
   })
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer()
   for (let n = 0; n < 30; n++) await producer.send({ topic, messages: [{ key: String(n), value: ' '.repeat(3e5) }] })
   const fault = cluster.injectFault({ api: 'Fetch', delayMs: 500, count: 'always' })
   const saving = cluster.snapshot()
@@ -104,7 +107,8 @@ test('a table that is written again and trimmed during a snapshot, like the jour
 
 test('a topic gets the configs that it had from its brokers, but no retention that would empty it', async (t) => {
   const config = { ...STILL.config, 'log.retention.hours': 24, 'message.max.bytes': 5000 }
-  const [cluster, copy] = [await open(t, { ...STILL, config }), await open(t, STILL)]
+  const cluster = await open(t, { ...STILL, config })
+  const copy = await open(t, STILL)
   const producer = cluster.kafka().producer()
   for (const topic of ['old', 'fresh']) await producer.send({ topic, messages: [{ value: 'old', timestamp: '1000' }] })
   await sendTo(producer, 'fresh', 'fresh')
@@ -126,7 +130,8 @@ test('a snapshot goes on behind a hole and lists it, also when the loss is accep
     const bytes = fs.readFileSync(path)
     if (bytes.includes('rotten')) fs.writeFileSync(path, flipped(bytes, bytes.indexOf('rotten')))
   }
-  const [cluster, copy] = [await open(t, { ...STILL, dataDir }), await open(t, STILL)]
+  const cluster = await open(t, { ...STILL, dataDir })
+  const copy = await open(t, STILL)
   for (let round = 0; round < 2; round++) {
     const { missing } = await copy.restore(await cluster.snapshot())
     assert.deepEqual(missing, [{ topic: 'orders', partition: 0, from: 1, to: 3 }])

@@ -64,7 +64,8 @@ async function fill(cluster) {
 async function saved(t) {
   const cluster = await open(t, ALONE)
   await fill(cluster)
-  const [before, file] = [await contentsOf(cluster), await cluster.snapshot()]
+  const before = await contentsOf(cluster)
+  const file = await cluster.snapshot()
   await cluster.reset()
   const files = unzipSync(file)
   /** The files with another manifest. */
@@ -222,7 +223,8 @@ test('a snapshot keeps the metadata of commits', async (t) => {
   await consumer.run({ autoCommit: false, eachMessage: async () => {} })
   await consumer.commitOffsets([{ topic: 't', partition: 1, offset: '2', metadata: '{"행":7}' }])
   await consumer.disconnect()
-  const [before, file] = [await contentsOf(cluster), await cluster.snapshot()]
+  const before = await contentsOf(cluster)
+  const file = await cluster.snapshot()
   assert.deepEqual(before.groups.noted, ['t-1 2 {"행":7}'])
   await cluster.reset()
   await cluster.restore(file)

@@ -68,7 +68,9 @@ test('in a browser', { timeout: 600_000 }, async (t) => {
 
   await t.test('a damaged row of any kind costs only its own records', async () => {
     assert.deepEqual(whole.report, { complete: true, topics: 1, records: 31, groups: 0, missing: [], warnings: [] })
-    const [all, random, kinds] = [recordsIn(whole.file), seeded(1), new Set()]
+    const all = recordsIn(whole.file)
+    const random = seeded(1)
+    const kinds = new Set()
     const rounds = Number(process.env.TABMQ_DAMAGE_ROUNDS ?? 0)
     for (const [store, rows] of Object.entries(stored[1].stores))
       for (const [key, value] of rows.filter(([, value]) => value?.base64)) {
@@ -86,7 +88,8 @@ test('in a browser', { timeout: 600_000 }, async (t) => {
         ]) {
           await put(page, store, key, damaged)
           const { file, report } = await salvaged(page, NAME)
-          const [saved, what] = [valuesIn(file), JSON.stringify([store, key, damaged?.length, report])]
+          const saved = valuesIn(file)
+          const what = JSON.stringify([store, key, damaged?.length, report])
           const lost = all.filter(({ value }) => !saved.includes(value))
           assert.equal(saved.length + lost.length, all.length, what)
           if (damaged?.length === bytes.length) assert.ok(lost.length <= 1, what)

@@ -38,7 +38,8 @@ async function shop(t, brokers) {
   const dataDir = scratch(t)
   const cluster = await open(t, { dataDir, ...(brokers === 1 && ONE) })
   const kafka = cluster.kafka()
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   const configEntries = [{ name: 'max.message.bytes', value: '54321' }]
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2, configEntries }, { topic: 'empty' }] })
   for (let n = 0; n < 10; n++)
@@ -110,16 +111,19 @@ test('a whole folder gives what a snapshot has, and stays untouched', async (t) 
 for (const brokers of [1, 3])
   test(`with ${brokers} replicas, damage to any file costs only its own records, and a loss is reported`, async (t) => {
     const { files } = await shop(t, brokers)
-    const [dataDir, random] = [folderWith(t, files), seeded(brokers)]
+    const dataDir = folderWith(t, files)
+    const random = seeded(brokers)
     const all = recordsIn((await salvage({ dataDir })).file)
     for (const [name, bytes] of bytesIn(dataDir).filter(([name]) => !/broker-[23]/.test(name))) {
       for (let round = 0; round < Number(process.env.TABMQ_DAMAGE_ROUNDS ?? 5); round++) {
-        const [at, how] = [random(bytes.length), round === 0 ? 'deleted' : round % 2 ? 'flipped' : 'cut']
+        const at = random(bytes.length)
+        const how = round === 0 ? 'deleted' : round % 2 ? 'flipped' : 'cut'
         if (how === 'deleted') fs.rmSync(join(dataDir, name))
         else
           fs.writeFileSync(join(dataDir, name), how === 'cut' ? bytes.subarray(0, at) : flipped(bytes, at, random(8)))
         const { file, ...report } = await salvage({ dataDir })
-        const [saved, what] = [valuesIn(file), `${name} ${how} at ${at}: ${JSON.stringify(report)}`]
+        const saved = valuesIn(file)
+        const what = `${name} ${how} at ${at}: ${JSON.stringify(report)}`
         const lost = all.filter(({ value }) => !saved.includes(value))
         assert.equal(saved.length + lost.length, all.length, `a foreign or repeated record: ${what}`)
         if (brokers === 3) assert.deepEqual([recordsIn(file), report.complete, report.groups], [all, true, 2], what)
@@ -133,7 +137,8 @@ for (const brokers of [1, 3])
 
 test('an open transaction stays out, wherever the log of its coordinator ends', async (t) => {
   const { files } = await shop(t, 1)
-  const [dataDir, [name, bytes]] = [folderWith(t, files), files.find(([, bytes]) => bytes.includes('\0\x03pay'))]
+  const dataDir = folderWith(t, files)
+  const [name, bytes] = files.find(([, bytes]) => bytes.includes('\0\x03pay'))
   for (let end = 0; (end = bytes.indexOf('SEAL', end) + 4) >= 4;) {
     fs.writeFileSync(join(dataDir, name), bytes.subarray(0, end))
     assert.deepEqual(valuesIn((await salvage({ dataDir })).file).slice(10), ['payment commit'])

@@ -143,13 +143,15 @@ test('a file that is wrong is refused whole, and says where', async (t) => {
 
 test('deleted records stay deleted, also in the middle of a batch of a compacted topic', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer()
   for (const [topic, offset] of Object.entries({ first: '1', second: '4', all: '6' })) {
     for (const batch of ['012', '345'])
       await producer.send({ topic, messages: [...batch].map((key) => ({ key, value: key })) })
     await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset }] })
   }
-  const [second, name] = [{ type: 2, name: 'second' }, 'cleanup.policy']
+  const second = { type: 2, name: 'second' }
+  const name = 'cleanup.policy'
   await admin.alterConfigs({ resources: [{ ...second, configEntries: [{ name, value: 'compact' }] }] })
   const file = await cluster.snapshot()
   await cluster.reset()
@@ -165,7 +167,8 @@ test('a snapshot under traffic has the output for all that a group has read', as
   const admin = cluster.kafka().admin()
   await admin.createTopics({ topics: ['bills', 'c', 'd', 'e', 'orders'].map((topic) => ({ topic })) })
   const producer = cluster.kafka().producer({ transactionalId: 'till' })
-  let [done, isOver] = [0, false]
+  let done = 0
+  let isOver = false
   const traffic = (async () => {
     for (; !isOver; done++) {
       await producer.send({ topic: 'orders', messages: messages('order') })

@@ -74,7 +74,8 @@ test('a backup that outlasts delete.retention.ms says so when it is taken and wh
     'max.compaction.lag.ms': 1,
   }
   const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value: String(value) }))
-  const [topic, producer] = ['table', kafka.producer()]
+  const topic = 'table'
+  const producer = kafka.producer()
   await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 1, configEntries }] })
   // These take several reads, and the cleaner leaves a gap behind them.
   for (const key of 'abcdef') await producer.send({ topic, messages: [{ key, value: ' '.repeat(9e5) }] })

@@ -4,7 +4,8 @@ import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
 
 test('a snapshot waits for a restore of another tab, and fails at a reset of its own', async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const tabs = []
   while (tabs.length < 2) {
     const page = await browser.open(`${site.url}/pages/blank.html`)

@@ -31,7 +31,9 @@ function declaredCalls() {
  * @param {<T>(value: T) => T} state puts a value into reactive state
  */
 export async function callEverything(t, state) {
-  const [called, seen, wrapped] = [new Set(), new Set(), new Set()]
+  const called = new Set()
+  const seen = new Set()
+  const wrapped = new Set()
   const calls = []
   function walk(value) {
     if (typeof value !== 'object' || value === null || seen.has(value) || ArrayBuffer.isView(value)) return
@@ -133,7 +135,9 @@ async function clients({ call, open, walk, state, cluster, kafka }) {
 async function administration({ call, open, kafka }) {
   const admin = await open(kafka, 'admin', { timeout: 60_000 })
   const resource = { type: tabmq.ConfigResourceTypes.TOPIC, name: topic }
-  const [group, share, topics] = [{ groupId: 'billing' }, { groupId: 'packing' }, [topic]]
+  const group = { groupId: 'billing' }
+  const share = { groupId: 'packing' }
+  const topics = [topic]
   const calls = {
     createTopics: { topics: [{ topic: 'more', replicaAssignment: [{ partition: 0, replicas: [1] }] }] },
     ensureTopics: { topics: [{ topic: 'more', configEntries: [{ name: 'retention.ms', value: '-1' }] }] },

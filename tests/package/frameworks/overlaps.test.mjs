@@ -59,7 +59,8 @@ test('a new loop takes over from one that is stopping', { timeout: 120_000 }, as
   const kafka = (await open(t, ONE_BROKER)).kafka()
   await sendTo(kafka.producer(), topic, 'two apples')
   const consumer = kafka.consumer({ topic, from: 'earliest' })
-  const [ends, got] = [[], []]
+  const ends = []
+  const got = []
   for (const run of [1, 2]) {
     ends.push(loop(consumer, () => got.push(run)))
     await until(`loop ${run} gets the record`, () => got.includes(run))

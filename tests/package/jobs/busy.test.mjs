@@ -7,7 +7,8 @@ import { NONE, call, openInPage } from '../../support/jobs.mjs'
 const LIMIT = { timeout: 300_000 }
 
 async function tabOpener(t) {
-  const [site, browser] = [await startSite(t), await openWholeChromium(t)]
+  const site = await startSite(t)
+  const browser = await openWholeChromium(t)
   return async () => {
     const page = await browser.open(`${site.url}/pages/blank.html`)
     await page.evaluate(openInPage)
@@ -17,7 +18,8 @@ async function tabOpener(t) {
 
 test('a handler that computes for 20 seconds finishes once, while other tabs wait', LIMIT, async (t) => {
   const openTab = await tabOpener(t)
-  const [owner, joined] = [await openTab(), await openTab()]
+  const owner = await openTab()
+  const joined = await openTab()
   await joined.evaluate(`var events = []
     for (const name of ['progress', 'done']) jobs.on(name, (event) => events.push(event.progress ?? event.result))`)
   await call(joined, 'add', 'compute')
@@ -38,7 +40,8 @@ test('a handler that computes for 20 seconds finishes once, while other tabs wai
 
 test('a paused tab gets no jobs', LIMIT, async (t) => {
   const openTab = await tabOpener(t)
-  const [owner, paused] = [await openTab(), await openTab()]
+  const owner = await openTab()
+  const paused = await openTab()
   await paused.evaluate(
     'new Promise((resolve) => (jobs.work(resolve, { concurrency: 5 }), jobs.add(0))).then(() => {})',
   )
@@ -71,7 +74,8 @@ test('a reload during a request costs no attempt', LIMIT, async (t) => {
 test('a download costs attempts as usual, and jobs ask for persistent storage', LIMIT, async (t) => {
   const page = await (await tabOpener(t))()
   const asked = await page.evaluate(async () => {
-    const [{ cluster, jobs }, asked] = [/** @type {any} */ (globalThis), []]
+    const { cluster, jobs } = /** @type {any} */ (globalThis)
+    const asked = []
     const { openJobs } = await import(String('/sdk/jobs.js'))
     for (const options of [{ persist: false }, {}]) {
       navigator.storage.persist = async () => Boolean(asked.push(options))

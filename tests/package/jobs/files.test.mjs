@@ -13,7 +13,8 @@ import { openOrdinaryWebKit, openWebKit } from '../../support/webkit.mjs'
 const LIMIT = { timeout: 300_000 }
 
 async function openTab(t, settings) {
-  const [site, browser] = [await startSite(t), await openChromium(t, settings)]
+  const site = await startSite(t)
+  const browser = await openChromium(t, settings)
   const page = await browser.open(`${site.url}/pages/blank.html`)
   await page.evaluate(openInPage)
   return { site, browser, page }
@@ -113,7 +114,8 @@ test('files outlast a reload, and go with their jobs', LIMIT, async (t) => {
 })
 
 test('files outlast a reload in Firefox', LIMIT, async (t) => {
-  const [site, firefox] = [await startSite(t, {}, () => ({})), await openFirefox(t)]
+  const site = await startSite(t, {}, () => ({}))
+  const firefox = await openFirefox(t)
   await firefox.navigate(`${site.url}/pages/blank.html`)
   // WebDriver's scripts have a realm of their own.
   await checkFiles((run) => firefox.execute('return window.eval(arguments[0])', [`(${run})()`]), firefox.reload)
@@ -125,7 +127,8 @@ test('files outlast a reload in WebKit', LIMIT, async (t) => {
 })
 
 test('a private window of WebKit keeps files in the journal, up to its limit', LIMIT, async (t) => {
-  const [site, webkit] = [await startSite(t), await openWebKit(t)]
+  const site = await startSite(t)
+  const webkit = await openWebKit(t)
   if (!webkit) return
   await webkit.navigate(`${site.url}/pages/blank.html`)
   await webkit.execute(`return (${openInPage})().then(() => jobs.add({ file: fileOf(1) }))`)
@@ -224,7 +227,8 @@ test('a lost or damaged file fails only its own job, and a snapshot', LIMIT, asy
 })
 
 test('a private window keeps a file whose original is deleted', LIMIT, async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const page = await (await browser.context.browser().newContext()).newPage()
   await page.goto(`${site.url}/pages/blank.html`)
   await page.evaluate(openInPage)

@@ -48,7 +48,8 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
   })
 
   await part('progress and results reach the others, and a watched list follows', async (jobs, other) => {
-    const [events, list] = [[], other.watch({ limit: 1 })]
+    const events = []
+    const list = other.watch({ limit: 1 })
     for (const name of ['progress', 'done']) other.on(name, (event) => events.push(event))
     const unsubscribe = list.subscribe(() => {})
     await jobs.add({ n: 1 }, { id: 'a' })
@@ -74,7 +75,8 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
   await part('a result that is too large or no JSON is reported, and its job is done', async (jobs) => {
     const cycle = {}
     cycle.self = cycle
-    const [results, events] = [['x'.repeat(1 << 20), cycle, new Blob([]), new Response('a'), null], []]
+    const results = ['x'.repeat(1 << 20), cycle, new Blob([]), new Response('a'), null]
+    const events = []
     jobs.on('done', ({ result, error }) => events.push(error?.message ?? result))
     jobs.work(({ data }) => results[data])
     for (const at of results.keys()) await jobs.add(at)
@@ -84,7 +86,8 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
   })
 
   await part('cancel and clear end jobs in every state, and an id can be used again', async (jobs, other) => {
-    const [started, done] = [[], []]
+    const started = []
+    const done = []
     other.on('done', ({ id }) => done.push(id))
     let endFirst
     const handlers = {
@@ -177,7 +180,8 @@ test('an upload screen', { timeout: 180_000 }, async (t) => {
   })
 
   await part('a signal closes a worker, or the jobs', async ({ name }) => {
-    const [all, one] = [new AbortController(), new AbortController()]
+    const all = new AbortController()
+    const one = new AbortController()
     const jobs = await openJobs(cluster, name, { signal: all.signal })
     jobs.work(() => assert.fail('it is closed'), { signal: one.signal })
     one.abort()

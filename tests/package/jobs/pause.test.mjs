@@ -75,7 +75,8 @@ test('answers of a server', { timeout: 180_000 }, async (t) => {
       () => Promise.reject(Object.assign(new Error('axios'), { response: { status: 401, headers: {} } })),
       () => ({ status: 401, statusText: '', getResponseHeader: () => null }),
     ]
-    const [times, done] = [[], eventsOf(jobs, 'done')]
+    const times = []
+    const done = eventsOf(jobs, 'done')
     const handler = ({ data }) => data === 'good' || answers[times.push(performance.now()) % 3]()
     jobs.work(handler, { concurrency: 3, pauseOnStatus: [401] })
     const bad = await jobs.add('bad', { attempts: 1, backoff: 0 })

@@ -15,7 +15,9 @@ test(
   `each job ends as done, failed or removed while tabs and the server die, and no file is left (SEED=${SEED})`,
   { timeout: 300_000 },
   async (t) => {
-    const [site, browser, random] = [await startSite(t), await openChromium(t), seeded(SEED)]
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const random = seeded(SEED)
     const all = []
     await browser.context.exposeFunction('fateOf', (number, attempt) => {
       const job = all[number]
@@ -50,9 +52,11 @@ test(
       Object.assign(job, { refusals: Number(random(8) === 0), hangs: random(15) === 0 })
       all.push(job)
       const plan = { number: job.number, ms: random(20) ** 2, size: random(20) ** 4, fileSize: random(3) * 50_000 }
-      const [id, delay] = [random(2) ? `photo-${job.number}` : undefined, random(3) * 400]
+      const id = random(2) ? `photo-${job.number}` : undefined
+      const delay = random(3) * 400
       const send = ({ size, fileSize, options, ...data }) => {
-        const [bytes, file] = [new Uint8Array(size).fill(data.number), globalThis.fileOf(data.number, fileSize)]
+        const bytes = new Uint8Array(size).fill(data.number)
+        const file = globalThis.fileOf(data.number, fileSize)
         return globalThis.jobs.add({ ...data, bytes, file }, options)
       }
       const given = { ...plan, options: { id, delay } }
@@ -141,7 +145,8 @@ test(
 )
 
 test('a full quota rejects add, and jobs that become due meanwhile make room', { timeout: 180_000 }, async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
   const devtools = await browser.context.newCDPSession(page)
   await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
@@ -164,7 +169,8 @@ test('a full quota rejects add, and jobs that become due meanwhile make room', {
 })
 
 test('closing an idle tab restarts no job of another one, and ends no pause', { timeout: 180_000 }, async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const tabs = []
   for (let count = 0; count < 3; count++) {
     tabs.push(await browser.open(`${site.url}/pages/blank.html`))
@@ -207,7 +213,8 @@ test(
   'a tab that takes over gets its jobs, although it is slow to start the brokers',
   { timeout: 180_000 },
   async (t) => {
-    const [site, browser] = [await startSite(t), await openChromium(t)]
+    const site = await startSite(t)
+    const browser = await openChromium(t)
     const [old, next] = await Promise.all([1, 2].map(() => browser.open(`${site.url}/pages/blank.html`)))
     await openJobsIn(old)
     await call(old, 'add', 1)

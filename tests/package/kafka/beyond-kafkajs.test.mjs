@@ -199,7 +199,8 @@ test("an unknown option of send is refused with the names of send's own", async 
 
 test('a producer finds a partition that was just added, and does not bring back a deleted topic', async (t) => {
   const kafka = (await open(t, { brokers: 1, config: {} })).kafka()
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   await producer.send({ topic: 'old', messages: [{ value: 'x' }] })
   await admin.createPartitions({ topicPartitions: [{ topic: 'old', count: 8 }] })
   await producer.send({ topic: 'old', messages: [{ partition: 7, value: 'x' }] })
@@ -210,7 +211,8 @@ test('a producer finds a partition that was just added, and does not bring back 
 
 test('a send that was refused does not create its topic later', async (t) => {
   const kafka = (await open(t, { brokers: 1, config: {} })).kafka({ logLevel: logLevel.NOTHING })
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   await admin.createTopics({ topics: [{ topic: 'a.b' }] })
   await assert.rejects(sendTo(producer, 'a_b', 'x'), /collides/)
   await admin.deleteTopics({ topics: ['a.b'] })
@@ -227,7 +229,8 @@ for (const kind of /** @type {const} */ (['consumer', 'shareConsumer']))
     /** @type {any} */
     const consumer = kind === 'consumer' ? kafka.consumer({ groupId }) : kafka.shareConsumer({ groupId, maxRecords: 3 })
     await consumer.subscribe({ topics: ['tasks'], fromBeginning: true })
-    let [begun, hasEnded] = [0, false]
+    let begun = 0
+    let hasEnded = false
     consumer.on(consumer.events.STOP, () => void (hasEnded = true))
     const eachMessage = async () => {
       begun++

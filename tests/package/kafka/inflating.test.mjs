@@ -5,8 +5,10 @@ import { setFlagsFromString } from 'node:v8'
 import { CompressionTypes, createCluster, decodeBatches } from '../../../dist/sdk/node.js'
 import { until } from '../../support/node.mjs'
 
-const [CAP_BYTES, PAGE_BYTES] = [128 << 20, 1 << 16]
-const [BATCHES, RECORD_BYTES] = [24, 3 << 20]
+const CAP_BYTES = 128 << 20
+const PAGE_BYTES = 1 << 16
+const BATCHES = 24
+const RECORD_BYTES = 3 << 20
 /** Two records in each batch. */
 const RECORDS = 2 * BATCHES
 const TOPICS = { one: 1, many: BATCHES }

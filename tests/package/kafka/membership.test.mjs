@@ -52,7 +52,8 @@ for (const groupProtocol of /** @type {const} */ (['classic', 'consumer'])) {
     for (const groupInstanceId of ids) members.push(await join({ groupProtocol, groupInstanceId }))
     await shareEvenly(...members)
     for (const [at, groupInstanceId] of ids.entries()) {
-      const [gone, other] = [members[at], members[1 - at]]
+      const gone = members[at]
+      const other = members[1 - at]
       await fill(`before ${at}`)
       await until('it has read', () => gone.read.filter((value) => value === `before ${at}`).length === 2)
       other.rebalances = 0

@@ -13,7 +13,8 @@ const partitionMetadata = Array.from({ length: 997 }, (_, partitionId) => ({
 }))
 
 test('the legacy partitioner puts each key where that of kafkajs puts it', () => {
-  const [own, theirs] = [LegacyPartitioner(), kafkajs.Partitioners.LegacyPartitioner()]
+  const own = LegacyPartitioner()
+  const theirs = kafkajs.Partitioners.LegacyPartitioner()
   const keys = ['', 'a', 'ann', 'été', '주문', '🍎🍏', 'x'.repeat(1000)]
   for (let n = 0; n < 3000; n++) keys.push(`key-${n}`.repeat(1 + (n % 7)).slice(n % 5))
   for (const key of keys) {

@@ -64,7 +64,8 @@ test('every client names a denial and its resource, and does not retry it', { ti
     const reader = kafka.consumer({ topic: 'orders', from: 'earliest', onFailure: 'deadLetter' })
     const next = (/** @type {'CRASH' | 'RECORD_FAILED'} */ name) =>
       new Promise((resolve) => reader.on(reader.events[name], ({ payload }) => resolve(payload)))
-    const [crashed, stored] = [next('CRASH'), next('RECORD_FAILED')]
+    const crashed = next('CRASH')
+    const stored = next('RECORD_FAILED')
     cluster.injectFault({ api: 'Produce', topic: 'dlq.orders', error: 'TOPIC_AUTHORIZATION_FAILED' })
     await reader.run({ eachMessage: () => Promise.reject(new RejectError('bad')) })
     assert.equal((await crashed).error.message, "TOPIC_AUTHORIZATION_FAILED (topic 'dlq.orders')")
@@ -83,11 +84,9 @@ test('every client names a denial and its resource, and does not retry it', { ti
 
 test('a consumer logs an unknown error of its own requests once, and goes on', { timeout: 120_000 }, async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders'] })
-  const [logged, crashes, apis] = [
-    [],
-    [],
-    ['FindCoordinator', 'Heartbeat', 'ListOffsets', 'OffsetCommit', 'OffsetFetch'],
-  ]
+  const logged = []
+  const crashes = []
+  const apis = ['FindCoordinator', 'Heartbeat', 'ListOffsets', 'OffsetCommit', 'OffsetFetch']
   const kafka = cluster.kafka({ logLevel: 1, logCreator: () => (entry) => logged.push(entry.log.message) })
   await sendTo(kafka.producer(), 'orders', 'one')
   for (const api of apis) cluster.injectFault({ api, error: 'UNKNOWN_SERVER_ERROR', count: 2 })

@@ -4,7 +4,8 @@ import { test } from 'node:test'
 import { clientsOf } from '../../../src/api/web/clients.js'
 import { defer, open, until } from '../../support/node.mjs'
 
-const [topic, groupId] = ['orders', 'billing']
+const topic = 'orders'
+const groupId = 'billing'
 
 test('a committer neither passes an unfinished message nor moves the group back', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })

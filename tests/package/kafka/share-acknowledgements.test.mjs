@@ -61,7 +61,9 @@ test('the members of a share group divide the records of one partition, until ea
 
 test('a share consumer that disconnects finishes the record in its handler and leaves the others to the next member', async (t) => {
   const { kafka, produce } = await prepare(t)
-  const [first, second, lost] = [[], [], []]
+  const first = []
+  const second = []
+  const lost = []
   /** @type {(value?: unknown) => void} */
   let finish = () => {}
   const worker = await start(
@@ -99,7 +101,9 @@ test('a program acknowledges the records of a share group itself, and finds the 
     ],
   })
   await produce(['first', 'second', 'again', 'bad', 'slow', 'left'])
-  const [deliveries, errors, held] = [[], [], []]
+  const deliveries = []
+  const errors = []
+  const held = []
   const worker = kafka.shareConsumer({ groupId: 'resize' })
   await worker.subscribe({ topic: TOPIC })
   for await (const { message, deliveryCount } of worker) {

@@ -229,7 +229,8 @@ async function backlog(t, length) {
 test('a fast handler works off a backlog in few fetches, however long each takes', async (t) => {
   const { kafka, member } = await backlog(t, 20_000)
   const worker = await member()
-  let [fetches, handled] = [0, 0]
+  let fetches = 0
+  let handled = 0
   worker.on(worker.events.FETCH, ({ payload }) => {
     if (payload.numberOfBatches === 0) return
     fetches++
@@ -246,7 +247,8 @@ test('a fast handler works off a backlog in few fetches, however long each takes
 
 test('a handler that becomes slow leaves the tasks that were reserved for it to others', async (t) => {
   const { member } = await backlog(t, 1000)
-  const [slow, other] = [await member(), await member()]
+  const slow = await member()
+  const other = await member()
   /** @type {string[]} */
   const begun = []
   let goOn = () => {}

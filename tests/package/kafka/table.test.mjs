@@ -23,7 +23,8 @@ test('a table begins with the latest values, and follows changes and deletions a
     await producer.send(records({ apples: `${count}`.padEnd(100_000), pears: '1' }))
   await producer.send({ topic, messages: [{ value: '"no key"' }, { key: 'pears', value: 'no JSON' }] })
   const { subscribe, getSnapshot } = kafka.table({ topic, decode: 'json' })
-  const [seen, left] = [[], []]
+  const seen = []
+  const left = []
   subscribe(({ isReady }) => assert.ok(!isReady, 'a listener that throws does not stop the others'))
   subscribe((snapshot) => seen.push(snapshot))
   subscribe((snapshot) => left.push(snapshot))()
@@ -83,7 +84,8 @@ test('a table says why it has stopped, unless the program has closed it', { time
 
 test('sync waits for earlier writes, also behind an open transaction', async (t) => {
   const { cluster, kafka, producer } = await withTopic(t)
-  const [table, plain] = [kafka.table({ topic, decode: 'json' }), kafka.producer()]
+  const table = kafka.table({ topic, decode: 'json' })
+  const plain = kafka.producer()
   const apples = () => table.getSnapshot().rows.get('apples') ?? 0
   for (let n = 0; n < 50; n++) {
     await plain.send(records({ apples: `${apples() + 1}` }))

@@ -19,7 +19,8 @@ export const EAGER_COMPACTION = {
 export async function side(t, options = {}) {
   const cluster = await open(t, { brokers: 1, config: {}, ...options })
   const kafka = cluster.kafka()
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   return {
     cluster,
     kafka,

@@ -66,7 +66,8 @@ test('the folder of a killed cluster is migrated as it is, and stays unchanged',
   })
   fs.writeFileSync(file, JSON.stringify(stored))
 
-  const [before, to] = [stateOf(dataDir), await openOne(t, { config: { 'log.cleaner.enable': false } })]
+  const before = stateOf(dataDir)
+  const to = await openOne(t, { config: { 'log.cleaner.enable': false } })
   const { warnings } = await migrate({ from: dataDir, to })
   assert.deepEqual(await valuesIn(to, 'orders'), ['a', 'b', 'c', 'last'])
   assert.deepEqual(await valuesIn(to, 'state'), ['a', 'b', 'c'])
@@ -102,7 +103,8 @@ test('with a stopped broker, all that was acknowledged or committed is migrated'
   assert.equal((await kafka.admin().listOffsets({ topic: 'strict' }))[0].offset, '0')
   await cluster.close()
 
-  const [before, to] = [stateOf(dataDir), await openOne(t)]
+  const before = stateOf(dataDir)
+  const to = await openOne(t)
   await migrate({ from: dataDir, to })
   assert.deepEqual(await valuesIn(to, 'alone'), ['committed without a marker'])
   assert.deepEqual(await valuesIn(to, 'strict'), ['above the high watermark'])
@@ -110,7 +112,8 @@ test('with a stopped broker, all that was acknowledged or committed is migrated'
 })
 
 test('a folder that is in use, or is opened meanwhile, is refused', async (t) => {
-  const [from, to] = [await folderWith(t, ['one']), await openOne(t)]
+  const from = await folderWith(t, ['one'])
+  const to = await openOne(t)
   const running = await openOne(t, { dataDir: from })
   await assert.rejects(migrate({ from, to }), /is in use by process \d+.* give its address/)
   await running.close()
@@ -124,7 +127,8 @@ test('a folder that is in use, or is opened meanwhile, is refused', async (t) =>
 })
 
 test('a path that is no source is refused, and nothing is created', async (t) => {
-  const [empty, to] = [scratch(t), await openOne(t)]
+  const empty = scratch(t)
+  const to = await openOne(t)
   await assert.rejects(migrate({ from: join(empty, 'none'), to }), /none does not exist/)
   await assert.rejects(migrate({ from: 'amqp://ann:secret@localhost', to }), { message: /^from: is an address[^@]*$/ })
   await assert.rejects(migrate({ from: empty, to }), /is not a data folder of tabmq/)
@@ -153,7 +157,8 @@ test("a running source's lost commits need consent, and a hole is no old record"
   await cluster.close()
   for (const [name, bytes] of filesOf(dataDir))
     if (name.endsWith('.log') && bytes.includes('<lost>')) fs.rmSync(join(dataDir, name))
-  const [running, to] = [await openOne(t, { dataDir }), await openOne(t)]
+  const running = await openOne(t, { dataDir })
+  const to = await openOne(t)
   const from = await connectKafka({ brokers: await running.listen() })
   t.after(() => from.close())
   await assert.rejects(migrate({ from, to, topics: ['whole'] }), /'__consumer_offsets': damage/)
@@ -166,7 +171,8 @@ test("a running source's lost commits need consent, and a hole is no old record"
 
 test("damage points to salvage even if the copy ends before the broker's report arrives", async (t) => {
   t.mock.method(console, 'warn', () => {})
-  const [from, to] = [scratch(t), await openOne(t)]
+  const from = scratch(t)
+  const to = await openOne(t)
   const cluster = await openOne(t, { dataDir: from, config: { 'log.segment.bytes': 2000 }, topics: ['orders:1'] })
   for (const value of ['a', '<lost>', 'c']) await sendTo(cluster.kafka().producer(), 'orders', value.padEnd(1500))
   await cluster.close()
@@ -213,7 +219,8 @@ test('damage stops the migration and points to salvage, unless another replica i
     }
   const remove = (/** @type {string} */ name) => (/** @type {string} */ folder) =>
     fs.rmSync(join(folder, name), { recursive: true })
-  const [one, three] = [await filled(1), await filled(3)]
+  const one = await filled(1)
+  const three = await filled(3)
   for (const [name, whole, harm] of /** @type {const} */ ([
     ['a closed segment', one, damage('<second>')],
     ['the end of a log', one, damage('<third>', (bytes) => bytes.subarray(0, 100))],
@@ -223,7 +230,8 @@ test('damage stops the migration and points to salvage, unless another replica i
     ["the only broker's folder", one, remove('broker-1')],
     ['the folder of one of three brokers', three, remove('broker-2')],
   ])) {
-    const [from, to] = [copyOf(t, whole), await openOne(t)]
+    const from = copyOf(t, whole)
+    const to = await openOne(t)
     harm(from)
     const before = stateOf(from)
     await assert.rejects(migrate({ from, to }), ({ message }) => message.includes(`npx tabmq salvage ${from} `), name)
@@ -250,7 +258,8 @@ test('damage stops the migration and points to salvage, unless another replica i
 })
 
 test('a folder that has grown is continued, but a diverged copy and another cluster with its id are conflicts', async (t) => {
-  const [from, to] = [await folderWith(t, ['one'], { clusterId: 'shop' }), await openOne(t)]
+  const from = await folderWith(t, ['one'], { clusterId: 'shop' })
+  const to = await openOne(t)
   const copy = await folderWith(t, ['other', 'more'], { dataDir: copyOf(t, from) })
   await migrate({ from, to })
   await folderWith(t, ['two'], { dataDir: from })
@@ -261,7 +270,8 @@ test('a folder that has grown is continued, but a diverged copy and another clus
 })
 
 test('the topics of an interrupted restore are left out', async (t) => {
-  const [dataDir, warn] = [scratch(t), t.mock.method(console, 'warn', () => {})]
+  const dataDir = scratch(t)
+  const warn = t.mock.method(console, 'warn', () => {})
   const cluster = await openOne(t, { dataDir, topics: ['orders', 'half', '__tabmq_restore'] })
   const value = JSON.stringify({ topic: 'half', newest: Date.now() })
   await cluster
@@ -269,7 +279,8 @@ test('the topics of an interrupted restore are left out', async (t) => {
     .producer()
     .send({ topic: '__tabmq_restore', messages: [{ key: 'tabmq restore 1', value }] })
   await cluster.close()
-  const [before, to] = [stateOf(dataDir), await openOne(t)]
+  const before = stateOf(dataDir)
+  const to = await openOne(t)
   await migrate({ from: dataDir, to })
   assert.deepEqual([await to.kafka().admin().listTopics(), stateOf(dataDir)], [['orders'], before])
   assert.match(warn.mock.calls[0].arguments[0], /interrupted, so its topics were removed: half/)
@@ -283,7 +294,8 @@ for (const path of ['formats/folder-1.json.gz', '3576a2af/folder.json.gz'])
       fs.mkdirSync(dirname(join(from, name)), { recursive: true })
       fs.writeFileSync(join(from, name), bytes, 'base64')
     }
-    const [before, to] = [stateOf(from), await openOne(t, { config: { 'log.cleaner.enable': false } })]
+    const before = stateOf(from)
+    const to = await openOne(t, { config: { 'log.cleaner.enable': false } })
     await migrate({ from, to })
     const values = contents.topics.orders.partitions.flat().map(({ value }) => value?.trimEnd())
     assert.deepEqual([await valuesIn(to, 'orders'), stateOf(from)], [values, before])

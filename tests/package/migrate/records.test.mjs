@@ -28,7 +28,8 @@ async function setUp(topic, configs = {}, numPartitions = 1) {
   const [from, to] = await (clusters ??= Promise.all([1, 2].map(() => createCluster({ brokers: 1, config }))))
   to.clearFaults()
   const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
-  const [source, target] = [from.kafka(), to.kafka()]
+  const source = from.kafka()
+  const target = to.kafka()
   await source.admin().createTopics({ topics: [{ topic, numPartitions, configEntries }] })
   return { from, to, source, target, options: { from, to, topics: [topic] } }
 }
@@ -83,7 +84,8 @@ const progressGroup = async (from) => `tabmq-migrate.${(await from.kafka().admin
  * @param {Parameters<typeof migrate>[0] & { to: Cluster }} options
  */
 async function interrupt(options, api = 'Produce', afterRequests = 0) {
-  const [{ to }, ending] = [options, new AbortController()]
+  const { to } = options
+  const ending = new AbortController()
   const topic = options.topics[0]
   if (afterRequests > 0) to.injectFault({ api, topic, delayMs: 1, count: afterRequests })
   const fault = to.injectFault({ api, topic, delayMs: 60_000 })
@@ -113,7 +115,8 @@ test('a random log that is interrupted again and again has each committed record
   const topic = 'random'
   const { from, to, source, options } = await setUp(topic, { 'max.message.bytes': '700', 'retention.ms': '-1' })
   const random = randomFrom(55)
-  const [plain, shop] = [source.producer(), source.producer({ transactionalId: 'shop' })]
+  const plain = source.producer()
+  const shop = source.producer({ transactionalId: 'shop' })
   let count = 0
   /** @param {number} batches */
   const fill = async (batches) => {
@@ -235,7 +238,8 @@ test('verification names a record that the target has lost or changed', async ()
   const messages = [...'abc'].map((value) => ({ value, timestamp: Date.now() }))
   await source.producer().send({ topic, messages })
   await migrate(options)
-  const [admin, groupId] = [target.admin(), await progressGroup(from)]
+  const admin = target.admin()
+  const groupId = await progressGroup(from)
   const [checkpoint] = await offsetsOf(options.to, groupId, topic)
   await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '1' }] })
   await assert.rejects(

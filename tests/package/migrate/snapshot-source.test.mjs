@@ -36,7 +36,8 @@ async function shop(t, options) {
 }
 
 test('a snapshot is the same source as bytes, as a file and packed again, and only a later one continues it', async (t) => {
-  const [cluster, to] = [await shop(t, { config: { 'log.retention.ms': 3_600_000 } }), await openOne(t)]
+  const cluster = await shop(t, { config: { 'log.retention.ms': 3_600_000 } })
+  const to = await openOne(t)
   const bytes = await cluster.snapshot()
   const { copied, warnings } = await migrate({ from: bytes, to })
   assert.match(warnings.join('\n'), /A snapshot has no broker configs/)
@@ -93,7 +94,8 @@ test('the holes of a salvaged snapshot are named, and need no allowLoss', async 
 })
 
 test('a damaged snapshot is refused before anything is written', async (t) => {
-  const [bytes, to] = [Buffer.from(await (await shop(t)).snapshot()), await openOne(t)]
+  const bytes = Buffer.from(await (await shop(t)).snapshot())
+  const to = await openOne(t)
   const files = unzipSync(bytes)
   const log = 'topics/orders/orders-0/00000000000000000000.log'
   const deflated = Buffer.from(zipSync({ [log]: files[log], ...files }, { level: 1 }))
@@ -110,8 +112,10 @@ test('a damaged snapshot is refused before anything is written', async (t) => {
 
 test('a large segment is read in pieces, without its aborted records, and a group keeps its place', async (t) => {
   const config = { 'log.segment.bytes': 1 << 30, 'group.consumer.min.session.timeout.ms': 1000 }
-  const [cluster, to] = [await openOne(t, { config, topics: ['orders:1'] }), await openOne(t, { config })]
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer({ transactionalId: 'billing' })]
+  const cluster = await openOne(t, { config, topics: ['orders:1'] })
+  const to = await openOne(t, { config })
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer({ transactionalId: 'billing' })
   for (let number = 0; number < 16; number++) {
     const transaction = await producer.transaction()
     await sendTo(transaction, 'orders', String(number).padEnd(600_000))
@@ -138,7 +142,8 @@ test('the snapshots of all releases and a salvaged one arrive as restore makes t
   )
   for (const from of [...released, saved(t, /** @type {Uint8Array} */ ((await salvage({ dataDir })).file))]) {
     const config = { 'log.cleaner.enable': false }
-    const [restored, to] = [await openOne(t, { config }), await openOne(t, { config })]
+    const restored = await openOne(t, { config })
+    const to = await openOne(t, { config })
     await Promise.all([restored.restore(fs.readFileSync(from)), migrate({ from, to })])
     const topics = await restored.kafka().admin().listTopics()
     assert.ok(topics.length > 0)

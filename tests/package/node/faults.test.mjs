@@ -90,7 +90,8 @@ test('a fault refuses a login with the right password, or delays each of its ste
 
 test('a fault reaches the fetches of a running session, and a broker that starts later', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders'] })
-  const [kafka, got] = [cluster.kafka(), []]
+  const kafka = cluster.kafka()
+  const got = []
   const consumer = kafka.consumer({ groupId: 'g', maxWaitTimeInMs: 20 })
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void got.push(message.value.text()) })
@@ -113,7 +114,8 @@ test('a fault reaches the fetches of a running session, and a broker that starts
 
 test('a fault for a partition or a group leaves the others alone', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, topics: ['orders:3'] })
-  const [brokers, topic] = [await cluster.listen(), 'orders']
+  const brokers = await cluster.listen()
+  const topic = 'orders'
   const messages = [0, 1, 2].map((partition) => ({ value: String(partition), partition }))
   const admin = kafkajs(brokers, NO_RETRY).admin(NO_RETRY)
   await admin.connect()
@@ -144,7 +146,8 @@ test('a fault for a partition or a group leaves the others alone', async (t) => 
       error: 'NOT_LEADER_OR_FOLLOWER',
       count: 'always',
     })
-    const [consumer, got] = [cluster.kafka().consumer({ groupId: 'reading', maxWaitTimeInMs: 20 }), []]
+    const consumer = cluster.kafka().consumer({ groupId: 'reading', maxWaitTimeInMs: 20 })
+    const got = []
     await consumer.subscribe({ topics: [topic], fromBeginning: true })
     await consumer.run({ eachMessage: async ({ partition }) => void got.push(partition) })
     await Promise.all([until('it has read the others', () => got.length >= 4), fault.fired({ count: 2 })])
@@ -155,7 +158,8 @@ test('a fault for a partition or a group leaves the others alone', async (t) => 
   })
 
   await t.test('so does a share consumer', async () => {
-    const [consumer, got] = [cluster.kafka().shareConsumer({ groupId: 'sharing', maxWaitTimeInMs: 20 }), []]
+    const consumer = cluster.kafka().shareConsumer({ groupId: 'sharing', maxWaitTimeInMs: 20 })
+    const got = []
     await consumer.subscribe({ topics: [topic] })
     await consumer.run({ eachMessage: async ({ partition }) => void got.push(partition) })
     const error = 'NOT_LEADER_OR_FOLLOWER'
@@ -240,7 +244,8 @@ test('a test waits until a fault has fired', async (t) => {
   })
 
   await t.test('it ends with its signal, and when the fault or the cluster is gone', async () => {
-    const [fired, aborting] = [cluster.injectFault({ ...delay, count: 1 }), new AbortController()]
+    const fired = cluster.injectFault({ ...delay, count: 1 })
+    const aborting = new AbortController()
     await sendTo(producer, 'orders', 'x')
     for (const [end, reason] of /** @type {const} */ ([
       [() => aborting.abort(new Error('enough')), /enough/],

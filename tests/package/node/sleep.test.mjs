@@ -6,14 +6,16 @@ import { defer, open, sendTo, until } from '../../support/node.mjs'
 /** Three brokers with one replicated partition, once they answer a client but send no heartbeats. */
 async function asleep(t) {
   const cluster = await open(t)
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer()
   defer(t, () => Promise.all([admin.disconnect(), producer.disconnect()]))
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 3 }] })
   await sendTo(producer, 'orders', 'first')
   const { leader } = (await admin.fetchTopicMetadata({ topics: ['orders'] })).topics[0].partitions[0]
   const consumer = cluster.kafka().consumer({ groupId: 'readers', maxWaitTimeInMs: 300 })
   defer(t, () => consumer.disconnect())
-  const [read, events] = [[], []]
+  const read = []
+  const events = []
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void read.push(String(message.value)) })
   await until(

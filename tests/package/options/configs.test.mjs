@@ -76,7 +76,8 @@ test('configs', { timeout: 180_000 }, async (t) => {
   await t.test('decide when a share group gives a record up, and where it goes', async () => {
     await setGroup('workers', { 'errors.deadletterqueue.topic.name': 'failed.orders' })
     await sendTo(kafka.producer(), topic, 'x')
-    const [worker, deliveries] = [kafka.shareConsumer({ groupId: 'workers' }), []]
+    const worker = kafka.shareConsumer({ groupId: 'workers' })
+    const deliveries = []
     await worker.subscribe({ topic, fromBeginning: true })
     await worker.run({ eachMessage: async ({ deliveryCount, release }) => (deliveries.push(deliveryCount), release()) })
     await until('the dead letters have their topic', async () => (await admin.listTopics()).includes('failed.orders'))
@@ -88,10 +89,8 @@ test('configs', { timeout: 180_000 }, async (t) => {
     for (const [name, configs] of Object.entries(INTERNAL)) {
       const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [name] })).topics
       const { 'segment.bytes': bytes, 'min.insync.replicas': minIsr } = await configsOf(admin, name)
-      const [found, wanted] = [
-        [partitions.length, partitions[0].replicas.length, +bytes, +minIsr],
-        Object.values(configs),
-      ]
+      const found = [partitions.length, partitions[0].replicas.length, +bytes, +minIsr]
+      const wanted = Object.values(configs)
       assert.deepEqual(found.slice(0, wanted.length), wanted, name)
     }
   })

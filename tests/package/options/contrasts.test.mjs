@@ -17,7 +17,8 @@ test('options of calls', { timeout: 240_000 }, async (t) => {
   const cluster = await open(t, { brokers: 1, profile: 'kafka', config: { 'log.cleaner.backoff.ms': 20 } })
   warningsOf(t)
   const kafka = cluster.kafka({ logLevel: 0 })
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   const create = (topic, configs) => admin.createTopics({ topics: [{ topic, configEntries: entriesOf(configs) }] })
   const batchesOf = async (options) => decodeBatches((await cluster.fetchBatches(options)).bytes)
 
@@ -72,7 +73,8 @@ test('options of calls', { timeout: 240_000 }, async (t) => {
     return Math.max(...sizes)
   }
   async function postsAtOnce(options, topic) {
-    let [running, most] = [0, 0]
+    let running = 0
+    let most = 0
     await drain(options, topic, 'abcdefgh', async () => {
       most = Math.max(most, ++running)
       await admin.listTopics()

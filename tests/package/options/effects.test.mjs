@@ -149,7 +149,8 @@ test('options of clients', { timeout: 240_000 }, async (t) => {
   })
 
   await t.test('partition and partitions select partitions', async () => {
-    const [topic, partitions] = ['two', [1]]
+    const topic = 'two'
+    const partitions = [1]
     await admin.createTopics({ topics: [{ topic, numPartitions: 2 }] })
     await kafka.producer().send({ topic, messages: [{ partition: 1, value: 'x' }] })
     assert.equal((await batchesOf(topic, { partition: 1 })).length, 1)
@@ -158,14 +159,16 @@ test('options of clients', { timeout: 240_000 }, async (t) => {
   })
 
   await t.test('wasmUrl names the file that is loaded', async (t) => {
-    const [brokers, dataDir] = [await cluster.listen(), scratch(t)]
+    const brokers = await cluster.listen()
+    const dataDir = scratch(t)
     const wasmUrl = `${dataDir}/missing.wasm`
     await assert.rejects(connectKafka({ brokers, wasmUrl }), /missing.wasm could not be read/)
     await assert.rejects(salvage({ dataDir, wasmUrl }), /missing.wasm could not be read/)
   })
 
   await t.test('an aborted signal ends each call that takes one', async () => {
-    const [signal, topic] = [AbortSignal.abort(), 'linger']
+    const signal = AbortSignal.abort()
+    const topic = 'linger'
     const files = await cluster.exportTopic(topic)
     const calls = [
       admin.createTopics({ topics: [], signal }),
@@ -196,7 +199,8 @@ test('options of clients', { timeout: 240_000 }, async (t) => {
 
 test('options that need several brokers: assignments, electionType and lossRatio', { timeout: 180_000 }, async (t) => {
   const cluster = await open(t, { brokers: 2, config: {} })
-  const [admin, topic] = [cluster.kafka().admin(), 'orders']
+  const admin = cluster.kafka().admin()
+  const topic = 'orders'
   await admin.createTopics({ topics: [{ topic, replicaAssignment: [{ partition: 0, replicas: [2, 1] }] }] })
   assert.deepEqual((await admin.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions[0].replicas, [2, 1])
   const grow = (assignments) => admin.createPartitions({ topicPartitions: [{ topic, count: 2, assignments }] })

@@ -7,7 +7,8 @@ import { sectionOf, spansOf } from '../../docs/pages.mjs'
 import { open, until } from '../../support/node.mjs'
 import { documentedConfigs, entriesOf, warningsOf } from './tools.mjs'
 
-const [topic, groupId] = ['orders', 'billing']
+const topic = 'orders'
+const groupId = 'billing'
 const NETWORK = { maxInFlightRequests: 1, metadataMaxAge: 1 }
 const CLASSIC = { partitionAssigners: ['range'], sessionTimeout: 9000, heartbeatInterval: 1 }
 
@@ -101,9 +102,11 @@ test('exactly the configs that the docs call ineffective get a warning, wherever
 })
 
 test('quotas of IP addresses get a warning, and those of users get none', async (t) => {
-  const [cluster, warnings] = [await open(t, { brokers: 1, config: {} }), warningsOf(t)]
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const warnings = warningsOf(t)
   const text = (words) => [0, words.length, ...Buffer.from(words)]
-  const [one, thousand] = [[0, 0, 0, 1], new Uint8Array(Float64Array.of(1000).buffer).reverse()]
+  const one = [0, 0, 0, 1]
+  const thousand = new Uint8Array(Float64Array.of(1000).buffer).reverse()
   const port = cluster.connect('broker-1', 9092)
   for (const [type, name, quota] of [
     ['user', 'ann', 'producer_byte_rate'],

@@ -10,7 +10,8 @@ const HOUR = 3_600_000
 test('options of clients', { timeout: 240_000 }, async (t) => {
   const cluster = await open(t, { brokers: 1, profile: 'kafka', config: {}, topics: ['two:2'] })
   const kafka = cluster.kafka({ logLevel: 0 })
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   await producer.send({ topic: 'two', messages: [0, 1].map((partition) => ({ partition, value: 'x' })) })
 
   /** Runs a consumer whose handlers return only after the test. Resolves with the list of their payloads. */

@@ -89,7 +89,8 @@ test('Retry-After holds back all keys, also in another tab and after a reload, u
     defer(t, () => tab.close())
     return { tab, outbox: await tab.upstream({ topic: 'orders', send: post('/'), retry: { initialRetryTime: 0 } }) }
   }
-  const [first, second] = [await newTab(), await newTab()]
+  const first = await newTab()
+  const second = await newTab()
   const before = Date.now()
   await put('ann', 0)
   const retryAt = await until('the other tab knows of the wait', () => second.outbox.getSnapshot().retryAt)
@@ -98,7 +99,8 @@ test('Retry-After holds back all keys, also in another tab and after a reload, u
   await until('the first tab has both', () => first.outbox.getSnapshot().waiting === 2)
   await Promise.all([first.tab.close(), second.tab.close()])
 
-  const [third, fourth] = [await newTab(), await newTab()]
+  const third = await newTab()
+  const fourth = await newTab()
   await put('cy', 0)
   await until('all wait', () => [third, fourth].every(({ outbox }) => outbox.getSnapshot().waiting === 3))
   assert.deepEqual([posted, third.outbox.getSnapshot().retryAt], [['ann'], retryAt])

@@ -9,7 +9,8 @@ for (const how of ['deleteTopics', 'reset'])
   for (const isLate of [false, true])
     test(`after ${how}, an outbox that ${isLate ? 'waits' : 'is idle'} sends all of the new topic`, async (t) => {
       const cluster = await open(t, { brokers: 1, config: {} })
-      const [kafka, topic] = [cluster.kafka(), 'orders']
+      const kafka = cluster.kafka()
+      const topic = 'orders'
       const admin = kafka.admin()
       let sent = ''
       let answer = () => {}
@@ -45,7 +46,8 @@ test('a send that rejects without a reason is a failure that says so', async (t)
 
 test('every tab counts all records that wait, without markers and aborted or deleted records', async (t) => {
   const cluster = await quietCluster(t)
-  const [kafka, topic] = [cluster.kafka(), 'orders']
+  const kafka = cluster.kafka()
+  const topic = 'orders'
   const admin = kafka.admin()
   await admin.createTopics({ topics: [{ topic, numPartitions: 3 }] })
   const messages = (/** @type {number} */ count, /** @type {string} */ key) =>
@@ -81,7 +83,8 @@ test('every tab counts all records that wait, without markers and aborted or del
 
 test('the count is right in a topic that was compacted before it became an outbox', async (t) => {
   const cluster = await quietCluster(t, { 'log.cleaner.backoff.ms': 20 })
-  const [kafka, topic] = [cluster.kafka(), 'orders']
+  const kafka = cluster.kafka()
+  const topic = 'orders'
   const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' }
   const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
   await kafka.admin().createTopics({ topics: [{ topic, configEntries }] })
@@ -130,7 +133,9 @@ test('a backlog is fetched about once, however few records may wait', async (t) 
 
 test('bytes arrive unchanged or become a dead letter', async (t) => {
   const cluster = await quietCluster(t)
-  const [kafka, topic, jpeg] = [cluster.kafka(), 'photos', Buffer.from('ffd8ffe0', 'hex')]
+  const kafka = cluster.kafka()
+  const topic = 'photos'
+  const jpeg = Buffer.from('ffd8ffe0', 'hex')
   const binary = [{ value: jpeg }, { key: jpeg, value: '' }, { value: '', headers: { type: ['', jpeg] } }]
   await kafka.producer().send({ topic, messages: [...binary, { value: '\ufeff\ufffd' }] })
   const sent = []
@@ -163,7 +168,9 @@ test('bytes arrive unchanged or become a dead letter', async (t) => {
 
 test('only 16 MiB of a backlog are in memory, and all of it is counted and delivered', async (t) => {
   const cluster = await quietCluster(t)
-  const [producer, topic, value] = [cluster.kafka().producer(), 'photos', new Uint8Array(1e6)]
+  const producer = cluster.kafka().producer()
+  const topic = 'photos'
+  const value = new Uint8Array(1e6)
   for (let n = 0; n < 24; n++) await producer.send({ topic, messages: [{ key: `photo ${n}`, value }] })
   let isUp = false
   const tries = []
@@ -184,7 +191,8 @@ test('only 16 MiB of a backlog are in memory, and all of it is counted and deliv
 })
 
 test('bytes also become a dead letter if JSON.stringify has a list of keys', async (t) => {
-  const [cluster, topic] = [await quietCluster(t), 'photos']
+  const cluster = await quietCluster(t)
+  const topic = 'photos'
   await cluster
     .kafka()
     .producer()

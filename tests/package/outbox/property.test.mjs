@@ -7,7 +7,8 @@ import { seeded } from '../../support/seeded.mjs'
 import { defer, until } from '../../support/node.mjs'
 import { PAGE, quietCluster, serve } from './tools.mjs'
 
-const [ROUNDS, RECORDS] = [5, 12]
+const ROUNDS = 5
+const RECORDS = 12
 
 /**
  * What the server does with a post.
@@ -61,7 +62,8 @@ for (let seed = 1; seed <= Number(process.env.OUTBOX_SEEDS ?? 3); seed++)
 
     const cluster = await quietCluster(t)
     const kafka = cluster.kafka()
-    const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 'form' })]
+    const admin = kafka.admin()
+    const producer = kafka.producer({ transactionalId: 'form' })
     await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 + random(3) }] })
     const url = await cluster.ui()
     const newTab = async () => {

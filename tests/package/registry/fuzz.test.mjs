@@ -18,7 +18,8 @@ const CPU_SECONDS_MAX = 10
 
 /** Gives nothing for a refusal, which is a plain `Error`, unlike a trap or a full stack. */
 function attempt(call) {
-  const [before, size] = [process.cpuUsage(), memory.buffer.byteLength]
+  const before = process.cpuUsage()
+  const size = memory.buffer.byteLength
   try {
     return call()
   } catch (error) {

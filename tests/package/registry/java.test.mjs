@@ -121,7 +121,8 @@ test('a generated class finds its file, unless its records would be read as othe
 })
 
 test("a .proto file and Java's print of it are one schema", () => {
-  const [how, note] = ['oneof how { string card = 1; string iban = 2; }', 'string note = 3;']
+  const how = 'oneof how { string card = 1; string iban = 2; }'
+  const note = 'string note = 3;'
   const [any, empty] = ['any', 'empty'].map((name) => `"google/protobuf/${name}.proto";`)
   const extend = (name, number) => `extend M${name} { optional int32 e${number} = ${number}; }`
   const extensible = 'message MA { extensions 1 to 9; } message MB { extensions 1 to 9; }'

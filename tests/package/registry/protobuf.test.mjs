@@ -140,7 +140,8 @@ test('compatibility names the rule and the field', () => {
 
 test("records and their JSON equal those of Google's library", () => {
   for (const sample of [order, legacy]) {
-    const [schema, record] = [parse(sample.text), Buffer.from(sample.record, 'base64')]
+    const schema = parse(sample.text)
+    const record = Buffer.from(sample.record, 'base64')
     assert.deepEqual(JSON.parse(schema.decodeBare(record)), sample.json)
     assert.equal(hex(schema.encode(JSON.stringify(sample.json))), hex(record))
     for (const name of schema.messages()) schema.encode(schema.example(name), 1, name)

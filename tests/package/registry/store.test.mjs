@@ -47,7 +47,8 @@ test('the store of the registry', { timeout: 180_000 }, async (t) => {
   t.after(() => end())
   const lent = await openRegistry(await clientOf(port))
   const admin = cluster.kafka().admin()
-  const [one, other] = [await openRegistry(cluster), await openRegistry(cluster)]
+  const one = await openRegistry(cluster)
+  const other = await openRegistry(cluster)
   const part = (title, run) => t.test(title, (t) => cluster.reset().then(() => run(t)))
 
   await part('only a change creates the topic or writes to it', async () => {
@@ -179,7 +180,8 @@ test('the store of the registry', { timeout: 180_000 }, async (t) => {
   await part('without brokers, known ids are answered and other requests end', async () => {
     await register(one, 'A')
     await cluster.pause(1)
-    const [known, pending] = [nameOf(one, 1), register(one, 'B')]
+    const known = nameOf(one, 1)
+    const pending = register(one, 'B')
     assert.equal((await register(await openRegistry(cluster, { timeout: 50 }), 'B')).error_code, 50002)
     await assert.rejects(one.fetch('/subjects', { signal: AbortSignal.timeout(1) }), { name: 'TimeoutError' })
     assert.equal(await known, 'A')

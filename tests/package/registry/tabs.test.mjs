@@ -13,9 +13,11 @@ const openIn = (page, entry) =>
 const ask = (page, ...args) => page.evaluate((all) => globalThis.askRegistry(...all), args)
 
 test('tabs share the ids of schemas, also while the owner is reloaded', { timeout: 120_000 }, async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const url = `${site.url}/pages/blank.html`
-  const [owner, joined] = [await browser.open(url), await browser.open(url)]
+  const owner = await browser.open(url)
+  const joined = await browser.open(url)
   await openIn(owner, 'registry')
   await openIn(joined, 'registry.inline')
   const ids = new Map()

@@ -12,7 +12,8 @@ test(
     const address = await startKafka(t)
     if (!address) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
     const kafka = await connectKafka({ brokers: [address] })
-    const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 'shop' })]
+    const admin = kafka.admin()
+    const producer = kafka.producer({ transactionalId: 'shop' })
     await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }, { topic: 'tasks' }] })
     await producer.send({ topic: 'orders', messages: [{ value: 'first' }] })
     for (const end of /** @type {const} */ (['abort', 'commit'])) {

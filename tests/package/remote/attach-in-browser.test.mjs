@@ -46,10 +46,8 @@ test('kafkajs and kafka-python use the cluster in a tab; a reload disconnects th
 
   const kafka = kafkajs(brokers)
   // The member from before the reload blocks the group until its session has ended.
-  const [producer, consumer] = [
-    kafka.producer(),
-    kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, sessionTimeout: 6000, retry: PATIENT }),
-  ]
+  const producer = kafka.producer()
+  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, sessionTimeout: 6000, retry: PATIENT })
   defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
   await Promise.all([producer.connect(), consumer.connect()])
   await producer.send({ topic: 'greetings', messages: [{ key: 'ann', value: 'from outside' }] })

@@ -39,7 +39,8 @@ test('kafkajs goes on through the gateway while a leader is killed, and its port
   for (const [at, address] of addresses.entries())
     assert.ok(printed.out.includes(`broker ${at + 1} is at ${address}\n`))
   const kafka = kafkajs(addresses)
-  const [admin, producer] = [kafka.admin(), kafka.producer({ idempotent: true, maxInFlightRequests: 1 })]
+  const admin = kafka.admin()
+  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
   defer(t, () => Promise.all([admin.disconnect(), producer.disconnect()]))
   await Promise.all([admin.connect(), producer.connect()])
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 3 }] })

@@ -7,7 +7,8 @@ import { ALICE, pipe, reach } from '../../support/logins.mjs'
 import { freePorts, open, until } from '../../support/node.mjs'
 import { pass, serving } from '../../support/proxy.mjs'
 
-const [SASL_HANDSHAKE, SASL_AUTHENTICATE] = [17, 36]
+const SASL_HANDSHAKE = 17
+const SASL_AUTHENTICATE = 36
 const SALT = Buffer.from('pepper')
 const sasl = /** @type {const} */ ({ mechanism: 'scram-sha-256', ...ALICE })
 
@@ -49,7 +50,8 @@ async function falseBroker(
 ) {
   /** @type {string[]} */
   const tokens = []
-  let [passed, connections] = [0, 0]
+  let passed = 0
+  let connections = 0
   const address = await serving(t, (socket) => {
     connections++
     let signed = ''

@@ -53,7 +53,8 @@ test('the configs of a copy', async (t) => {
   })
 
   await t.test('stay as they are if the topic exists, with a warning', async (t) => {
-    const [topic, warnings] = ['existing', warningsOf(t)]
+    const topic = 'existing'
+    const warnings = warningsOf(t)
     await fill(unusual, topic)
     await plain
       .kafka()
@@ -65,7 +66,8 @@ test('the configs of a copy', async (t) => {
   })
 
   await t.test("lack the tuning that the target's policy refuses, but never the retention", async (t) => {
-    const [topic, warnings] = ['policed', warningsOf(t)]
+    const topic = 'policed'
+    const warnings = warningsOf(t)
     await fill(unusual, topic)
     let refused = 'retention.ms'
     // tabmq has no topic policies. An invalid value makes its brokers refuse one config.
@@ -104,7 +106,8 @@ test('the configs of a copy', async (t) => {
 })
 
 test('a copy of the journal warns that only migrate moves queues', async (t) => {
-  const [from, to] = [await open(t, { brokers: 1 }), await open(t, { brokers: 1 })]
+  const from = await open(t, { brokers: 1 })
+  const to = await open(t, { brokers: 1 })
   const warnings = warningsOf(t)
   await openQueues(from)
   await mirror({ from, to, topics: ['__queues'] })

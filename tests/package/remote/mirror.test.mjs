@@ -120,7 +120,9 @@ test('what no consumer reads is left out, and a copy ends although nothing comes
 
 test('with follow, new records arrive while a leader of the target crashes, until the signal ends the copy', async (t) => {
   const { from, to } = await both(t)
-  const [shop, producer, ending] = [from.kafka().admin(), from.kafka().producer(), new AbortController()]
+  const shop = from.kafka().admin()
+  const producer = from.kafka().producer()
+  const ending = new AbortController()
   await shop.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }, { topic: 'payments' }] })
   /**
    * By topic.
@@ -207,7 +209,8 @@ for (const end of ['source', 'target'])
 
 test('a topic with a small limit is copied, also its records that fit only when compressed', async (t) => {
   const { from, to } = await both(t)
-  const [admin, producer] = [from.kafka().admin(), from.kafka().producer()]
+  const admin = from.kafka().admin()
+  const producer = from.kafka().producer()
   const configEntries = [{ name: 'max.message.bytes', value: '2000' }]
   await admin.createTopics({ topics: [{ topic: 'orders', configEntries }] })
   for (const compression of Object.values(CompressionTypes)) {

@@ -10,7 +10,9 @@ import { connectKafka, logLevel } from '../../../dist/sdk/node.js'
 import { defer, fetchRequest, gateway, open, socketTo, tabmq, until } from '../../support/node.mjs'
 
 /** Kinds of messages: see tunnel.js. */
-const [BYTES, REPORT, END] = [0, 1, 2]
+const BYTES = 0
+const REPORT = 1
+const END = 2
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
@@ -164,7 +166,8 @@ test('an address can be used by several pages, and is refused to pages of other 
   const cluster = await open(t, { brokers: 1, config: {} })
   const [address] = await cluster.listen()
   const { url } = await gateway(t, 'pipe', '--to', address)
-  const [one, two] = [await reach(t, { url: url() }), await reach(t, { url: new URL(url()) })]
+  const one = await reach(t, { url: url() })
+  const two = await reach(t, { url: new URL(url()) })
   await one.producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
   await one.close()
   assert.deepEqual(await two.admin().listTopics(), ['orders'])
@@ -312,7 +315,8 @@ test('who does not read is sent a bounded amount, in both directions', async (t)
     await connected(id, broker)
     page.send(id, BYTES, fetchRequest('large', 8_000_000))
   }
-  const [report, megabyte] = [Buffer.alloc(4), 1_000_000]
+  const report = Buffer.alloc(4)
+  const megabyte = 1_000_000
   report.writeUInt32BE(megabyte)
   await until('the page that reads gets everything', () => {
     page.send(2, REPORT, report)

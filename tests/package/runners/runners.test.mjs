@@ -44,7 +44,8 @@ const [tabmq, amqp] = [await import('tabmq'), await import('tabmq/amqp')]
 test('the story', () => story(tabmq, amqp, () => vi.useFakeTimers(), (ms) => vi.setSystemTime(ms)), 60000)`
 
 test('node:test with fake timers', async (t) => {
-  const [tabmq, amqp] = [await import('../../../dist/sdk/node.js'), await import('../../../dist/sdk/amqp.node.js')]
+  const tabmq = await import('../../../dist/sdk/node.js')
+  const amqp = await import('../../../dist/sdk/amqp.node.js')
   await story(
     tabmq,
     amqp,

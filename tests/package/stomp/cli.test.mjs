@@ -47,7 +47,8 @@ async function connected(t, url) {
  * @param {TestContext} t
  */
 async function checkPorts(t, { stompUrl, stompWsUrl, openwireUrl, activemqAmqpUrl }) {
-  const [tcp, ws] = [await connected(t, stompUrl), await stompjs(t, over(stompWsUrl))]
+  const tcp = await connected(t, stompUrl)
+  const ws = await stompjs(t, over(stompWsUrl))
   await tcp.call('SEND', { destination: '/queue/both' }, 'over TCP')
   assert.deepEqual(bodiesOf(await (await ws.subscribe('/queue/both'))()), ['over TCP'])
   assert.deepEqual(await exchange(ws), EXCHANGED)
@@ -88,7 +89,8 @@ test('--stomp-dialect holds for the command, for --journal and for attach', asyn
   const flags = ['--stomp-port', '0', '--stomp-ws-port', '0', '--stomp-dialect', 'rabbitmq']
   /** @param {{ stompUrl?: string, stompWsUrl?: string }} urls */
   async function check({ stompUrl, stompWsUrl }) {
-    const [tcp, ws] = [await connected(t, stompUrl), await stompjs(t, over(stompWsUrl))]
+    const tcp = await connected(t, stompUrl)
+    const ws = await stompjs(t, over(stompWsUrl))
     const take = await ws.subscribe('/exchange/amq.topic/room.#')
     await tcp.call('SEND', { destination: '/topic/room.2' }, 'hello')
     assert.deepEqual(bodiesOf(await take()), ['hello'])
@@ -134,7 +136,8 @@ test('with --journal, a message with a receipt outlives the command', async (t) 
 })
 
 test('attach leads the ports to the queues of a tab, which keeps them over a reload', async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const command = await gateway(t, 'attach', '--port', '0', ...ALL)
   const page = await browser.open(`${site.url}/pages/blank.html`)
   const attach = (/** @type {string} */ url) =>
@@ -146,7 +149,8 @@ test('attach leads the ports to the queues of a tab, which keeps them over a rel
   const used = command.url()
   const urls = await attach(used)
   assert.deepEqual(await urlsOf(command), urls)
-  const [tcp, ws] = [await checkPorts(t, urls), await stompjs(t, over(urls.stompWsUrl))]
+  const tcp = await checkPorts(t, urls)
+  const ws = await stompjs(t, over(urls.stompWsUrl))
   await tcp.call('SEND', ORDER, 'a lamp')
 
   await page.reload()

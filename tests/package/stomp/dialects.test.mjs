@@ -122,7 +122,8 @@ test("each WebSocket message has a whole frame with RabbitMQ's line feed, howeve
   ]
   const bytes = Buffer.from(sent.join(''))
   for (let size = 1; size <= bytes.length; size++) {
-    const [frames, cut] = [new StompFrames(1), []]
+    const frames = new StompFrames(1)
+    const cut = []
     for (let at = 0; at < bytes.length; at += size) cut.push(...frames.push(bytes.subarray(at, at + size)))
     assert.deepEqual(cut.map(String), sent)
   }

@@ -11,7 +11,8 @@ const LIMIT = { timeout: 240_000 }
 
 for (const [name, openBrowser] of Object.entries(BROWSERS))
   test(`stompjs works in ${name}`, LIMIT, async (t) => {
-    const [site, browser] = [await startStompSite(t), await openBrowser(t)]
+    const site = await startStompSite(t)
+    const browser = await openBrowser(t)
     if (!browser) return
     const run = (call, options) => runPage(browser, site.url, { module: 'queues/stomp', call, options })
     await t.test('messages, acks, a durable subscription and a schedule survive a reload and a kill', async () => {
@@ -36,7 +37,8 @@ for (const [name, openBrowser] of Object.entries(BROWSERS))
   })
 
 test('two tabs share a topic, and the second goes on with the queues when the first closes', LIMIT, async (t) => {
-  const [site, browser] = [await startStompSite(t), await openChromium(t)]
+  const site = await startStompSite(t)
+  const browser = await openChromium(t)
   const call = (page, name, ...args) =>
     page.evaluate(async ([name, args]) => (await import('/pages/queues/stomp.js'))[name](...args), [name, args])
   const tabs = [await browser.open(`${site.url}/pages/blank.html`), await browser.open(`${site.url}/pages/blank.html`)]

@@ -112,7 +112,9 @@ test('the WebSocket port serves STOMP', async (t) => {
   })
 
   await t.test('until the server closes: its last frame comes first', async (t) => {
-    const [polite, wrong, last] = [await bare(t, url), await bare(t, url), await bare(t, url)]
+    const polite = await bare(t, url)
+    const wrong = await bare(t, url)
+    const last = await bare(t, url)
     polite.write('DISCONNECT', { receipt: 'bye' })
     wrong.write('NONSENSE')
     assert.deepEqual([await polite.closed, await wrong.closed], [1000, 1000])
@@ -135,7 +137,8 @@ test("the server's bytes are cut into frames, wherever its chunks end", () => {
   ]
   const bytes = Buffer.concat(frames)
   for (let size = 1; size <= bytes.length; size++) {
-    const [cutter, found] = [new StompFrames(), []]
+    const cutter = new StompFrames()
+    const found = []
     for (let at = 0; at < bytes.length; at += size) found.push(...cutter.push(bytes.subarray(at, at + size)))
     assert.deepEqual(found, frames, `chunks of ${size} bytes`)
   }
@@ -146,10 +149,8 @@ test('heartbeats keep a connection, and a silent one is closed', async (t) => {
   const stomp = await stompjs(t, { ...over(url), heartbeatIncoming: 1000, heartbeatOutgoing: 1000 })
   let beats = 0
   stomp.client.onHeartbeatReceived = () => beats++
-  const [silent, listener] = [
-    await bare(t, url, { 'heart-beat': '1000,0' }),
-    await bare(t, url, { 'heart-beat': '0,500' }),
-  ]
+  const silent = await bare(t, url, { 'heart-beat': '1000,0' })
+  const listener = await bare(t, url, { 'heart-beat': '0,500' })
   assert.deepEqual(await listener.take(2), Array(2).fill({ text: '\n', isBinary: false }))
   await silent.closed
   await until('stompjs has got heartbeats', () => beats >= 4)
@@ -158,7 +159,8 @@ test('heartbeats keep a connection, and a silent one is closed', async (t) => {
 
 test('a frame that is too large gets its reason, and a larger message only closes the socket', async (t) => {
   const { url } = await listening(t)
-  const [large, huge] = [await bare(t, url), await bare(t, url)]
+  const large = await bare(t, url)
+  const huge = await bare(t, url)
   large.write('SEND', { destination: '/queue/orders' }, Buffer.alloc(24 << 20, 'x'))
   huge.write('SEND', { destination: '/queue/orders' }, Buffer.alloc(33 << 20, 'x'))
   assert.deepEqual([await large.closed, await huge.closed], [1000, 1009])
@@ -167,11 +169,13 @@ test('a frame that is too large gets its reason, and a larger message only close
 
 test('a subscriber that never reads holds a bounded part of the queue', async (t) => {
   const { url, queues } = await listening(t)
-  const [deaf, other] = [await bare(t, url), await stompjs(t, over(url))]
+  const deaf = await bare(t, url)
+  const other = await stompjs(t, over(url))
   deaf.write('SUBSCRIBE', { id: 1, destination: '/queue/orders', ack: 'client', receipt: 1 })
   await deaf.take(1)
   deaf.socket.pause()
-  const [count, body] = [600, new Uint8Array(64 * 1024)]
+  const count = 600
+  const body = new Uint8Array(64 * 1024)
   await Promise.all(Array.from({ length: count }, () => other.send('/queue/orders', body, { persistent: 'false' })))
   let got = 0
   other.client.subscribe('/queue/orders', () => got++)
@@ -195,7 +199,8 @@ test('stompjs connects again after the queue server was killed', async (t) => {
 
 test('a port in use or a wrong option opens no port, and listen can be called again', async (t) => {
   const cluster = await open(t, ONE_BROKER)
-  const [taken, first] = [await takenPort(t), await freePorts(4)]
+  const taken = await takenPort(t)
+  const first = await freePorts(4)
   const ports = { port: first, stompPort: first + 1, stompWsPort: first + 2, openwirePort: first + 3 }
   for (const option of Object.keys(ports)) {
     await assert.rejects(

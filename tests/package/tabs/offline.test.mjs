@@ -77,7 +77,9 @@ test('a tab without the wasm leaves the queue server to another tab, and recover
 
 test('a tab without worker.js leaves the brokers to another tab, and recovers later', LIMIT, async (t) => {
   const { newTab } = await openTabs(t, 0, STRICT)
-  const [owner, lacking, able] = [await newTab(), await newTab(), await newTab()]
+  const owner = await newTab()
+  const lacking = await newTab()
+  const able = await newTab()
   await lacking.page.route('**/worker.js', (route) => route.abort())
   for (const tab of [owner, lacking, able]) await tab.openCluster(ONE_BROKER)
   await lacking.openQueues()

@@ -6,7 +6,8 @@ import { runPage } from '../../support/every-browser.mjs'
 import { openWebKit } from '../../support/webkit.mjs'
 
 test('a page in the back/forward cache', { timeout: 300_000 }, async (t) => {
-  const [site, webkit] = [await startSite(t), await openWebKit(t, { scriptTimeoutMs: 90_000 })]
+  const site = await startSite(t)
+  const webkit = await openWebKit(t, { scriptTimeoutMs: 90_000 })
   if (!webkit) return
   let visit = 0
   const open = (options) =>

@@ -138,7 +138,8 @@ test('advanceTime', { timeout: 180_000 }, async (t) => {
 
   await part('retention counts from when a record was sent, and a group keeps its members', async () => {
     const kafka = cluster.kafka()
-    const [admin, producer] = [kafka.admin(), kafka.producer()]
+    const admin = kafka.admin()
+    const producer = kafka.producer()
     const configs = {
       hour: { 'retention.ms': `${HOUR}` },
       compacted: { 'retention.ms': `${HOUR}`, 'cleanup.policy': 'compact' },

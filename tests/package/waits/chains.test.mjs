@@ -97,7 +97,8 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
     )
     const finished = stages.map(() => new Set())
     const starts = stages.map(async ({ name, serve }, at) => {
-      const [consumers, fate] = [1 + random(2), seeded(seed * 10 + at)]
+      const consumers = 1 + random(2)
+      const fate = seeded(seed * 10 + at)
       async function work(id) {
         if (fate(2)) await pause(fate(40))
         if (fate(10) === 0) throw new Error('before the send')
@@ -110,7 +111,8 @@ for (let seed = FIRST; seed < FIRST + COUNT; seed++)
     })
     await Promise.all(starts)
 
-    const [crashRound, victim] = [random(ROUNDS), 1 + random(3)]
+    const crashRound = random(ROUNDS)
+    const victim = 1 + random(3)
     /** @type {string[]} */
     const sent = []
     for (let round = 0; round < ROUNDS; round++) {

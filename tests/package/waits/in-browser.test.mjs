@@ -5,7 +5,8 @@ import { openChromium, startSite } from '../../support/browser.mjs'
 import { openInPage } from '../../support/jobs.mjs'
 
 test('a joined tab waits for a chain from Kafka to a job, without opening the queues', async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const owner = await browser.open(`${site.url}/pages/blank.html`)
   await owner.evaluate(openInPage)
   const guest = await browser.open(`${site.url}/pages/blank.html`)
@@ -13,7 +14,8 @@ test('a joined tab waits for a chain from Kafka to a job, without opening the qu
     globalThis.cluster = await (await import(url)).createCluster({ name: 'album', topics: ['photos:2'] })
   }, '/sdk/index.js')
   await owner.evaluate(async () => {
-    const [cluster, jobs] = [globalThis.cluster, globalThis.jobs]
+    const cluster = globalThis.cluster
+    const jobs = globalThis.jobs
     const gate = new Promise((resolve) => (globalThis.finish = resolve))
     globalThis.done = []
     jobs.work(({ data }) => gate.then(() => void globalThis.done.push(data)))
@@ -37,7 +39,8 @@ test('a joined tab waits for a chain from Kafka to a job, without opening the qu
 })
 
 test("drained waits for the tab's worker of jobs, which connects again after a restore", async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
   await page.evaluate(openInPage)
   const runs = await page.evaluate(async () => {

@@ -10,7 +10,8 @@ import { channelTo, gated, join, outlasts } from './tools.mjs'
 
 test('a consumer that starts at the end is ready only when it has found the end', async (t) => {
   const cluster = await open(t, { ...ONE_BROKER, topics: ['orders:2'] })
-  const [brokers, producer] = [await cluster.listen(), cluster.kafka().producer()]
+  const brokers = await cluster.listen()
+  const producer = cluster.kafka().producer()
   await sendTo(producer, 'orders', 'old')
   // Another group with the same client id fetches all the time.
   const audit = await join(t, brokers, 'audit', { fromBeginning: true })
@@ -102,7 +103,8 @@ for (const kind of /** @type {const} */ (['classic', 'consumer', 'share']))
   test(`a ${kind} group is drained although markers and aborted records follow its last record`, async (t) => {
     const config = { 'group.share.min.heartbeat.interval.ms': 100, 'group.share.heartbeat.interval.ms': 100 }
     const cluster = await open(t, { brokers: 1, config, topics: ['orders:2'] })
-    const [kafka, handler] = [cluster.kafka(), gated()]
+    const kafka = cluster.kafka()
+    const handler = gated()
     const producer = kafka.producer({ transactionalId: 'shop' })
     async function begin(value) {
       const transaction = await producer.transaction()
@@ -143,7 +145,8 @@ test('a stopped group counts only if it is named, also after a restart and with 
   const configEntries = Object.entries({ 'cleanup.policy': 'compact', ...eager })
   const topic = { topic: 'orders', configEntries: configEntries.map(([name, value]) => ({ name, value })) }
   const cluster = await open(t, { brokers: 1, config: { 'log.cleaner.backoff.ms': 20 }, topics: [topic] })
-  const [kafka, offsets] = [cluster.kafka(), { groupId: 'billing', topic: 'orders' }]
+  const kafka = cluster.kafka()
+  const offsets = { groupId: 'billing', topic: 'orders' }
   const producer = kafka.producer({ transactionalId: 'shop' })
   async function write(value) {
     const transaction = await producer.transaction()
@@ -172,7 +175,8 @@ test('a crash is not taken for the end of the work, and does not block a group t
   const toEach = (value) =>
     kafka.producer().send({ topic: 'orders', messages: [0, 1, 2].map((partition) => ({ partition, value })) })
   await toEach('old')
-  const [consumer, handler] = [kafka.consumer({ groupId: 'billing' }), gated()]
+  const consumer = kafka.consumer({ groupId: 'billing' })
+  const handler = gated()
   await consumer.subscribe({ topic: 'orders' })
   await consumer.run({ eachMessage: handler.eachMessage })
   await cluster.waitFor({ group: 'billing' })
@@ -268,7 +272,8 @@ test('JMS topics count their subscribers, and delayed or unselected messages are
     await cluster.drained()
   }
 
-  const [jobs, done] = [await openJobs(cluster, 'resize'), []]
+  const jobs = await openJobs(cluster, 'resize')
+  const done = []
   jobs.work(async ({ data }) => void done.push(data))
   await cluster.waitFor({ queue: 'jobs.resize' })
   await jobs.pause()
@@ -299,7 +304,8 @@ test('the waits leave no trace, work under fake timers, and end with their signa
     { group: 'a', consumers: 0 },
   ]
   for (const options of wrong) await assert.rejects(cluster.waitFor(options), { name: 'TabmqOptionError' })
-  const [stop, reason] = [new AbortController(), new Error('enough')]
+  const stop = new AbortController()
+  const reason = new Error('enough')
   const stopped = [cluster.waitFor, cluster.drained].map((wait) =>
     wait.call(cluster, { group: 'a', signal: stop.signal }),
   )

@@ -51,7 +51,8 @@ test('what is too large or damaged is refused in words', { timeout: 120_000 }, a
   await page.click('[data-do=snapshots]')
   await page.waitForSelector('[name=import-zip]', { state: 'attached' })
   await page.evaluate(() => {
-    const [part, dataTransfer] = [new Blob([new Uint8Array(1e6)]), new DataTransfer()]
+    const part = new Blob([new Uint8Array(1e6)])
+    const dataTransfer = new DataTransfer()
     dataTransfer.items.add(new File(Array(2001).fill(part), 'huge.zip'))
     document.querySelector('tabmq-keep .drop').dispatchEvent(new DragEvent('drop', { dataTransfer, cancelable: true }))
   })

@@ -67,7 +67,8 @@ test('a file of 86 MB is read to its end, a few rows at a time', async () => {
   const thousand = new Blob([line.repeat(1000)])
   const file = new File(Array(86).fill(thousand), 'large.ndjson')
   assert.ok(file.size > 86_000_000)
-  let [count, most] = [0, 0]
+  let count = 0
+  let most = 0
   for await (const { rows } of new Reading(file).parts()) {
     count += rows.length
     most = Math.max(most, rows.length)

@@ -112,7 +112,9 @@ test('any table is read as it was written, and no row is lost unsaid', async () 
     const cell = () => `x${Array.from({ length: pick(4) }, () => one(pieces)).join('')}x`
     const names = ['id', 'b', 'c', 'd'].slice(0, 2 + pick(3))
     const rows = Array.from({ length: 3 + pick(6) }, (_, id) => names.map((_, at) => (at ? cell() : String(id))))
-    const [title, header, footer] = [one([[], ['Report'], ['Report', '']]), one([[], [names]]), one([[], ['', 'End']])]
+    const title = one([[], ['Report'], ['Report', '']])
+    const header = one([[], [names]])
+    const footer = one([[], ['', 'End']])
     const written = [...header, ...rows].map((cells) =>
       cells.map((one) => Papa.unparse([[one]], { quotes: /[;\t]/.test(one) })).join(delimiter),
     )

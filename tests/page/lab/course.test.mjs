@@ -76,7 +76,9 @@ test('each statement links to its lesson and has its released address, and no cl
 
 test('the short path takes at most 45 clicks and 15 minutes, with text, picture and button in sight', async (t) => {
   const page = await open(t, '#/learn')
-  let [clicks, words, playedMs] = [0, 0, 0]
+  let clicks = 0
+  let words = 0
+  let playedMs = 0
   const click = (selector) => page.click(selector).then(() => clicks++)
   const read = async (selector) => (words += (await page.innerText(selector)).match(/\S*\w\S*/g).length)
   await click('[data-do=start]')

@@ -53,7 +53,8 @@ test('a loss in the Lab, from the kill to its cause', async (t) => {
   })
 
   await t.test('Back undoes a jump, and a reload keeps the moment', async () => {
-    const [time, before] = [await now(page), await digest(page)]
+    const time = await now(page)
+    const before = await digest(page)
     await scrub(page, 1500)
     assert.equal(await page.locator('.pic-broker.crashed').count(), 0)
     await page.goBack()

@@ -27,7 +27,9 @@ import {
 import { offered } from './wasm.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 
-const [en, ko, texts] = [CATALOGUES.en.glossary, CATALOGUES.ko.glossary, CATALOGUES.en.texts]
+const en = CATALOGUES.en.glossary
+const ko = CATALOGUES.ko.glossary
+const texts = CATALOGUES.en.texts
 const FIGURES = [...ofKafka.FIGURES, ...ofQueues.FIGURES]
 
 const fileOf = (id) => fromRoot(`www/lessons/${id}.json`)
@@ -71,7 +73,8 @@ test("the forms offer each of the engine's commands and figures, in words", asyn
 
 for (const [name, open] of Object.entries(BROWSERS)) {
   test(`in ${name}, lessons come out as written, with the digests of the native build`, async (t) => {
-    const [site, browser] = [await startSite(t), await open(t)]
+    const site = await startSite(t)
+    const browser = await open(t)
     if (!browser) return
     const three = ['acks-1', 'exactly-once', 'poison']
     const ids = name === 'Chromium' ? LESSONS : three

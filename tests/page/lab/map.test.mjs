@@ -19,7 +19,8 @@ function play(commands) {
   const at = (to) => {
     ask('seek', { to })
     const [clock, script, ledger] = ['clock', 'script', 'ledger'].map((name) => ask(name))
-    const [scene, flights] = [ask('scene', { cells: 16 }), ask('traffic', { about: ['records'], last: 48 })]
+    const scene = ask('scene', { cells: 16 })
+    const flights = ask('traffic', { about: ['records'], last: 48 })
     const { graph, lost } = new Survey({ clock, script, ledger, scene, flights, marks: [] })
     const edges = [...graph.edges.values()]
     const names = (some) => some.map(({ from, to }) => `${from.name}>${to.name}`).sort()

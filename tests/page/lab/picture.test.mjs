@@ -125,7 +125,9 @@ test('the common commands are on the picture, and forms have switches and choice
 })
 
 test("the ledger's headline is the worst thing that happened, and names whose records it counts", async (t) => {
-  const [topic, shop, ann] = [{ ...SHOP[0], partitions: 1 }, SHOP[1], { ...SHOP[2], crashAfter: 2 }]
+  const topic = { ...SHOP[0], partitions: 1 }
+  const shop = SHOP[1]
+  const ann = { ...SHOP[2], crashAfter: 2 }
   const late = (commit) => [topic, shop, { ...ann, at: 3500, commit }, { at: 6000, do: 'startClient', client: 'ann' }]
   /** @type {[object[], string, RegExp][]} */
   const cases = [
@@ -191,7 +193,8 @@ test('messages run from left to right in both pictures, and each opens by mouse 
   ]
   await visit(page, address(5500, commands, 2))
   await reaches(page, 5500)
-  const [waiting, atPrinter] = ['[data-node="queue:printing"] li', '.qp-consumer li']
+  const waiting = '[data-node="queue:printing"] li'
+  const atPrinter = '.qp-consumer li'
   await becomes(() => inReadingOrder(page, atPrinter), ['✓ #1', '✓ #2', '#3'])
   assert.deepEqual((await inReadingOrder(page, waiting)).slice(0, 3), ['#4', '#5', '#6'])
   await says(page, '[data-node="queue:printing"]', /27 ready.*TTL 1 min/)

@@ -14,8 +14,13 @@ lab.initSync({ module: readFileSync(fromRoot('dist/lab/lab_bg.wasm')) })
 await setLanguage('en')
 
 const LESSON = JSON.parse(readFileSync(fromRoot('www/lessons/which-one.json'), 'utf8'))
-const [KAFKA, RABBITMQ, ACTIVEMQ] = [0, 1, 2]
-const [ORDER, FAILURE, LATE_READER, FILTER] = [0, 1, 2, 3]
+const KAFKA = 0
+const RABBITMQ = 1
+const ACTIVEMQ = 2
+const ORDER = 0
+const FAILURE = 1
+const LATE_READER = 2
+const FILTER = 3
 
 /** Plays one broker's run after a change of its steps. Returns its cells. */
 function play(run, change = (_steps) => {}) {
@@ -54,7 +59,8 @@ const AS_WRITTEN = JSON.parse(lab.playLesson(JSON.stringify(LESSON))).map((outco
 )
 
 test('each broker keeps each customer’s order and repeats one ticket, and each result has its setting', () => {
-  const [each, all] = ['Each customer’s tickets stay in order.', 'All tickets stay in order.']
+  const each = 'Each customer’s tickets stay in order.'
+  const all = 'All tickets stay in order.'
   assert.deepEqual(AS_WRITTEN, [
     [each, 'Printed twice: #3', 'The auditor got 6 of 6 tickets.', 'The mailer got all 6 tickets, not only Ann’s.'],
     [all, 'Printed twice: #2', 'The auditor got 0 of 6 tickets.', 'The mailer got only Ann’s 3 tickets.'],

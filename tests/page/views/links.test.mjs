@@ -96,7 +96,8 @@ test(
     await page.close()
 
     const { env } = await startBroker(t)
-    const [kafka, stomp] = [await runProgram(t, kafkaProgram, env), await runProgram(t, stompProgram, env)]
+    const kafka = await runProgram(t, kafkaProgram, env)
+    const stomp = await runProgram(t, stompProgram, env)
     await kafka.prints(/barista-\d received it's `\$\{x\}` 주문 \d+ from coffee-orders/, /barista-\d received latte/)
     await stomp.prints(/barista-\d received tea/, 'cook received cake', 'screen received no milk')
     assert.doesNotMatch(stomp.printed.out, /barista-\d received cake|manager received/)

@@ -34,7 +34,8 @@ export async function fill() {
   const events = new Set()
   cluster.on('event', ({ type }) => events.add(type))
   const kafka = cluster.kafka()
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   const expected = { topics: {}, groups: {}, shareGroups: {}, transactions: [] }
   const create = async (topic, configs = {}, numPartitions = 1) => {
     await admin.createTopics({ topics: [{ topic, numPartitions, configEntries: entries(configs) }] })

@@ -4,7 +4,8 @@ import { appendFileSync, readFileSync } from 'node:fs'
 /** @typedef {Map<string, Set<string>>} Checks by the path of their block */
 
 const FILE = new URL('api.rs', import.meta.url)
-const [NATIVE, WASM] = ['#[cfg(not(target_arch = "wasm32"))] ', '#[cfg(target_arch = "wasm32")] ']
+const NATIVE = '#[cfg(not(target_arch = "wasm32"))] '
+const WASM = '#[cfg(target_arch = "wasm32")] '
 
 /** @returns {Checks} */
 export function readChecks() {

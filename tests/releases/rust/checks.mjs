@@ -146,9 +146,11 @@ function typeChecks(api, block, item) {
 
 /** Uses each member of a trait, and implements the required ones. */
 function traitChecks(api, block, trait) {
-  const [user, print] = [syntax(api, block, { Self: 'Me' }), syntax(api, block)]
+  const user = syntax(api, block, { Self: 'Me' })
+  const print = syntax(api, block)
   const { names, params } = print.generics(trait.generics)
-  const [it, supertraits] = [`It${angled(names)}`, print.bounds(trait.bounds)]
+  const it = `It${angled(names)}`
+  const supertraits = print.bounds(trait.bounds)
   const members = trait.items.map(api.find)
   const types = members.filter(({ inner }) => inner.assoc_type)
   const required = members.flatMap(({ name, inner: { assoc_type: type, assoc_const: constant, function: method } }) => {

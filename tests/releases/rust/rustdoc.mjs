@@ -9,7 +9,9 @@ const ID_LISTS = ['items', 'fields', 'variants', 'tuple']
 
 /** @param {string} folder */
 export function readApi(folder) {
-  const [items, origins, byOrigin] = [new Map(), new Map(), new Map()]
+  const items = new Map()
+  const origins = new Map()
+  const byOrigin = new Map()
   for (const file of readdirSync(folder).filter((name) => name.endsWith('.json'))) {
     // Each crate numbers the items on its own.
     const unique = (id) => (typeof id === 'number' ? `${file}:${id}` : id)

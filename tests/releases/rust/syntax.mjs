@@ -10,7 +10,9 @@ const IMPORTED =
  * @param {string[]} path
  */
 function foreign(path) {
-  const [crate, module, name] = [path[0], path[1], path.at(-1)]
+  const crate = path[0]
+  const module = path[1]
+  const name = path.at(-1)
   if (IMPORTED.test(name) || module === 'result') return name
   if (crate === 'serde_core') return `serde::${module}::${name}`
   return /^(core|alloc|std)$/.test(crate) ? `std::${module}::${name}` : `${crate}::${name}`
@@ -29,7 +31,8 @@ export function syntax(api, block, given = {}) {
   const binder = (list) => (list?.length ? `for${angled(list.map(({ name }) => name))} ` : '')
 
   function path({ id, args = null, path: written = '' }, more = []) {
-    const [item, origin] = [api.find(id), api.originOf(id)]
+    const item = api.find(id)
+    const origin = api.originOf(id)
     const name = origin && !origin[0].startsWith('tabmq') ? foreign(origin) : api.paths.get(item)
     const { parenthesized: call, angle_bracketed: list = { args: [], constraints: [] } } = args ?? {}
     if (call) return `${name}(${call.inputs.map(type).join(', ')})${returns(call.output)}`

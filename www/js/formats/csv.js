@@ -136,7 +136,8 @@ export class Table {
    * @param {number[]} [nulls]
    */
   #add(cells, line, nulls = []) {
-    const [columns, keys] = [this.#names, this.#keys]
+    const columns = this.#names
+    const keys = this.#keys
     if (usedOf(cells) > columns.length) return this.#reading.skip('cells', line, cells.join(this.#layout.delimiter))
     const values = nulls.length ? cells.map((cell, at) => (nulls.includes(at) ? null : cell)) : cells
     this.#reading.rows.push(new TableRow(columns, keys, values, line))

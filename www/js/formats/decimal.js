@@ -39,7 +39,8 @@ export function compareNumbers(a, b) {
  * @param {string} b
  */
 function compareTexts(a, b) {
-  const [one, other] = [takenApart(a), takenApart(b)]
+  const one = takenApart(a)
+  const other = takenApart(b)
   if (one.sign !== other.sign) return one.sign - other.sign
   if (one.point !== other.point) return one.point < other.point ? -one.sign : one.sign
   return one.digits === other.digits ? 0 : one.digits < other.digits ? -one.sign : one.sign

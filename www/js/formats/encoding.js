@@ -120,7 +120,8 @@ export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES
  */
 async function wrongPlace(file, encoding, wrong, sliceBytes) {
   const decoder = new TextDecoder(encoding, { fatal: true })
-  let [line, before] = [1, '']
+  let line = 1
+  let before = ''
   for (let from = 0; from <= wrong; from += sliceBytes) {
     const bytes = await bytesOf(file, from, from + sliceBytes)
     const step = from < wrong ? bytes.length : 1

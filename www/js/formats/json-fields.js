@@ -32,7 +32,8 @@ function parse(parts) {
   /** @type {(string | number)[]} */
   const path = []
   parts.forEach((part, at) => {
-    const [last, step] = [path.length - 1, path.at(-1)]
+    const last = path.length - 1
+    const step = path.at(-1)
     if (part === '{' || part === '[') path.push(part === '[' ? 0 : '')
     else if (part === '}' || part === ']') path.pop()
     else if (part === ',' && typeof step === 'number') path[last] = step + 1

@@ -5,7 +5,8 @@ import { ParseError, ROW_CHARS_MAX, lineEnds } from './parse-error.js'
 /** Of the objects and lists in a row. */
 const DEPTH_MAX = 10_000
 /** Lists are looked for in objects down to this depth, and this many are offered. */
-const [SEARCHED_DEPTH, LISTS_MAX] = [8, 100]
+const SEARCHED_DEPTH = 8
+const LISTS_MAX = 100
 const SPACE = /\s+/y
 const WORD = /[^\s,:{}[\]"]*/y
 
@@ -115,7 +116,9 @@ export class JsonValues {
   next(text, at, line, last) {
     SPACE.lastIndex = at
     if (SPACE.test(text)) return SPACE.lastIndex
-    const [character, parent, expected] = [text[at], this.#open.at(-1), this.#expected]
+    const character = text[at]
+    const parent = this.#open.at(-1)
+    const expected = this.#expected
     if (!parent && this.#first.to) {
       if (this.#target) throw new ParseError('afterList', line)
       this.second ||= this.#first.from === this.#first.to && line > this.#first.to ? 'nextLine' : 'elsewhere'

@@ -11,7 +11,8 @@ import { originalOrder, savedLayout, savedRow } from './saved.js'
 /** The number of characters from which the format and a table's layout are detected. */
 const SAMPLE_CHARS = 256 * 1024
 /** The most skipped rows that are named for each cause, and the most characters of each. */
-const [NAMED_MAX, NAMED_CHARS] = [5, 80]
+const NAMED_MAX = 5
+const NAMED_CHARS = 80
 /** The most bytes of saved records that are held at once. A larger file is read several times. */
 const HELD_BYTES = 96 << 20
 
@@ -204,7 +205,8 @@ export class Reading {
       this.hasHeader = this.#options.hasHeader ?? layout.hasHeader
       return new Table({ ...layout, hasHeader: this.hasHeader }, this)
     }
-    const [isList, isNamedLines] = [sample.trimStart().startsWith('['), /^(jsonl|ndjson)$/.test(ending)]
+    const isList = sample.trimStart().startsWith('[')
+    const isNamedLines = /^(jsonl|ndjson)$/.test(ending)
     if (isList && !isNamedLines) return new JsonValues((this.list = '.'), this)
     const survey = new JsonValues(null, this)
     try {
@@ -246,7 +248,9 @@ export class Reading {
    * @param {Parser} parser
    */
   async *#feed(parser) {
-    let [rest, line, wanted] = ['', 1, 0]
+    let rest = ''
+    let line = 1
+    let wanted = 0
     for await (const { text, bytes, last } of textOf(this.#file, this.#options)) {
       rest += text
       if (rest.length < wanted && !last) continue

@@ -24,7 +24,8 @@ export const session = new Session()
  * @param {() => boolean} isShown
  */
 export async function follow(query, isShown) {
-  const [time, link] = [numberIn(query, 't'), query.get('script')]
+  const time = numberIn(query, 't')
+  const link = query.get('script')
   const script = link === null ? null : unpacked(link)
   if (script) session.isMap = query.has('map')
   const known = [session.run, ...session.runs].find(

@@ -211,7 +211,8 @@ export class Session {
    */
   command(...commands) {
     return this.#change(async () => {
-      const [begin, before] = [this.now, this.run?.sight.script.commands ?? []]
+      const begin = this.now
+      const before = this.run?.sight.script.commands ?? []
       let added = 0
       try {
         for (; added < commands.length; added++) await this.ask({ add: { command: commands[added] } })

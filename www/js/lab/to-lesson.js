@@ -5,7 +5,9 @@ import { hasQueues } from './queue-part.js'
 await addTexts('lab-setup')
 
 /** The engine's limits of a step and of a lesson (lab/src/lesson.rs), and the shortest draft, in ms. */
-const [STEP_MAX_MS, LESSON_MAX_MS, LESSON_MIN_MS] = [60_000, 299_000, 6000]
+const STEP_MAX_MS = 60_000
+const LESSON_MAX_MS = 299_000
+const LESSON_MIN_MS = 6000
 
 /**
  * The lesson ends at the time on the clock.
@@ -16,7 +18,8 @@ export async function lessonOf(session, { script, clock }) {
   const { version, seed, cluster, commands } = script
   const end = Math.min(Math.max(clock.now + (clock.limit ? -10 : 1), LESSON_MIN_MS), LESSON_MAX_MS)
   const length = Math.max(2, Math.ceil(end / STEP_MAX_MS))
-  const [ms, figure] = [Math.ceil(end / length), hasQueues(script) ? 'ready' : 'lag']
+  const ms = Math.ceil(end / length)
+  const figure = hasQueues(script) ? 'ready' : 'lag'
   await session.scrub(ms * length)
   const { value } = await session.ask({ figure: { name: figure } })
   const text = (/** @type {string} */ name) => ({ [lang()]: t(`labSetup.lesson.${name}`, { figure: `{${figure}}` }) })

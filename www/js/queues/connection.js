@@ -16,7 +16,8 @@ import { path, server } from './server.js'
 const USER = 'tabmq-page'
 const PASSWORD = crypto.getRandomValues(new Uint32Array(4)).join('')
 const LOGINS_MAX = 4
-const [TRANSIENT, PERSISTENT] = [1, 2]
+const TRANSIENT = 1
+const PERSISTENT = 2
 /** These headers belong to one delivery, or would route a copy to further queues. */
 const NOT_COPIED = ['x-tabmq-id', 'tabmq_attempt', 'CC']
 

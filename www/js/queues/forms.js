@@ -44,7 +44,8 @@ class Forms extends Notifier {
     this.#read()
     // Each tab keeps the forms that it has, so that two tabs can send different messages.
     this.#saved.watch(() => {
-      const [own, { vhost }] = [this.#forms, this]
+      const own = this.#forms
+      const { vhost } = this
       this.#read()
       ;[this.#forms, this.vhost] = [new Map([...this.#forms, ...own]), vhost]
     })

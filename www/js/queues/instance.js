@@ -221,7 +221,8 @@ export class QueueInstance extends Sender {
   async change(service) {
     const fixedPart = () =>
       JSON.stringify([this.service.options.awaitsReply, this.subscriptions.map((one) => ({ ...one, bindings: [] }))])
-    const [before, had] = [fixedPart(), bindingsOf(this.subscriptions)]
+    const before = fixedPart()
+    const had = bindingsOf(this.subscriptions)
     this.service = /** @type {Service} */ (service)
     this.subscriptions = subscriptionsOf(this.broker, this.service)
     if (this.state !== 'running' || before !== fixedPart()) return false
@@ -294,7 +295,8 @@ export class QueueInstance extends Sender {
     const message = /** @type {Received} */ (this.#received.get(delivery))
     const { body, headers, group, correlationId, copyTo, timestamp, messageId, id } = message
     const input = inputOf(service, this.subscriptions[delivery.subscription], message)
-    const [retries, dead] = [retryQueueOf(broker, service, service.inputs[input]), deadLettersOf(broker, service)]
+    const retries = retryQueueOf(broker, service, service.inputs[input])
+    const dead = deadLettersOf(broker, service)
     /** @type {NonNullable<Received['copyTo']>} */
     const moveTo = async (queue, retry) => {
       await copyTo?.(queue, retry)

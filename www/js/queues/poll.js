@@ -94,7 +94,8 @@ export class Poll {
   async #ask() {
     ;[this.#timer, this.#isWanted] = [0, false]
     if (!server.isUp || document.hidden || !this.#host.isConnected || (app.store.paused && this.value)) return
-    const [subject, askedAt] = [this.#subject, (this.#askedAt = performance.now())]
+    const subject = this.#subject
+    const askedAt = (this.#askedAt = performance.now())
     const { value = this.value, error = null } = await this.#load().then(
       (value) => ({ value, error: null }),
       (error) => ({ value: undefined, error }),

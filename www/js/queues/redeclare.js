@@ -13,7 +13,8 @@ import { path, server } from './server.js'
  * @param {object} given its new arguments
  */
 export async function redeclare(vhost, name, given) {
-  const [system, address] = [clientsOf('rabbitmq').system(vhost), path`queues/${vhost}/${name}`]
+  const system = clientsOf('rabbitmq').system(vhost)
+  const address = path`queues/${vhost}/${name}`
   async function checkIdle() {
     /** @type {import('../views/picture/queues/types.js').Scene} */
     const { queues, consumers } = await getExact(path`tabmq/scene/${vhost}?messages=0`)

@@ -12,7 +12,8 @@ export function takes(type, pattern, key) {
   // For each number of words: whether the pattern so far matches that many.
   let reached = [true, ...words.map(() => false)]
   for (const part of pattern ? pattern.split('.') : []) {
-    const [before, first] = [reached, reached.indexOf(true)]
+    const before = reached
+    const first = reached.indexOf(true)
     reached = before.map((_, count) =>
       part === '#'
         ? first >= 0 && count >= first

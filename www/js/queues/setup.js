@@ -42,7 +42,8 @@ const jmsScene = () => server.api('GET', 'tabmq/jms/scene?messages=0')
  * @param {string} vhost
  */
 function clientsIn(broker, vhost) {
-  const [clients, forms] = [clientsOf(broker), formsOf(broker)]
+  const clients = clientsOf(broker)
+  const forms = formsOf(broker)
   const { composer, samples } = forms.of(vhost)
   return {
     services: clients.system(vhost).setup(),
@@ -206,7 +207,8 @@ async function describeDestinations() {
 export async function apply(broker, given, { replace = false } = {}) {
   const setup = checkSetup(broker, given)
   const vhost = 'vhost' in setup ? setup.vhost : VHOST
-  const [clients, forms] = [clientsOf(broker), formsOf(broker)]
+  const clients = clientsOf(broker)
+  const forms = formsOf(broker)
   clients.isNew = false
   await server.open()
   await clients.runHere()

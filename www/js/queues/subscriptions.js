@@ -58,7 +58,8 @@ export function messageTo(broker, { inputs, options }, { kind, name, routingKey 
   const { persistent, awaitsReply, replyTo } = options
   const delayMs = message.delay ?? options.delayMs ?? 0
   const correlationId = options.correlationId || (message.correlationId ?? '')
-  const [key, headers] = [asText(message.key), { ...options.headers, ...message.headers }]
+  const key = asText(message.key)
+  const headers = { ...options.headers, ...message.headers }
   const text = asText(message.value)
   const binary = message.value instanceof Uint8Array && text.includes('\ufffd') && { bytes: message.value }
   const base = { text, ...binary, persistent, awaitsReply, replyTo, correlationId }

@@ -193,7 +193,8 @@ export function topologyOf(scene, instances, ownerOf) {
         if (isEarly) return { place: waitsIn ?? output, cause: 'removed' }
         return topology.reach(output, key)?.isUnroutable ? { place: output, cause: 'unroutable' } : 'completed'
       }
-      const [place, limits] = [placeOf(subscription), queueOf(subscription)?.limits]
+      const place = placeOf(subscription)
+      const limits = queueOf(subscription)?.limits
       if (scene.consumers.some(({ queue, tag }) => queue === place.name && !ownerOf(tag))) return 'completed'
       const isCapped = typeof (limits?.max_length ?? limits?.max_length_bytes) === 'number'
       const hasTtl = typeof limits?.message_ttl === 'number'

@@ -14,7 +14,8 @@ const EVERY_MS = 1000
 /** The first rates come sooner. */
 const FIRST_MS = 500
 /** Above this many messages a second, the page draws less often, since it shares the processor with the app. */
-const [BUSY_RATE, BUSY_EVERY_MS] = [1000, 2000]
+const BUSY_RATE = 1000
+const BUSY_EVERY_MS = 2000
 
 /** Each point of the chart has two values for each of these. */
 const FAMILIES = /** @type {const} */ (['amqp', 'jms', 'all'])

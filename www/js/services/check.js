@@ -74,7 +74,8 @@ const queueOptions = {
 const withAlias = (check) => (given, place) => {
   if (!Object.hasOwn(Object(given), 'alias')) return check(given, place)
   const { alias: wanted, ...rest } = Object(given)
-  const [one, alias] = [check(rest, place), optional(shortText)(wanted, `${place}.alias`)]
+  const one = check(rest, place)
+  const alias = optional(shortText)(wanted, `${place}.alias`)
   return alias === null || alias === one.name ? one : { ...one, alias }
 }
 

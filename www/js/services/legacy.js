@@ -66,7 +66,8 @@ const KAFKA = {
     whole(1, 1_000_000)(rate, `${place}.rate`)
     whole(0, 1_000_000_000)(count, `${place}.count`)
     whole(1, LIMITS.instances)(producers, `${place}.producers`)
-    const [instances, hasKeys] = [count % producers ? 1 : producers, distribution !== 'none' && keys !== 0]
+    const instances = count % producers ? 1 : producers
+    const hasKeys = distribution !== 'none' && keys !== 0
     return {
       ...{ name: clientId, instances, outputs: [{ name: topic }], rate: rate / instances, count: count / instances },
       ...(hasKeys && { key: 'key-{n}', keys }),

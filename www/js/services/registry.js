@@ -238,7 +238,8 @@ export class Registry extends Notifier {
     /** @type {Service[]} */
     const started = []
     this.saved.intact(this.restore(saved), ({ vhost, service: given, instances, state, outbox, isAllowed }) => {
-      const [service, system] = [checkService(this.broker, given), this.system(String(vhost))]
+      const service = checkService(this.broker, given)
+      const system = this.system(String(vhost))
       if (typeof vhost !== 'string' || system.get(service.name) || system.instances.length >= LIMITS.allInstances)
         throw new TypeError()
       if (Number(saved?.version) < 3) keepRoutingKeys(service)

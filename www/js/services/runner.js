@@ -243,7 +243,8 @@ export class Runner {
 
   /** @param {{ n: number, message: Outgoing }[]} messages */
   async #emit(messages) {
-    const [{ figures }, count] = [this, messages.length]
+    const { figures } = this
+    const count = messages.length
     figures.sent += count
     figures.inFlight += count
     const isStored = await this.#attempt(() =>
@@ -300,7 +301,9 @@ export class Runner {
    * @param {number} attempt
    */
   #isUnlucky(message, attempt) {
-    const [{ name, failureRate }, seed, id] = [this.service, this.#adapter.seed(), message.headers?.tabmq_id]
+    const { name, failureRate } = this.service
+    const seed = this.#adapter.seed()
+    const id = message.headers?.tabmq_id
     if (!failureRate) return false
     // Only the number of an id is the same in each run.
     const chance =
@@ -593,7 +596,8 @@ export class Runner {
    * @param {() => number} ms
    */
   async #wait(ms) {
-    const [began, longest] = [performance.now(), ms()]
+    const began = performance.now()
+    const longest = ms()
     const left = () => began + Math.min(longest, ms()) - performance.now()
     while (!this.isEnded && left() > 0) await this.#sleep(left())
   }

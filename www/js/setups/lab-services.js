@@ -392,7 +392,8 @@ export class Writer {
       failureRate,
       retry,
     } = service
-    const [dead, retries] = [deadLettersOf(broker, service), retryQueueOf(broker, service, input)]
+    const dead = deadLettersOf(broker, service)
+    const retries = retryQueueOf(broker, service, input)
     const field = (/** @type {string} */ one) => fieldOf(CLIENTS[broker][1], one)
     const work = {
       workMs: this.within(name, field('workMs'), service.workMs || field('workMs').min),

@@ -34,7 +34,8 @@ export const isForDelays = (scenario, name) =>
  * @param {Noting} note is told what the flows leave out
  */
 export function flowsOf(scenario, note) {
-  const [{ broker }, services] = [scenario, systemOf(scenario)]
+  const { broker } = scenario
+  const services = systemOf(scenario)
   const reaches = broker === 'rabbitmq' ? amqpRouting(scenario, note) : plainRouting(scenario, note)
   /** @type {Flow[]} */
   const flows = []
@@ -124,7 +125,8 @@ function amqpRouting(scenario, note) {
   }
 
   return (output, input) => {
-    const [{ kind, name }, routingKey] = [output, varies(output) ? null : output.routingKey]
+    const { kind, name } = output
+    const routingKey = varies(output) ? null : output.routingKey
     if (kind === 'queue' || !name) return input.kind === 'queue' && input.name === (name || routingKey)
     const reached = new Set([name])
     for (const exchange of reached)

@@ -28,7 +28,8 @@ const QUEUE_RATE_MAX = 1000
  * @throws {SetupError} if the result exceeds a limit
  */
 export function translate(scenario, to) {
-  const [from, services] = [scenario.broker, systemOf(scenario)]
+  const from = scenario.broker
+  const services = systemOf(scenario)
   if (from === to) return { scenario, notes: [] }
   /** @type {Map<string, Set<string>>} */
   const noted = new Map()
@@ -193,7 +194,8 @@ class Target {
    * @returns {{ output: Place, inputs: Place[] }}
    */
   add({ name: wanted, subscriptions }) {
-    const [{ broker, note }, name] = [this, this.free(wanted)]
+    const { broker, note } = this
+    const name = this.free(wanted)
     const lasting = subscriptions.filter(({ isTemporary }) => !isTemporary)
     /**
      * @param {Place['kind']} kind

@@ -81,7 +81,8 @@ class Elsewhere extends View {
       const { trouble: reason } = /** @type {import('../source/kafka.js').KafkaSource} */ (source)
       return notice('kafka', silence ? t('kafka.trouble', { reason }) : t('kafka.real'))
     }
-    const [reload, openHere] = [() => location.reload(), () => visit(withOption('takeOver', 'yes'))]
+    const reload = () => location.reload()
+    const openHere = () => visit(withOption('takeOver', 'yes'))
     if (!source.can('runInBrowser')) {
       if (source.role !== 'closed') return ''
       if (!restartKey() || this.#found?.port === location.port)

@@ -88,7 +88,8 @@ export class Changes {
     for (const { partitionId: partition, leader, leaderEpoch, replicas, isr } of partitions) {
       const before = known[partition]
       const move = moving?.find(({ partitionIndex }) => partitionIndex === partition)
-      const [adding, removing] = [move?.addingReplicas ?? [], move?.removingReplicas ?? []]
+      const adding = move?.addingReplicas ?? []
+      const removing = move?.removingReplicas ?? []
       const facts = { leader: leader < 0 ? null : leader, leaderEpoch, replicas, isr, adding, removing }
       // A broker that lags behind may name an earlier leader.
       if (!differs(before, facts) || leaderEpoch < before?.leaderEpoch) continue
@@ -159,7 +160,8 @@ export class Changes {
     const known = this.model.groups.get(group)
     for (const { topic, partitions } of offsets) {
       for (const { partition, offset: text, lag } of partitions) {
-        const [offset, place] = [Number(text), `${topic}-${partition}`]
+        const offset = Number(text)
+        const place = `${topic}-${partition}`
         const event = { group, topic, partition, frequent: true }
         if (offset < 0) continue
         if (groupType !== 'share') {

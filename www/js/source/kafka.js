@@ -106,7 +106,8 @@ export class KafkaSource {
   /** @type {ClusterSource['kafka']} */
   kafka(options) {
     const kafka = this.#remote.withOptions(options)
-    const [producer, admin] = [kafka.producer.bind(kafka), kafka.admin.bind(kafka)]
+    const producer = kafka.producer.bind(kafka)
+    const admin = kafka.admin.bind(kafka)
     kafka.producer = (given) => timed(producer(given), this.latency)
     kafka.admin = (given) => this.#noticing(admin(given))
     return kafka

@@ -60,7 +60,8 @@ export function fingerprint({ key, value }) {
 export function withReceipts(producer, note, sizesOf) {
   /** @type {(send: (given: any) => ReturnType<Producer['send']>) => typeof send} */
   const noting = (send) => async (given) => {
-    const [sentAt, acks] = [Date.now(), given?.acks ?? -1]
+    const sentAt = Date.now()
+    const acks = given?.acks ?? -1
     const parts = [given?.topicMessages ?? given].flat().filter((part) => Array.isArray(part?.messages))
     const facts = (/** @type {any} */ { topic, messages }) => ({ topic, count: messages.length, acks, at: Date.now() })
     for (const part of parts) note({ kind: 'sent', ...facts(part) })
@@ -122,7 +123,8 @@ export function deliveries(group, topic, partition, messages) {
   /** @type {(Receipt & { kind: 'delivered' })[]} */
   const receipts = []
   for (const message of messages) {
-    const [from, last] = [Number(message.offset), receipts.at(-1)]
+    const from = Number(message.offset)
+    const last = receipts.at(-1)
     if (last?.to === from) last.to++
     else receipts.push({ kind: 'delivered', group, topic, partition, from, to: from + 1, labels: [], at: Date.now() })
   }

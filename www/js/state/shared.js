@@ -23,7 +23,8 @@ export function inFlight(group) {
   let count = 0
   for (const [place, { leaderEpoch, acquired, held, returned }] of Object.entries(shared)) {
     const at = place.lastIndexOf('-')
-    const [topic, partition] = [place.slice(0, at), Number(place.slice(at + 1))]
+    const topic = place.slice(0, at)
+    const partition = Number(place.slice(at + 1))
     const known = sources.partitions(topic)[partition]
     if (!known || known.leaderEpoch > leaderEpoch) continue
     const { silence } = known

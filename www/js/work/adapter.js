@@ -163,7 +163,8 @@ export class KafkaAdapter {
    * @param {import('../../sdk/index.js').Message[]} messages
    */
   async #send(topic, messages) {
-    const [{ acks, compression }, began] = [this.#service.options, performance.now()]
+    const { acks, compression } = this.#service.options
+    const began = performance.now()
     await this.#producer.send({ topic, messages, acks, compression })
     if (isSource(this.#service)) this.#figures.sent(messages.length, acks === 0 ? null : performance.now() - began)
   }

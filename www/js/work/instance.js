@@ -39,7 +39,8 @@ export const changes = new Notifier()
  * @type {Set<(member: KafkaInstance, delivery: Delivery) => void>}
  */
 export const onDelivery = new Set()
-let [arrived, soon] = [0, 0]
+let arrived = 0
+let soon = 0
 
 /**
  * A heavy source would delay the heartbeats of the others.

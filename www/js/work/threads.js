@@ -57,7 +57,8 @@ export function prepareSharedThread() {
  * @param {(message: FromInstance) => void} heard
  */
 export function joinThread(name, heard) {
-  const [thread, id] = [threads.get(name) ?? startThread(name), ++ids]
+  const thread = threads.get(name) ?? startThread(name)
+  const id = ++ids
   threads.set(name, thread)
   thread.listeners.set(id, heard)
   return (/** @type {import('./types.js').ToInstance} */ command) =>

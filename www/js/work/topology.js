@@ -49,7 +49,8 @@ export const topologyOf = (services, clientIds) => ({
     return { read, unread: [`${place.name} `], isUnroutable: false }
   },
   depthOf(subscription) {
-    const [[topic, group], { store }] = [partsOf(subscription), app]
+    const [topic, group] = partsOf(subscription)
+    const { store } = app
     if (store.paused || document.hidden) return Infinity
     const delays = [...store.model.topics.keys()].filter((name) => delayOf('kafka', name)?.output.name === topic)
     return delays.reduce((sum, name) => sum + lagOf(name, name), lagOf(topic, group))

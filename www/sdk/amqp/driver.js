@@ -201,7 +201,8 @@ export class Driver {
 
   /** See src/hosts/queue-web/sink.rs. */
   #sink() {
-    const [brokers, clients] = [this.#brokers, this.#clients]
+    const brokers = this.#brokers
+    const clients = this.#clients
     return {
       connectBroker: brokers.connect.bind(brokers),
       sendBroker: brokers.send.bind(brokers),
@@ -268,7 +269,9 @@ export class Driver {
     this.#inputs = []
     this.#pollCount = 0
     try {
-      const [before, date, at] = [now(), Date.now(), now()]
+      const before = now()
+      const date = Date.now()
+      const at = now()
       this.#server.setDate(before, date, at)
       this.#testing.beforeTurn()
       for (const input of inputs) input(this.#server, at)

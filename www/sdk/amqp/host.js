@@ -263,7 +263,8 @@ export class Host {
 
   #switchTrace() {
     const tabs = [...this.#tabs.values()]
-    const [isOn, records] = [tabs.some((tab) => tab.traces), tabs.some((tab) => tab.records)]
+    const isOn = tabs.some((tab) => tab.traces)
+    const records = tabs.some((tab) => tab.records)
     this.#supervisor.server?.post({ type: 'trace', isOn, records })
   }
 

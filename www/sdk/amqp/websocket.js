@@ -3,12 +3,17 @@
 import { inNextTask } from './next-task.js'
 import { PortStream } from './port-stream.js'
 
-const [CONNECTING, OPEN, CLOSING, CLOSED] = /** @type {const} */ ([0, 1, 2, 3])
+const CONNECTING = 0
+const OPEN = 1
+const CLOSING = 2
+const CLOSED = 3
 const STATES = Object.fromEntries(
   Object.entries({ CONNECTING, OPEN, CLOSING, CLOSED }).map(([name, value]) => [name, { value, enumerable: true }]),
 )
 /** The codes of RFC 6455, section 7.4.1. */
-const [NORMAL, NO_CODE, ABNORMAL] = [1000, 1005, 1006]
+const NORMAL = 1000
+const NO_CODE = 1005
+const ABNORMAL = 1006
 const REASON_BYTES_MAX = 123
 const DEFAULT_URL = 'ws://tabmq'
 

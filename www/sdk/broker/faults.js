@@ -6,12 +6,19 @@ export const FAULTS_MAX = 100
 export const QUEUES_KEY = -1
 /** The number of hits whose details are kept, for each fault. */
 const DETAILS_MAX = 50
-const [RULE_BYTES, HIT_BYTES] = [9216, 512]
+const RULE_BYTES = 9216
+const HIT_BYTES = 512
 
 /** A slot's state is the number of hits, the flag `PENDING`, and above them the low bits of its rule's id. */
-const [HITS, PENDING, ID_SHIFT] = [0xfffff, 0x100000, 21]
+const HITS = 0xfffff
+const PENDING = 0x100000
+const ID_SHIFT = 21
 /** A slot's numbers. The lengths of the hits' texts follow the rule's; a length is 0 until its text is written. */
-const [STATE, API, RULE_LENGTH, HIT_LENGTHS, NUMBERS] = [0, 1, 2, 3, 3 + DETAILS_MAX]
+const STATE = 0
+const API = 1
+const RULE_LENGTH = 2
+const HIT_LENGTHS = 3
+const NUMBERS = 3 + DETAILS_MAX
 const SLOT_BYTES = RULE_BYTES + DETAILS_MAX * HIT_BYTES
 /** The last number counts the slots that may have a pending rule. */
 const USED = FAULTS_MAX * NUMBERS
@@ -55,7 +62,8 @@ export class FaultSlots {
    * @param {Rule} rule
    */
   write(slot, rule) {
-    const [text, at] = [encode(rule), slot * NUMBERS]
+    const text = encode(rule)
+    const at = slot * NUMBERS
     this.#texts.set(text, slot * SLOT_BYTES)
     this.#numbers.set([rule.key, text.length], at + API)
     this.#numbers.fill(0, at + HIT_LENGTHS, at + NUMBERS)
@@ -85,7 +93,8 @@ export class FaultSlots {
     /** @type {Pending[]} */
     const found = []
     for (let slot = 0; slot < Atomics.load(this.#numbers, USED); slot++) {
-      const [state, at] = [this.#state(slot), slot * NUMBERS]
+      const state = this.#state(slot)
+      const at = slot * NUMBERS
       if (!(state & PENDING) || (api !== undefined && this.#numbers[at + API] !== api)) continue
       const text = this.#text(slot * SLOT_BYTES, this.#numbers[at + RULE_LENGTH])
       // Otherwise the slot may have got another rule meanwhile, and the text may be torn.

@@ -20,7 +20,8 @@ const late = () => new DOMException('The file system has not answered', 'Timeout
 export function callOn(handle, call) {
   return new Promise((resolve, reject) => {
     for (const { skipsUntil } of pending) if (performance.now() < skipsUntil) return reject(late())
-    const [answer, kept] = [call(), { handle, skipsUntil: 0 }]
+    const answer = call()
+    const kept = { handle, skipsUntil: 0 }
     pending.add(kept)
     const timer = setTimeout(() => {
       kept.skipsUntil = performance.now() + SKIP_MS

@@ -1,7 +1,9 @@
 // Freezes a broker's thread, as a long garbage collection or SIGSTOP would. The thread and its owner share one number.
 import { KafkaJSNonRetriableError } from '../base/index.js'
 
-const [ASKED, FROZEN, FREE] = [0, 1, 2]
+const ASKED = 0
+const FROZEN = 1
+const FREE = 2
 
 /** @typedef {import('../cluster/workers.js').BrokerWorker} BrokerWorker */
 /** @type {WeakMap<BrokerWorker, Int32Array>} */

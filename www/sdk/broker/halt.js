@@ -4,7 +4,8 @@ import { thaw } from './freeze.js'
 
 /** The longest wait for the brokers' last writes, in ms. A broker that takes longer ends as in a crash. */
 const HALT_WAIT_MS = 5000
-const [RUNNING, HALTED] = [0, 1]
+const RUNNING = 0
+const HALTED = 1
 
 /**
  * Returns when the brokers have flushed their files.

@@ -24,7 +24,8 @@ const SHARE = 8
  */
 const HEADROOM = 2
 /** The parts' worth of records that a broker writes between two probes: while `SHARE` parts are free, and with less. */
-const [CREDIT, TIGHT_CREDIT] = [2, 0.25]
+const CREDIT = 2
+const TIGHT_CREDIT = 0.25
 const PROBE = 'probe'
 const FOLDER = 'tabmq-reserve'
 /** The name of the lock under which one broker at a time looks for room, and the longest wait for it, in ms. */

@@ -97,7 +97,9 @@ export class Catalog {
    * Voters that have all lost their storage would begin a new cluster, and the other brokers would delete their logs.
    */
   async #checkVoters() {
-    const [name, folder, { brokers, voters, settings }] = [this.#name, this.#folder, this.#stored]
+    const name = this.#name
+    const folder = this.#folder
+    const { brokers, voters, settings } = this.#stored
     // The settings are stored when the brokers have opened their storage for the first time.
     if (!settings) return
     if (folder && !voters.some((id) => folder.hasBroker(id))) throw folder.lacks(voters)
@@ -379,7 +381,8 @@ const databaseOf = (name, id) => `tabmq/${name}/${id}`
  * @returns {Stored}
  */
 function newCluster(brokers, clusterId = randomClusterId()) {
-  const [count, next] = [brokers.length, Math.max(...brokers) + 1]
+  const count = brokers.length
+  const next = Math.max(...brokers) + 1
   const voters = brokers.slice(0, count >= 5 ? 5 : count >= 3 ? 3 : 1)
   return { version: VERSION, clusterId, brokers, voters, created: count, next, gone: [], settings: null }
 }

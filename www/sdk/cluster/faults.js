@@ -40,7 +40,8 @@ const QUEUE_APIS = new Map([
 ])
 const NAME_MAX = 255
 const COUNT_MAX = 1_000_000
-const [CLIENT_ID_MAX, GROUP_ID_MAX] = [255, 1000]
+const CLIENT_ID_MAX = 255
+const GROUP_ID_MAX = 1000
 /** How often a wait looks at the shared memory. Its timer also keeps the process alive. */
 const LOOK_MS = 2
 /**
@@ -181,7 +182,8 @@ class InjectedFault {
   /** @param {import('../index.js').FiredOptions} [given] */
   async fired(given = {}) {
     const { count, timeout, signal } = check(given, WAIT_OPTIONS)
-    const [{ queue, count: limit }, { closed }] = [this.#fault, this.#slot]
+    const { queue, count: limit } = this.#fault
+    const { closed } = this.#slot
     const api = queue === undefined ? this.#fault.api : `${this.#fault.api} in queue '${queue}'`
     if (limit !== 'always' && count > Number(limit)) refuse('count', `must be at most ${limit}, the count of the fault`)
     const deadline = performance.now() + timeout
@@ -199,7 +201,8 @@ class InjectedFault {
   }
 
   async #statusWithDetails() {
-    const [deadline, { closed }] = [performance.now() + DETAILS_MS, this.#slot]
+    const deadline = performance.now() + DETAILS_MS
+    const { closed } = this.#slot
     for (;;) {
       const status = this.status()
       if (!lacksDetails(status) || closed.aborted || performance.now() >= deadline) return status

@@ -104,10 +104,8 @@ export class Losses {
       covers(loss, one) ||
       (!one.accepted && one.stays === loss.stays && one.from <= endOf(loss) && loss.from <= endOf(one))
     const merged = known.length < RANGES_MAX ? known.filter(touches) : known
-    const [from, end] = [
-      Math.min(loss.from, ...merged.map((one) => one.from)),
-      Math.max(...[loss, ...merged].map(endOf)),
-    ]
+    const from = Math.min(loss.from, ...merged.map((one) => one.from))
+    const end = Math.max(...[loss, ...merged].map(endOf))
     this.#list = [...this.#list.filter((one) => !merged.includes(one)), ranged(loss, from, end)]
     this.#changed()
   }
@@ -154,6 +152,7 @@ const ranged = (loss, from, end) => ({ ...loss, from, to: end === Infinity ? nul
  * @param {StoredLoss} other
  */
 function overlap(one, other) {
-  const [from, end] = [Math.max(one.from, other.from), Math.min(endOf(one), endOf(other))]
+  const from = Math.max(one.from, other.from)
+  const end = Math.min(endOf(one), endOf(other))
   return from < end ? [ranged(one.stays ? one : other, from, end)] : []
 }

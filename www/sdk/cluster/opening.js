@@ -6,7 +6,8 @@ import { asking, sleep } from '../platform/index.js'
 /** @typedef {import('../events/model.js').ClusterModel} Model */
 /** @typedef {Pick<import('./catalog.js').Catalog, 'brokers' | 'voters'>} Members */
 
-const [FENCED_WAIT_MS, FENCED_PAUSE_MS] = [20000, 100]
+const FENCED_WAIT_MS = 20000
+const FENCED_PAUSE_MS = 100
 
 /**
  * Resolves when each worker has opened its storage, or has failed to. Rejects as soon as no majority is left.

@@ -19,7 +19,8 @@ const EVENT_MS = 1000
 /** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
 const CALLS_MAX = 50
 /** Kafka's number for subscriptions to clients' metrics, among resources and among the sources of a config. */
-const [CLIENT_METRICS, CLIENT_METRICS_CONFIG] = [16, 7]
+const CLIENT_METRICS = 16
+const CLIENT_METRICS_CONFIG = 7
 
 export class Reset {
   #end

@@ -28,7 +28,8 @@ export function warnOfStorage(feed, cluster, closed) {
   function report(id) {
     const broker = feed.model.brokers.get(id)
     if (!broker) return
-    const [kind, before] = [kindOf(broker), printed.get(id)]
+    const kind = kindOf(broker)
+    const before = printed.get(id)
     if (kind === before || (quiet.has(id) && kind !== 'down') || (!kind && broker.state !== 'running')) return
     printed.set(id, kind)
     if (kind === 'down') return console.warn(`tabmq: broker ${id} is down: ${causeAndRemedy(broker, cluster)}`)

@@ -1,7 +1,10 @@
 // The resizable panel at the bottom of the window, and the button that replaces it while it is hidden.
 
 /** In percent of the window's height. */
-const [HEIGHT, HEIGHT_MIN, HEIGHT_MAX, KEY_STEP] = [55, 20, 95, 5]
+const HEIGHT = 55
+const HEIGHT_MIN = 20
+const HEIGHT_MAX = 95
+const KEY_STEP = 5
 /** The prefix of the keys in sessionStorage, where the user's changes last through a reload. */
 const STORAGE_PREFIX = 'tabmq.devtools'
 const LABELS = {
@@ -42,7 +45,9 @@ export function createDock(root, { lang, open, onToggle }) {
     const title = LABELS[lang === 'ko' ? 'ko' : 'en'][className]
     return Object.assign(document.createElement(tag), { className, title, ariaLabel: title })
   }
-  const [show, hide, handle] = [control('button', 'show'), control('button', 'hide'), control('div', 'resize')]
+  const show = control('button', 'show')
+  const hide = control('button', 'hide')
+  const handle = control('div', 'resize')
   const panel = Object.assign(document.createElement('div'), { className: 'panel' })
   show.textContent = 'tabmq'
   panel.append(handle, hide)

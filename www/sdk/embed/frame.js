@@ -5,7 +5,8 @@ import { checkCluster } from './lease.js'
 import { memoryLocation } from './location.js'
 
 /** The frame's height until the page reports its own, and its maximum height, in px. */
-const [HEIGHT, HEIGHT_MAX] = [600, 4000]
+const HEIGHT = 600
+const HEIGHT_MAX = 4000
 /** The time within which the page must appear before the frame shows an error, in ms. */
 const LOAD_WAIT_MS = 30000
 

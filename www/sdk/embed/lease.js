@@ -44,7 +44,8 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
       },
       kafka(options) {
         const kafka = cluster.kafka(options)
-        const [producer, admin] = [kafka.producer.bind(kafka), kafka.admin.bind(kafka)]
+        const producer = kafka.producer.bind(kafka)
+        const admin = kafka.admin.bind(kafka)
         /**
          * @template {{ disconnect(): Promise<void> }} T
          * @param {T} client

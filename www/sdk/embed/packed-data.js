@@ -3,7 +3,9 @@
 // padding.
 
 /** The digits are the characters from `#` to `~` without the backslash, so that a literal needs no escapes. */
-const [BASE, FIRST, BACKSLASH] = [91, 35, 92]
+const BASE = 91
+const FIRST = 35
+const BACKSLASH = 92
 const PAIR_BITS = 13
 
 const codeOf = (/** @type {number} */ digit) => FIRST + digit + (FIRST + digit < BACKSLASH ? 0 : 1)

@@ -10,7 +10,8 @@ const SEGMENT_BYTES_DEFAULT = 1 << 30
 /**
  * Beyond the end that a partition had at first, an export reads at most this many bytes plus this many times its size.
  */
-const [FOLLOW_BYTES, FOLLOW_TIMES] = [256 << 20, 4]
+const FOLLOW_BYTES = 256 << 20
+const FOLLOW_TIMES = 4
 /** A read counts as at least this many bytes, so that small ones end too. */
 const READ_BYTES_MIN = 256 << 10
 /** So often an export that retention overtakes gets a new end. After that, it only saves what is left below its end. */
@@ -104,7 +105,8 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
     const holes = []
     let followedMs = 0
     for (let partition = 0; partition < partitions.length; partition++) {
-      const [source, sink] = [copier.export(topic, partition, fileBytes), sinkOf(partition, partitions.length)]
+      const source = copier.export(topic, partition, fileBytes)
+      const sink = sinkOf(partition, partitions.length)
       const found = await readPartition(source, sink, { name: `${topic}-${partition}`, isTable, timeout, signal })
       for (const [from, to] of found.holes) holes.push({ topic, partition, from, to })
       followedMs = Math.max(followedMs, found.followedMs)
@@ -130,9 +132,15 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
   const holes = []
   /** @type {unknown} */
   let outOfRange
-  let [firstEnd, budget, began, movedAt, followedMs, starts] = [Infinity, FOLLOW_BYTES, Infinity, 0, 0, 0]
+  let firstEnd = Infinity
+  let budget = FOLLOW_BYTES
+  let began = Infinity
+  let movedAt = 0
+  let followedMs = 0
+  let starts = 0
   for (;;) {
-    const [askedAt, date] = [performance.now(), Date.now()]
+    const askedAt = performance.now()
+    const date = Date.now()
     /** @type {[string, Uint8Array][] | undefined} */
     let pieces
     try {

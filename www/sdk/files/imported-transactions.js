@@ -48,7 +48,8 @@ export class ImportedTransactions {
    */
   async write(log, wrote) {
     const { topic, partition, signal } = this.#parts
-    let [offsetsKept, done] = [true, 0]
+    let offsetsKept = true
+    let done = 0
     for (const { from, to, producer, commits } of partsOf(log)) {
       if (commits !== undefined) await this.#end(/** @type {number} */ (producer), commits)
       else {

@@ -105,7 +105,8 @@ export function checkJobFiles(journal, all, areInJournal) {
  * @param {Saved[]} all
  */
 function jobsIn({ files, facts }, all) {
-  const [jobs, byToken] = [new JobsWithFiles(), new Map(all.map((saved) => [saved.token, saved]))]
+  const jobs = new JobsWithFiles()
+  const byToken = new Map(all.map((saved) => [saved.token, saved]))
   for (const path of facts.partitions[0].logs)
     for (const { from, to } of piecesOf(path, files[path])) jobs.read(files[path].subarray(from, to))
   /** @type {{ message: number, token: string, bodyBytes: number }[]} */

@@ -25,7 +25,8 @@ export class Positions {
   /** @param {Uint8Array} batches the next ones of the journal */
   read(batches) {
     for (const { queue, partition, topicId, offset } of queuePositions(batches)) {
-      const [key, topic] = [`${queue} ${partition}`, this.#topics.get(topicId)]
+      const key = `${queue} ${partition}`
+      const topic = this.#topics.get(topicId)
       this.#latest.delete(key)
       if (topic) this.#latest.set(key, { queue, topic, partition, offset })
     }

@@ -50,7 +50,8 @@ const WHILE_WRITING = {
 /** So many positions are far less than a batch. */
 const POSITIONS_AT_ONCE = 5000
 /** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
-const [LEARN_MS, LOOK_MS] = [2000, 1]
+const LEARN_MS = 2000
+const LOOK_MS = 1
 
 /**
  * What a reset does around its deletion. `check` may still refuse, and `fill` writes the new data.

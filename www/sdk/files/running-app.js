@@ -5,7 +5,8 @@ import { sleep } from '../platform/index.js'
 export const REPLACING_CLIENTS = ['tabmq-reset', 'tabmq-topics', 'tabmq-snapshot', 'tabmq-files']
 
 /** The time in which the members of a group must be gone, and the pause between two attempts, in ms. */
-const [WAIT_MS, PAUSE_MS] = [10000, 1]
+const WAIT_MS = 10000
+const PAUSE_MS = 1
 const HAS_MEMBERS = ['NON_EMPTY_GROUP', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS']
 
 /**

@@ -71,7 +71,8 @@ export class SavedPartition {
 
   async #writeFile() {
     if (!this.#file) return
-    const [path, bytes] = [this.#file.path, joined(this.#file.pieces)]
+    const path = this.#file.path
+    const bytes = joined(this.#file.pieces)
     this.#file = undefined
     this.#written.push(path)
     for (const [from, to] of path.endsWith('.log') ? partsOf(bytes) : []) {

@@ -77,7 +77,8 @@ export function extentOf(files, logs, isDense = false) {
  * @param {number} number
  */
 export function countBelow(ascending, number) {
-  let [low, high] = [0, ascending.length]
+  let low = 0
+  let high = ascending.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if (ascending[middle] < number) low = middle + 1

@@ -38,7 +38,8 @@ const NAME = 'the snapshot'
 const COORDINATED = ['__consumer_offsets', '__transaction_state']
 export const OPTIONS = { signal: abortSignal, onProgress: func }
 /** The time in which a committed transaction must have its markers, and the pause between two looks, in ms. */
-const [MARKERS_MS, LOOK_MS] = [30000, 2]
+const MARKERS_MS = 30000
+const LOOK_MS = 2
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
@@ -294,7 +295,8 @@ async function fromAllCoordinators(admin, list) {
     return String(topics.flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))
   }
   for (let before = await leaders(); ;) {
-    const [found, after] = [await list(), await leaders()]
+    const found = await list()
+    const after = await leaders()
     if (after === before) return found
     before = after
   }

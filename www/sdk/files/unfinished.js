@@ -14,7 +14,8 @@ const STEPS_AT_ONCE = 1000
 /** A tab that was just closed may keep its lock for this long, in ms. */
 const LOCK_WAIT_MS = 2000
 /** The longest wait for a broker to learn of a deletion, and the pause between two looks, in ms. */
-const [LEARN_MS, LOOK_MS] = [2000, 1]
+const LEARN_MS = 2000
+const LOOK_MS = 1
 
 /**
  * `newest`: no restored record of the topic has a later timestamp. `configs`: the group's values before the restore.

@@ -7,7 +7,8 @@ const WITH_ATTACHMENTS = 'application/vnd.tabmq.job'
 /** The queue server's limit. It is checked here too, so that a huge file is not read first. */
 export const BYTES_MAX = 16 << 20
 /** Of files that are stored apart. Below the first, a row would cost more than it saves. */
-const [FILE_BYTES_MIN, FILE_BYTES_MAX] = [16 << 10, 1 << 30]
+const FILE_BYTES_MIN = 16 << 10
+const FILE_BYTES_MAX = 1 << 30
 const DEPTH_MAX = 100
 const NEWLINE = 10
 const VIEW = /^((Big)?(Int|Uint|Float)\d+(Clamped)?Array|DataView)$/
@@ -48,7 +49,8 @@ export function encode(data, storesFiles) {
   const all = [...views, ...files].map(([attachment]) => attachment)
   const head = encoder.encode(all.length > 0 ? `${json}\n${JSON.stringify(all)}\n` : json)
   const [viewBytes, fileBytes] = [views, files].map((some) => some.reduce((sum, [{ size }]) => sum + size, 0))
-  const [isApart, size] = [storesFiles && fileBytes >= FILE_BYTES_MIN, head.length + viewBytes + fileBytes]
+  const isApart = storesFiles && fileBytes >= FILE_BYTES_MIN
+  const size = head.length + viewBytes + fileBytes
   const inBody = isApart ? size - fileBytes : size
   if (isApart && fileBytes > FILE_BYTES_MAX)
     throw new TabmqOptionError('data', `has files of ${fileBytes} bytes, but a job's can have at most 1 GiB`)
@@ -56,7 +58,8 @@ export function encode(data, storesFiles) {
     const more = storesFiles ? ', besides Blobs and Files' : fileBytes > 0 ? ', unless its cluster is on IndexedDB' : ''
     throw new TabmqOptionError('data', `has ${inBody} bytes, but a job can have at most ${BYTES_MAX} (16 MiB)${more}`)
   }
-  const [parts, blobs] = [[head, ...views.map(([, bytes]) => new Uint8Array(bytes))], files.map(([, file]) => file)]
+  const parts = [head, ...views.map(([, bytes]) => new Uint8Array(bytes))]
+  const blobs = files.map(([, file]) => file)
   return {
     contentType: all.length > 0 ? WITH_ATTACHMENTS : 'application/json',
     parts: [...parts, ...blobs],
@@ -85,7 +88,8 @@ export function split(root, name) {
    */
   function plain(value) {
     if (value == null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value
-    const [kind, bytes] = [tagOf(value), asBytes(value)]
+    const kind = tagOf(value)
+    const bytes = asBytes(value)
     if (bytes || kind === 'Blob' || kind === 'File') {
       const file = /** @type {File} */ (value)
       const { size, type, name, lastModified } = file
@@ -128,7 +132,8 @@ export function split(root, name) {
  */
 export function decode(contentType, body, files) {
   if (contentType !== WITH_ATTACHMENTS) return JSON.parse(decoder.decode(body))
-  let [at, filesAt] = [0, 0]
+  let at = 0
+  let filesAt = 0
   const line = () => JSON.parse(decoder.decode(body.subarray(at, (at = body.indexOf(NEWLINE, at) + 1))))
   const root = { data: line() }
   for (const attachment of /** @type {Attachment[]} */ (line())) {
@@ -138,7 +143,8 @@ export function decode(contentType, body, files) {
       attachment,
       isApart ? files.slice(filesAt, (filesAt += size)) : body.subarray(at, (at += size)),
     )
-    let [holder, key] = [Object(root), 'data']
+    let holder = Object(root)
+    let key = 'data'
     for (const next of attachment.path) {
       ;[holder, key] = [holder[key], next]
       if (!Object.hasOwn(holder, key)) throw new Error('An attachment has no place in the data')

@@ -33,7 +33,9 @@ export class FailureLog {
   }
 
   #print() {
-    const [count, name, message] = [this.#count, this.#name, this.#lastMessage]
+    const count = this.#count
+    const name = this.#name
+    const message = this.#lastMessage
     if (count === 1) console.warn(`tabmq: a job of '${name}' has failed: ${message}`)
     if (count > 1) console.warn(`tabmq: ${count} more jobs of '${name}' have failed. The last error: ${message}`)
     this.#count = 0

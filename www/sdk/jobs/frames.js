@@ -83,7 +83,8 @@ export function headOf(request, bodyBytes) {
 export function frameReader(take) {
   /** @type {Uint8Array[]} */
   let chunks = []
-  let [size, needed] = [0, LENGTHS_BYTES]
+  let size = 0
+  let needed = LENGTHS_BYTES
   return (chunk) => {
     chunks.push(new Uint8Array(chunk))
     size += chunk.byteLength

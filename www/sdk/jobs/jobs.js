@@ -125,7 +125,8 @@ export class Jobs {
     const { id: own, delay, ...stored } = checked(this.#link, () => check(options, this.#rules))
     const body = checked(this.#link, () => encode(data, Boolean(this.#files)))
     const id = own ?? `${this.#idPrefix}-${++this.#lastId}`
-    const [note, isRepeat] = [JSON.stringify(stored), own !== undefined]
+    const note = JSON.stringify(stored)
+    const isRepeat = own !== undefined
     const request = { op: 'add', id, delay, note, contentType: body.contentType, isRepeat }
     if (own) this.#adding.set(own, request)
     try {
@@ -346,7 +347,8 @@ export class Jobs {
    * @param {import('./data.js').Apart} apart
    */
   async #addWithFiles(request, whole, { body, blobs }) {
-    const [{ id }, connection] = [request, this.#connection]
+    const { id } = request
+    const connection = this.#connection
     const files = /** @type {Files} */ (this.#files)
     const blob = new Blob(blobs)
     const hasPieces = blob.size > PIECE_BYTES

@@ -89,7 +89,8 @@ export async function loadRows(call, files, { state, limit = Infinity }, earlier
       files,
     )
     for (const [added, message, number, progress] of rows) {
-      const [old, delivery] = [byAdded.get(added), sent.get(message)]
+      const old = byAdded.get(added)
+      const delivery = sent.get(message)
       const content = old ?? (delivery && contents.get(delivery))
       const facts = { state: STATES[number], progress: Number(progress) }
       if (old?.message === message) all.push(updated(old, facts))

@@ -86,7 +86,8 @@ export class JobWorker {
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     this.#page = new PageState(link.storedAs, () => this.#setLimit())
-    const [close, signals] = [() => this.close(), [link.closed, options.signal]]
+    const close = () => this.close()
+    const signals = [link.closed, options.signal]
     for (const signal of signals) signal?.addEventListener('abort', close)
     this.#unlisten = () => {
       for (const signal of signals) signal?.removeEventListener('abort', close)
@@ -267,7 +268,8 @@ export class JobWorker {
   async #run(delivery, attempt) {
     const { id, interruptions } = delivery
     const number = 1 + attemptsIn(delivery.failure)
-    let options, data
+    let options
+    let data
     try {
       options = storedOptions(delivery.options)
       if (interruptions > options.maxInterruptions)

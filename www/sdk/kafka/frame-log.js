@@ -54,7 +54,8 @@ export const logging = (connect, log) => (host, port) => {
    * @type {Map<number, string>}
    */
   const asked = new Map()
-  const [requests, responses] = [headers(REQUEST_BYTES), headers(RESPONSE_BYTES)]
+  const requests = headers(REQUEST_BYTES)
+  const responses = headers(RESPONSE_BYTES)
   /**
    * @param {any} data
    * @param {MessagePort} to

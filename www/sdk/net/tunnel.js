@@ -15,7 +15,9 @@ import { KafkaJSConnectionError, TabmqOptionError, coded, codedOf } from '../bas
 import { webSocket } from '../platform/index.js'
 
 const HEAD_BYTES = 5
-const [BYTES, REPORT, END] = [0, 1, 2]
+const BYTES = 0
+const REPORT = 1
+const END = 2
 /** The largest message in bytes. Longer data is sent in several. */
 export const MESSAGE_BYTES_MAX = 256 * 1024
 /** While one end of a connection has more bytes than this still to take, the other one sends no more. */

@@ -26,7 +26,8 @@ export async function serveUi(admit, closed, { host, port, command, compatibilit
     closed.addEventListener('abort', () => entrance.close())
     return entrance
   }
-  let [address, key] = ['', '']
+  let address = ''
+  let key = ''
   const entrance = await listen(port, {
     onPage(socket) {
       if (command) key ||= noteRun(command, Number(new URL(address).port))

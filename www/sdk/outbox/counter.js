@@ -6,7 +6,9 @@ import { Backlog } from './backlog.js'
 import { NOTHING_COMMITTED, commitsOf, groupFor, noProgress, progressOf } from './progress.js'
 
 /** The pause after a count, the one after a failure, and the longest time without a count, in ms. */
-const [PAUSE_MS, RETRY_MS, IDLE_MS] = [50, 1000, 5000]
+const PAUSE_MS = 50
+const RETRY_MS = 1000
+const IDLE_MS = 5000
 /** After reading this many bytes, a count goes on in the background, and each unread offset counts as a record. */
 const EXACT_BYTES = 16 << 20
 /** The events of the topic that can change the count. */
@@ -56,7 +58,8 @@ export class Counter {
    *   ahead of their commits
    */
   count(own) {
-    let [waiting, failing] = [0, 0]
+    let waiting = 0
+    let failing = 0
     for (const partition of new Set([...this.#partitions.keys(), ...own.keys()])) {
       const counted = this.#partitions.get(partition)
       const here = own.get(partition)
@@ -114,7 +117,8 @@ export class Counter {
     if (topicId !== this.#topicId) this.#partitions.clear()
     this.#topicId = topicId
     for (const { partition, low, high } of ends) {
-      const [logStart, end] = [Number(low), Number(high)]
+      const logStart = Number(low)
+      const end = Number(high)
       const found = progressOf(commits.get(partition) ?? NOTHING_COMMITTED, { topic, topicId })
       const stored = found && found.upTo <= end ? found : noProgress()
       const from = Math.max(stored.upTo, logStart)

@@ -42,7 +42,8 @@ export function copyOf(message) {
     name,
     Array.isArray(value) ? value.map(copy) : copy(value),
   ])
-  const [key, value] = [copy(message.key), copy(message.value)]
+  const key = copy(message.key)
+  const value = copy(message.value)
   return /** @type {KafkaMessage} */ ({ ...message, key, value, headers: Object.fromEntries(headers) })
 }
 

@@ -144,7 +144,8 @@ const isParsed = (body) =>
  * @param {{ url?: unknown, baseURL?: unknown }} config
  */
 function isAddressOf(address, config) {
-  const [url, base] = [String(config.url), String(config.baseURL ?? '')]
+  const url = String(config.url)
+  const base = String(config.baseURL ?? '')
   const isWhole = /^([a-z][a-z\d+.-]*:)?\/\//i.test(url) || base === ''
   const asked = isWhole ? url : url === '' ? base : `${base.replace(/\/+$/, '')}/${url.replace(/^\/+/, '')}`
   const found = new URL(address)

@@ -307,7 +307,8 @@ export class Upstream {
    */
   async #deliver(undelivered, line) {
     const records = undelivered.next(line, this.#options.maxRecords)
-    const [wakes, wasOffline] = [this.#wakes, isOffline()]
+    const wakes = this.#wakes
+    const wasOffline = isOffline()
     const startedAt = performance.now()
     const failure = await this.#send(undelivered, records)
     if (undelivered.left.aborted) return

@@ -199,7 +199,8 @@ export class Codec {
     if (!this.#registry) throw new Error('There is no schema registry.')
     const headers = { accept: MEDIA_TYPE, 'content-type': MEDIA_TYPE }
     const response = await this.#registry.fetch(path, { method, headers, body })
-    const [{ status }, answer] = [response, fieldsOf(await response.text())]
+    const { status } = response
+    const answer = fieldsOf(await response.text())
     if (status === 200) return answer
     const error = new Error(answer.message ?? `The registry has answered ${path} with HTTP ${status}.`)
     throw Object.assign(error, { status, errorCode: answer.error_code })

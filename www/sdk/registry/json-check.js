@@ -6,7 +6,8 @@ const NOT_CHECKED =
 /** The other keywords that limit a value. */
 const CHECKED = /^(type|enum|const|required|properties|additionalProperties|items|\w+Of|(exclusiveM|m)(in|ax)\w+)$/
 /** References can form cycles, and nested alternatives take exponential time. */
-const [DEPTH_MAX, STEPS_MAX] = [200, 1_000_000]
+const DEPTH_MAX = 200
+const STEPS_MAX = 1_000_000
 
 /** @typedef {null | boolean | number | string | Json[] | { [name: string]: Json }} Json */
 /**
@@ -66,7 +67,8 @@ export function checkJson(root, json) {
       if (problem || isOldDraft) return problem
     }
 
-    const [type, types] = [typeOf(value), [node.type ?? []].flat()]
+    const type = typeOf(value)
+    const types = [node.type ?? []].flat()
     if (types.length > 0 && !types.includes(type) && !(types.includes('integer') && Number.isInteger(value)))
       return `${path} must be of the type ${types.join(' or ')}`
     for (const allowed of [node.enum, node.const !== undefined && [node.const]])

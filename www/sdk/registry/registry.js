@@ -24,7 +24,8 @@ const BY_ID = /^\/schemas\/(ids|guids)\/[^/?]+(\/schema)?(\?|$)/
 /** How long they are answered without a look at the log, and how long they wait for one, in ms. */
 const FRESH_MS = 1000
 /** Confluent's error codes. */
-const [STORE_ERROR, TIMED_OUT] = [50001, 50002]
+const STORE_ERROR = 50001
+const TIMED_OUT = 50002
 const NO_BODY = new Uint8Array()
 
 /**

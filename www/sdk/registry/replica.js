@@ -82,7 +82,8 @@ export class Replica {
         draft.#state.apply(encoder.encode(records[at]), encoder.encode(records[at + 1]))
       return { answer, records }
     })
-    const [answers, records] = [decisions.map((one) => one.answer), decisions.flatMap((one) => one.records)]
+    const answers = decisions.map((one) => one.answer)
+    const records = decisions.flatMap((one) => one.records)
     return { topicId: base.topicId, position: base.position, answers, records }
   }
 

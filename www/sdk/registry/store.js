@@ -12,14 +12,17 @@ import { Writer } from './writer.js'
 /** The time limit of one call to the brokers, in ms. */
 export const CALL_MS = 5000
 /** The bounds of the random pause before a retry, in ms. It keeps writers from fencing each other for ever. */
-const [PAUSE_MS, PAUSE_MS_MAX] = [10, 1000]
+const PAUSE_MS = 10
+const PAUSE_MS_MAX = 1000
 /** The most requests of one transaction, and the bytes of their bodies at which it takes no more. */
-const [BATCH_MAX, BATCH_BYTES] = [1024, 4 << 20]
+const BATCH_MAX = 1024
+const BATCH_BYTES = 4 << 20
 /**
  * Loading a draft takes about as long as `DRAFT_COST` transactions, and one more for each `OFFSETS_PER_COST` of the
  * log.
  */
-const [DRAFT_COST, OFFSETS_PER_COST] = [4, 200]
+const DRAFT_COST = 4
+const OFFSETS_PER_COST = 200
 /** The errors that a new producer does not get. */
 const FENCED =
   /^(PRODUCER_FENCED|INVALID_(PRODUCER_|TXN_STATE)|TRANSACTION_ABORTABLE|OUT_OF_ORDER|UNKNOWN_(PRODUCER|TOPIC))/
@@ -218,7 +221,8 @@ export class Store {
    * @param {Change[]} batch
    */
   async #commit(writer, { topicId, position, records }, batch) {
-    let [isCommitting, isCertain] = [false, true]
+    let isCommitting = false
+    let isCertain = true
     try {
       await writer.append(records, async (offset) => {
         const isInPlace = offset === position && (await findTopic(this.#admin, true)).topicId === topicId

@@ -259,10 +259,8 @@ export class MirroredTopic {
    * @returns {Promise<Read>}
    */
   async #readChunk(partition, end) {
-    const [place, start] = [
-      { topic: this.#parts.topic, partition },
-      { source: this.#next[partition], target: 0 },
-    ]
+    const place = { topic: this.#parts.topic, partition }
+    const start = { source: this.#next[partition], target: 0 }
     return { partition, chunk: await readChunk(this.#reader.copier, place, start, end, this.#packing) }
   }
 
@@ -271,7 +269,8 @@ export class MirroredTopic {
    * @param {Read[]} reads
    */
   async #commit(reads) {
-    const [{ topic }, { copier }] = [this.#parts, this.#writer]
+    const { topic } = this.#parts
+    const { copier } = this.#writer
     const next = new Map(this.#mustRenew ? this.#next.entries() : [])
     if (this.#mustRenew) this.#renewedAt = Date.now()
     for (const { partition, chunk } of reads) next.set(partition, chunk.next)

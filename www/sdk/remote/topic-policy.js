@@ -56,7 +56,8 @@ export function refusalOf(admin, spec) {
  */
 export async function acceptedForm(admin, wanted, { keepsReplicas = false } = {}) {
   const { brokers } = await admin.describeCluster()
-  const [names, values] = [Object.keys(wanted.configs), Object.values(wanted.configs)]
+  const names = Object.keys(wanted.configs)
+  const values = Object.values(wanted.configs)
   const negotiation = TopicNegotiation.forCopy(brokers.length, wanted.replicationFactor, keepsReplicas, names, values)
   const { spec, refusals } = await negotiate(admin, negotiation, wanted)
   if (!spec) throw refusals[0].error

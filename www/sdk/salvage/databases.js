@@ -16,7 +16,8 @@ import { joined } from '../files/index.js'
 /** With the newest entries of the write-ahead log last. */
 const STORES = ['segments', 'chunks', 'journal', 'meta']
 /** The longest waits for the lock of a tab that was just closed, and for one request, in ms. */
-const [LOCK_WAIT_MS, REQUEST_WAIT_MS] = [2000, 60000]
+const LOCK_WAIT_MS = 2000
+const REQUEST_WAIT_MS = 60000
 /** The brokers that are looked for in a browser that does not list its databases. */
 const IDS_TRIED = 64
 
@@ -138,7 +139,8 @@ async function rowsOf(database, values, failed) {
     const keys = await inTime(resultOf(database.transaction(store).objectStore(store).getAllKeys())).catch(failed)
     for (const key of keys ?? []) {
       const [name, base, piece] = Array.isArray(key) ? key : [key]
-      const [isTurn, last] = [store === 'meta' && Array.isArray(key), rows.at(-1)]
+      const isTurn = store === 'meta' && Array.isArray(key)
+      const last = rows.at(-1)
       if (!isTurn && piece && last?.store === store && last.name === name && last.base === base)
         values[last.blob].keys.push(key)
       else

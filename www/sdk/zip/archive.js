@@ -98,7 +98,8 @@ function listed(name, bytes, check = checkSize) {
   check(name, bytes.length)
   /** @type {Map<string, import('./format.js').Entry>} */
   const files = new Map()
-  let [size, count] = [0, 0]
+  let size = 0
+  let count = 0
   for (const entry of entriesOf(bytes)) {
     check(name, 0, ++count)
     // Windows PowerShell writes backslashes.

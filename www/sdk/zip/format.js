@@ -9,15 +9,26 @@
 import { asBytes } from '../base/index.js'
 import { inflate } from './inflate.js'
 
-const [LOCAL, CENTRAL, END, END_64, LOCATOR] = [0x04034b50, 0x02014b50, 0x06054b50, 0x06064b50, 0x07064b50]
-const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES, END_64_BYTES, LOCATOR_BYTES] = [30, 46, 22, 56, 20]
+const LOCAL = 0x04034b50
+const CENTRAL = 0x02014b50
+const END = 0x06054b50
+const END_64 = 0x06064b50
+const LOCATOR = 0x07064b50
+const LOCAL_BYTES = 30
+const CENTRAL_BYTES = 46
+const END_BYTES = 22
+const END_64_BYTES = 56
+const LOCATOR_BYTES = 20
 const DESCRIPTOR_BYTES_MAX = 24
-const [ONES_16, ONES_32] = [0xffff, 0xffffffff]
+const ONES_16 = 0xffff
+const ONES_32 = 0xffffffff
 export const STORED = 0
 const DEFLATED = 8
-const [ENCRYPTED, UTF_8] = [1, 1 << 11]
+const ENCRYPTED = 1
+const UTF_8 = 1 << 11
 /** The versions of the format that a reader needs. */
-const [PLAIN, ZIP_64] = [20, 45]
+const PLAIN = 20
+const ZIP_64 = 45
 /** The id of the extra field with a file's large numbers. */
 const EXTRA_64 = 1
 /** Headers are read in blocks of this size from a file that is not in memory. */
@@ -176,7 +187,8 @@ function dosTime(time) {
  * @param {Readable} bytes
  */
 function numbersOf(bytes) {
-  let [block, start] = [asBytes(bytes) ?? new Uint8Array(), 0]
+  let block = asBytes(bytes) ?? new Uint8Array()
+  let start = 0
   const short = (/** @type {number} */ at) => {
     // A number outside the file is NaN, which fails each check.
     if (!(at >= 0 && at + 2 <= bytes.length)) return NaN
@@ -237,7 +249,9 @@ export function* entriesOf(bytes) {
     const name = textAt(header + CENTRAL_BYTES, short(header + 28))
     if (long(at) !== LOCAL || textAt(at + LOCAL_BYTES, short(at + 26)) !== name) throw damaged(header)
     const from = at + LOCAL_BYTES + short(at + 26) + short(at + 28)
-    const [flags, method, crc] = [short(header + 8), short(header + 10), long(header + 16)]
+    const flags = short(header + 8)
+    const method = short(header + 10)
+    const crc = long(header + 16)
     const entry = { name, flags, method, crc, size, at, from, to: from + packed }
     entries.push(entry)
     yield entry
@@ -313,7 +327,8 @@ export function crc32(bytes, before = 0) {
     for (let bit = 0; bit < 8 * (1 + (index >> 8)); bit++) rest = (rest >>> 1) ^ (rest & 1 ? 0xedb88320 : 0)
     return rest
   }))
-  let [crc, at] = [~before, 0]
+  let crc = ~before
+  let at = 0
   for (; at + 4 <= bytes.length; at += 4)
     crc =
       table[768 + ((crc ^ bytes[at]) & 255)] ^

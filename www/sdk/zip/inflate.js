@@ -22,7 +22,8 @@ export function inflate(data, bytesMax) {
     const all = inflateSync(data, { out })
     return all.length > bytesMax ? null : all
   }
-  let [size, silent] = [0, 0]
+  let size = 0
+  let silent = 0
   const stream = new Inflate((piece) => {
     if (size + piece.length <= bytesMax) out.set(piece, size)
     size += piece.length

@@ -64,20 +64,23 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
   })
 
   await t.test('a receiver with the settle mode second is served, with a warning', async (t) => {
-    const [warnings, peer] = [warningsOf(t), await connect()]
+    const warnings = warningsOf(t)
+    const peer = await connect()
     await send(peer, 'second', 'x')
     await (await peer.receiver('second', { receiveMode: 1 })).take()
     await until('a warning', () => warnings.some((text) => text.includes("settle mode 'second'")))
   })
 
   await t.test("the bare message crosses to and from RabbitMQ's dialect", async () => {
-    const [activemq, rabbitmq] = [await connect(), await connect(amqpUrl)]
+    const activemq = await connect()
+    const rabbitmq = await connect(amqpUrl)
     for (const [from, target, to, source] of /** @type {const} */ ([
       [activemq, 'crossing', rabbitmq, '/queues/crossing'],
       [rabbitmq, '/queues/crossing', activemq, 'crossing'],
     ])) {
       await send(from, target, ...Object.values(BARE))
-      const [names, link] = [Object.keys(BARE), await to.receiver(source, { sendMode: 1 })]
+      const names = Object.keys(BARE)
+      const link = await to.receiver(source, { sendMode: 1 })
       const deliveries = await link.take(names.length)
       const intact = names.filter((name, at) => isIntact(deliveries[at], name))
       assert.deepEqual(intact, names, source)
@@ -114,7 +117,8 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
   })
 
   await t.test('STOMP neither sees nor sets the reserved header', async () => {
-    const [peer, stomp] = [await connect(), await Stomp.open(stompUrl)]
+    const peer = await connect()
+    const stomp = await Stomp.open(stompUrl)
     defer(t, () => stomp.socket.destroy())
     await send(peer, 'hidden', 'x')
     await stomp.call('SUBSCRIBE', { id: 1, destination: '/queue/hidden' })
@@ -126,7 +130,8 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
 
   await t.test('a link gets only its credit, and the rest stays unseen and in order', async () => {
     const peer = await connect()
-    const [sender, link] = [await peer.sender('shrinking'), await peer.receiver('shrinking')]
+    const sender = await peer.sender('shrinking')
+    const link = await peer.receiver('shrinking')
     await until('there is credit', () => sender.credit > 0)
     // In one piece, so that the credit ends while the messages wait for their commit.
     peer.socket.cork()
@@ -154,7 +159,8 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
   await t.test('a large map arrives, and a larger one is refused with the limit', async () => {
     const peer = await connect()
     const map = (mib) => encodeMessage({ value: { bytes: Buffer.alloc(mib << 20, 'x') } })
-    const [link, fitting] = [await peer.sender('maps'), map(1)]
+    const link = await peer.sender('maps')
+    const fitting = map(1)
     assert.match(await link.send(map(9)), /^rejected.* at most 17039360 bytes/)
     assert.equal(await link.send(fitting), 'accepted')
     assert.ok((await (await peer.receiver('maps')).take())[0].bytes.equals(fitting))
@@ -181,7 +187,8 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
     ])) {
       await coordinator.send({ value: make('declare') })
       const { transaction } = fieldsOf([...coordinator.session.outcomes.values()].at(-1))
-      const [link, state] = [await peer.sender('whole'), make('transactional', { transaction })]
+      const link = await peer.sender('whole')
+      const state = make('transactional', { transaction })
       assert.match(await link.send('a part', { state }), /accepted/)
       assert.match(await link.send(message, { state }), refusal)
       assert.match(await coordinator.send({ value: make('discharge', { transaction }) }), /transaction:rollback/)
@@ -215,8 +222,10 @@ test("ActiveMQ's dialect of AMQP 1.0", async (t) => {
     async () => {
       const blocked = async () =>
         (await queues.api('GET', '/api/connections')).body.filter(({ state }) => state === 'blocked').length
-      const [large, other] = [await connect(), await connect()]
-      const [link, small] = [await large.sender('large'), await other.sender('small')]
+      const large = await connect()
+      const other = await connect()
+      const link = await large.sender('large')
+      const small = await other.sender('small')
       await until('there is credit', () => link.credit > 0 && small.credit > 0)
       cluster.injectFault({ api: 'Produce', topic: '__queues', error: 'KAFKA_STORAGE_ERROR', count: 'always' })
       link.transfer({ header, data: 'x' })

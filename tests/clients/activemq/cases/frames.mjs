@@ -14,7 +14,8 @@ export default {
   },
 
   async 'heartbeats are swapped, and a silent client is closed'({ dial, show, log }) {
-    const [listening, silent] = [dial(), dial()]
+    const listening = dial()
+    const silent = dial()
     listening.write('CONNECT', { 'accept-version': '1.2', 'heart-beat': '0,200' })
     silent.write('CONNECT', { 'accept-version': '1.2', 'heart-beat': '300,0' })
     show(...(await listening.take(1)), ...(await silent.take(1)))
@@ -105,7 +106,8 @@ export default {
 
   async 'each version names a message in its own way'({ connect, send, got, show }) {
     for (const version of ['1.0', '1.1']) {
-      const [client, destination] = [await connect({ 'accept-version': version }), `/queue/acks-${version}`]
+      const client = await connect({ 'accept-version': version })
+      const destination = `/queue/acks-${version}`
       await send(client, destination, 'a b c')
       const id = version === '1.0' ? {} : { id: 's' }
       await client.call('SUBSCRIBE', { ...id, destination, ack: 'client-individual' })

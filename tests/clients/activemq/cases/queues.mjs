@@ -38,10 +38,8 @@ export default {
   },
 
   async 'consumers take turns, and a full one is passed over'({ connect, send, got }) {
-    const [one, other] = [
-      await reader(connect, 'turns', { 'activemq.prefetchSize': 2 }),
-      await reader(connect, 'turns'),
-    ]
+    const one = await reader(connect, 'turns', { 'activemq.prefetchSize': 2 })
+    const other = await reader(connect, 'turns')
     await send(one, 'turns', 'a b c d e f')
     await got(one, 2)
     await got(other, 4)
@@ -100,7 +98,8 @@ export default {
   async 'the oldest exclusive consumer gets all'({ connect, send, got }) {
     const exclusive = { 'activemq.exclusive': true }
     const plain = await reader(connect, 'sole')
-    const [first, second] = [await reader(connect, 'sole', exclusive), await reader(connect, 'sole', exclusive)]
+    const first = await reader(connect, 'sole', exclusive)
+    const second = await reader(connect, 'sole', exclusive)
     await send(plain, 'sole', 'a b')
     await got(first, 2)
     await first.call('DISCONNECT')
@@ -111,7 +110,8 @@ export default {
   },
 
   async 'a group stays with its consumer'({ connect, send, got }) {
-    const [one, other] = [await reader(connect, 'groups'), await reader(connect, 'groups')]
+    const one = await reader(connect, 'groups')
+    const other = await reader(connect, 'groups')
     for (const word of 'a1 b1 a2 a3 b2'.split(' ')) await send(one, 'groups', word, { JMSXGroupID: word[0] })
     await got(one, 3, 'JMSXGroupID')
     await got(other, 2)
@@ -194,7 +194,8 @@ export default {
   },
 
   async 'a temporary queue is private, and ends with its connection'({ connect, send, got, show }) {
-    const [asker, server] = [await reader(connect, '/temp-queue/answers'), await reader(connect, 'requests')]
+    const asker = await reader(connect, '/temp-queue/answers')
+    const server = await reader(connect, 'requests')
     await send(asker, 'requests', 'question', { 'reply-to': '/temp-queue/answers' })
     const [request] = await server.take(1)
     show(request)

@@ -2,7 +2,8 @@
 
 export default {
   async 'each subscriber gets what is sent while it is there'({ connect, send, got }) {
-    const [one, other] = [await connect(), await connect()]
+    const one = await connect()
+    const other = await connect()
     await send(one, '/topic/news', 'early')
     await one.call('SUBSCRIBE', { id: 's', destination: '/topic/news', 'activemq.retroactive': true })
     await other.call('SUBSCRIBE', { id: 's', destination: '/topic/news', 'activemq.noLocal': true })
@@ -65,7 +66,8 @@ export default {
   },
 
   async 'a temporary topic'({ connect, send, got }) {
-    const [asker, server] = [await connect(), await connect()]
+    const asker = await connect()
+    const server = await connect()
     for (const id of [1, 2]) await asker.call('SUBSCRIBE', { id, destination: '/temp-topic/t' })
     await server.call('SUBSCRIBE', { id: 's', destination: 'temp-topic' })
     await send(asker, 'temp-topic', 'question', { 'reply-to': '/temp-topic/t' })

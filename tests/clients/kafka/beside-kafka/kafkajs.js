@@ -43,7 +43,8 @@ export async function transactions({ Kafka }, connection) {
   const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
   const kafka = new Kafka({ ...connection, logLevel: 0, retry })
   const admin = kafka.admin()
-  const [lines, producers] = [[], []]
+  const lines = []
+  const producers = []
   const say = async (what, result) => lines.push(`${what}: ${await result}`)
   const read = (groupId, last, readUncommitted = false) =>
     readUntil(kafka.consumer({ groupId, readUncommitted, maxWaitTimeInMs: 100, retry }), last)

@@ -11,7 +11,8 @@ import { run } from '../../../package/bundlers/tools.mjs'
 import { startKafka } from '../../../support/apache.mjs'
 import { gateway, tabmq, until } from '../../../support/node.mjs'
 
-const [KAFKA_PYTHON, FRANZ_GO] = ['3.0.12', 'v1.22.4']
+const KAFKA_PYTHON = '3.0.12'
+const FRANZ_GO = 'v1.22.4'
 const FOLDER = fromRoot(`target/suites-${KAFKA_PYTHON}-${FRANZ_GO}`)
 
 /**

@@ -2,7 +2,8 @@
 // shows whether the connection is served.
 import { METADATA, Raw, VERSIONS, alter, authenticate, describe, handshake, int, request, sized } from './raw.mjs'
 
-const [PLAIN, SCRAM] = [handshake('PLAIN'), handshake('SCRAM-SHA-256')]
+const PLAIN = handshake('PLAIN')
+const SCRAM = handshake('SCRAM-SHA-256')
 const RIGHT = '\0alice\0alice-secret'
 const NONCE = 'r=abcdefgh'
 

@@ -51,7 +51,8 @@ const ONCE = { retries: 0 }
  * @param {string} topic
  */
 async function write(kafka, topic) {
-  const [admin, producer] = [kafka.admin(), kafka.producer({ createPartitioner: () => () => 0 })]
+  const admin = kafka.admin()
+  const producer = kafka.producer({ createPartitioner: () => () => 0 })
   try {
     await admin.connect()
     await producer.connect()

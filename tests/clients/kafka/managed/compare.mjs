@@ -292,7 +292,8 @@ test('calls need exactly the permissions that the docs list', { timeout: 900_000
     const granted = needs(name).map((need, at) => (at === lack?.at ? { ...need, allow: lack.instead } : need))
     await Promise.all([prepare(root, name), managed.revoke('app')])
     if (granted.some(({ allow }) => allow.length > 0)) await managed.grant('app', ...granted)
-    const [kafka, begun] = [await connect('app'), performance.now()]
+    const kafka = await connect('app')
+    const begun = performance.now()
     const error = await call(kafka, name, local).then(nothing, (error) => error)
     const ms = performance.now() - begun
     await kafka.close()

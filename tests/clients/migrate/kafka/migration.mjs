@@ -12,7 +12,12 @@ import { Shop, TOPICS } from './shop.mjs'
 
 /** @typedef {import('./apps.mjs').App} App */
 
-const [PRODUCE, FETCH, METADATA, OFFSET_COMMIT, CREATE_TOPICS, INIT_PRODUCER_ID] = [0, 1, 3, 8, 19, 22]
+const PRODUCE = 0
+const FETCH = 1
+const METADATA = 3
+const OFFSET_COMMIT = 8
+const CREATE_TOPICS = 19
+const INIT_PRODUCER_ID = 22
 /**
  * Where the command can be killed, in the order of its work. Each run gets that far after a kill at any earlier point.
  * `most` is the number of such requests that it is sure to make.

@@ -41,7 +41,8 @@ export const kafkaOf = ({ brokers, sasl }) => kafkajs(brokers, { sasl })
 export async function readTopics(settings, topics, { group, readUncommitted = false, limits, offsets = {} } = {}) {
   const groupId = group ?? randomUUID()
   const kafka = kafkaOf(settings)
-  const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId, readUncommitted, maxWaitTimeInMs: 50 })]
+  const admin = kafka.admin()
+  const consumer = kafka.consumer({ groupId, readUncommitted, maxWaitTimeInMs: 50 })
   /** @type {Records} */
   const records = {}
   /**

@@ -11,7 +11,8 @@ import { defer } from '../../../support/node.mjs'
 import { seeded } from '../../../support/seeded.mjs'
 import { kafkaOf, readTopics } from './records.mjs'
 
-const [SEED, ROUNDS] = [Number(process.env.SEED ?? 1), Number(process.env.ROUNDS ?? 9)]
+const SEED = Number(process.env.SEED ?? 1)
+const ROUNDS = Number(process.env.ROUNDS ?? 9)
 const CONFIG = { 'log.cleaner.backoff.ms': 20, 'group.initial.rebalance.delay.ms': 0 }
 const TOPICS = { events: {}, stamped: { 'message.timestamp.type': 'LogAppendTime' }, users: EAGER_COMPACTION }
 const GROUPS = ['billing', 'audit']
@@ -57,7 +58,8 @@ class Side {
   async change(isSource) {
     const { admin, create, alter, commit, deleteKeys } = this.tools
     const [topic, group, queue] = [Object.keys(TOPICS), GROUPS, QUEUES].map(this.#pick)
-    const [topics, hasGroup] = [await this.#topics(), (await this.#groups()).includes(group)]
+    const topics = await this.#topics()
+    const hasGroup = (await this.#groups()).includes(group)
     if (!topics.includes(topic))
       return isSource ? create(topic, TOPICS[topic]).then(() => `create ${topic}`) : 'nothing'
     const [{ low, high }] = await admin.fetchTopicOffsets(topic)

@@ -180,7 +180,8 @@ export const MORE = {
       assert.deepEqual(copies[0].properties.headers, { CC: ['other'] })
     }
     assert.deepEqual(bodies(await moved.take('ranked')), ['1', '4', '3', '0', '2'])
-    const [[brief, signed], [limited]] = [await moved.take('brief'), await moved.take('limited')]
+    const [brief, signed] = await moved.take('brief')
+    const [limited] = await moved.take('limited')
     for (const [{ properties }, ttl] of /** @type {const} */ ([
       [brief, 600_000],
       [limited, 900_000],

@@ -3,8 +3,10 @@
 import { createConnection } from 'node:net'
 import { serving } from '../../../support/proxy.mjs'
 
-const [CONNECTION, CHANNEL] = [10, 20]
-const [CHANNEL_CLOSE_OK, QUEUE_DECLARE] = ['20.41', '50.10']
+const CONNECTION = 10
+const CHANNEL = 20
+const CHANNEL_CLOSE_OK = '20.41'
+const QUEUE_DECLARE = '50.10'
 
 /**
  * What a `queue.declare` closes, if it is refused.
@@ -13,7 +15,8 @@ const [CHANNEL_CLOSE_OK, QUEUE_DECLARE] = ['20.41', '50.10']
 function refusalOf(frame) {
   const bits = frame[14 + frame[13]]
   const args = frame.toString('latin1', 15 + frame[13])
-  const [isPassive, isDurableOrExclusive] = [bits & 1, bits & 6]
+  const isPassive = bits & 1
+  const isDurableOrExclusive = bits & 6
   if (isPassive) return undefined
   if (args.includes('x-consumer-timeout') && !args.includes('quorum')) return CHANNEL
   if (args.includes('x-queue-versionb\x01')) return CHANNEL
@@ -54,7 +57,8 @@ export async function asRabbitMq43(t, url) {
     client.on('close', () => server.destroy())
     server.on('close', () => client.end())
     // The channels that the proxy has closed, until each side has answered.
-    const [ofClient, ofServer] = [new Set(), new Set()]
+    const ofClient = new Set()
+    const ofServer = new Set()
     readFrames(client, (frame, channel, method) => {
       if (method === CHANNEL_CLOSE_OK && ofClient.delete(channel)) return
       const refusal = method === QUEUE_DECLARE && refusalOf(frame)

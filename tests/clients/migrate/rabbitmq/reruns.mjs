@@ -42,7 +42,8 @@ export const RERUNS = {
   },
 
   async 'two sources share a virtual host, and a queue that one has deleted is a conflict only for it'(t, target) {
-    const [one, two] = [await setUp(t, target, 'shared'), await setUp(t, target, 'shared')]
+    const one = await setUp(t, target, 'shared')
+    const two = await setUp(t, target, 'shared')
     for (const [name, { source }] of Object.entries({ kept: one, dropped: one, other: two })) {
       await source.client.assertQueue(name)
       await source.client.send('', name, ['one'])
@@ -171,8 +172,11 @@ async function contentsOf(side) {
  */
 async function change(side, isSource, below) {
   const { client, api, vhost } = side
-  const [queue, exchange, policy] = [['a', 'b', 'quorum'][below(3)], `x${below(2)}`, `policies/${vhost}/p${below(2)}`]
-  const [pattern, key] = [['#', 'k.*', 'k.1'][below(3)], `k.${below(2)}`]
+  const queue = ['a', 'b', 'quorum'][below(3)]
+  const exchange = `x${below(2)}`
+  const policy = `policies/${vhost}/p${below(2)}`
+  const pattern = ['#', 'k.*', 'k.1'][below(3)]
+  const key = `k.${below(2)}`
   const args = queue === 'quorum' ? { 'x-queue-type': 'quorum', 'x-delivery-limit': 1000 } : {}
   if (isSource) {
     await client.assertQueue(queue, { arguments: args })
@@ -211,10 +215,8 @@ async function change(side, isSource, below) {
 export async function matchesAfterChanges(t, target, seed, rounds) {
   const vhost = `changes-${seed}`
   const { source, api, move, createVhost } = await setUp(t, target, vhost)
-  const [from, to] = [
-    { ...source, vhost: '%2F' },
-    { client: await createVhost(), api, vhost },
-  ]
+  const from = { ...source, vhost: '%2F' }
+  const to = { client: await createVhost(), api, vhost }
   await source.client.assertQueue('kept')
   const below = seeded(seed)
   let refused = 0

@@ -137,8 +137,10 @@ export default {
     await ch.do('ConfirmSelect')
     ch.fill('q', ['before'])
     await ch.confirms(1)
-    const [consumer, untold] = [await connect(), await connect({ properties: { capabilities: {} } })]
-    const [worker, old] = [await consumer.channel(), await untold.channel()]
+    const consumer = await connect()
+    const untold = await connect({ properties: { capabilities: {} } })
+    const worker = await consumer.channel()
+    const old = await untold.channel()
     await old.queue('old')
     const clear = await alarm()
     try {

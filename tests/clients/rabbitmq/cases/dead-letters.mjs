@@ -99,7 +99,9 @@ export default {
     await ch.exchange('level-1', 'topic')
     await ch.bind('work', 'level-1', '#.work')
     for (let level = 0; level < 28; level++) {
-      const [name, next, above] = [`level${level}`, `level${level - 1}`, '*.'.repeat(27 - level)]
+      const name = `level${level}`
+      const next = `level${level - 1}`
+      const above = '*.'.repeat(27 - level)
       await ch.exchange(name, 'topic')
       await ch.queue(name, { 'x-message-ttl': 10, 'x-dead-letter-exchange': next })
       await ch.bind(name, name, `${above}1.#`)

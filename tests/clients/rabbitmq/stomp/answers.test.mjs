@@ -6,7 +6,8 @@ import { recorded, run } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
 
 test("tabmq gives RabbitMQ's answers over STOMP", async (t) => {
-  const [ours, theirs] = [await run(await startTabmq(t)), await recorded()]
+  const ours = await run(await startTabmq(t))
+  const theirs = await recorded()
   assert.deepEqual(Object.keys(ours), Object.keys(theirs), 'record the answers with UPDATE=1 make compare')
   for (const [name, lines] of Object.entries(theirs))
     await t.test(name, () => assert.deepEqual(ours[name], expected(name, lines)))

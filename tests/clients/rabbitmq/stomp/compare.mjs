@@ -61,7 +61,8 @@ test('STOMP works as with RabbitMQ, or differences.mjs says why not', async (t) 
   const rabbitmq = { ...(await startRabbitMq(undefined, { stomp: true })), settleMs: 300 }
   defer(t, rabbitmq.close)
   const tabmq = await startTabmq(t)
-  const [theirs, ours] = [await run(rabbitmq), await run(tabmq)]
+  const theirs = await run(rabbitmq)
+  const ours = await run(tabmq)
   assert.doesNotMatch(format(theirs), /the case has failed/)
   if (process.env.UPDATE) await writeFile(RECORDING, format(theirs))
   for (const [name, lines] of Object.entries(theirs))

@@ -39,7 +39,8 @@ export async function run(broker) {
  * @param {string} name
  */
 async function runCase({ amqpUrl, managementUrl, stompUrl, stompWsUrl, settleMs, crash }, name) {
-  const [lines, cleanUps] = [[], []]
+  const lines = []
+  const cleanUps = []
   const log = (line) => lines.push(normalized(line))
   const keep = (client) => (cleanUps.push(() => client.socket.destroy()), client)
 

@@ -16,7 +16,8 @@ class Shop {
     return from(numbers.map((_, at) => numbers.slice(0, at + 1).reduce((sum, number) => sum + number)))
   }
   ordered(order, context) {
-    const [channel, message] = [context.getChannelRef(), context.getMessage()]
+    const channel = context.getChannelRef()
+    const message = context.getMessage()
     if (!message.fields.redelivered) return channel.nack(message)
     channel.ack(message)
     seen.emit('order', order)

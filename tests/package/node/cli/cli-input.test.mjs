@@ -88,7 +88,8 @@ test('a command names the flags that lose their effect, and text in another enco
   const { channel } = await client(t, String(addresses.amqpUrl))
   await channel.assertQueue('transient', { durable: false })
   await channel.assertQueue('limited', { maxLength: 5 })
-  const [produce, send] = [`produce --topic t ${at}`, `queues --url ${addresses.amqpUrl} --create --send`]
+  const produce = `produce --topic t ${at}`
+  const send = `queues --url ${addresses.amqpUrl} --create --send`
   for (const [line, warning, input] of /** @type {[string, RegExp, (string | Buffer)?][]} */ ([
     [`${produce} --property acks=1 --property acks=all`, /acks is given more than once.* last --property is used/],
     [`${produce} --property acks=1 --producer-property acks=all`, /acks .* last --property is used/],
@@ -251,7 +252,8 @@ test('a moved message of AMQP 1.0 keeps its value', async (t) => {
 })
 
 test('exported definitions load, even if an argument is no finite number', async (t) => {
-  const [source, target] = [await listening(t), await listening(t)]
+  const source = await listening(t)
+  const target = await listening(t)
   const { channel } = await client(t, source.amqpUrl)
   await channel.assertQueue('odd', { arguments: { a: NaN, b: [{ '!': 'float', value: -Infinity }], c: 0.5 } })
   const { body } = await api(source.managementUrl, 'definitions')

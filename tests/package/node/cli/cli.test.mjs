@@ -19,7 +19,8 @@ test('tabmq prints the addresses of its brokers, serves Kafka clients, and ends 
   assert.match(printed.out, new RegExp(`^    kcat -b ${first[1]} -C`, 'm'))
   assert.match(printed.out, new RegExp(`^    npx tabmq consume --bootstrap-server ${first[1]} `, 'm'))
   const kafka = kafkajs([third[1]])
-  const [producer, admin] = [kafka.producer(), kafka.admin()]
+  const producer = kafka.producer()
+  const admin = kafka.admin()
   await producer.connect()
   await producer.send({ topic: 'greetings', messages: [{ value: 'hello' }] })
   await producer.disconnect()

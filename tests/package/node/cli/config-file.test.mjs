@@ -9,7 +9,8 @@ import { configsOf } from '../../options/tools.mjs'
 import { scratch } from '../folders/folder-tools.mjs'
 
 test('a line that is removed from a config file stops applying, and kept configs are named', async (t) => {
-  const [dataDir, path] = [scratch(t), join(scratch(t), 'configs')]
+  const dataDir = scratch(t)
+  const path = join(scratch(t), 'configs')
   const file = (text) => (writeFileSync(path, text), ['--config-file', path])
   /** Resolves with the values of three configs, and with those that the warning names. */
   async function start(...flags) {

@@ -162,7 +162,8 @@ test('wrong topics are refused by name', async () => {
 
 test('reset leaves the cluster as at its start', async (t) => {
   const cluster = await open(t, { config: {}, topics: ['orders:3:2', { topic: 'users', numPartitions: 1 }] })
-  const [kafka, atStart] = [cluster.kafka(), ['orders:3:2', 'users:1:1']]
+  const kafka = cluster.kafka()
+  const atStart = ['orders:3:2', 'users:1:1']
   assert.deepEqual(await shapes(kafka), atStart)
   await sendTo(kafka.producer(), 'orders', 'x')
   await sendTo(kafka.producer(), 'another', 'x')
@@ -192,15 +193,14 @@ test('reset removes the quotas of users and clients', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const text = (words) => [0, words.length, ...Buffer.from(words)]
   function ask(api, body) {
-    const [frame, port] = [[0, api, 0, 0, 0, 0, 0, 1, ...text('c'), ...body], cluster.connect('broker-1', 9092)]
+    const frame = [0, api, 0, 0, 0, 0, 0, 1, ...text('c'), ...body]
+    const port = cluster.connect('broker-1', 9092)
     port.postMessage(Uint8Array.from([0, 0, 0, frame.length, ...frame]).buffer)
     return new Promise((resolve) => (port.onmessage = ({ data }) => resolve(Buffer.from(data ?? []))))
   }
   const rate = [0, 0, 0, 1, ...text('producer_byte_rate'), 0x40, 0x90, 0, 0, 0, 0, 0, 0, 0]
-  const [app, alice] = [
-    [...text('client-id'), ...text('app')],
-    [...text('user'), ...text('alice')],
-  ]
+  const app = [...text('client-id'), ...text('app')]
+  const alice = [...text('user'), ...text('alice')]
   const defaults = ['client-id', 'user'].map((type) => [[...text(type), 255, 255]])
   const entities = [[app], [alice], [alice, app], ...defaults]
   const countQuotas = async () => String(await ask(48, [0, 0, 0, 0, 0])).split('producer_byte_rate').length - 1

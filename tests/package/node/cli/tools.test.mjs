@@ -135,7 +135,8 @@ test("more flags of Kafka's scripts", async (t) => {
 test("only the brokers' own registry gets the login of --user", async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const addresses = await cluster.listen({ port: 0, registryPort: 0, users: { app: 's:%cret' } })
-  const [own, env] = [String(addresses.registryUrl), { TABMQ_PASSWORD: 's:%cret' }]
+  const own = String(addresses.registryUrl)
+  const env = { TABMQ_PASSWORD: 's:%cret' }
   const as = `--topic t --user app --bootstrap-server ${addresses[0]}`
   await run(`produce ${as} --registry ${own} --property value.schema="int"`, { input: '7', env })
   const consume = `consume ${as} --from-beginning --max-messages 1 --registry`
@@ -194,7 +195,8 @@ test('certificates and keys that PowerShell has written are read', async (t) => 
     await writeFile(file, `\ufeff${text}`.replaceAll('\n', '\r\n'), 'utf16le')
   const { printed } = tabmq(t, '--port', '0', '--amqp-port', '0', '--tls-cert', certFile, '--tls-key', keyFile)
   await until('the command is ready', () => /^ready$/m.test(printed.out))
-  const [[, broker], [url]] = [/broker 1 is at (\S+)/.exec(printed.out), /amqps:\S+/.exec(printed.out)]
+  const [, broker] = /broker 1 is at (\S+)/.exec(printed.out)
+  const [url] = /amqps:\S+/.exec(printed.out)
   const store = `--command-property security.protocol=SSL --command-property ssl.truststore.location=${certFile}`
   await run(`topics --list --bootstrap-server ${broker} --ca ${certFile}`)
   await run(`topics --list --bootstrap-server ${broker} ${store}`)

@@ -5,7 +5,8 @@ import { openJobs } from '../../../../dist/sdk/jobs.node.js'
 import { kafkajs, until } from '../../../support/node.mjs'
 import { moveDate } from './wall-clock.cjs'
 
-const [MINUTE, HOUR] = [60_000, 3_600_000]
+const MINUTE = 60_000
+const HOUR = 3_600_000
 const hours = Number(process.argv[2])
 const isNow = (date) => Math.abs(Number(date) - Date.now()) < MINUTE
 
@@ -18,12 +19,15 @@ const cluster = await createCluster({
   },
 })
 const kafka = cluster.kafka()
-const [admin, producer] = [kafka.admin(), kafka.producer()]
+const admin = kafka.admin()
+const producer = kafka.producer()
 const configEntries = [{ name: 'retention.ms', value: String(HOUR) }]
 await admin.createTopics({ topics: ['orders', 'old', 'paid', 'shipped'].map((topic) => ({ topic, configEntries })) })
 const record = (topic, value) => ({ topic, messages: [{ value, partition: 0 }] })
 
-const [read, ran, events] = [new Map(), [], []]
+const read = new Map()
+const ran = []
+const events = []
 const member = async (topic) => {
   const consumer = kafka.consumer({ groupId: 'billing', groupProtocol: 'consumer' })
   await consumer.subscribe({ topic, fromBeginning: true })

@@ -16,7 +16,10 @@ import { folderWith, kafka, withServices } from './tools.mjs'
 
 /** It stands for an address that other machines reach. Only Linux has it without a setup. */
 const OUTSIDE = '127.0.0.2'
-const [KAFKA, RABBIT, JMS, FLAG] = ['kim:k-secret', 'rob:r-secret', 'jo:j-secret', 'flo:f-secret']
+const KAFKA = 'kim:k-secret'
+const RABBIT = 'rob:r-secret'
+const JMS = 'jo:j-secret'
+const FLAG = 'flo:f-secret'
 const GUEST = ['', 'guest:guest']
 const ANYBODY = [...GUEST, KAFKA, RABBIT, JMS, FLAG, 'kim:wrong', 'rob:wrong', 'jo:wrong', 'flo:wrong']
 
@@ -401,7 +404,8 @@ test("Kafka's ports and a RabbitMQ with a password don't reach each other's data
 
   const run = await up('compose.yml')
   const address = run.at['Kafka PLAINTEXT']
-  const [admin, producer] = [kafkajs([address]).admin(), kafkajs([address]).producer()]
+  const admin = kafkajs([address]).admin()
+  const producer = kafkajs([address]).producer()
   defer(t, () => Promise.all([admin.disconnect(), producer.disconnect()]))
   await producer.connect()
   await sendTo(producer, 'events', 'of Kafka')

@@ -113,7 +113,9 @@ KAFKA_SASL_JAAS_CONFIG='PlainLoginModule required user_alice="hunter2";'`,
   assert.equal(existsSync(marker), false)
 
   const clients = kafkajs(brokers)
-  const [producer, consumer, values] = [clients.producer(), clients.consumer({ groupId: 'g', maxWaitTimeInMs: 50 }), []]
+  const producer = clients.producer()
+  const consumer = clients.consumer({ groupId: 'g', maxWaitTimeInMs: 50 })
+  const values = []
   defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
   await producer.connect()
   await sendTo(producer, 'orders', 'one')
@@ -366,8 +368,12 @@ test('--listener opens several listeners', async (t) => {
 })
 
 test("ActiveMQ's port for AMQP 1.0 opens only if it is free", async (t) => {
-  const [first, taken] = [await freePorts(5), await takenPort(t)]
-  const [second, openwire, rabbit, free] = [first + 1, first + 2, first + 3, first + 4]
+  const first = await freePorts(5)
+  const taken = await takenPort(t)
+  const second = first + 1
+  const openwire = first + 2
+  const rabbit = first + 3
+  const free = first + 4
   const services = {
     k: kafka({}, { ports: [`${first}:9092`] }),
     jms: {

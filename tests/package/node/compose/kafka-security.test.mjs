@@ -271,7 +271,8 @@ for (const type of /** @type {const} */ (['p12', 'jks']))
       return { key: stranger.key, cert: readFileSync(join(cwd, `${name}.pem`)) }
     }
     const team = signed('team', 'ca', '-sha256 -extfile extensions')
-    const [ann, bob] = [signed('ann', 'team.pem -CAkey key'), signed('bob', 'ca')]
+    const ann = signed('ann', 'team.pem -CAkey key')
+    const bob = signed('bob', 'ca')
     ann.cert = Buffer.concat([ann.cert, team.cert])
     writeFileSync(join(cwd, 'weak.pem'), stranger.key + signed('weak', 'ca', '-sha1').cert)
     await up(t, cwd)

@@ -18,7 +18,8 @@ test('max_message_size and consumer_timeout take effect', async (t) => {
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const connection = await amqplib.connect(/amqp:\S+/.exec(printed.out)[0])
   defer(t, () => connection.close())
-  const [sender, receiver] = [await connection.createChannel(), await connection.createChannel()]
+  const sender = await connection.createChannel()
+  const receiver = await connection.createChannel()
   const errors = Promise.all([once(sender, 'error'), once(receiver, 'error')])
   await sender.assertQueue('jobs')
   await receiver.consume('jobs', () => {})

@@ -83,7 +83,8 @@ test("an open ActiveMQ can't read, change or list RabbitMQ's queues, or Kafka's 
   const value = { 'src-uri': 'amqp://', 'src-queue': 'last', 'dest-uri': 'amqp://', 'dest-queue': 'orders' }
   await run.ask('mq management', 'PUT /api/parameters/shovel/%2F/s', { value })
 
-  const [stomp, spy] = [await run.stomp({ host: '/', login: 'rob' }), await run.stomp()]
+  const stomp = await run.stomp({ host: '/', login: 'rob' })
+  const spy = await run.stomp()
   for (const destination of ['/queue/>', '/topic/>', '/topic/ActiveMQ.Advisory.>'])
     await spy.call('SUBSCRIBE', { destination, id: destination, browser: destination === '/queue/>' })
   await fill(channel, 'private-later')

@@ -4,7 +4,8 @@ import { folderWith } from './tools.mjs'
 
 const k = (keys = '', tag = '') => `services:\n  k: ${tag} { image: i, ${keys} }\n`
 const a = (value, keys = '', tag = '') => k(`environment: { A: ${value} }, ${keys}`, tag)
-const [MAIN, OVER] = ['compose.yaml', 'compose.override.yaml']
+const MAIN = 'compose.yaml'
+const OVER = 'compose.override.yaml'
 const BASE = a(1, 'ports: ["1:2"], command: [x]')
 const NAMED = a('$COMPOSE_PROJECT_NAME')
 const PARENT = '  p: { image: i, ports: ["5:6"] }\n'

@@ -9,7 +9,8 @@ const LISTENERS = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9092' }
 const CP = 'confluentinc/cp-kafka:7.8.0'
 
 test('brokers are told from their clients, tools and controllers', (t) => {
-  const [START, ports] = ['bin/kafka-server-start.sh config/server.properties', ['9092:9092']]
+  const START = 'bin/kafka-server-start.sh config/server.properties'
+  const ports = ['9092:9092']
   const brokers = {
     a: { image: 'docker.io/bitnamilegacy/kafka:3.7@sha256:00' },
     b: { image: 'localhost:5000/apache/kafka-native' },

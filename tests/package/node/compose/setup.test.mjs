@@ -6,7 +6,8 @@ import { kafka, withServices } from './tools.mjs'
 
 const CREATE = 'kafka-topics.sh --bootstrap-server k:9092 --create --topic'
 const APPLIED = 'the setup commands are applied without running them'
-const [IN_PART, NOT_APPLIED] = ['the setup commands are applied only in part', 'the setup commands are not applied']
+const IN_PART = 'the setup commands are applied only in part'
+const NOT_APPLIED = 'the setup commands are not applied'
 const FILES = {
   'names.txt': 'a\r\n\r\nb',
   'shapes.txt': '# name:partitions\na:2\nb:3\n',

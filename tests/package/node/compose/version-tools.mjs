@@ -79,7 +79,8 @@ export async function fillAsVersion3(cluster) {
 export async function checkDataOfVersion3(cluster, channel) {
   assert.deepEqual((await valuesOf(cluster, 'forecasts')).map(String), ['forecast'])
 
-  const [retried, large] = [await channel.get('retried'), await channel.get('large')]
+  const retried = await channel.get('retried')
+  const large = await channel.get('large')
   assert.equal(retried && String(retried.content), 'order')
   assert.ok(large && large.content.equals(LARGE_BODY))
   channel.nackAll()

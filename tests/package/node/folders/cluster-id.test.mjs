@@ -8,7 +8,8 @@ import { scratch } from './folder-tools.mjs'
 
 test('a new cluster gets the clusterId, and a stored one keeps its own', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
-  const [dataDir, longest] = [scratch(t), '='.repeat(64)]
+  const dataDir = scratch(t)
+  const longest = '='.repeat(64)
   for (const clusterId of [longest, longest, 'another']) {
     const cluster = await open(t, { brokers: 1, config: {}, dataDir, clusterId })
     assert.equal((await cluster.kafka().admin().describeCluster()).clusterId, longest)

@@ -37,7 +37,9 @@ for (const brokers of [1, 3])
     const whole = await filled(t, brokers)
     for (const { kind, how, broker, damage } of casesOf(Object.keys(KINDS), brokers))
       await t.test(`${kind}, ${how}`, { timeout: 120_000 }, async (t) => {
-        const [dataDir, [ending, text], warnings] = [scratch(t), KINDS[kind], []]
+        const dataDir = scratch(t)
+        const [ending, text] = KINDS[kind]
+        const warnings = []
         t.mock.method(console, 'warn', (warning) => warnings.push(warning))
         fs.cpSync(whole, dataDir, { recursive: true })
         const isOurs = (name) => name === 'tabmq.json' || name.startsWith(`broker-${broker}`)
@@ -65,8 +67,10 @@ for (const brokers of [1, 3])
   })
 
 test("a folder without its only broker's files is refused, and a file that is not the broker's is set aside", async (t) => {
-  const [dataDir, warn] = [await filled(t, 1), t.mock.method(console, 'warn', () => {})]
-  const [broker, away] = [join(dataDir, 'broker-1'), join(scratch(t), 'away')]
+  const dataDir = await filled(t, 1)
+  const warn = t.mock.method(console, 'warn', () => {})
+  const broker = join(dataDir, 'broker-1')
+  const away = join(scratch(t), 'away')
   fs.renameSync(broker, away)
   await assert.rejects(tabmq.createCluster({ dataDir }), {
     name: 'TabmqStartError',

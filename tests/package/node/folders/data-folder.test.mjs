@@ -50,7 +50,8 @@ test('a reopened folder has its brokers, settings, records, offsets and queues, 
   await channel.waitForConfirms()
   await first.kill(1)
   await first.start(1)
-  const [added, { clusterId }] = [await first.addBroker(), await admin.describeCluster()]
+  const added = await first.addBroker()
+  const { clusterId } = await admin.describeCluster()
   await first.close()
 
   await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
@@ -153,7 +154,8 @@ test('a damaged metadata log of the only voter is refused, and no topic is delet
 })
 
 test('the same command starts again on its folder, and a refused one leaves no cluster', async (t) => {
-  const [dataDir, file] = [scratch(t), join(scratch(t), 'snapshot.zip')]
+  const dataDir = scratch(t)
+  const file = join(scratch(t), 'snapshot.zip')
   const source = await open(t, ONE)
   await sendTo(source.kafka().producer(), 'orders', 'loaded')
   fs.writeFileSync(file, await source.snapshot())
@@ -183,7 +185,8 @@ test('a full disk refuses records, loses none, opens again, and has room after a
   await Promise.all([patient.disconnect(), hasty.disconnect(), first.kill()])
 
   const kafka = kafkajs((await command(t, dataDir, [], disk)).brokers)
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   await Promise.all([admin.connect(), producer.connect()])
   assert.equal((await admin.fetchTopicOffsets('load'))[0].high, String(acked))
   await admin.deleteTopics({ topics: ['load'] })
@@ -236,9 +239,11 @@ test('retention and reset free the disk, and a snapshot comes back', async (t) =
   const dataDir = scratch(t)
   const config = { 'log.retention.check.interval.ms': 100, 'log.segment.bytes': MIB }
   const cluster = await open(t, { dataDir, brokers: 1, config })
-  const [producer, admin] = [cluster.kafka().producer(), cluster.kafka().admin()]
+  const producer = cluster.kafka().producer()
+  const admin = cluster.kafka().admin()
   await sendTo(producer, 'orders', 'kept')
-  const [file, empty] = [await cluster.snapshot(), (await cluster.storage()).usage]
+  const file = await cluster.snapshot()
+  const empty = (await cluster.storage()).usage
   const grown = async () => (await cluster.storage()).usage - empty
   for (let sent = 0; sent < 16; sent++) await sendTo(producer, 'load', 'x'.repeat(500_000))
   assert((await grown()) > 8_000_000)
@@ -257,7 +262,8 @@ test('neither memory nor open files grow with 1,000 partitions and 400 MB in a f
   const openFiles = () => fs.readdirSync('/dev/fd').length
   const before = openFiles()
   const cluster = await open(t, { dataDir, brokers: 1, config: { 'num.partitions': 1000 } })
-  const [producer, value] = [cluster.kafka().producer(), new Uint8Array(20_000)]
+  const producer = cluster.kafka().producer()
+  const value = new Uint8Array(20_000)
   const messages = Array.from({ length: 1000 }, (_, partition) => ({ partition, value }))
   for (let round = 0; round < 20; round++) await producer.send({ topic: 'wide', messages })
   assert(filesIn(dataDir).length > 1000 && openFiles() < before + 160, `${openFiles()} files are open`)
@@ -270,7 +276,8 @@ test('neither memory nor open files grow with 1,000 partitions and 400 MB in a f
 test('deleted data is gone from a path with Korean letters, and the target of a link stays', async (t) => {
   // What the `rmSync` of Node 23.0 to 24.13.0 does with such a path on Windows.
   const { mock } = t.mock.method(fs, 'rmSync', () => {})
-  const [dataDir, other] = [join(scratch(t), '홍길동'), scratch(t)]
+  const dataDir = join(scratch(t), '홍길동')
+  const other = scratch(t)
   fs.writeFileSync(join(other, 'kept'), '')
   const cluster = await open(t, { dataDir, ...ONE })
   await sendTo(cluster.kafka().producer(), 'orders', 'x')

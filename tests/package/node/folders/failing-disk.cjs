@@ -13,7 +13,8 @@ const paths = new Map()
 /** @param {string} call */
 function check(call, path = '') {
   if (!path.includes('broker-')) return
-  const [file, bytes] = [openSync(String(process.env.TABMQ_FAULT), 'r'), Buffer.alloc(256)]
+  const file = openSync(String(process.env.TABMQ_FAULT), 'r')
+  const bytes = Buffer.alloc(256)
   const fault = JSON.parse(bytes.toString('utf8', 0, readSync(file, bytes)))
   closeSync(file)
   if (fault.call !== call || !path.includes(fault.path ?? '') || paths.size < (fault.openFiles ?? 0)) return

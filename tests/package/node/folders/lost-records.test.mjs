@@ -24,7 +24,8 @@ const atAbort = (change) => (bytes, at) => change(bytes, bytes.indexOf(ABORT, at
 
 /** What kafkajs reads of `orders` with read_committed, up to the value `last`. */
 async function consumed(brokers) {
-  const [consumer, values] = [kafkajs(brokers).consumer({ groupId: crypto.randomUUID(), maxWaitTimeInMs: 50 }), []]
+  const consumer = kafkajs(brokers).consumer({ groupId: crypto.randomUUID(), maxWaitTimeInMs: 50 })
+  const values = []
   try {
     await consumer.subscribe({ topic: 'orders', fromBeginning: true })
     await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value).trim()) })
@@ -94,7 +95,8 @@ test('after a power cut, consumers and backups go on, and the loss is reported u
 
   await whileServing(async () => {
     const brokers = [`127.0.0.1:${port}`]
-    const [producer, admin] = [kafkajs(brokers).producer(), kafkajs(brokers).admin()]
+    const producer = kafkajs(brokers).producer()
+    const admin = kafkajs(brokers).admin()
     await Promise.all([producer.connect(), admin.connect()])
     for (const value of ['rotten', 'last']) await producer.send({ topic: 'orders', messages: [{ value }] })
     assert.deepEqual(await consumed(brokers), ['first', 'rotten', 'last'])
@@ -205,7 +207,8 @@ test('a withheld transaction replaces no value in a compaction, nor in that of i
   await first.close()
   damage(options.dataDir, 'cancelled', atAbort(flip))
 
-  const [cluster, restored] = [await open(t, options), await open(t, { brokers: 1, config: options.config })]
+  const cluster = await open(t, options)
+  const restored = await open(t, { brokers: 1, config: options.config })
   const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
   const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
   await cluster

@@ -77,7 +77,8 @@ test('replicas that are all damaged, in different records, repair each other', a
 })
 
 test('the folder of another broker or cluster is refused and stays as it is', async (t) => {
-  const [ours, theirs] = [scratch(t), scratch(t)]
+  const ours = scratch(t)
+  const theirs = scratch(t)
   for (const dataDir of [ours, theirs]) await (await open(t, { dataDir })).close()
   t.mock.method(console, 'warn', () => {})
   for (const source of [join(ours, 'broker-1'), join(theirs, 'broker-3')]) {

@@ -62,7 +62,8 @@ test("an older copy of a broker's folder or of tabmq.json is refused until it is
 })
 
 test("a broker that was down is current, but its older copy stays down, and a sibling's is reported", async (t) => {
-  const [dataDir, warn] = [scratch(t), t.mock.method(console, 'warn', () => {})]
+  const dataDir = scratch(t)
+  const warn = t.mock.method(console, 'warn', () => {})
   const third = join(dataDir, 'broker-3')
   const first = await open(t, { dataDir })
   await first.kill(3)

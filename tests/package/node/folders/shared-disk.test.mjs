@@ -68,7 +68,8 @@ test("a folder with only Windows' own files counts as empty", async (t) => {
 })
 
 test('on Windows, a rename and a deletion wait for a program that has the file open', (t) => {
-  const [file, { platform }] = [join(scratch(t), 'file'), process]
+  const file = join(scratch(t), 'file')
+  const { platform } = process
   fs.writeFileSync(file, 'text')
   const busy = () => {
     throw Object.assign(new Error('EPERM'), { code: 'EPERM' })

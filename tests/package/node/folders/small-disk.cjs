@@ -3,7 +3,8 @@
 const fs = require('node:fs')
 const { join } = require('node:path')
 
-const [folder, capacity] = [String(process.env.TABMQ_DISK), Number(process.env.TABMQ_DISK_BYTES)]
+const folder = String(process.env.TABMQ_DISK)
+const capacity = Number(process.env.TABMQ_DISK_BYTES)
 const { writeSync, statfsSync } = fs
 
 function freeBytes() {

@@ -46,7 +46,10 @@ export async function killRepeatedly(t, { options, kills, seed }) {
   /** @type {number[]} */
   const takeoversMs = []
   const servers = [await server(t, ...options, '--standby')]
-  let [published, deliveries, killedAt, refusals] = [0, 0, 0, 0]
+  let published = 0
+  let deliveries = 0
+  let killedAt = 0
+  let refusals = 0
 
   /**
    * Works until the connection closes.
@@ -56,7 +59,8 @@ export async function killRepeatedly(t, { options, kills, seed }) {
   async function work(active, count) {
     const connection = await amqplib.connect(active.url(), { noDelay: true })
     const closed = new Promise((resolve) => connection.on('error', () => {}).on('close', resolve))
-    const [publisher, consumer] = [await connection.createConfirmChannel(), await connection.createChannel()]
+    const publisher = await connection.createConfirmChannel()
+    const consumer = await connection.createChannel()
     for (const channel of [publisher, consumer]) channel.on('error', () => {})
     await consumer.prefetch(5)
     await consumer.consume('orders', (message) => {

@@ -9,8 +9,10 @@ const MIB = 1 << 20
 for (const brokers of [1, 3])
   test(`a full memory refuses records by its name, and loses none, with ${brokers} broker(s)`, async (t) => {
     const cluster = await open(t, { brokers, memoryBytes: 4 * MIB, config: { 'default.replication.factor': brokers } })
-    const [kafka, value] = [cluster.kafka({ logLevel: 0 }), 'x'.repeat(100_000)]
-    const [admin, hasty] = [kafka.admin(), kafka.producer({ deliveryTimeout: 3000 })]
+    const kafka = cluster.kafka({ logLevel: 0 })
+    const value = 'x'.repeat(100_000)
+    const admin = kafka.admin()
+    const hasty = kafka.producer({ deliveryTimeout: 3000 })
     const producer = kafka.producer()
     let acked = 0
     for (; acked < 35; acked++) await sendTo(producer, 'load', value)

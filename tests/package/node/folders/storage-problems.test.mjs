@@ -118,7 +118,8 @@ test('two brokers run without a third whose storage does not open, and one alone
 })
 
 test('two brokers run without a third whose storage takes no writes', async (t) => {
-  const [dataDir, disk] = [await storedCluster(t), failingDisk(t)]
+  const dataDir = await storedCluster(t)
+  const disk = failingDisk(t)
   disk.set({ call: 'writeSync', code: 'EIO', path: 'broker-1' })
   const { kafka, call } = await command(t, ['--data-dir', dataDir], disk)
   assert.match((await call('/health')).error, /^broker 1\b.*EIO/)

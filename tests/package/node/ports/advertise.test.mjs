@@ -38,7 +38,8 @@ test('a client behind proxies produces and consumes in a group through them alon
   await until('all brokers are named', async () => String(await toldAt(own[1])) === String(advertise))
 
   const kafka = kafkajs([advertise[1]])
-  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  const admin = kafka.admin()
+  const producer = kafka.producer()
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, retry: PATIENT })
   defer(t, () => Promise.all([admin, producer, consumer].map((client) => client.disconnect())))
   await Promise.all([admin, producer, consumer].map((client) => client.connect()))

@@ -36,7 +36,8 @@ test('amqplib opens a new channel at once after a message that is too large', { 
 
 test('a port in use or wrong definitions open no port, and listen can be called again', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
-  const [taken, first] = [await takenPort(t), await freePorts(3)]
+  const taken = await takenPort(t)
+  const first = await freePorts(3)
   const ports = { port: first, amqpPort: first + 1, managementPort: first + 2 }
   for (const option of Object.keys(ports))
     await assert.rejects(
@@ -95,10 +96,12 @@ test('a socket that is reset or half closed gives its messages back, and its las
 
 test('a consumer that never reads holds a bounded part of the queue, and the others get the rest', async (t) => {
   const { amqpUrl, managementUrl } = await listening(t)
-  const [deaf, other] = [await client(t, amqpUrl), await client(t, amqpUrl)]
+  const deaf = await client(t, amqpUrl)
+  const other = await client(t, amqpUrl)
   await deaf.channel.consume('orders', () => {})
   deaf.socket.removeAllListeners('readable').pause()
-  const [count, body] = [1000, Buffer.alloc(64 * 1024)]
+  const count = 1000
+  const body = Buffer.alloc(64 * 1024)
   for (let n = 0; n < count; n++) other.channel.sendToQueue('orders', body, { messageId: String(n) })
   await other.channel.waitForConfirms()
   const got = new Set()

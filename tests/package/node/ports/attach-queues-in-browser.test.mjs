@@ -6,7 +6,8 @@ import { gateway } from '../../../support/node.mjs'
 import { api, client, take } from './queue-tools.mjs'
 
 test('a page that has not imported tabmq/amqp serves amqplib, and keeps its queue over a reload', async (t) => {
-  const [site, browser] = [await startSite(t), await openChromium(t)]
+  const site = await startSite(t)
+  const browser = await openChromium(t)
   const { url } = await gateway(t, 'attach', '--port', '0', '--amqp-port', '0', '--management-port', '0')
   const page = await browser.open(`${site.url}/pages/blank.html`)
   const attach = () =>

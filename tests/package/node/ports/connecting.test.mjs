@@ -6,7 +6,8 @@ import { defer, open, sendTo, until } from '../../../support/node.mjs'
 test('a port takes a buffer or a view, and is closed aloud after anything else', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   async function answerTo(message) {
-    const [port, answers] = [cluster.connect('broker-1', 9092), []]
+    const port = cluster.connect('broker-1', 9092)
+    const answers = []
     defer(t, () => port.close())
     port.onmessage = ({ data }) => answers.push(data && new DataView(data).getInt32(4))
     port.postMessage(message)

@@ -88,7 +88,8 @@ test('a test waits for its consumers and their work, and learns what is outstand
   const call = await start(t, '--topic', 'orders')
   const kafka = await connectKafka({ brokers: [(await call('GET /ready'))[1].bootstrapServers] })
   defer(t, () => kafka.close())
-  const [consumer, got] = [kafka.consumer({ groupId: 'billing' }), []]
+  const consumer = kafka.consumer({ groupId: 'billing' })
+  const got = []
   await consumer.subscribe({ topic: 'orders' })
   const running = consumer.run({ eachMessage: async ({ message }) => void got.push(String(message.value)) })
   assert.deepEqual(await call('POST /wait-for', { group: 'billing' }), [200, { blindSpots: [] }])

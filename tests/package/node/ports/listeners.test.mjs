@@ -171,7 +171,8 @@ test('wrong listeners are refused, and a port in use leaves no listener open', a
   await assert.rejects(cluster.listen({ port: 0, listeners: [{}] }), { option: 'port' })
   await assert.rejects(cluster.listen({ advertise: 'edge', listeners: [{}] }), { option: 'advertise' })
 
-  const [port, taken] = [await freePorts(2), await occupy(t)]
+  const port = await freePorts(2)
+  const taken = await occupy(t)
   const listeners = [{ port }, { name: 'b', port: [0, taken] }]
   await assert.rejects(cluster.listen({ listeners }), { name: 'TabmqListenError', code: 'EADDRINUSE', port: taken })
   assert.equal(await knock(`127.0.0.1:${port}`), 'ECONNREFUSED')
@@ -183,7 +184,10 @@ test('wrong listeners are refused, and a port in use leaves no listener open', a
 test("Kafka's configs give several listeners, and one whose port is in use takes another", async (t) => {
   const warnings = warningsOf(t)
   const port = await freePorts(4)
-  const [inside, outside, secure, busy] = [port, port + 1, port + 2, port + 3]
+  const inside = port
+  const outside = port + 1
+  const secure = port + 2
+  const busy = port + 3
   await occupy(t, busy)
   const config = {
     KAFKA_LISTENERS: `INSIDE://:${inside},OUTSIDE://:${outside},SECURE://:${secure},BUSY://:${busy},CONTROLLER://:1`,

@@ -83,7 +83,8 @@ test('the response to a change of credentials waits for a broker that is behind'
   const addresses = await cluster.listen({ users })
   const leader = Number(cluster.brokers().find(({ quorumRole }) => quorumRole === 'leader')?.id)
   const behind = (leader % 3) + 1
-  const [admin, client] = [await raw(t, addresses[leader - 1]), await raw(t, addresses[behind - 1])]
+  const admin = await raw(t, addresses[leader - 1])
+  const client = await raw(t, addresses[behind - 1])
   cluster.setLink(leader, behind, { delayMs: 60 })
   await admin.ask(alter({ upsertions: [upsertion('ann', 'ann-secret')] }))
   assert.match(String(await client.ask(describe())), /ann/)
@@ -176,11 +177,10 @@ test('responses keep the order of requests that come all at once, or byte by byt
   const round = [fetchRequest('orders', 1 << 20), describe(), METADATA, VERSIONS, alter({}), handshake('PLAIN')]
   const numbered = (/** @type {Buffer[]} */ frames) =>
     Buffer.concat(frames.map((frame, id) => Buffer.from(frame).fill(id, 11, 12)))
-  const [many, few] = [
-    [...LOGIN, ...Array(20).fill(round).flat()],
-    [...LOGIN, ...round],
-  ]
-  const [fast, slow] = [await raw(t, address, []), await raw(t, address, [])]
+  const many = [...LOGIN, ...Array(20).fill(round).flat()]
+  const few = [...LOGIN, ...round]
+  const fast = await raw(t, address, [])
+  const slow = await raw(t, address, [])
   fast.socket.write(numbered(many))
   for (const byte of numbered(few))
     await new Promise((done) => slow.socket.write(Buffer.of(byte), () => setImmediate(done)))
@@ -217,7 +217,8 @@ test('TLS works without users, serves no plain client, and ends with the cluster
 })
 
 test('wrong users and certificates are refused by name, without a secret in the error', async (t) => {
-  const [{ cert, key }, other] = [await certificate(t), await certificate(t)]
+  const { cert, key } = await certificate(t)
+  const other = await certificate(t)
   const cluster = await open(t, ONE)
   /** @type {[object, RegExp][]} */
   const cases = [
@@ -246,7 +247,8 @@ test('a client that does not finish its login or its TLS handshake in time is cu
   const { cert, key } = await certificate(t)
   const [sasl] = await (await open(t, ONE)).listen({ users })
   const [tls] = await (await open(t, ONE)).listen({ tls: { cert, key } })
-  const [known, slow] = [await raw(t, sasl), await raw(t, sasl, [handshake('PLAIN')])]
+  const known = await raw(t, sasl)
+  const slow = await raw(t, sasl, [handshake('PLAIN')])
   const [last] = await Promise.all([slow.next(), once(socketTo(tls).resume(), 'close')])
   assert.equal(last, null)
   assert.ok(await known.ask(METADATA))

@@ -136,7 +136,8 @@ test('only an administrator gets the inspector, and a ticket opens one WebSocket
     assert.match(String(await once(socket, 'error')), /403/)
   }
 
-  const [first, second] = [await ticket(), await ticket()]
+  const first = await ticket()
+  const second = await ticket()
   const joined = await joinCluster(`${url}/?join=${first}`)
   assert.equal(joined.brokers().length, 1)
   for (const wrong of [first, 'guess']) await assert.rejects(joinCluster(`${url}/?join=${wrong}`), /reload the page/)

@@ -80,7 +80,8 @@ test('the port checks logins, host names, pages and sizes, with TLS', async (t) 
 })
 
 test('ids survive a restart, a snapshot and a migration, and aborted ones never appear', async (t) => {
-  const [dataDir, zip] = [scratch(t), join(scratch(t), 'snapshot.zip')]
+  const dataDir = scratch(t)
+  const zip = join(scratch(t), 'snapshot.zip')
   const source = await listening(t, { dataDir, topics: ['orders:1:1'] })
   await register(source.url, 'int')
   const transaction = await source.cluster.kafka().producer({ transactionalId: 'aborted' }).transaction()

@@ -40,7 +40,8 @@ export function mutator(below, words) {
     const places = (it) =>
       it instanceof Object ? Object.keys(it).flatMap((key) => [[it, key], ...places(it[key])]) : []
     const all = places(root)
-    const [[target, key], [source, name]] = [pick(all), pick(all)]
+    const [target, key] = pick(all)
+    const [source, name] = pick(all)
     target[below(2) ? key : name] = below(4) ? structuredClone(source[name]) : undefined
     return JSON.stringify(root)
   }

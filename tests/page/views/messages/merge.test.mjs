@@ -149,7 +149,8 @@ test('new records leave the row of a reader in its place, deleted ones go, and b
   for (let seed = 0; seed < 60; seed++) {
     const made = madeUp(seed)
     const { topic, below, grow, newestFirst, what } = made
-    let [index, isFollowing] = [0, false]
+    let index = 0
+    let isFollowing = false
     const spliced = (at, removed, added) => void (index >= at + removed && (index += added - removed))
     const listing = listingOf(topic, { newestFirst, blockRecords: 8, ...{ spliced, isFollowing: () => isFollowing } })
     const { length } = await rowsOf(listing)

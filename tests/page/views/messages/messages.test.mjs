@@ -110,7 +110,8 @@ test("a service's dead letters return to its input on each broker", async (t) =>
     ['rabbitmq', 2, '#/queues/rabbitmq-2.dlq?vhost=play', () => pick(page, 'queue', 'message').then(resendFirst)],
     ['activemq', 1, '#/destinations/ActiveMQ.DLQ', retryAll],
   ])) {
-    const [system, name] = [services(page, broker), `${broker}-${retries}`]
+    const system = services(page, broker)
+    const name = `${broker}-${retries}`
     const inputs = [{ kind: broker === 'kafka' ? 'topic' : 'queue', name: `${name}-orders` }]
     const counts = async () => (await system.status(name)).counts
     await system.put({ name, inputs, failureRate: 1, retry: { retries, delayMs: 10 } })

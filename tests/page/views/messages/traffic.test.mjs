@@ -141,7 +141,8 @@ test('the page opens on what an amqplib app has done, and follows it', async (t)
 
 test('an open page moves to the protocol of an app that connects later, until the user clicks', async (t) => {
   const { addresses, openPage, amqp } = await start(t)
-  const [page, chosen] = [await openPage(), await openPage()]
+  const page = await openPage()
+  const chosen = await openPage()
   for (const one of [page, chosen]) await says(one, '[data-clients]', /No Kafka client has written or read/)
   await chosen.click('.inspect-tabs a[href="#/traffic"]')
   await page.bringToFront()
@@ -174,10 +175,8 @@ test('an open page moves to the protocol of an app that connects later, until th
 test('the page opens on the groups and records of a kafkajs app', async (t) => {
   const { addresses, openPage } = await start(t)
   const kafka = kafkajs(addresses, { clientId: 'invoice-service' })
-  const [producer, consumer] = [
-    kafkajs(addresses, { clientId: 'checkout' }).producer(),
-    kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 }),
-  ]
+  const producer = kafkajs(addresses, { clientId: 'checkout' }).producer()
+  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 })
   defer(t, () => Promise.all([producer.disconnect(), consumer.disconnect()]))
   await Promise.all([producer.connect(), consumer.connect()])
   const send = (/** @type {string} */ value) => producer.send({ topic: 'orders', messages: [{ value }] })

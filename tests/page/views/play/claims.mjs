@@ -17,7 +17,8 @@ import { QueueLog } from './client-logs.mjs'
 
 /** @returns {Result & { claim: (kind: string, isTrue: unknown, what: string) => void }} */
 function newResult() {
-  const [faults, checked] = [[], new Set()]
+  const faults = []
+  const checked = new Set()
   const claim = (kind, isTrue, what) => {
     checked.add(kind)
     if (!isTrue && !faults.includes(`${kind}: ${what}`)) faults.push(`${kind}: ${what}`)
@@ -74,7 +75,8 @@ export function checkQueues(timeline, queueOf, streams) {
   function checkPicture({ consumers, queues }) {
     for (const { name, messages } of consumers.filter(({ name }) => name in queueOf)) {
       for (const message of messages) {
-        const [text, where] = [bare(message), `${message} at ${name}`]
+        const text = bare(message)
+        const where = `${message} at ${name}`
         claim('drawn', got(name, text).length, where)
         if (message.startsWith('✓')) claim('drawn as done', got(name, text).some(isFinished), where)
         if (message.startsWith('↻')) claim('drawn as redelivered', timesSent(queueOf[name], text) > 1, where)

@@ -78,8 +78,15 @@ export function record() {
  */
 
 /** The methods of AMQP 0-9-1's class `basic`, and the types of its frames. */
-const [BASIC, CONSUME, PUBLISH, DELIVER, ACK, REJECT, NACK] = [60, 20, 40, 60, 80, 90, 120]
-const [METHOD, BODY] = [1, 3]
+const BASIC = 60
+const CONSUME = 20
+const PUBLISH = 40
+const DELIVER = 60
+const ACK = 80
+const REJECT = 90
+const NACK = 120
+const METHOD = 1
+const BODY = 3
 
 /** The frames of one socket, of AMQP or of STOMP. Bodies must be short, and not empty. */
 class Connection {

@@ -22,7 +22,8 @@ test(
   'producers and consumers are set up on the picture, survive a reload, and run in one tab',
   { timeout: 240_000 },
   async (t) => {
-    const [browser, site] = [await openChromium(t), await startSite(t)]
+    const browser = await openChromium(t)
+    const site = await startSite(t)
     const page = await openPage(browser, site, { view: 'play', query: 'lang=en' })
     const act = async (client, action) => {
       await page.click(`[data-menu="${client}"]`)
@@ -99,10 +100,8 @@ test("--ui draws an app's producer, and asks before it joins the app's group", a
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const kafka = kafkajs([/^broker 1 is at (.*)$/m.exec(printed.out)[1]])
   const page = await (await openChromium(t)).open(`${/^the page is at (.*)$/m.exec(printed.out)[1]}&lang=en#/play`)
-  const [producer, consumer] = [
-    kafka.producer(),
-    kafka.consumer({ groupId: 'app', heartbeatInterval: 300, maxWaitTimeInMs: 300 }),
-  ]
+  const producer = kafka.producer()
+  const consumer = kafka.consumer({ groupId: 'app', heartbeatInterval: 300, maxWaitTimeInMs: 300 })
   try {
     await producer.connect()
     await producer.send({ topic: 'orders', messages: [{ value: 'a lamp' }] })

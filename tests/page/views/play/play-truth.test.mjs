@@ -116,7 +116,8 @@ async function disturb(page, act) {
   for (let seed = FIRST; seed < FIRST + COUNT; seed++) {
     const random = seeded(seed)
     for (let step = 0; step < STEPS; step++) {
-      const [choice, broker] = [random(12), 1 + random(3)]
+      const choice = random(12)
+      const broker = 1 + random(3)
       if (choice === 0) await killBrokers(page, broker).catch(() => {})
       else if (choice === 1) await setLink(page, broker, (broker % 3) + 1, true)
       else if (choice === 2) await repair(page)
@@ -174,7 +175,8 @@ test("Kafka's Play shows only what its producer and consumers were told", OPTION
 
   const shown = await timeline(page)
   const topic = await page.evaluate(async (shown) => {
-    const [values, consumer] = [[[], []], globalThis.tabmq.kafka.consumer({ groupId: 'check' })]
+    const values = [[], []]
+    const consumer = globalThis.tabmq.kafka.consumer({ groupId: 'check' })
     const isRead = ({ acked, member, partition, to }) =>
       member ? values[partition].length >= to : !acked || values.flat().includes(acked)
     await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
@@ -263,7 +265,8 @@ async function restartServer(page, consumers) {
 async function disturbQueues(page, routes, manual, others) {
   const names = [...manual, ...others]
   await disturb(page, async (random) => {
-    const [choice, name] = [random(12), names[random(names.length)]]
+    const choice = random(12)
+    const name = names[random(names.length)]
     const outcome = ['ack', 'ack', 'requeue', 'reject'][random(4)]
     if (choice < 5) await send(page, routes[random(routes.length)])
     else if (choice < 8)
@@ -428,10 +431,8 @@ test("RabbitMQ's Play shows only what its clients were told", OPTIONS, async (t)
   assertTrue(checkQueues(await timeline(page), queueOf, ['events']), [...QUEUE_CLAIMS, 'killed', 'gave back', 'reply'])
 })
 
-const [ORDERS, NEWS] = [
-  { kind: 'queue', name: 'orders' },
-  { kind: 'topic', name: 'news' },
-]
+const ORDERS = { kind: 'queue', name: 'orders' }
+const NEWS = { kind: 'topic', name: 'news' }
 const ACTIVEMQ = {
   queues: ['orders', 'idle'],
   topics: ['news'],

@@ -30,7 +30,8 @@ const TYPED = {
  */
 async function startKitchen(t) {
   const app = await startApp(t, 'queues')
-  const [shop, cook] = [await app.client('shop'), await app.client('cook')]
+  const shop = await app.client('shop')
+  const cook = await app.client('cook')
   await shop.assertExchange('orders', 'topic')
   await shop.assertExchange('failed', 'fanout')
   await shop.assertQueue('kitchen', { deadLetterExchange: 'failed' })

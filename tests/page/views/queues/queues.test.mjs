@@ -116,7 +116,8 @@ test('a first visit has one field, one queue and one consumer, and nothing of th
 })
 
 test('what was built survives a reload, and only one of two tabs runs it', async (t) => {
-  const [browser, site] = [await openChromium(t), await startSite(t)]
+  const browser = await openChromium(t)
+  const site = await startSite(t)
   const first = await openPage(browser, site, { view: 'rabbitmq' })
   await choose(first, 'Virtual host', 'add-vhost')
   await submit(first, { name: 'shop' })
@@ -407,7 +408,8 @@ test('the café of an earlier release gets its consumers, whose saved settings s
 })
 
 test("an address starts no client in an app's cluster", async (t) => {
-  const [browser, site] = [await openChromium(t), await startSite(t)]
+  const browser = await openChromium(t)
+  const site = await startSite(t)
   const owner = await openPage(browser, site, { view: 'topics' })
   await owner.evaluate(
     async ([sdk, amqp]) => {

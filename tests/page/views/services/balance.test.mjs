@@ -95,16 +95,15 @@ async function withDeadLetterExchanges(page, all) {
 /** The bodies in a topic or queue, read without the page's services. */
 async function bodiesIn(page, broker, name) {
   if (broker !== 'kafka') {
-    const [vhost, get] = [
-      broker === 'rabbitmq' ? 'play' : '%2F',
-      { count: 5000, ackmode: 'ack_requeue_true', encoding: 'auto' },
-    ]
+    const vhost = broker === 'rabbitmq' ? 'play' : '%2F'
+    const get = { count: 5000, ackmode: 'ack_requeue_true', encoding: 'auto' }
     return (await api(page, 'POST', `queues/${vhost}/${name}/get`, get)).map(({ payload }) => payload)
   }
   return page.evaluate(async (topic) => {
     const { admin, kafka } = globalThis.tabmq
     const count = (await admin.fetchTopicOffsets(topic)).reduce((sum, { high }) => sum + Number(high), 0)
-    const [bodies, consumer] = [[], kafka.consumer({ topic, from: 'earliest' })]
+    const bodies = []
+    const consumer = kafka.consumer({ topic, from: 'earliest' })
     if (count)
       await new Promise((resolve) =>
         consumer.run({
@@ -285,7 +284,8 @@ test('the balance gives each message one fate', { timeout: 280_000 }, async (t) 
 
   await t.test("what an app's consumer takes in a service's group is not lost", async () => {
     await clear(null)
-    const [kafka, places] = [services(page), [{ name: 'shared' }]]
+    const kafka = services(page)
+    const places = [{ name: 'shared' }]
     await kafka.put({ name: 'team', inputs: places, running: false })
     await kafka.put({ name: 'feed', outputs: places, count: 5, rate: 500 })
     await page.evaluate(async () => {
@@ -299,7 +299,8 @@ test('the balance gives each message one fate', { timeout: 280_000 }, async (t) 
 
   await t.test('a routing key that 0.5.0 has saved is sent as it is, also after it was saved again', async () => {
     const routingKey = '{a|b}.{n}'
-    const [rabbit, stored] = [services(page, 'rabbitmq'), 'tabmq.clients/playground/rabbitmq']
+    const rabbit = services(page, 'rabbitmq')
+    const stored = 'tabmq.clients/playground/rabbitmq'
     const service = { name: 'old', count: 1, outputs: [{ kind: 'exchange', name: 'amq.direct', routingKey }] }
     await api(page, 'PUT', 'queues/play/literal', { durable: true })
     await api(page, 'POST', 'bindings/play/e/amq.direct/q/literal', { routing_key: routingKey })

@@ -88,7 +88,8 @@ test('a router is built by clicking, compared, and opened from its link', { time
   const rows = await compare(page)
   const dead = rows[0][2]
   assert.ok(dead > 0)
-  const [fates, reordered] = [[100, 75 - dead, dead, 25, 0, 0], rows[1][6]]
+  const fates = [100, 75 - dead, dead, 25, 0, 0]
+  const reordered = rows[1][6]
   assert.deepEqual(rows, [
     [...fates, 0],
     [...fates, reordered],
@@ -251,7 +252,8 @@ test('a preset starts clean, and a system keeps its own notes and dead letters',
 
 test("a preset asks before it moves a group's offsets, also after a reload", { timeout: 140_000 }, async (t) => {
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
-  const [system, orders] = [services(page), [{ name: 'orders' }]]
+  const system = services(page)
+  const orders = [{ name: 'orders' }]
   const committed = () =>
     page.evaluate(async () => {
       const [{ partitions }] = await globalThis.tabmq.admin.fetchOffsets({ groupId: 'payment', topics: ['orders'] })
@@ -291,7 +293,8 @@ test(
   async (t) => {
     const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
     await switchTo(page, 'activemq')
-    const [system, orders] = [services(page, 'activemq'), [{ kind: 'queue', name: 'orders' }]]
+    const system = services(page, 'activemq')
+    const orders = [{ kind: 'queue', name: 'orders' }]
     const dead = `${card('service:fails')} [data-side=dead]`
     await system.put({ name: 'fails', inputs: orders, failureRate: 1, retry: { retries: 0 } })
     await system.put({ name: 'early', outputs: orders, rate: 100, count: 3 })
@@ -362,7 +365,8 @@ test(
   { timeout: 140_000 },
   async (t) => {
     const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'map' })
-    const [system, orders] = [services(page), [{ name: 'orders' }]]
+    const system = services(page)
+    const orders = [{ name: 'orders' }]
     const balance = () => rowsOf(page, '[data-balance]')
     const readers = ['billing', 'stock']
     await system.put({ name: 'shop', outputs: orders, count: 6, rate: 100, running: false, options: { partitions: 1 } })

@@ -111,7 +111,8 @@ test('a handler keeps its state, and its errors have their lines', { timeout: 12
   })
 
   const [handler] = samplesOf('docs/start/systems.md')
-  const [orders, outputs] = [[{ name: 'orders' }], [{ name: 'review' }, { name: 'approved' }]]
+  const orders = [{ name: 'orders' }]
+  const outputs = [{ name: 'review' }, { name: 'approved' }]
   await edit(page, 'kafka', { name: 'router', inputs: orders, outputs })
   await submit(page, { handler })
   await system.put({ name: 'shop', outputs: orders, text: '{"amount":{5|500|7}}', count: 3, rate: 100 })
@@ -121,7 +122,8 @@ test('a handler keeps its state, and its errors have their lines', { timeout: 12
 test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async (t) => {
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
   const system = services(page)
-  const [inputs, outputs] = [[{ name: 'in' }], [{ name: 'out' }, { name: 'tiny' }]]
+  const inputs = [{ name: 'in' }]
+  const outputs = [{ name: 'out' }, { name: 'tiny' }]
   const topics = [{ topic: 'tiny', numPartitions: 1, configEntries: [{ name: 'max.message.bytes', value: '1000' }] }]
   await page.evaluate((topics) => globalThis.tabmq.admin.createTopics({ topics }), topics)
   /** @type {[string, RegExp][]} */
@@ -178,7 +180,8 @@ test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async 
   )
 
   await t.test('so does a result that Kafka refuses from a service without one, and its batch goes on', async () => {
-    const [mixed, text] = [[{ name: 'mixed' }], `{tea|${'x'.repeat(2000)}|cake}`]
+    const mixed = [{ name: 'mixed' }]
+    const text = `{tea|${'x'.repeat(2000)}|cake}`
     await system.put({ name: 'mixer', outputs: mixed, text, count: 6, rate: 500, options: { partitions: 1 } })
     await becomes(async () => (await system.status('mixer')).isFinished, true)
     await system.put({ name: 'plain', inputs: mixed, outputs, retry: { retries: 1, delayMs: 10 } })
@@ -228,7 +231,8 @@ test('what a handler gets wrong fails its attempt', { timeout: 120_000 }, async 
 test('the starting points tell sends and times apart, and send warns of an option', { timeout: 120_000 }, async (t) => {
   const page = await openPage(withOneBroker(await openChromium(t)), await startSite(t), { view: 'transactions' })
   const system = services(page)
-  const [orders, replies] = [[{ name: 'orders' }], [{ name: 'replies' }]]
+  const orders = [{ name: 'orders' }]
+  const replies = [{ name: 'replies' }]
   const steps = `state.whole = Object.keys(message)
     send('replies', 'paid', { priority: 1 })
     send('replies', 'no stock')
@@ -301,7 +305,8 @@ test('delayed messages that fail hold up no others', { timeout: 120_000 }, async
 test('a handler that ignores duplicates loses no results in a crash or a reload', { timeout: 120_000 }, async (t) => {
   const page = await openPage(await openChromium(t), await startSite(t), { view: 'transactions' })
   const system = services(page)
-  const [inputs, outputs] = [[{ name: 'in' }], [{ name: 'out' }]]
+  const inputs = [{ name: 'in' }]
+  const outputs = [{ name: 'out' }]
   // With one of three brokers stopped, the output takes nothing.
   const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
   const topics = [
@@ -346,7 +351,8 @@ test('a handler that ignores duplicates loses no results in a crash or a reload'
 test('results that a crash has left unconfirmed are stored once', { timeout: 120_000 }, async (t) => {
   const page = await open(t, { view: 'transactions', oneBroker: true })
   const system = services(page)
-  const [inputs, outputs] = [[{ name: 'in' }], [{ name: 'out' }]]
+  const inputs = [{ name: 'in' }]
+  const outputs = [{ name: 'out' }]
   const options = { partitions: 2, sessionTimeout: 1000 }
   const handler = `if (state[message.text] && message.text.startsWith('0')) throw new Error('a duplicate')
 if (state[message.text]) return
@@ -456,7 +462,8 @@ test('a handler without outputs pauses while its dead-letter queue is replaced',
 })
 
 test('the handlers of a link run only after a click', { timeout: 180_000 }, async (t) => {
-  const [browser, site] = [await openChromium(t), await startSite(t)]
+  const browser = await openChromium(t)
+  const site = await startSite(t)
   /** @param {'kafka' | 'rabbitmq' | 'activemq'} broker */
   async function openLink(broker, preset, action) {
     const { scenario } = systemsOf(broker).find(({ id }) => id === preset)

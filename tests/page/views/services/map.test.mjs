@@ -404,7 +404,8 @@ test('the map of an app shows its backlogs, and takes none of its messages', asy
   for (let n = 0; n <= 30; n++) shop.publish('amq.topic', 'order.new', Buffer.from(String(n)))
 
   const kafka = cluster.kafka({ clientId: 'checkout' })
-  const [producer, admin] = [kafka.producer(), kafka.admin()]
+  const producer = kafka.producer()
+  const admin = kafka.admin()
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2, replicationFactor: 1 }] })
   /** @param {number[]} partitions */
   const send = (...partitions) =>
@@ -454,7 +455,8 @@ test('the map of an app shows what is lost, and keeps a stopped service in one p
   await transaction.send({ topic: 'orders', messages: [{ value: 'tea' }] })
   await transaction.commit()
   const payment = cluster.kafka({ clientId: 'payment-service' })
-  const [consumer, producer] = [payment.consumer({ groupId: 'payment' }), payment.producer()]
+  const consumer = payment.consumer({ groupId: 'payment' })
+  const producer = payment.producer()
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   await consumer.run({
     eachMessage: async ({ message: { value } }) => void (await producer.send({ topic: 'paid', messages: [{ value }] })),

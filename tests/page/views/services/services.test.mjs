@@ -158,7 +158,8 @@ test("a run's counts are those of the clients' logs, and no order is lost", { ti
         async ([path, ...given]) => (await import(path)).server.api(...given),
         ['/js/queues/server.js', ...given],
       )
-    const [system, payload] = [services(page, 'rabbitmq'), '/wD+gA==']
+    const system = services(page, 'rabbitmq')
+    const payload = '/wD+gA=='
     const [inputs, outputs] = ['in', 'in.retry'].map((name) => [{ kind: 'queue', name }])
     await system.put({ name: 'relay', inputs, outputs })
     await assert.rejects(system.put({ name: 'flaky', inputs, failureRate: 1 }), /retries would be lost/)

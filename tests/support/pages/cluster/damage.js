@@ -28,7 +28,8 @@ export function valueOf(topic, offset) {
  * @param {Cluster} cluster
  */
 export async function fill(cluster) {
-  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const admin = cluster.kafka().admin()
+  const producer = cluster.kafka().producer()
   const topics = Object.keys(TOPICS).map((topic) => ({
     topic,
     numPartitions: 1,
@@ -47,7 +48,9 @@ export async function fill(cluster) {
  * @param {Cluster} cluster
  */
 async function read(cluster) {
-  const [kafka, names, ends] = [cluster.kafka({ logLevel: 0 }), [], {}]
+  const kafka = cluster.kafka({ logLevel: 0 })
+  const names = []
+  const ends = {}
   const readTopic = async (topic) => {
     const [{ low, high }] = await kafka.admin().fetchTopicOffsets(topic)
     ends[topic] = Number(high)

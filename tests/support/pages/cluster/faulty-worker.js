@@ -1,7 +1,8 @@
 // A broker's worker whose storage has the fault that the page names on the channel `storage-fault`.
 import '/sdk/worker.js'
 
-const [faults, channel] = [new BroadcastChannel('storage-fault'), new BroadcastChannel('storage-reports')]
+const faults = new BroadcastChannel('storage-fault')
+const channel = new BroadcastChannel('storage-reports')
 let fault
 faults.onmessage = ({ data }) => {
   fault = data

@@ -1,7 +1,8 @@
 // Sends that spread small records over many partitions, so that brokers write them to their journals.
 import { open } from '../scenario.js'
 
-const [PARTITIONS, SEND_RECORDS] = [200, 400]
+const PARTITIONS = 200
+const SEND_RECORDS = 400
 let cluster
 export const state = { acked: 0, isFull: false, recovered: [] }
 

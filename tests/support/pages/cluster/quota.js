@@ -107,7 +107,8 @@ const DAMAGED = 0xee
 
 /** Writes entries to the write-ahead logs that are not worth moving on a full disk. */
 export async function sendWide() {
-  const [kafka, numPartitions] = [cluster.kafka(), 30]
+  const kafka = cluster.kafka()
+  const numPartitions = 30
   await kafka.admin().createTopics({ topics: [{ topic: 'wide', numPartitions }] })
   const messages = Array.from({ length: numPartitions }, (_, partition) => ({ partition, value: noise(1500) }))
   for (let round = 0; round < 6; round++) await kafka.producer().send({ topic: 'wide', messages })

@@ -4,7 +4,8 @@ import { untilWith } from '../until.js'
 
 export const until = untilWith({ timeoutMs: 60_000, pauseMs: 50 })
 
-const [faults, reports] = [new BroadcastChannel('storage-fault'), new BroadcastChannel('storage-reports')]
+const faults = new BroadcastChannel('storage-fault')
+const reports = new BroadcastChannel('storage-reports')
 /** The messages of faulty-worker.js. */
 export const heard = []
 reports.onmessage = ({ data }) => heard.push(data)
@@ -44,7 +45,8 @@ export const send = (value, options) =>
 
 /** Collects the offsets that a new group gets. */
 export async function consume() {
-  const [consumer, offsets] = [cluster.kafka({ logLevel: 0 }).consumer({ groupId: crypto.randomUUID() }), []]
+  const consumer = cluster.kafka({ logLevel: 0 }).consumer({ groupId: crypto.randomUUID() })
+  const offsets = []
   await consumer.subscribe({ topics: ['t'], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void offsets.push(Number(message.offset)) })
   return offsets

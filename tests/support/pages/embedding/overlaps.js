@@ -69,7 +69,8 @@ export async function strictMode({ onStep }) {
   for (const [name, cleanUp] of Object.entries(cleanUps)) {
     for (const tabs of ['shared', 'exclusive']) {
       onStep(`${name} ${tabs}`)
-      const [first, second] = [new AbortController(), new AbortController()]
+      const first = new AbortController()
+      const second = new AbortController()
       const open = ({ signal }) => copies[0].createCluster({ name, tabs, profile: 'lab', topics: ['orders'], signal })
       const opening = open(first)
       opening.catch((error) => check(error === first.signal.reason, error))
@@ -102,7 +103,9 @@ const OVERTAKEN = /^AbortError|is closed in this tab|this tab has closed it|take
 
 /** Each step is an action, a number that chooses its target, and the number of requests until the next step. */
 export async function inOrder({ name, steps }) {
-  const [opened, pending, errors] = [[], new Map(), []]
+  const opened = []
+  const pending = new Map()
+  const errors = []
   function track(action, call) {
     const done = call
       .catch((error) => OVERTAKEN.test(error) || errors.push(`${action}: ${error}`))

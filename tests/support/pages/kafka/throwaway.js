@@ -39,7 +39,8 @@ export async function throwAway(kafka, topic, calls) {
 
 /** Uses each kind of client, ends some of them, and closes the cluster. */
 export async function useAndClose(cluster) {
-  const [topic, kafka] = ['orders', cluster.kafka({ logLevel: 0 })]
+  const topic = 'orders'
+  const kafka = cluster.kafka({ logLevel: 0 })
   await throwAway(() => kafka, topic, 1)
   await cluster.fetchBatches({ topic, partition: 0, offset: 0 })
   await cluster.exportTopic(topic)

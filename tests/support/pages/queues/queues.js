@@ -10,7 +10,8 @@ const DEFINITIONS = { queues: [{ name: 'orders', vhost: '/', durable: true, auto
 let cluster
 /** @type {import('/sdk/amqp.js').Queues} */
 let queues
-let client, channel
+let client
+let channel
 const seen = { states: [], trace: [], confirmed: 0, isBlocked: false }
 
 /**

@@ -20,7 +20,8 @@ export async function connect(Client, config) {
   let receipts = 0
   /** @param {(receipt: string) => void} write */
   async function receipted(write) {
-    const [receipt, errors] = [`r${++receipts}`, seen.errors.length]
+    const receipt = `r${++receipts}`
+    const errors = seen.errors.length
     let hasCome = false
     client.watchForReceipt(receipt, () => (hasCome = true))
     write(receipt)

@@ -93,7 +93,8 @@ export class Guests {
     const { port1, port2: port } = new MessageChannel()
     const connection = { broker, port, mayPush }
     this.#open.add(connection)
-    let [unread, served] = [new Uint8Array(), Promise.resolve()]
+    let unread = new Uint8Array()
+    let served = Promise.resolve()
     /**
      * As in Kafka, a connection's requests are served one after the other.
      * @param {() => void | Promise<void>} work

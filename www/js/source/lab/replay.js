@@ -79,7 +79,8 @@ export class Replay {
   #fact({ node: id, event, coded, state }, scene) {
     if (typeof id !== 'number') return
     if (event) return this.#tell(event.type, id, coded ? { ...event, coded } : event)
-    const [known, frozen] = [this.model.brokers.get(id), this.#frozen.get(id)]
+    const known = this.model.brokers.get(id)
+    const frozen = this.#frozen.get(id)
     const worker = (/** @type {object} */ facts) => this.#tell('workerState', id, { facts: { reason: '', ...facts } })
     this.#frozen.delete(id)
     switch (state) {

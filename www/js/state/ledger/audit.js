@@ -80,7 +80,8 @@ async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
       batch && batch.baseOffset <= offset && (batch.leaderEpoch >= epoch || batch.leaderEpoch < book.epochAt(offset))
     )
   }
-  let [low, high] = [logStart, book.keptEnd - 1]
+  let low = logStart
+  let high = book.keptEnd - 1
   if (low <= high && (await isOther(high))) {
     while (low < high) {
       const middle = Math.floor((low + high) / 2)

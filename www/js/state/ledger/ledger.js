@@ -68,7 +68,8 @@ export class LiveLedger {
    * @param {string} topic
    */
   counts(topic) {
-    const [books, accounts] = [this.books(topic), [...this.accounts(topic).values()]]
+    const books = this.books(topic)
+    const accounts = [...this.accounts(topic).values()]
     const fates = books.flatMap(({ producers }) => [...producers.values()])
     const groups = books.flatMap((book) => [...book.groups.values()])
     return {

@@ -12,7 +12,8 @@ import { commandWords } from './words.js'
  */
 
 /** The engine's bounds of a client's pace, in ms. */
-const [PACE_MIN, PACE_MAX] = [5, 60000]
+const PACE_MIN = 5
+const PACE_MAX = 60000
 /** The time that a consumer added on the picture takes for a record, in ms: slow enough to be seen. */
 const WORK_MS = 300
 

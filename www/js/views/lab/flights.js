@@ -38,7 +38,8 @@ export function inMotion({ scene, flights: frames, clock }, speed, showsCopies) 
     if (progress >= 1) continue
     const kind = arrives === null || error ? 'lost' : api === 'Produce' && answers !== null ? 'ack' : 'record'
     if (isReplayed && kind === 'record') for (const record of records) awaited.add(`${to} ${record}`)
-    const [record, label] = [records[records.length - 1], numbers.length ? `#${numbers.at(-1)}` : '']
+    const record = records[records.length - 1]
+    const label = numbers.length ? `#${numbers.at(-1)}` : ''
     if (progress >= 0)
       flights.push({ from, to, record, label, lane, kind, progress: arrives === null ? progress / 2 : progress })
   }

@@ -57,7 +57,8 @@ class LabMap extends Part {
     const { graph, parts, lost } = new Survey(run.sight)
     const all = [...graph.nodes.values()]
     const isLinked = (/** @type {Node} */ { ins, outs, kind }) => kind === 'service' || ins.length + outs.length > 0
-    const [nodes, spare] = [all.filter(isLinked), all.filter((node) => !isLinked(node))]
+    const nodes = all.filter(isLinked)
+    const spare = all.filter((node) => !isLinked(node))
     const edges = [...graph.edges.values()]
     const isSelected = (/** @type {{ selection: Selection }} */ { selection }) =>
       run === session.run && isSame(selection, session.focus.selection)

@@ -24,7 +24,8 @@ const SUBSCRIPTION = 'subscription://'
 /** A line moves for so long after a message has passed it, in the run's ms. */
 const MOVES_MS = 1500
 /** Running readers are behind from so many messages on, if those take them so many ms. */
-const [BEHIND_MIN, BEHIND_MS] = [8, 1000]
+const BEHIND_MIN = 8
+const BEHIND_MS = 1000
 /**
  * A service has the first of these states that one of its instances has.
  * @type {State[]}
@@ -168,7 +169,8 @@ export class Survey {
       ...one,
       selection: /** @type {Selection} */ ({ kind: 'client', name: one.name }),
     }))
-    const [producers, consumers] = [clients.filter(({ group }) => !group), clients.filter(({ group }) => group)]
+    const producers = clients.filter(({ group }) => !group)
+    const consumers = clients.filter(({ group }) => group)
     for (const { client, node } of this.#addServices(producers, 'sent')) graph.edge(node, topicOf(client.topic))
     for (const { client, command, node } of this.#addServices(consumers, 'processed')) {
       const edge = graph.edge(topicOf(client.topic), node)
@@ -353,7 +355,8 @@ export class Survey {
         pass(reader?.ins[0]?.from, reader)
       }
       if (event.type !== 'routed' || event.cause !== null) continue
-      const [sender, [exchange]] = [clientOf(event.connection), event.exchanges]
+      const sender = clientOf(event.connection)
+      const [exchange] = event.exchanges
       const via = scene.queues?.jms
         ? sender?.outs.find(({ to }) => to.kind === 'topic' && to.name.replace('/topic/', '') === event.routingKey)?.to
         : nodes.get(`exchange:${exchange}`)

@@ -113,7 +113,8 @@ export class Fields {
     // An item is folded, unless it is new or has the mistake.
     const item = (/** @type {Item} */ one, /** @type {number} */ index) => {
       const place = `${name}[${index}]`
-      const [words, isWrong] = [said(one.label ?? one.text ?? {}), this.wrong.startsWith(place)]
+      const words = said(one.label ?? one.text ?? {})
+      const isWrong = this.wrong.startsWith(place)
       return html`<details class=${isWrong ? 'wrong' : ''} data-place=${place} ${openWhen(isWrong)} ${openWhen(!words)}>
         <summary><code>${place}</code> ${words.replace(/\[\[(\w+\|)?|\]\]/g, '')}</summary>
         ${fields(one)}

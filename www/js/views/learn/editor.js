@@ -79,7 +79,9 @@ class Editor extends Part {
 
   /** @param {URLSearchParams} query */
   async #begin(query) {
-    const [link, from, kept] = [query.get('lesson'), query.get('from'), stored('draft') ?? '']
+    const link = query.get('lesson')
+    const from = query.get('from')
+    const kept = stored('draft') ?? ''
     // A reload must not begin again.
     writeAddress('#/lessons/edit', false)
     await this.#loadFor(kept)
@@ -104,7 +106,8 @@ class Editor extends Part {
     await this.#loadFor(text)
     // For any other text the engine says what is wrong.
     if (!isEditable(text)) await this.session.workingEngine().playLesson(text)
-    const [lesson, own] = [upgraded(JSON.parse(text)), stored('draft')]
+    const lesson = upgraded(JSON.parse(text))
+    const own = stored('draft')
     const question = {
       title: t('editor.replace'),
       text: t('editor.replace.text'),

@@ -112,7 +112,8 @@ export class LessonView extends Part {
     this.own(addKey({ key: 'ArrowLeft', label: () => t('lessons.back'), run: () => this.#back() }))
     this.own(() => this.session.pause())
     this.session.remember = (isJump) => {
-      const [place, shown] = [this.#addressed(), this.#place]
+      const place = this.#addressed()
+      const shown = this.#place
       if (place && place.step === shown?.step && place.run === shown.run)
         writeAddress(addressOf(place, `&t=${this.session.now}`), isJump)
     }
@@ -193,7 +194,8 @@ export class LessonView extends Part {
 
   /** Tells the picture how much of the window's height everything else takes. */
   #fit() {
-    const [lesson, picture] = [this.querySelector('.lesson'), this.querySelector('.bench-body')]
+    const lesson = this.querySelector('.lesson')
+    const picture = this.querySelector('.bench-body')
     if (!lesson || !picture || this.session.focus.selection) return
     const gap = parseFloat(getComputedStyle(lesson).rowGap)
     const parts = [...lesson.children].reduce((sum, part) => sum + part.clientHeight + gap, 0)
@@ -203,7 +205,8 @@ export class LessonView extends Part {
 
   /** @param {Place} place */
   #textsFor({ lesson, outcomes, run }) {
-    const [before, now] = [this.#textsOf, [outcomes[run], this.#colours, lang()]]
+    const before = this.#textsOf
+    const now = [outcomes[run], this.#colours, lang()]
     this.#textsOf = now
     if (this.#texts && now.every((part, index) => part === before[index])) return this.#texts
     return (this.#texts = new Texts(lesson, outcomes[run].script, this.#colours))
@@ -233,7 +236,8 @@ export class LessonView extends Part {
   #question({ id, lesson, run, step, progress }, texts) {
     const chosen = progress.predictions[run] ?? -1
     const answer = lesson.answers[chosen]
-    const [asked, label] = [questionOf(lesson, run), said(lesson.runs[run].label)]
+    const asked = questionOf(lesson, run)
+    const label = said(lesson.runs[run].label)
     const question = texts.named(asked.includes(label) ? asked : t('lessons.question', { label, question: asked }))
     if (step && answer && this.#answeredAt !== this.#place)
       return html`<div class="lesson-question">
@@ -268,7 +272,8 @@ export class LessonView extends Part {
 
   /** Where the address says the reader is. After fast keys it is ahead of what is shown. */
   #addressed() {
-    const [shown, { param, query }] = [this.#place, route()]
+    const shown = this.#place
+    const { param, query } = route()
     const place = shown?.id === param && { ...shown, step: Number(query.get('step')), run: Number(query.get('run')) }
     return place && place.step <= place.lesson.steps.length ? place : null
   }
@@ -295,7 +300,8 @@ export class LessonView extends Part {
    * @param {Place} place
    */
   #playFreely({ outcomes, run }) {
-    const [{ script }, { now }] = [outcomes[run], this.session]
+    const { script } = outcomes[run]
+    const { now } = this.session
     navigate(labAddress({ ...script, commands: script.commands.filter(({ at = 0 }) => at <= now) }, now))
   }
 
@@ -312,7 +318,8 @@ export class LessonView extends Part {
       // The session may belong to another lesson by now.
       if (!this.isConnected || query !== this.query) return
       const { steps, runs, comparison } = known.lesson
-      const [time, isWatched] = [numberIn(query, 't'), query.has('watch')]
+      const time = numberIn(query, 't')
+      const isWatched = query.has('watch')
       const step = numberIn(query, 'step', steps.length) ?? 0
       const place = {
         ...known,

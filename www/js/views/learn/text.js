@@ -87,7 +87,8 @@ export class Texts {
 
   #addPlaces() {
     const add = (/** @type {string} */ name, /** @type {string} */ kind) => {
-      const [first, rest] = [name[0], name.slice(1)]
+      const first = name[0]
+      const rest = name.slice(1)
       this.#classes.set(first.toLowerCase() + rest, kind).set(first.toUpperCase() + rest, kind)
     }
     for (let id = 1; id <= BROKERS_MAX; id++) add(t('picture.broker', { id }), '')

@@ -15,7 +15,8 @@ import { figureName } from '../lab/words.js'
  * @param {Place} place
  */
 export function feedback({ lesson, outcomes, run, progress }) {
-  const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
+  const predicted = lesson.answers[progress.predictions[run] ?? -1]
+  const found = lesson.answers[outcomes[run].answers[0]]
   if (!predicted) return ''
   const isRight = predicted === found
   return html`<p class="lesson-prediction ${isRight ? 'good' : 'warn'}">

@@ -41,7 +41,8 @@ function withDelayed(text, places) {
  * @param {import('./graph.js').Graph} graph
  */
 export async function clear(services, graph) {
-  const [action, text] = [t('map.clear'), withDelayed(t('map.clearText'), [...graph.nodes.values()])]
+  const action = t('map.clear')
+  const text = withDelayed(t('map.clearText'), [...graph.nodes.values()])
   if (!(await confirm({ title: t('map.clearTitle'), text, action, danger: true }))) return false
   await attempt(action, () => Promise.all(services.list().map(({ name }) => services.remove(name))))
   services.resetCounts()
@@ -72,7 +73,8 @@ function outletOf(services, graph, from) {
   // A second reader of a queue would take messages away from the first.
   const free = from.outs.find(({ to, side }) => !side && !to.delayMs && (to.kind !== 'queue' || !to.outs.length))?.to
   for (const { kind, name } of [from, free ?? from]) if (kind !== 'service') return { kind, name }
-  const [[kind], stem] = [KINDS[services.broker], `${from.name.replace(/[^\w.-]/g, '') || 'service'}-out`]
+  const [kind] = KINDS[services.broker]
+  const stem = `${from.name.replace(/[^\w.-]/g, '') || 'service'}-out`
   let name = stem
   for (let n = 2; graph.nodes.has(`${kind}:${name}`); n++) name = `${stem}-${n}`
   return { kind, name }
@@ -94,7 +96,8 @@ export async function connect(services, graph, from, to) {
   async function add({ own }, list, place) {
     if (!own || own[list].some((one) => isSamePlace(one, place))) return true
     if (list === 'inputs' && isSource(own)) {
-      const [title, text] = [t('map.sourceTitle', { name: own.name }), t('map.sourceText')]
+      const title = t('map.sourceTitle', { name: own.name })
+      const text = t('map.sourceText')
       if (!(await confirm({ title, text, action: t('map.connect') }))) return false
     }
     const service = { ...own, [list]: [...own[list], place] }

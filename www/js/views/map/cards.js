@@ -22,7 +22,8 @@ import { countOf, linesOf, nameOf, perSecond } from './words.js'
 const MOVING_MAX = 16
 const DOTS_MAX = 4
 /** Half of the bar is so many messages, or those of so many seconds if that is more. */
-const [HALF_BACKLOG, HALF_SECONDS] = [25, 10]
+const HALF_BACKLOG = 25
+const HALF_SECONDS = 10
 const CELLS = 12
 const NUMBERS_MAX = 4
 

@@ -7,12 +7,16 @@ import { deadLettersOf, isActive, retryQueueOf } from '../../services/model.js'
  */
 
 /** The usual names that apps give to such places. */
-const [DEAD, RETRY] = [/(^|[._-])(dl[qt]|dead([._-]?letters?)?)$/i, /[._-]retry([._-]\d+\w*)?$/i]
+const DEAD = /(^|[._-])(dl[qt]|dead([._-]?letters?)?)$/i
+const RETRY = /[._-]retry([._-]\d+\w*)?$/i
 /** A reader is behind from so many messages on, if they are more than it gets through between two commits. */
 const BEHIND_MIN = 8
-const [OWN_COMMIT_SECONDS, COMMIT_SECONDS] = [3, 7]
+const OWN_COMMIT_SECONDS = 3
+const COMMIT_SECONDS = 7
 /** More than this would be slow to lay out, and nobody could read it. */
-const [NODES_MAX, EDGES_MAX, SPARE_MAX] = [72, 100, 12]
+const NODES_MAX = 72
+const EDGES_MAX = 100
+const SPARE_MAX = 12
 
 /** @param {number[]} numbers */
 export const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
@@ -46,7 +50,8 @@ export const routesByKey = ({ kind, type }) => kind === 'exchange' && type !== '
  */
 function isOfSubscriber({ kind, name, type, ins, outs }) {
   if (kind !== 'queue' || type || ins.length !== 1 || outs.length !== 1 || ins[0].side) return false
-  const [{ from }, { to }] = [ins[0], outs[0]]
+  const { from } = ins[0]
+  const { to } = outs[0]
   const words = (/** @type {string} */ text) => `.${text.toLowerCase().replace(/[\s_:/-]/g, '.')}.`
   const isBound = from.kind === 'exchange' || from.kind === 'topic'
   const isOnlyWay = !from.outs.some((edge) => edge.to === to)
@@ -196,7 +201,8 @@ export class Graph {
    * @param {number} at ms
    */
   measure(rates, at) {
-    const [nodes, edges] = [[...this.nodes.values()], [...this.edges.values()]]
+    const nodes = [...this.nodes.values()]
+    const edges = [...this.edges.values()]
     /** @type {Map<string, number>} */
     const counts = new Map()
     for (const { id, totals = [] } of [...nodes, ...edges])
@@ -254,7 +260,8 @@ export class Graph {
     }
     for (const queue of this.nodes.values()) {
       if (!isOfSubscriber(queue)) continue
-      const [[bound], [read]] = [queue.ins, queue.outs]
+      const [bound] = queue.ins
+      const [read] = queue.outs
       const edge = this.edge(bound.from, read.to)
       Object.assign(edge, {
         ...read,

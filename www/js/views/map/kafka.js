@@ -125,7 +125,8 @@ export class KafkaSurvey {
      */
     const fetched = new Map()
     for (const name of app.store.userTopics()) {
-      const [topic, partitions] = [graph.node({ kind: 'topic', name }), sources.partitions(name)]
+      const topic = graph.node({ kind: 'topic', name })
+      const partitions = sources.partitions(name)
       topic.totals = new Map(partitions.map((one, index) => [String(index), endOf(one)]))
       topic.stored = sum(partitions.map(storedIn))
       partitions.forEach((partition, index) => {
@@ -190,7 +191,8 @@ export class KafkaSurvey {
     this.#sends = new Map()
     for (const { clientId, topic, broker, records } of writers) {
       if (clientId === FORM_ID) continue
-      const [place, known] = [graph.nodes.get(`topic:${topic}`), cardOf(clientId)]
+      const place = graph.nodes.get(`topic:${topic}`)
+      const known = cardOf(clientId)
       const key = `${broker} ${topic} ${clientId}`
       const last = before.get(key) ?? { records, at: -Infinity }
       // The last records of a removed service are reported after it has gone.

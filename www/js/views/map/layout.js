@@ -13,9 +13,11 @@ import { sidesOf } from './sides.js'
  */
 
 /** The range of the font size, in rem. A map that is still too wide scrolls. */
-const [SCALE_MIN, SCALE_MAX] = [0.87, 1.2]
+const SCALE_MIN = 0.87
+const SCALE_MAX = 1.2
 /** Beside the viewer, and from this width in rem on, the map rather shrinks than turns. */
-const [SCALE_TIGHT, WIDE] = [0.7, 70]
+const SCALE_TIGHT = 0.7
+const WIDE = 70
 /** Below this width in rem, a map rather grows downwards than scrolls. */
 const NARROW = 40
 /** A higher map, in rem, gets smaller type. */
@@ -25,7 +27,8 @@ const TIP = 0.5
 const LINE_MARGIN = 0.8
 
 /** A name wraps beyond the first width, in em. A part without a separator may have the second. */
-const [WRAP_WIDTH, NAME_WIDTH] = [12, 17]
+const WRAP_WIDTH = 12
+const NAME_WIDTH = 17
 const NAME_ROWS = 3
 
 /**
@@ -225,7 +228,8 @@ function traced(graph, edges, isDown) {
   const lines = new Map()
   for (const edge of edges) {
     const { id, from, to } = edge
-    const [a, b] = [graph.node(from.id), graph.node(to.id)]
+    const a = graph.node(from.id)
+    const b = graph.node(to.id)
     /** @type {Point[]} */
     const between = graph.edge(from.id, to.id).points.slice(1, -1)
     const middle = graph.edge(from.id, to.id).middle ?? between[between.length >> 1] ?? a

@@ -207,7 +207,9 @@ class SystemMap extends View {
 
   render() {
     const { broker, vhost } = this
-    const [survey, services, graph] = [this.#survey, this.#services, this.#graph]
+    const survey = this.#survey
+    const services = this.#services
+    const graph = this.#graph
     const instead = survey?.instead()
     const isReady = survey && !instead
     return html`<h1 class="hidden">${t('nav.map')}</h1>
@@ -234,7 +236,8 @@ class SystemMap extends View {
 
   /** @param {string[]} vhosts */
   #tools(vhosts) {
-    const [{ filter }, services] = [this, this.#services]
+    const { filter } = this
+    const services = this.#services
     const isEmpty = app.isPlayground && !filter && !this.#graph.edges.size
     return html`${isEmpty ? '' : this.#addButton('small')}
       <span class="map-tools">
@@ -350,7 +353,8 @@ class SystemMap extends View {
    */
   #dock(shown) {
     const node = this.#graph.nodes.get(this.picked?.id ?? '')
-    const [services, survey] = [this.#services, this.#survey]
+    const services = this.#services
+    const survey = this.#survey
     if (!node || !services || !survey) return ''
     const tools = () => {
       if (this.picked?.tool === 'connect') return connector(node, shown, (to) => this.#connect(node.id, to))

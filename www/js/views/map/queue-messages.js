@@ -25,7 +25,8 @@ export const LOSSES = {
   cycle: 'discarded',
 }
 /** The most messages of one answer: when the user asks, and in each turn of the map. */
-const [SEARCHED_MAX, CHANGES_MAX] = [1000, 100]
+const SEARCHED_MAX = 1000
+const CHANGES_MAX = 100
 const COUNTED_MAX = 10_000
 
 /**

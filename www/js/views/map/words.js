@@ -91,7 +91,8 @@ function worstLoss(nodes, counts) {
  * @param {import('./graph.js').Graph} graph
  */
 export function finding(graph) {
-  const [nodes, edges] = [[...graph.nodes.values()], [...graph.edges.values()]]
+  const nodes = [...graph.nodes.values()]
+  const edges = [...graph.edges.values()]
   const unseen = nodes.find(({ status }) => status?.needsConsent)
   if (unseen) return rich('map.say.consent', { service: named(unseen) })
   const failed = nodes.find(({ status }) => status?.failure)

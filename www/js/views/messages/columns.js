@@ -8,7 +8,8 @@ import { loosely } from './bytes.js'
 
 /** Fields are looked for in this many bytes of a value. */
 export const FIELD_BYTES = 2048
-const [OFFERED_MAX, CHOSEN_MAX] = [100, 4]
+const OFFERED_MAX = 100
+const CHOSEN_MAX = 4
 /** The rows from which the first column is suggested. Later rows don't change it. */
 const SAMPLE_ROWS = 12
 

@@ -40,7 +40,9 @@ export function compressionOf({ headers, properties }) {
 export function inflated(data, isCut = false, bytesMax = INFLATED_MAX) {
   /** @type {Uint8Array[]} */
   const pieces = []
-  let [size, at, silent] = [0, 0, 0]
+  let size = 0
+  let at = 0
+  let silent = 0
   const stream = new Decompress((piece) => {
     pieces.push(piece)
     size += piece.length

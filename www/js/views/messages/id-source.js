@@ -6,7 +6,8 @@ import { searchable, withDecoded } from '../schemas/decode.js'
 import { Source } from './list.js'
 
 /** The rows that are read around a missing one, and the most that are kept. */
-const [NEAR_ROWS, KEPT_MAX] = [40, 5000]
+const NEAR_ROWS = 40
+const KEPT_MAX = 5000
 /** The messages that a search or Save reads at once. */
 const SLICE_IDS = 500
 /** The visible rows among which one is looked for that stays in its place. */
@@ -174,7 +175,8 @@ export class IdSource extends Source {
    * @param {(done: number, of: number) => void} [progress]
    */
   async #judge(signal, progress) {
-    const [all, verdicts] = [this.#taken ?? [], this.#verdicts]
+    const all = this.#taken ?? []
+    const verdicts = this.#verdicts
     const open = all.filter((id) => !verdicts.has(id))
     const found = [...this.ids]
     for await (const { ids, items, done } of this.#slices(open, signal)) {

@@ -94,7 +94,8 @@ export class Data {
   /** @param {Record<string, string>} values */
   bytes(values) {
     const { name, bytes } = this.#part
-    const [text, type] = [values[name], values[`${name}Type`]]
+    const text = values[name]
+    const type = values[`${name}Type`]
     if (this.encoder.isOn) return this.encoder.encode(text)
     if (this.#state === 'cut' && !text) throw new Error(t('messages.needsBody'))
     if (type === 'kept' || (type === this.#unchanged.type && text === this.#unchanged.text)) return bytes

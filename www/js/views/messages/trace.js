@@ -57,7 +57,8 @@ export class Trace {
   offer(key, message, carrier) {
     if (this.#seen.has(message) || (this.isFull && !this.found.has(key))) return
     this.#seen.add(message)
-    const [own, { trace, correlation }] = [this.ids, idsOf(carrier())]
+    const own = this.ids
+    const { trace, correlation } = idsOf(carrier())
     // Apps reuse correlation ids, so these count only where a trace id is missing.
     if (own.trace && trace ? own.trace === trace : correlation && own.correlation === correlation)
       this.found.set(key, message)

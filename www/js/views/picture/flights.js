@@ -48,7 +48,8 @@ function pointOf(picture, node, { record, lane }) {
  * @param {Flight} flight
  */
 function wayOf(picture, layer, flight) {
-  const [a, b] = [pointOf(picture, flight.from, flight), pointOf(picture, flight.to, flight)]
+  const a = pointOf(picture, flight.from, flight)
+  const b = pointOf(picture, flight.to, flight)
   const { x, y } = layer.getBoundingClientRect()
   if (!a || !b) return null
   // An acknowledgement stays between the cards, where it covers no text.

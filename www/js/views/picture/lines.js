@@ -47,7 +47,8 @@ export function linesOf(scene, open) {
 function boxOf(element) {
   const card = element?.closest('.pic-broker, .pic-client') ?? element
   if (!element || !card) return null
-  const [{ left, right }, { y, height }] = [card.getBoundingClientRect(), element.getBoundingClientRect()]
+  const { left, right } = card.getBoundingClientRect()
+  const { y, height } = element.getBoundingClientRect()
   return { left, right, y, height }
 }
 

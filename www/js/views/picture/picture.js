@@ -176,7 +176,8 @@ export class Picture extends View {
    */
   #height(groups) {
     const { brokers, partitions, clients } = this.scene
-    const [hasReplicas, hasCopies] = [this.layers.includes('replicas'), this.layers.includes('copies')]
+    const hasReplicas = this.layers.includes('replicas')
+    const hasCopies = this.layers.includes('copies')
     const lanes = hasReplicas ? partitions.flatMap(({ replicas }) => replicas).length : partitions.length
     const lost = partitions.some(({ lost }) => lost?.length) ? 3.1 : 0
     const cuts = sidesOf(this.scene).slice(1).length * 1.8

@@ -19,7 +19,8 @@ export class Starts {
    */
   add(text) {
     if (this.#shared.has(text)) return false
-    let [most, hasChanged] = [0, false]
+    let most = 0
+    let hasChanged = false
     for (const [other, before] of this.#shared) {
       let length = 0
       while (length < text.length && text[length] === other[length]) length++

@@ -351,7 +351,8 @@ export class Playback {
   #deliver(member, leaders) {
     for (const arrival of this.#news(member).reverse()) {
       const { partition, offset } = arrival
-      const [lane, from] = [this.lanes.get(partition), leaders.get(partition) ?? null]
+      const lane = this.lanes.get(partition)
+      const from = leaders.get(partition) ?? null
       const own = messagesTo(this.topic).find(({ arrivals }) => arrivals.get(member) === arrival)
       const hasChip = lane && from !== null && (own || !isFlooding(lane))
       if (hasChip && (own ? own.stage !== 'copied' : offset >= lane.copied)) continue

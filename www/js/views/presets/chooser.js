@@ -102,7 +102,8 @@ export async function choosePreset(broker, id) {
       </div>`
   }
 
-  const [systems, presets] = [systemsOf(broker), presetsOf(broker)]
+  const systems = systemsOf(broker)
+  const presets = presetsOf(broker)
   const dialog = openDialog({
     title: () => (conflict ? t(`preset.name.${conflict.preset.id}`) : t('preset.title')),
     wide: true,

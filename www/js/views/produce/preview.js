@@ -5,7 +5,8 @@ import { explain, t } from '../../i18n/index.js'
 import { preview as brief } from '../messages/bytes.js'
 
 export const PREVIEW_ROWS = 5
-const [SHOWN_CHARS, HEADER_CHARS] = [500, 80]
+const SHOWN_CHARS = 500
+const HEADER_CHARS = 80
 
 /**
  * @param {import('../../formats/rows.js').Row[]} rows

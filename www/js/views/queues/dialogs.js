@@ -155,7 +155,8 @@ async function changeTemporary(vhost, owner, change) {
     ({ exchange, key, ...rest }) =>
       /** @type {const} */ ({ kind: 'exchange', name: exchange, routingKey: key, ...rest }),
   )
-  const [system, queues] = [clients.system(vhost), service.inputs.filter(({ kind }) => kind === 'queue')]
+  const system = clients.system(vhost)
+  const queues = service.inputs.filter(({ kind }) => kind === 'queue')
   await system.put({ ...system.get(service.name), inputs: [...queues, ...exchanges] })
 }
 
@@ -290,10 +291,8 @@ export async function unbind(vhost, binding, owner) {
   owner ??= clientsOf('rabbitmq')
     .consumers(vhost)
     .find((one) => one.temporaryQueue === destination)?.name
-  const [title, key] = [
-    t('queues.unbindTitle', { source, destination: owner ?? destination }),
-    keyText(binding) || t('queues.emptyKey'),
-  ]
+  const title = t('queues.unbindTitle', { source, destination: owner ?? destination })
+  const key = keyText(binding) || t('queues.emptyKey')
   if (!(await confirm({ title, text: t('queues.unbindText', { key }), action: t('queues.unbind'), danger: true })))
     return false
   const between = path`bindings/${vhost}/e/${source}/${destination_type[0]}/${destination}`
@@ -329,7 +328,8 @@ export const withProducers = (text, producers) =>
  * @param {string} [type]
  */
 export async function remove(vhost, kind, name, type) {
-  const [title, action] = [t('queues.deleteTitle', { name }), t('topics.delete')]
+  const title = t('queues.deleteTitle', { name })
+  const action = t('topics.delete')
   const producers = clientsOf('rabbitmq')
     .system(vhost)
     .dependentOn((place) => place.kind === kind && place.name === name)
@@ -344,7 +344,8 @@ export async function remove(vhost, kind, name, type) {
 
 /** @param {string} vhost */
 export async function removeVhost(vhost) {
-  const [title, action] = [t('queues.deleteTitle', { name: vhost }), t('topics.delete')]
+  const title = t('queues.deleteTitle', { name: vhost })
+  const action = t('topics.delete')
   const isSure = await confirm({ title, text: t('queues.deleteText.vhost'), action, danger: true })
   return isSure && attempt(action, () => deleteWithClients(vhost, path`vhosts/${vhost}`))
 }
@@ -364,7 +365,8 @@ async function deleteWithClients(vhost, address) {
  * @param {string} [shown] its name for the user
  */
 export async function purge(vhost, name, shown = name) {
-  const [title, action] = [t('queues.purgeTitle', { name: shown }), t('queues.purge')]
+  const title = t('queues.purgeTitle', { name: shown })
+  const action = t('queues.purge')
   const isSure = await confirm({ title, text: t('queues.purgeText'), action, danger: true })
   return isSure && attempt(action, () => server.api('DELETE', path`queues/${vhost}/${name}/contents`))
 }

@@ -18,7 +18,8 @@ import { css } from '../../kit/css.js'
 /** A press becomes a drag after so many px. */
 const THRESHOLD_PX = 8
 /** So near to the window's top or bottom, the page scrolls by a step in each frame. */
-const [EDGE_PX, STEP_PX] = [60, 10]
+const EDGE_PX = 60
+const STEP_PX = 10
 const CARDS = '[data-node^="exchange:"], [data-node^="queue:"]'
 const CONSUMERS = '.qp-consumers, .qp-of-consumer'
 
@@ -136,7 +137,8 @@ class Drag {
 
   /** Marks the possible targets, and finds the one below the pointer. */
   #aim() {
-    const [stage, { x, y }] = [this.#stage, this.#pointer]
+    const stage = this.#stage
+    const { x, y } = this.#pointer
     const below = document.elementFromPoint(x, y)
     const server = stage.querySelector('.qp-server')?.getBoundingClientRect()
     const isBeside = server && x > server.right && y > server.top && y < server.bottom

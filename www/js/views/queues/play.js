@@ -194,7 +194,8 @@ export class QueuePlay extends Stage {
         await during(t('queues.file.opening', { name }), send)
       )
       this.#show(vhost)
-      const [queues, exchanges] = [definitions.queues.length, definitions.exchanges.length]
+      const queues = definitions.queues.length
+      const exchanges = definitions.exchanges.length
       this.sentence.begin(() => t('queues.say.imported', { name, queues, exchanges }))
       if (answer?.ignored?.length)
         toast(t('queues.file.ignored', { count: answer.ignored.length, first: answer.ignored[0] }))

@@ -86,7 +86,8 @@ export class Sentence {
     this.stage = stage
     /** The scene of the last drawing. */
     this.scene = EMPTY_SCENE
-    let [wasUp, hasRun] = [server.isUp, server.isUp]
+    let wasUp = server.isUp
+    let hasRun = server.isUp
     server.onChange(() => {
       if (server.isUp && !wasUp && hasRun) this.begin(stage.isConnected ? () => t('queues.say.back') : null)
       if (!server.isUp) this.#unrouted = []
@@ -289,7 +290,8 @@ export class Sentence {
     if (state === 'failed') return [rich('queues.say.failed', { text }), ...this.effects(false, true)]
     if (state === 'refused') return [rich('queues.say.refused', { text }), ...this.effects()]
     if (!routed) return [rich(isOpen ? 'queues.say.sending' : 'queues.say.confirmed', { text }), notStored]
-    const [route, effects] = [this.ofRoute(routed, text), this.effects(false, isOpen)]
+    const route = this.ofRoute(routed, text)
+    const effects = this.effects(false, isOpen)
     if (reply) {
       const [, { name = '' } = {}] = [...(this.#followed?.deliveries ?? [])].find(([one]) => one.reply) ?? []
       return [

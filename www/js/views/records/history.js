@@ -15,7 +15,8 @@ const STEPS_MAX = 50
 const GROUPS_MAX = 20
 const NAMES_CHARS = 200
 /** How far the marker of a record's transaction is looked for, in fetches, and for how long in ms. */
-const [PIECES_MAX, SEARCH_MS] = [16, 15_000]
+const PIECES_MAX = 16
+const SEARCH_MS = 15_000
 /** The order of steps within one ms. */
 const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 'delivered', 'committed', 'lost']
 

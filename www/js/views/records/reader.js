@@ -46,7 +46,8 @@ export class Reader {
   async piece(partition, offset) {
     this.#signal.throwIfAborted()
     const piece = this.#kept(partition, offset) ?? (await this.#fetch(partition, offset))
-    let [rows, bytes] = [0, 0]
+    let rows = 0
+    let bytes = 0
     const fits = (/** @type {Piece} */ one) =>
       (rows += one.rows.length) < KEPT_MAX.rows && (bytes += one.bytes) < KEPT_MAX.bytes
     this.#pieces = [piece, ...this.#pieces.filter((one) => one !== piece && fits(one))].slice(0, KEPT_MAX.pieces)

@@ -28,7 +28,8 @@ const EVERY_MS = 500
 /** The most records, and bytes of their batches, that are kept. */
 const KEPT_MAX = { records: 1000, bytes: 16 << 20 }
 /** In each turn, so many partitions are read, and so many of the newest records of each. */
-const [PARTITIONS_MAX, RECORDS_MAX] = [24, 50]
+const PARTITIONS_MAX = 24
+const RECORDS_MAX = 50
 /** So many of the newest records are searched for the marker of a kept record's transaction. */
 const SEARCHED_MAX = 5000
 

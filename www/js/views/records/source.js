@@ -116,7 +116,8 @@ export class RecordSource extends Source {
   }
 
   async updated() {
-    const [rows, due] = [this.#rows, this.#due]
+    const rows = this.#rows
+    const due = this.#due
     if (!due || this.searching.running) return
     if (!this.#ranges.some(({ partition, to }) => partition === due.partition && due.offset < to)) return
     this.#due = null
@@ -124,7 +125,8 @@ export class RecordSource extends Source {
     if (rows instanceof Listing) await rows.locate(due).catch(() => {})
     this.requestUpdate()
     await this.list?.updateComplete
-    const [list, index] = [this.virtual, rows?.indexOf(due) ?? -1]
+    const list = this.virtual
+    const index = rows?.indexOf(due) ?? -1
     if (rows !== this.#rows) this.#due ??= this.picked && due
     if (!list || index < 0 || rows !== this.#rows) return
     list.active = index
@@ -240,7 +242,8 @@ export class RecordSource extends Source {
       name: topic,
       write: async (format, { signal, progress, measured, add }) => {
         const { head, line } = FORMATS[format]
-        const [ranges, missing] = [this.#ranges, this.#missing()]
+        const ranges = this.#ranges
+        const missing = this.#missing()
         const write = (/** @type {import('./reader.js').Row} */ row) => measured(line(row))
         const keep = test ? this.#matching(write) : write
         const slices = scannerOf(new Reader(topic, signal), ranges).scan(ranges, newestFirst, keep, progress)

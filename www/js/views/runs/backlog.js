@@ -9,7 +9,8 @@ import { deadLettersOf, groupOf, isSamePlace, placesOf } from '../../services/mo
  */
 
 /** A killed member stays in its group until its session times out. In ms. */
-const [LEAVE_MS, LOOK_MS] = [20_000, 50]
+const LEAVE_MS = 20_000
+const LOOK_MS = 50
 
 const SCHEDULED_MAX = 1000
 

@@ -25,7 +25,8 @@ import { MESSAGES, estimateOf, planOf, withNewDelays } from './plan.js'
  */
 
 /** For the frame's start, and for all of it, in ms. A trial ends by itself before that. */
-const [START_MS, LIMIT_MS] = [60_000, 300_000]
+const START_MS = 60_000
+const LIMIT_MS = 300_000
 /** A handler can work out new delays in every run. */
 const RESTARTS_MAX = 3
 

@@ -98,7 +98,8 @@ async function moveOf(here, to, signal) {
  */
 export async function runPreset(scenario, hint, signal) {
   const warnings = await warningsOf(scenario, true)
-  const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
+  const system = await servicesAt(scenario)
+  const wanted = systemOf(scenario)
   const filled = (await queuesOf(system, wanted)).filter(({ messages }) => messages)
   if (filled.length) warnings.push(t('runs.empties', { names: namesOf(filled) }))
   const groups = await groupsOf(system, wanted)
@@ -181,7 +182,8 @@ async function replace(scenario, signal, { isClean = false } = {}) {
  */
 async function warningsOf(scenario, isPreset = false) {
   await app.demo.begun
-  const [system, wanted] = [await servicesAt(scenario), systemOf(scenario)]
+  const system = await servicesAt(scenario)
+  const wanted = systemOf(scenario)
   const { broker, vhost, registry } = system
   if (broker === 'activemq' && (await (await import('../../queues/first-visit.js')).isOnlyFirstSetup())) return []
   const demo = broker === 'kafka' ? SERVICES.map((one) => checkService(broker, one)) : []

@@ -78,7 +78,8 @@ class Runs extends View {
   }
 
   render() {
-    const [{ services, broker }, run] = [this, this.#run]
+    const { services, broker } = this
+    const run = this.#run
     if (!services) return ''
     const counts = services.isElsewhere ? null : services.counts()
     // The package's build has no page of its own to open in a frame.
@@ -104,7 +105,8 @@ class Runs extends View {
   #form(services) {
     const submit = (/** @type {SubmitEvent & { target: HTMLFormElement }} */ event) => {
       event.preventDefault()
-      const [killed, print] = [event.target.killed.value, printOf(services)]
+      const killed = event.target.killed.value
+      const print = printOf(services)
       this.#job.run(t('runs.comparing'), async (tools) => {
         this.#compared = null
         this.#compared = { ...(await (await import('./compare.js')).compare(services, killed, tools)), print }

@@ -132,14 +132,16 @@ export async function trial(file, { victim, pace }, progress) {
 
   const waits = services.map((one) => (isSource(one) ? 1000 / one.rate : one.workMs + one.retry.delayMs))
   const began = performance.now()
-  let [seen, changedAt] = ['', began]
+  let seen = ''
+  let changedAt = began
   /** Kafka repeats records only once the session of a killed member has timed out. */
   let recoveredAt = began
   for (; ; await pause()) {
     const outcome = outcomeOf(system)
     if (outcome.services.some(({ status }) => status.handlerError?.kind === 'syntax'))
       return { ...outcome, ...results(), wasKilled: kill.isDone }
-    const [{ sent, waiting }, now] = [outcome.counts, performance.now()]
+    const { sent, waiting } = outcome.counts
+    const now = performance.now()
     const figures = outcome.services.map(({ status }) => status.counts)
     if (kill.victim && kill.isDue && !kill.isDone) {
       await system.crash(kill.victim.name)

@@ -90,7 +90,8 @@ class SchemaEditor extends View {
       event,
       async (/** @type {Record<string, string>} */ { subject: typed, references, ...draft }, signal) => {
         const subject = this.base?.subject ?? typed.trim()
-        const [of, path] = [this.#checked, versionsPath(subject)]
+        const of = this.#checked
+        const path = versionsPath(subject)
         const body = { ...draft, references: referencesIn(references) }
         this.#verdict = null
         try {

@@ -11,7 +11,10 @@ await addTexts('schemas')
 /** @typedef {import('../../kit/field.js').Form} Form */
 
 /** The choices besides `SUBJECT` and a name. `OWN` is the schema of the message that is being edited. */
-const [NONE, OWN, FILE, SUBJECT] = ['', 'own', 'file', 'subject:']
+const NONE = ''
+const OWN = 'own'
+const FILE = 'file'
+const SUBJECT = 'subject:'
 
 export class Encoder {
   #name
@@ -156,7 +159,9 @@ export class Encoder {
    * @param {Form} form
    */
   async #refresh(form) {
-    const [before, { content }, file] = [this.#seen, registryState(), fileOf(this.#stored.scopes)]
+    const before = this.#seen
+    const { content } = registryState()
+    const file = fileOf(this.#stored.scopes)
     if (before.content === content && before.file === file) return
     const seen = (this.#seen = { content, file })
     const names = await subjects().catch(() => new Set())
@@ -181,7 +186,9 @@ export class Encoder {
    */
   view(form) {
     this.#refresh(form)
-    const [file, own, schema] = [fileOf(this.#stored.scopes), this.#own, this.#schema]
+    const file = fileOf(this.#stored.scopes)
+    const own = this.#own
+    const schema = this.#schema
     const options = [NONE, ...(own ? [OWN] : []), ...(file && file !== own?.file ? [FILE] : []), ...this.#subjects]
     if (options.length === 1 && !this.isOn) return ''
     /** @type {Record<string, string | undefined>} */

@@ -4,7 +4,8 @@ import { t } from '../../i18n/index.js'
 /** @typedef {import('../../state/schemas.js').SchemaText} SchemaText */
 
 export const ACCEPTED = '.avsc,.proto,.json'
-const [FILES_MAX, BYTES_MAX] = [50, 1 << 20]
+const FILES_MAX = 50
+const BYTES_MAX = 1 << 20
 
 /**
  * @param {File[]} files

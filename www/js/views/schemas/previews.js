@@ -12,7 +12,9 @@ import { TYPES } from './registry.js'
  * @typedef {Omit<Decoded, 'json'> & { bytes?: Uint8Array, size?: number }} Preview
  */
 
-const [KEPT_MAX, READING_MAX, RETRY_MS] = [2000, 32, 5000]
+const KEPT_MAX = 2000
+const READING_MAX = 32
+const RETRY_MS = 5000
 /** @type {Map<string, { version: number, preview?: Preview, done?: Promise<void> }>} */
 const kept = new Map()
 let reading = 0

@@ -49,7 +49,8 @@ function ratioOf(text) {
  */
 export function fieldsOf(broker, before, values, role) {
   const { reads, writes } = role
-  const [isSource, works] = [writes && !reads, reads && values.ack !== 'manual']
+  const isSource = writes && !reads
+  const works = reads && values.ack !== 'manual'
   const decides = reads && Boolean(values.handler?.trim())
   // Not every browser lets the field grow, and no line of a stranger's handler may be out of sight.
   const rows = Math.max(6, before.handler?.split('\n').length ?? 0)
@@ -95,7 +96,8 @@ export function fieldsOf(broker, before, values, role) {
  * @param {Role} role
  */
 function kafkaFields({ name, kind, commit, acks, key, keys }, { reads, writes }) {
-  const [commits, isSource] = [reads && kind !== 'share', writes && !reads]
+  const commits = reads && kind !== 'share'
+  const isSource = writes && !reads
   const assignors = ['range', kind === 'consumer' ? 'uniform' : 'roundrobin']
   return [
     ...inRow('reading', 'options', [
@@ -138,7 +140,8 @@ function kafkaFields({ name, kind, commit, acks, key, keys }, { reads, writes })
  */
 function queueFields(broker, before, values, { reads, writes }) {
   const { ack = 'work', awaitsReply } = values
-  const [isJms, name] = [broker === 'activemq', values.name?.trim()]
+  const isJms = broker === 'activemq'
+  const name = values.name?.trim()
   const readsTopic =
     isJms &&
     reads &&

@@ -48,7 +48,9 @@ export class PlaceRows {
   /** @param {Values} values */
   read(values) {
     return this.#used(values).map((row) => {
-      const [kind, name, type] = [values[row.kind], values[row.name], this.#typeOf(row, values)]
+      const kind = values[row.kind]
+      const name = values[row.name]
+      const type = this.#typeOf(row, values)
       const place = {
         kind,
         name: this.#known.some((one) => one.name === name) ? name : name.trim(),
@@ -81,7 +83,8 @@ export class PlaceRows {
 
   /** @param {import('../../kit/field.js').Form} form */
   view(form) {
-    const [{ values }, side] = [form, this.#side]
+    const { values } = form
+    const side = this.#side
     const options = KINDS[this.#broker].map((value) => ({ value, label: t(`service.kind.${value}`) }))
     const add = () => {
       const { name } = this.#add(values)
@@ -89,7 +92,8 @@ export class PlaceRows {
       document.getElementById(`${form.id}-${name}`)?.focus()
     }
     const view = (/** @type {Row} */ row) => {
-      const [kind, type] = [values[row.kind], this.#typeOf(row, values)]
+      const kind = values[row.kind]
+      const type = this.#typeOf(row, values)
       const list = this.#known.flatMap((one) => (one.kind === kind && one.name) || [])
       const key = type === 'headers' ? t('service.field.headers') : t(`service.key.${side}`)
       return html`<div

@@ -187,7 +187,8 @@ function replicasTable(partition, index, logEnd) {
   ]
   const figures = app.source.can('watchBrokers') ? all : all.slice(-1)
   const row = (/** @type {number} */ id) => {
-    const [role, down] = [roleOf(id, partition), !app.store.sources.isUp(id)]
+    const role = roleOf(id, partition)
+    const down = !app.store.sources.isUp(id)
     const own = down && !app.source.can('watchBrokers') ? undefined : progress[id]
     return html`<tr data-replica=${id}>
       <td><a href=${`#/network/broker-${id}`}>${t('broker.name', { id })}</a></td>

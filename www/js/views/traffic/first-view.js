@@ -9,7 +9,11 @@ import { endOf } from '../../state/lag.js'
 /**
  * How sure it is that the app uses a broker: it has data, had traffic earlier, has a client now, or has traffic now.
  */
-const [NOTHING, STORED, EARLIER, CONNECTED, ACTIVE] = [0, 1, 2, 3, 4]
+const NOTHING = 0
+const STORED = 1
+const EARLIER = 2
+const CONNECTED = 3
+const ACTIVE = 4
 /** The first view does not wait longer for the queue server, in ms. */
 const WAIT_MS = 2000
 const EVERY_MS = 700

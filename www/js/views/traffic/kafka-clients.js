@@ -105,7 +105,8 @@ const partitionsOf = (topic) => app.store.sources.partitions(topic)
  * @returns {Found}
  */
 function growth(topic) {
-  const [key, ends] = [`topic ${topic}`, partitionsOf(topic).map(endOf)]
+  const key = `topic ${topic}`
+  const ends = partitionsOf(topic).map(endOf)
   const counts = ends.map((end, index) => /** @type {[string, number]} */ ([`${key} ${index}`, end]))
   return {
     key,
@@ -128,7 +129,8 @@ function growth(topic) {
  */
 function writers(topic, reported) {
   return [...new Set(reported.map(({ clientId }) => clientId))].sort().map((name) => {
-    const [key, own] = [`producer ${topic} ${name}`, reported.filter(({ clientId }) => clientId === name)]
+    const key = `producer ${topic} ${name}`
+    const own = reported.filter(({ clientId }) => clientId === name)
     const counts = own.map(({ broker, records }) => /** @type {[string, number]} */ ([`${broker} ${key}`, records]))
     return {
       key,
@@ -162,7 +164,8 @@ function members([name, { members }], errors) {
   const waiting = { ...group, key: `group ${name}`, topic: '', counts: [], total: null, backlog: null }
   if (!places.length) return members.length ? [{ ...waiting, kind: 'waits' }] : []
   return [...new Set(places.map(({ topic }) => topic))].map((topic) => {
-    const [key, own] = [`group ${topic} ${name}`, places.filter((place) => place.topic === topic)]
+    const key = `group ${topic} ${name}`
+    const own = places.filter((place) => place.topic === topic)
     // A share group finishes records in any order, so its first unfinished offset would lag.
     const done = own.map(({ end, lag, committed }) => (lag ? end - lag : (committed ?? 0)))
     const counts = own.map(({ partition }, at) => /** @type {[string, number]} */ ([`${partition} ${key}`, done[at]]))
@@ -194,7 +197,8 @@ function soleReaders(topic) {
   partitionsOf(topic).forEach((partition, index) => {
     for (const { name, group, position } of readersOf(topic, index, partition)) {
       if (group || position === null || name === QUEUE_SERVER) continue
-      const [key, tags] = [`reader ${topic} ${name}`, [{ text: t('traffic.noGroup') }]]
+      const key = `reader ${topic} ${name}`
+      const tags = [{ text: t('traffic.noGroup') }]
       /** @type {Found} */
       const row = found.get(name) ?? { key, name, tags, kind: 'reads', topic, counts: [], total: null, backlog: 0 }
       found.set(name, row)

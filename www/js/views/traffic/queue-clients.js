@@ -150,7 +150,8 @@ export class QueueClients {
     const open = clients.filter((client) => !client.closed_at)
     const queue = flow?.exchange === null ? this.#queues.get(JSON.stringify([vhost, flow.name])) : undefined
     const own = queue?.consumers.filter(({ connection }) => open.some(({ id }) => id === connection)) ?? []
-    const [unacked, rejected] = [sum(own, (one) => one.unacked), sum(flows, (one) => one.counts.rejected)]
+    const unacked = sum(own, (one) => one.unacked)
+    const rejected = sum(flows, (one) => one.counts.rejected)
     const unroutable = sum(flows, (one) => one.counts.unroutable)
     const connections = open.length || (isNamed ? 1 : clients.length)
     const tags = [

@@ -8,7 +8,8 @@ import { endWith } from '../../platform/index.js'
 /** The most engines with the same options. */
 const ALIKE_MAX = 16
 /** The most idle engines of a cluster: at first, and when a program has shown that it uses more. */
-const [IDLE_MAX, IDLE_CEILING] = [64, 1024]
+const IDLE_MAX = 64
+const IDLE_CEILING = 1024
 
 /**
  * A Rust client.

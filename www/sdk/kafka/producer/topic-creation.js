@@ -58,7 +58,8 @@ export class Creations {
   }
 
   async #look() {
-    const [known, now] = [this.#unknown, performance.now()]
+    const known = this.#unknown
+    const now = performance.now()
     const topics = this.#sends.unknownTopics()
     this.#unknown = new Map(topics.map((topic) => [topic, known.get(topic) ?? { dueAt: now, checks: 0 }]))
     const due = [...this.#unknown].filter(([, { dueAt }]) => dueAt < now)

@@ -315,7 +315,9 @@ export class ShareRun {
   /** Handles the waiting records one after the other. */
   async #work() {
     this.#busy++
-    let [now, untimed, stride] = [performance.now(), 0, 1]
+    let now = performance.now()
+    let untimed = 0
+    let stride = 1
     const time = () => {
       const begun = now
       now = performance.now()

@@ -162,7 +162,8 @@ export class GroupMove {
       found.warnings.push(
         `Group '${this.name}' has commit metadata that Kafka refuses by default. The target needs ${this.#metadataConfig}`,
       )
-    const [offsets, changed] = [this.#toSet.length, Object.keys(this.#configs).length]
+    const offsets = this.#toSet.length
+    const changed = Object.keys(this.#configs).length
     const counts = { offsets, ...(changed > 0 && { configs: changed }) }
     const isIdle = found.missingPermissions.length + offsets + changed === 0
     const action = isIdle ? 'none' : this.#hasBegun ? 'resume' : onTarget.has(this.name) ? 'reuse' : 'create'
@@ -254,7 +255,8 @@ export class GroupMove {
     if (kind && kind !== this.#kind)
       return `the target has a ${kind === 'group' ? 'consumer group' : kind} of this name. Delete it, ${OR_LEAVE_OUT}`
     const hasProgress = onTarget?.has(this.#progressGroup) ?? true
-    let recorded, others
+    let recorded
+    let others
     try {
       recorded = await progressIn(target, this.#progressGroup, hasProgress ? 'group' : undefined)
       others = await this.#progressOfOthers(target)
@@ -269,7 +271,8 @@ export class GroupMove {
     for (const position of this.positions) {
       const { topic, partition, from } = position
       const key = keyOf(position)
-      const [record, commit] = [recorded.get(key), commits.get(key)]
+      const record = recorded.get(key)
+      const commit = commits.get(key)
       this.#hasBegun ||= record !== undefined
       position.replaces = commit?.offset ?? -1
       const isOwn = explains(record, position.replaces)

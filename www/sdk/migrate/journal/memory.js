@@ -30,7 +30,8 @@ const UNKNOWN =
  */
 export async function onlyInMemory(context, journal) {
   if (!context.source.isLive) return []
-  const [{ end }, stored] = [journal, lengthsOf(journal)]
+  const { end } = journal
+  const stored = lengthsOf(journal)
   const queues = await servedQueues(context)
   if (!queues) return [{ kind: 'journal', name: JOURNAL_TOPIC, text: UNKNOWN, losesMessages: true }]
   await journal.read()

@@ -17,7 +17,8 @@ import { checkTopic } from './topic.js'
 /** The most states of a live source that are tried. */
 const ROUNDS_MAX = 20
 /** The size of a batch of tombstones and positions, and what a record needs besides its key. */
-const [BATCH_BYTES, RECORD_BYTES] = [1 << 16, 40]
+const BATCH_BYTES = 1 << 16
+const RECORD_BYTES = 40
 const AGAIN = `Unless applications already use the target's queues, delete the topic ${JOURNAL_TOPIC} there, and run the migration again`
 
 /**
@@ -137,7 +138,8 @@ export class JournalMove {
     await afterChunk({ left: Infinity })
     for (let round = 1; ; round++) {
       await copy.run({ until: from.end, onProgress: afterChunk }).catch(explainFencing)
-      const [{ missing }, { end }] = [to.difference(from), from]
+      const { missing } = to.difference(from)
+      const { end } = from
       if (missing === 0) return
       if (round === ROUNDS_MAX) throw tooBusy('source')
       await from.read()

@@ -108,7 +108,9 @@ export class JournalReader {
     /** @type {string | undefined} */
     let lastSlowPass
     for (let pass = 0; pass < PASSES_MAX; pass++) {
-      const [began, since, gaps] = [Date.now(), this.#readAt, this.#index.gaps()]
+      const began = Date.now()
+      const since = this.#readAt
+      const gaps = this.#index.gaps()
       const isWhole = await this.#follow()
       const isCompacted = this.#index.gaps() > (since === undefined ? 0 : gaps)
       // Brokers remove tombstones by the wall clock, which may also have been set back.
@@ -129,7 +131,8 @@ export class JournalReader {
       this.#index.free()
       this.#index = new JournalIndex((this.start = fetched.offset))
     }
-    const [firstEnd, gaps] = [fetched?.highWatermark ?? 0, this.#index.gaps()]
+    const firstEnd = fetched?.highWatermark ?? 0
+    const gaps = this.#index.gaps()
     for (let deadline = Infinity; fetched; fetched = await this.#fetch(this.end)) {
       this.#add(fetched.bytes)
       if (this.end >= fetched.highWatermark) return true

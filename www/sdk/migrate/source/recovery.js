@@ -10,7 +10,8 @@ const TRANSACTIONS = '__transaction_state'
 /** The calls that share an admin, which keeps asking for the metadata of all topics that it has used. */
 const CALLS_AT_ONCE = 64
 /** The time after which the recovery fails if no log has grown, and the pause between two looks, in ms. */
-const [PATIENCE_MS, LOOK_MS] = [60000, 5]
+const PATIENCE_MS = 60000
+const LOOK_MS = 5
 
 export class Recovery {
   #cluster
@@ -164,7 +165,8 @@ export class Recovery {
    * @param {() => Promise<boolean>} condition
    */
   async #until(problem, condition) {
-    const [{ closed }, deadline] = [this.#cluster, performance.now() + PATIENCE_MS]
+    const { closed } = this.#cluster
+    const deadline = performance.now() + PATIENCE_MS
     while (!(await condition())) {
       if (performance.now() > deadline) throw notRecovered(problem)
       await asking(() => sleep(LOOK_MS, closed), this.#opening.signal)

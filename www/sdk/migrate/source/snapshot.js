@@ -7,7 +7,8 @@ import { openTemporaryCluster } from './temporary-cluster.js'
 const NO_DEFAULTS =
   'A snapshot has no broker configs. Its topics have the configs that it has saved for them, and retention.ms=-1 if it lacks their retention or is older than that.'
 /** Of FNV-1a with 128 bits. */
-const [BASIS, PRIME] = [0x6c62272e07bb014262b821756295c58dn, (1n << 88n) + 0x13bn]
+const BASIS = 0x6c62272e07bb014262b821756295c58dn
+const PRIME = (1n << 88n) + 0x13bn
 
 /**
  * @param {Uint8Array | import('../../node/migrate/snapshot-file.js').SnapshotFile} snapshot

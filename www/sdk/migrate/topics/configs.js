@@ -124,7 +124,9 @@ export function losing(actual, source) {
  * @param {import('../source/records.js').SourceRecords} records
  */
 export async function forTimestamps(configs, records) {
-  const [now, before, after] = [Date.now(), Number(configs[BEFORE] ?? FOREVER), Number(configs[AFTER] ?? FOREVER)]
+  const now = Date.now()
+  const before = Number(configs[BEFORE] ?? FOREVER)
+  const after = Number(configs[AFTER] ?? FOREVER)
   return picked(ANY_TIMESTAMP, [
     ...(configs[TYPE] === 'LogAppendTime' ? [TYPE] : []),
     ...(before < now && (await records.oldest()) < now - before ? [BEFORE] : []),

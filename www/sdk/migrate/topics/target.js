@@ -8,7 +8,8 @@ import { differing } from './configs.js'
 /** So many replicas survive the loss of one broker with `min.insync.replicas=2`. */
 const USUAL_REPLICAS = 3
 /** Kafka's controller refuses a request that creates more than 10,000 topics, partitions and configs. */
-const [TOPICS_AT_ONCE, PARTITIONS_AT_ONCE] = [100, 2000]
+const TOPICS_AT_ONCE = 100
+const PARTITIONS_AT_ONCE = 2000
 
 /**
  * @typedef {import('../admins.js').Admin} Admin

@@ -7,7 +7,8 @@ const ROWS_MAX = 50
 /** Findings with the same text share a line, with up to this many names. */
 const NAMES_MAX = 10
 /** The time between two lines of progress on a terminal and in a log file, in ms. */
-const [TERMINAL_MS, LOG_MS] = [100, 2000]
+const TERMINAL_MS = 100
+const LOG_MS = 2000
 const ACTIONS = { create: 'create', reuse: 'use existing', resume: 'resume', none: 'up to date' }
 /** @type {Record<string, string | undefined>} */
 const UNITS = { topics: 'records', queues: 'messages' }

@@ -7,7 +7,9 @@ import { connectionFailure } from './login-flags.js'
 import { FLAGS, flagsOf } from './migrate-flags.js'
 import { ANOTHER_RUN, ProgressLine, planText, reportText, shown } from './migrate-report.js'
 
-const [FAILED, WRONG_ARGUMENTS, BLOCKED] = [1, 2, 3]
+const FAILED = 1
+const WRONG_ARGUMENTS = 2
+const BLOCKED = 3
 /**
  * The time that the steps get to end after Ctrl-C, in ms. Ending at any moment is safe, but leaves a transaction open.
  */

@@ -79,7 +79,8 @@ export const decidedPorts = (groups, access, hasLocalGuest) =>
 export async function withoutRunningServices(plan, flags, { freePorts, host }) {
   if (!plan || plan.brokers.length === 0 || freePorts) return plan
   const kinds = REQUIRED.filter((kind) => !hasPorts(flags, [kind]))
-  const [queueServices, skipped] = [plan.queueServices.slice(0, 0), [...plan.skipped]]
+  const queueServices = plan.queueServices.slice(0, 0)
+  const skipped = [...plan.skipped]
   for (const service of plan.queueServices) {
     const port = await portInUse(service.ports, kinds, host)
     if (port) skipped.push({ name: service.name, why: `port ${port} is in use, so its container may still run` })
@@ -108,7 +109,8 @@ export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPor
   ])
   const queueServices = plan.queueServices.slice(0, 0)
   for (const service of plan.queueServices) {
-    const [ports, skippedPorts] = [service.ports.map((some) => ({ ...some })), [...service.skippedPorts]]
+    const ports = service.ports.map((some) => ({ ...some }))
+    const skippedPorts = [...service.skippedPorts]
     for (const some of ports.filter((_, at) => service.ports[at] !== moved)) {
       const port = some.activemqAmqpPort
       if (port && (taken.has(port) || (await bindError('activemqAmqp', port, some, host)))) {

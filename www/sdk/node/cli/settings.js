@@ -144,7 +144,8 @@ export function warnOfFewBrokers(cluster) {
     ([name, value]) => name.endsWith('.replication.factor') && Number(value) > cluster.brokers().length,
   )
   if (factors.length === 0) return
-  const [names, most] = [factors.map(([name]) => name), Math.max(...factors.map(([, value]) => Number(value)))]
+  const names = factors.map(([name]) => name)
+  const most = Math.max(...factors.map(([, value]) => Number(value)))
   console.warn(
     `tabmq: clients will fail, because there are too few brokers for ${names.join(', ')}. Use --brokers ${most}`,
   )

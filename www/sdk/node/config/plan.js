@@ -182,10 +182,8 @@ function servicesOf(files, { env, profiles }, warn) {
 function brokersOf(services, senders, files, { overrides = [] }, warn) {
   const firstCompose = files.findIndex((file) => !file.configs)
   const configsOf = (/** @type {typeof files} */ some) => some.flatMap(({ configs = [] }) => configs)
-  const [below, above] = [
-    configsOf(files.slice(0, Math.max(0, firstCompose))),
-    configsOf(files.slice(Math.max(0, firstCompose))),
-  ]
+  const below = configsOf(files.slice(0, Math.max(0, firstCompose)))
+  const above = configsOf(files.slice(Math.max(0, firstCompose)))
   const variablesIn = (/** @type {Config[]} */ configs) => configs.filter(([name]) => VARIABLE.test(name))
 
   /**

@@ -32,7 +32,8 @@ const HARMLESS = [
   USERS_FILE,
 ]
 /** A process that was just killed, or another contender, may have the lock for a moment. */
-const [LOCK_TRIES, LOCK_PAUSE_MS] = [10, 60]
+const LOCK_TRIES = 10
+const LOCK_PAUSE_MS = 60
 /** How often the brokers that have written get a new generation. */
 const GENERATION_MS = 5000
 const WATCH_MS = 1000

@@ -1,7 +1,9 @@
 // A broker's thread may use its files until the cluster revokes its lease. A thread ends some time after `terminate`,
 // and must not write into a folder that somebody else has opened meanwhile. Both sides share its state.
 
-const [IDLE, IN_USE, REVOKED] = [0, 1, 2]
+const IDLE = 0
+const IN_USE = 1
+const REVOKED = 2
 /** The longest wait for a thread's call of the file system, in ms. A thread that has ended in one never returns. */
 const REVOKE_WAIT_MS = 10000
 const CALLS = /** @type {const} */ (['list', 'read', 'write', 'truncate', 'remove', 'rename', 'sync', 'statfs'])

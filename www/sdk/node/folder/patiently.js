@@ -1,5 +1,6 @@
 /** Less than the wait for a lease, in ms. */
-const [RETRY_MS, PAUSE_MS] = [5000, 20]
+const RETRY_MS = 5000
+const PAUSE_MS = 20
 
 /**
  * Renames or deletes files. Windows refuses that while a virus scanner or an indexer has one of them open.

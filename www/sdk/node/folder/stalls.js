@@ -27,7 +27,8 @@ export class Stalls {
     const before = this.#calls
     this.#calls = new Map()
     for (const [broker, lease] of leases) {
-      const [call, known] = [pendingCall(lease), before.get(broker)]
+      const call = pendingCall(lease)
+      const known = before.get(broker)
       const age = known && known.number === call?.number ? known.age + 1 : 0
       if (call) this.#calls.set(broker, { number: call.number, age })
       if (age === STALL_SECONDS) {

@@ -84,7 +84,8 @@ export class SnapshotFile {
     function* pieces() {
       for (const piece of piecesIn(data)) yield piece.slice()
     }
-    const [input, output] = [Readable.from(pieces(), { objectMode: false }), zlib.createInflateRaw()]
+    const input = Readable.from(pieces(), { objectMode: false })
+    const output = zlib.createInflateRaw()
     input.on('error', (error) => output.destroy(error)).pipe(output)
     const start = file.size
     try {

@@ -127,7 +127,8 @@ export class TemporaryFolder {
  */
 async function removeAbandoned(parent) {
   for (const name of await fs.promises.readdir(parent).catch(() => [])) {
-    const [path, id] = [join(parent, name), Number(NAME.exec(name)?.[1])]
+    const path = join(parent, name)
+    const id = Number(NAME.exec(name)?.[1])
     if (!id) continue
     try {
       const stat = fs.lstatSync(path)

@@ -81,7 +81,8 @@ export async function listen(door, given) {
 
   // Its thread starts while the queue server does.
   const listening = new Listeners(door, open, setting)
-  let queuePorts, registry
+  let queuePorts
+  let registry
   try {
     // The checked texts, since a user's object may be one that can't be sent to a thread.
     const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }

@@ -215,7 +215,8 @@ export class PartitionCopy {
   async #prepare(start, inFlight, { end, packing, checkpoints }) {
     const chunk = await readChunk(this.#clients.source.batches, this.#place, start, end, packing)
     if (chunk.records > 0) {
-      const [producer, pending] = [await this.#clients.producerId(), [...inFlight, ...chunk.ends]]
+      const producer = await this.#clients.producerId()
+      const pending = [...inFlight, ...chunk.ends]
       await checkpoints.write([[this.partition, { ...this.checkpoint, producer, pending }]])
     }
     return chunk
@@ -269,7 +270,8 @@ export class PartitionCopy {
     // These rules let compaction and `retention.bytes` explain any missing record, so what is left needs a closer look.
     if (outcome.records === this.position.target || rules.removableBefore < Infinity) return outcome
     if (rules.sourceCompacts) {
-      const [source, target] = [await this.#log('source', configs), await this.#log('target', configs)]
+      const source = await this.#log('source', configs)
+      const target = await this.#log('target', configs)
       const what = await differingKey(
         this.#place,
         { ...source, ...(this.lost !== undefined && { expiry: Infinity }) },

@@ -100,7 +100,8 @@ async function liveKeys({ client, end }, place, isWanted) {
  * @param {Uint8Array} bytes
  */
 function digestOf(bytes) {
-  let [low, high] = [0x811c9dc5, bytes.length]
+  let low = 0x811c9dc5
+  let high = bytes.length
   for (let at = 0; at < bytes.length; at++) {
     low = Math.imul(low ^ bytes[at], 0x01000193)
     high = Math.imul(high ^ (high >>> 15) ^ bytes[at], 0x9e3779b1)

@@ -68,7 +68,8 @@ export class SharedTopicCopy {
    */
   run({ until = Infinity, onProgress } = {}) {
     return this.#clients.call(async () => {
-      const [{ source, target }, topic] = [this.#clients, this.#topic]
+      const { source, target } = this.#clients
+      const topic = this.#topic
       const checkpoints = await this.#load()
       if (!checkpoints) throw new KafkaJSNonRetriableError(`The target has no topic '${topic}'`)
       const place = { topic, partition: 0 }

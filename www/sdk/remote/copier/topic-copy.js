@@ -10,7 +10,8 @@ const EMPTY = { low: 0, stable: 0, high: 0 }
  * The pause between looks at an open transaction, and the shortest and longest one before a new attempt to write, in
  * ms.
  */
-const [PAUSE_MS, PAUSE_MAX_MS] = [50, 1000]
+const PAUSE_MS = 50
+const PAUSE_MAX_MS = 1000
 /** For this long a broker may not know a new topic, in ms. After that the topic has been deleted. */
 const UNKNOWN_MS = 10_000
 /** A transaction that stays open for this long is worth a warning, in ms. */
@@ -113,7 +114,8 @@ export class TopicCopy {
   }
 
   async #locateAll() {
-    const [{ source, target }, topic] = [this.#clients, this.#topic]
+    const { source, target } = this.#clients
+    const topic = this.#topic
     this.#checkpoints = await this.#clients.checkpointsOf(topic, this.#sourceTopicId)
     const configs = await Promise.all([
       configsOf(source.admin, topic),
@@ -239,7 +241,8 @@ export class TopicCopy {
    * @param {import('./partition-copy.js').Writing} writing
    */
   async #write(copy, writing) {
-    let [reached, reachedAt] = [copy.position.target, performance.now()]
+    let reached = copy.position.target
+    let reachedAt = performance.now()
     for (let isFirst = true; ; isFirst = false) {
       /** @type {Error & { type?: string } | undefined} */
       let failure

@@ -35,7 +35,8 @@ function toStomp() {
 
 export default {
   async 'from AMQP 1.0 to STOMP'({ peer, stomp, log }) {
-    const [client, link] = [await stomp(), await peer.sender('to-stomp')]
+    const client = await stomp()
+    const link = await peer.sender('to-stomp')
     await client.call('SUBSCRIBE', { id: 's', destination: '/queue/to-stomp' })
     for (const [name, message] of Object.entries(toStomp())) {
       await link.send(message)
@@ -50,7 +51,8 @@ export default {
   },
 
   async 'from STOMP to AMQP 1.0'({ peer, stomp, messages }) {
-    const [client, link] = [await stomp(), await peer.receiver('from-stomp', { sendMode: 1 })]
+    const client = await stomp()
+    const link = await peer.receiver('from-stomp', { sendMode: 1 })
     for (const [name, headers] of Object.entries({
       text: {},
       bytes: { 'content-length': 1 },
@@ -70,7 +72,8 @@ export default {
   },
 
   async 'the bare message'({ peer, log }) {
-    const [sender, receiver] = [await peer.sender('bare'), await peer.receiver('bare', { sendMode: 1 })]
+    const sender = await peer.sender('bare')
+    const receiver = await peer.receiver('bare', { sendMode: 1 })
     for (const name of ['wide', 'empty']) {
       await sender.send(BARE[name])
       log(`${name}: ${isIntact((await receiver.take())[0], name)}`)

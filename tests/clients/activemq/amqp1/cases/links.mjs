@@ -20,7 +20,8 @@ export default {
   },
 
   async 'the container id is the client id'({ connect, log }) {
-    const [first, second] = [await connect({ container: 'taken' }), await connect({ container: 'taken' })]
+    const first = await connect({ container: 'taken' })
+    const second = await connect({ container: 'taken' })
     log(`failed: ${types.unwrap(second.opened.typed.properties)['amqp:connection-establishment-failed']}`)
     log(ending(await second.next('close')))
     await first.close()

@@ -20,7 +20,8 @@ const withoutId = (text) => text.replace(/transaction=\S+/, 'transaction=*')
 export default {
   async 'a transaction holds sends'({ peer, fill, log, bodies }) {
     const { declare, discharge } = await coordinator(peer)
-    const [sender, receiver] = [await peer.sender('held'), await peer.receiver('held')]
+    const sender = await peer.sender('held')
+    const receiver = await peer.receiver('held')
     for (const fail of [true, false]) {
       const transaction = await declare()
       const state = make('transactional', { transaction })

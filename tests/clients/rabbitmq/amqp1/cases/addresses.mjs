@@ -122,7 +122,8 @@ export default {
   async 'deleting a queue detaches its links'({ peer, ch, queue, log }) {
     for (const type of ['classic', 'quorum']) {
       const address = await queue(type, type)
-      const [sender, receiver] = [await peer.sender(address), await peer.receiver(address)]
+      const sender = await peer.sender(address)
+      const receiver = await peer.receiver(address)
       await sender.send('x')
       await receiver.take()
       await ch.deleteQueue(type)

@@ -121,7 +121,8 @@ export default {
     const login = { username: 'guest', password: 'guest', hostname: `vhost:${vhost}`, reconnect: false }
     const connection = rhea.create_container().connect({ host: '127.0.0.1', port: peer.socket.remotePort, ...login })
     cleanUps.push(() => connection.on('disconnected', () => {}).close())
-    const [sender, bodies] = [connection.open_sender(address), []]
+    const sender = connection.open_sender(address)
+    const bodies = []
     connection.open_receiver(address).on('message', ({ message }) => bodies.push(message.body))
     let accepted = 0
     sender.on('accepted', () => accepted++)

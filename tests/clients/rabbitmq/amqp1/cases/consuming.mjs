@@ -31,8 +31,10 @@ const casesOf = (type) => ({
   },
 
   async [`outcomes on a ${type} queue`]({ peer, queue, fill, log, bodies, messages }) {
-    const [address, dead] = [await queue('q', type, TO_DEAD), await queue('dead')]
-    const [link, letters] = [await peer.receiver(address), await peer.receiver(dead, { sendMode: 1 })]
+    const address = await queue('q', type, TO_DEAD)
+    const dead = await queue('dead')
+    const link = await peer.receiver(address)
+    const letters = await peer.receiver(dead, { sendMode: 1 })
     await fill(peer, address, 'a', { annotations: { 'x-opt-kept': 'old', 'x-opt-why': 'old' } })
     let got = messages('first', await link.take())
     for (const [outcome, fields] of [
@@ -88,7 +90,8 @@ export default {
   ...casesOf('quorum'),
 
   async 'the delivery limit counts each return'({ peer, queue, fill, messages }) {
-    const [address, dead] = [await queue('q', 'quorum', { ...TO_DEAD, 'x-delivery-limit': 2 }), await queue('dead')]
+    const address = await queue('q', 'quorum', { ...TO_DEAD, 'x-delivery-limit': 2 })
+    const dead = await queue('dead')
     await fill(peer, address, 'a')
     const link = await peer.receiver(address)
     for (let count = 0; count < 3; count++)
@@ -120,7 +123,8 @@ export default {
   async 'one disposition settles across links, and a settled link needs none'({ peer, queue, fill, log, bodies }) {
     const addresses = [await queue('a'), await queue('b')]
     for (const address of addresses) await fill(peer, address, '1 2 3')
-    const [one, two] = [await peer.receiver(addresses[0]), await peer.receiver(addresses[1])]
+    const one = await peer.receiver(addresses[0])
+    const two = await peer.receiver(addresses[1])
     one.settle([...(await one.take(2)), ...(await two.take(1))])
     await one.session.end()
     for (const address of addresses) {
@@ -154,7 +158,8 @@ export default {
     bodies('low', await low.take(1, 0))
 
     const single = await queue('single', 'classic', { 'x-single-active-consumer': true })
-    const [active, waiting] = [await peer.receiver(single), await peer.receiver(single)]
+    const active = await peer.receiver(single)
+    const waiting = await peer.receiver(single)
     waiting.flow(5)
     await fill(peer, single, 'a b')
     active.settle(bodies('active', await active.take()))

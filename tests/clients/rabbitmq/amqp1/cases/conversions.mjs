@@ -95,7 +95,8 @@ export default {
   },
 
   async 'an encoded body is restored on its way back'({ peer, ch, queue, messages }) {
-    const [sender, receiver] = [await peer.sender(await queue('there')), await peer.receiver(await queue('back'))]
+    const sender = await peer.sender(await queue('there'))
+    const receiver = await peer.receiver(await queue('back'))
     for (const name of ['value', 'sequences']) {
       await sender.send(BARE[name])
       const { properties, content } = await ch.get('there', { noAck: true })

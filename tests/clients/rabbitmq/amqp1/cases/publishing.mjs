@@ -36,7 +36,8 @@ export default {
 
   async 'transfers are split, joined and aborted'({ peer, connect, queue, log, bodies }) {
     const address = await queue('q')
-    const [link, text] = [await peer.sender(address), '0123456789'.repeat(30_000)]
+    const link = await peer.sender(address)
+    const text = '0123456789'.repeat(30_000)
     log(`in parts: ${await link.send(text)}, ${await link.send('tiny', { size: 1 })}`)
     const { session, handle } = link
     link.transfer('aborted', { more: true })

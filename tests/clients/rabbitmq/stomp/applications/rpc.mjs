@@ -15,7 +15,8 @@ function connected() {
   return stomp
 }
 
-const [server, client] = [connected(), connected()]
+const server = connected()
+const client = connected()
 
 /** Answers each request with the bodies that `answer` returns. */
 function serve(destination, answer) {

@@ -23,7 +23,8 @@ export default {
       ['1.2', 'client', 1],
       ['1.2', 'auto', 0],
     ]) {
-      const [first, second] = [await connect({ 'accept-version': version }), await connect()]
+      const first = await connect({ 'accept-version': version })
+      const second = await connect()
       const destination = `/queue/${ack}-${version}`
       await send(first, destination, 'a b c')
       await first.call('SUBSCRIBE', { id: 1, destination, ack })
@@ -50,7 +51,8 @@ export default {
   },
 
   async 'UNSUBSCRIBE keeps the unacknowledged messages'({ connect, send, got, see }) {
-    const [first, second] = [await connect(), await connect()]
+    const first = await connect()
+    const second = await connect()
     await first.call('SUBSCRIBE', { id: 1, destination: '/queue/kept', ack: 'client' })
     await send(first, '/queue/kept', 'a')
     const [{ headers }] = await got(first, 1)
@@ -71,7 +73,8 @@ export default {
   },
 
   async 'sends in transactions have their receipts after the commit'({ connect, see }) {
-    const [client, destination] = [await connect(), '/queue/transacted']
+    const client = await connect()
+    const destination = '/queue/transacted'
     await client.call('SUBSCRIBE', { id: 1, destination })
     for (const transaction of ['aborted', 'restarted', 'committed']) {
       client.write('BEGIN', { transaction })
@@ -85,7 +88,8 @@ export default {
   },
 
   async 'acks in transactions'({ connect, send, got }) {
-    const [client, destination] = [await connect(), '/queue/acked']
+    const client = await connect()
+    const destination = '/queue/acked'
     await send(client, destination, 'a b')
     await client.call('SUBSCRIBE', { id: 1, destination, ack: 'client-individual', 'prefetch-count': 1 })
     let [message] = await got(client, 1)

@@ -36,7 +36,8 @@ export default {
       client.write('CONNECT', { 'accept-version': '1.2', ...ann })
       show(...(await client.take(2)))
     }
-    const [a, b] = [await connect(ann), await connect({ host: 'shop-b' })]
+    const a = await connect(ann)
+    const b = await connect({ host: 'shop-b' })
     for (const client of [a, b]) await client.call('SUBSCRIBE', { id: 1, destination: '/queue/ann' })
     await send(a, '/queue/ann', 'for-a', { 'user-id': 'ann' })
     await got(a, 1, 'user-id')
@@ -114,7 +115,8 @@ export default {
   },
 
   async 'DISCONNECT has a receipt, and what was sent before it stays'({ connect, see, got }) {
-    const [leaving, other] = [await connect(), await connect()]
+    const leaving = await connect()
+    const other = await connect()
     leaving.write('SEND', { destination: '/queue/last', persistent: true }, 'last')
     leaving.write('DISCONNECT', { receipt: 'bye' })
     await see(leaving, 1)

@@ -113,7 +113,8 @@ export default {
   },
 
   async 'reply queues'({ connect, channel, see, send }) {
-    const [asking, answering] = [await connect(), await connect()]
+    const asking = await connect()
+    const answering = await connect()
     await answering.call('SUBSCRIBE', { id: 1, destination: '/queue/questions' })
     for (const replyTo of ['/temp-queue/a', '/temp-queue/a', '/temp-queue/b', '/topic/answers', 'plain'])
       asking.write('SEND', { destination: '/queue/questions', 'reply-to': replyTo })
@@ -126,7 +127,9 @@ export default {
   },
 
   async "a reply to AMQP's direct reply-to"({ connect, channel, log }) {
-    const [client, amqp, replies] = [await connect(), await channel(), []]
+    const client = await connect()
+    const amqp = await channel()
+    const replies = []
     await client.call('SUBSCRIBE', { id: 1, destination: '/queue/direct' })
     await amqp.consume('amq.rabbitmq.reply-to', (reply) => replies.push(reply), { noAck: true })
     amqp.sendToQueue('direct', Buffer.from('ping'), { replyTo: 'amq.rabbitmq.reply-to' })

@@ -31,7 +31,8 @@ export default {
   },
 
   async 'from STOMP to AMQP'({ connect, channel, send, log }) {
-    const [client, amqp] = [await connect(), await channel()]
+    const client = await connect()
+    const amqp = await channel()
     await send(client, '/queue/to-amqp', 'hi', HEADERS)
     client.write('SEND', { destination: '/queue/to-amqp' })
     for (let count = 0; count < 2; count++) {
@@ -43,7 +44,8 @@ export default {
   },
 
   async 'from AMQP to STOMP'({ connect, channel, see }) {
-    const [client, amqp] = [await connect(), await channel()]
+    const client = await connect()
+    const amqp = await channel()
     await client.call('SUBSCRIBE', { id: 1, destination: '/topic/#.amqp' })
     const typed = (type, value) => ({ '!': type, value })
     const headers = {

@@ -31,7 +31,8 @@ export function partsOf(destination) {
  * @returns {import('../../../lab/queues/types.js').QueueScene}
  */
 export function withDestinations(scene) {
-  const [exchanges, queues] = [[...scene.exchanges], [...scene.queues]]
+  const exchanges = [...scene.exchanges]
+  const queues = [...scene.queues]
   for (const { destination } of scene.jms ? [...scene.producers, ...scene.consumers] : []) {
     const { isTopic, name } = partsOf(destination ?? '')
     if ((isTopic ? exchanges : queues).some((one) => one.name === name)) continue

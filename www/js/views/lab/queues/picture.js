@@ -22,7 +22,9 @@ import { hasJms, withDestinations } from './jms.js'
  */
 
 /** A chip's time from one card to the next at speed 1×, and its bounds at other speeds, in real ms. */
-const [HOP_MS, HOP_MIN_MS, HOP_MAX_MS] = [240, 60, 600]
+const HOP_MS = 240
+const HOP_MIN_MS = 60
+const HOP_MAX_MS = 600
 /** If the clock has moved further than this at speed 1×, in ms, it has jumped, and nothing flies. */
 const JUMP_MS = 400
 
@@ -81,7 +83,8 @@ class LabQueues extends View {
     if (!this.shown) return
     const { session, run, layers } = this.shown
     const { now } = run.sight.clock
-    const [before, picture] = [this.#flown, this.querySelector('tabmq-queue-picture')]
+    const before = this.#flown
+    const picture = this.querySelector('tabmq-queue-picture')
     this.#flown = { run, now }
     if (!picture || (run === before.run && now === before.now)) return
     const { speed } = session

@@ -67,7 +67,8 @@ async function move(ref) {
 
 /** @param {Ref} ref */
 async function remove(ref) {
-  const [title, action] = [t('messages.deleteTitle'), t('topics.delete')]
+  const title = t('messages.deleteTitle')
+  const action = t('topics.delete')
   if (await confirm({ title, text: t('messages.deleteText'), action, danger: true }))
     await attempt(action, () => call('DELETE', ref))
 }

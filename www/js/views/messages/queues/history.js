@@ -52,7 +52,8 @@ export function queueLabel(queue, ref) {
  * @param {number} id
  */
 export async function relatedTo(vhost, id) {
-  const [ids, found] = [new Set([id]), /** @type {Recorded[]} */ ([])]
+  const ids = new Set([id])
+  const found = /** @type {Recorded[]} */ ([])
   for (const next of ids) {
     if (found.length === RELATED_MAX) break
     const message = await traffic.find(vhost, next)
@@ -158,7 +159,8 @@ function sending({ origin, content }, jms) {
   const name = clientName(origin?.sender ?? null)
   if (!content) return t('messages.step.sent', { name })
   if (jms) return t('messages.step.sentTo', { name, destination: destinationOf(content) })
-  const [exchange, key] = [plain(content.exchange), plain(content.routing_key)]
+  const exchange = plain(content.exchange)
+  const key = plain(content.routing_key)
   const how = !exchange ? 'publishedDefault' : key ? 'published' : 'publishedNoKey'
   return t(`messages.step.${how}`, { name, exchange, key })
 }

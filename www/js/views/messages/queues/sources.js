@@ -54,7 +54,8 @@ function bodyCell(columns, place, content, jms, tags = '') {
   const title = t(jms ? 'messages.propertyCount' : 'records.headerCount', { count })
   // A job with attachments begins with a line of JSON.
   const end = content.properties.content_type === 'application/vnd.tabmq.job' ? bodyOf(content).indexOf(0x0a) : -1
-  const [whole, stored] = [shownBody(content), storedBody(place, content)]
+  const whole = shownBody(content)
+  const stored = storedBody(place, content)
   const decoded = mayBeEncoded(stored) ? queuePreview(place, content.payload, content) : undefined
   const shown = decoded?.bytes ? decoded : inflatedStart(whole.bytes, stored.compression, isCut(content))
   const [body, size] =
@@ -137,7 +138,8 @@ export class QueueSource extends IdSource {
     this.#listed = listed
     if (before && !this.failure && isSame(before, listed)) return
     const { ready, unacked, ready_count, unacked_count } = listed
-    const [hasReady, hasUnacked] = [this.#state !== 'unacked', this.#state !== 'ready']
+    const hasReady = this.#state !== 'unacked'
+    const hasUnacked = this.#state !== 'ready'
     const changed = [...this.#holders.keys(), ...unacked.map(([id]) => id)]
     this.#holders = new Map(unacked)
     const ids = hasUnacked ? unacked.map(([id]) => id) : []

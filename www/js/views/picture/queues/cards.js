@@ -197,7 +197,8 @@ function bindingText({ jms, exchanges }, binding) {
  */
 export function keys({ picks, selected, scene }, bindings, home) {
   const key = (/** @type {Binding} */ binding) => {
-    const [node, text] = [bindingNode(binding), bindingText(scene, binding)]
+    const node = bindingNode(binding)
+    const text = bindingText(scene, binding)
     const { source, destination, implicit } = binding
     const way = scene.jms ? source : `${exchangeName(source)} → ${queueLabel(scene, destination)}`
     return html`<button

@@ -77,7 +77,8 @@ export class Flights {
     if (event.type === 'routed')
       return this.#picture.scene.jms ? this.#sent(trip, event, ms) : this.#routed(trip, event, ms)
     const { queue } = event
-    const [node, holder] = [nodeOf('queue', queue), trip.holders.get(queue) ?? this.#holder(event.message, queue)]
+    const node = nodeOf('queue', queue)
+    const holder = trip.holders.get(queue) ?? this.#holder(event.message, queue)
     const fly = (/** @type {string[]} */ nodes, kind = '') =>
       this.#fly(nodes, {
         id: event.message,
@@ -162,7 +163,8 @@ export class Flights {
         : cause !== null
           ? 'scheduler'
           : nodeOf('producer', connection ?? '')
-    const [topic, kind] = [topicOf(event), diedIn === undefined ? 'qp-sent' : 'lost']
+    const topic = topicOf(event)
+    const kind = diedIn === undefined ? 'qp-sent' : 'lost'
     return this.#step(trip, queues, steps?.get(diedIn ?? ''), async () => {
       // The next time of a schedule has no way to go.
       if (isScheduled(event)) return cause === null && this.#fly([from, 'scheduler'], { text, kind, ms })

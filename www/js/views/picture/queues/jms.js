@@ -35,7 +35,9 @@ export const queueName = ({ name, subscription }) => subscription?.name ?? subsc
  * @returns {Scene}
  */
 export function withEndedSubscriptions(scene) {
-  const [exchanges, bindings, queues] = [[...scene.exchanges], [...scene.bindings], [...scene.queues]]
+  const exchanges = [...scene.exchanges]
+  const bindings = [...scene.bindings]
+  const queues = [...scene.queues]
   for (const { queue: name, topic, label = '' } of scene.consumers) {
     if (topic === undefined || queues.some((queue) => queue.name === name)) continue
     if (!exchanges.some((one) => one.name === topic)) exchanges.push({ name: topic, type: 'topic' })

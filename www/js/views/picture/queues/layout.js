@@ -86,7 +86,8 @@ function retryPlaces({ queues, jms }, incoming) {
     ({ name, limits, dead_letter_exchange: exchange, dead_letter_routing_key: key }) => {
       // The default exchange leads only to the queue that the key names.
       const to = exchange === '' ? nodeOf('queue', key ?? name) : exchange
-      const [node, place] = [nodeOf('queue', name), limits?.message_ttl ? 1 : 0]
+      const node = nodeOf('queue', name)
+      const place = limits?.message_ttl ? 1 : 0
       return incoming.get(node)?.map(({ source }) => ({ node, place, source, from: source || node, to })) ?? []
     },
   )
@@ -107,7 +108,8 @@ function retryPlaces({ queues, jms }, incoming) {
  */
 export function layoutOf(scene, filter, inUse) {
   const routes = routesOf(scene)
-  const [incoming, outgoing] = [groupBy(routes, targetOf), groupBy(routes, ({ source }) => source)]
+  const incoming = groupBy(routes, targetOf)
+  const outgoing = groupBy(routes, ({ source }) => source)
   const wanted = filter.trim().toLowerCase()
   const matches = (/** @type {string} */ name) => name.toLowerCase().includes(wanted)
   const into = (/** @type {string} */ kind, /** @type {string} */ name) => incoming.get(nodeOf(kind, name)) ?? []

@@ -55,7 +55,8 @@ const portOf = ({ y, height, band }) => y + Math.min(height, band) / 2
  * @returns {Point[]}
  */
 export function curve(a, b) {
-  const [y1, y2] = [portOf(a), portOf(b)]
+  const y1 = portOf(a)
+  const y2 = portOf(b)
   const points = (/** @type {number[]} */ ...all) =>
     [0, 2, 4, 6].map((at) => /** @type {Point} */ ([all[at], all[at + 1]]))
   const half = (a.right + b.left) / 2
@@ -90,7 +91,8 @@ export function pointOn(points, share) {
 export function drawLines(picture, canvas, lines) {
   const boxOf = measure(picture, canvas)
   const paths = lines.map(({ from, to, kind }) => {
-    const [a, b] = [boxOf(from), boxOf(to)]
+    const a = boxOf(from)
+    const b = boxOf(to)
     if (!a || !b) return ''
     const points = curve(a, b)
     const [start, ...rest] = points.map((point) => point.map(Math.round).join(' '))
@@ -105,7 +107,8 @@ export function drawLines(picture, canvas, lines) {
  * @param {string} kind
  */
 function arrowhead(points, kind) {
-  const [[x0, y0], [x, y]] = [pointOn(points, 0.92), points[3]]
+  const [x0, y0] = pointOn(points, 0.92)
+  const [x, y] = points[3]
   const degrees = (Math.atan2(y - y0, x - x0) * 180) / Math.PI
   return svg`<polygon class=${kind} points="0,0 -11,-5 -11,5" transform="translate(${x} ${y}) rotate(${degrees})"></polygon>`
 }

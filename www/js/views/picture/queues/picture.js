@@ -44,7 +44,8 @@ await addTexts('queues')
 /** With more queues than these, the cards are smaller, and there is a filter. */
 const FEW_QUEUES = 6
 /** Up to the first height, in em, a picture is sparse. It is then drawn with the second. */
-const [SPARSE_EM, SPARSE_DRAWN_EM] = [15, 26]
+const SPARSE_EM = 15
+const SPARSE_DRAWN_EM = 26
 /** The most consumers that are drawn beside one queue. */
 const CONSUMERS_MAX = 6
 /** The most events of one batch that are flown. */
@@ -474,7 +475,8 @@ export class QueuePicture extends View {
     }
     for (const { exchange } of this.#layout.groups) addBindings(nodeOf('exchange', exchange.name))
     for (const { name, dead_letter_exchange: deadLetters = null, hasEnded } of this.#queues) {
-      const [node, colour] = [nodeOf('queue', name), this.colourOf(name)]
+      const node = nodeOf('queue', name)
+      const colour = this.colourOf(name)
       if (hasEnded) continue
       addBindings(node, colour)
       if (deadLetters !== null) add('dead', node, nodeOf('exchange', deadLetters))

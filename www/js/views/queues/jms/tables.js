@@ -245,7 +245,8 @@ export const subscriberTable = (scene, rows, acts) =>
 function repeats({
   properties: { AMQ_SCHEDULED_CRON: cron, AMQ_SCHEDULED_PERIOD: ms = 0, AMQ_SCHEDULED_REPEAT: repeat },
 }) {
-  const [count, period] = [Number(repeat), duration(Number(ms))]
+  const count = Number(repeat)
+  const period = duration(Number(ms))
   if (cron) return html`<code>${cron}</code>`
   return !count ? '' : count < 0 ? t('activemq.forever', { period }) : t('activemq.times', { count, period })
 }

@@ -80,7 +80,8 @@ export function amqplibProgram(setup) {
  * @param {Setup} setup
  */
 function withPlaces({ definitions, services }) {
-  const [exchanges, queues] = [[...definitions.exchanges], [...definitions.queues]]
+  const exchanges = [...definitions.exchanges]
+  const queues = [...definitions.queues]
   for (const service of services)
     for (const { kind, name, routingKey } of placesOf('rabbitmq', service)) {
       if (/^(amq\.|$)/.test(name) || (kind === 'queue' ? queues : exchanges).some((one) => one.name === name)) continue

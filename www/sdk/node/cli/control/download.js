@@ -4,7 +4,8 @@
 import { MEMORY_BYTES, OpenFile, piecesIn } from '../../migrate/open-file.js'
 
 /** How long a snapshot waits for its client in all, and how long a client may take no byte, in ms. */
-const [PATIENCE_MS, STALL_MS] = [1000, 60000]
+const PATIENCE_MS = 1000
+const STALL_MS = 60000
 
 export class Download {
   #response

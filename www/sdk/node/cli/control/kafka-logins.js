@@ -40,12 +40,14 @@ export function kafkaLogins(door, users) {
  * @returns {Promise<boolean>}
  */
 function logsIn(door, id, credentials, signal) {
-  const [acceptor, { port1, port2: end }] = [new MessageChannel(), new MessageChannel()]
+  const acceptor = new MessageChannel()
+  const { port1, port2: end } = new MessageChannel()
   door.addAcceptor(id, acceptor.port1)
   acceptor.port2.postMessage({ end, host: `/${THIS_MACHINE}`, reached: THIS_MACHINE, mustLogIn: true }, [end])
   acceptor.port2.close()
   return new Promise((resolve, reject) => {
-    const [refused, finished] = [() => resolve(false), () => resolve(true)]
+    const refused = () => resolve(false)
+    const finished = () => resolve(true)
     const client = loggingIn(SaslLoginHost, port1, credentials, refused, finished)
     client.onmessage = ({ data }) => data === null && reject(new Error(`Broker ${id} has closed the connection`))
     signal.addEventListener('abort', () => {

@@ -103,7 +103,8 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     if (unknown && resets === 'true') throw new Refusal(400, 'The only parameter is reset.')
     if (unknown) console.warn('tabmq: POST /restore ignores all parameters but reset')
     const { persisted } = await cluster.storage()
-    const [body, size] = [request.iterator({ destroyOnReturn: false }), Number(request.headers['content-length'] ?? 0)]
+    const body = request.iterator({ destroyOnReturn: false })
+    const size = Number(request.headers['content-length'] ?? 0)
     const copy = await received('the file', body, persisted, size).catch((error) => {
       throw new Refusal(error.why === 'zip' ? 400 : 413, error.message)
     })

@@ -76,7 +76,8 @@ export function tlsOf({ ca }, properties, prefix = 'ssl') {
    * @param {string | false | undefined} keyPassword
    */
   function store(name, keyPassword) {
-    const [bytes, password] = [properties.file(`${name}.location`), properties.text(`${name}.password`)]
+    const bytes = properties.file(`${name}.location`)
+    const password = properties.text(`${name}.password`)
     // The contents tell the type.
     properties.choice(`${name}.type`, ['JKS', 'PKCS12', 'PEM'])
     return bytes && checked(`${name}.location`, () => pemOfStore(bytes, password, keyPassword))

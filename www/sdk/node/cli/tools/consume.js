@@ -127,7 +127,8 @@ async function printRecords(consumer, { partition, max, timeoutMs, autoCommit },
     const format = formatFor(batch)
     const messages = batch.messages.slice(0, max - count)
     const pieces = []
-    let [bytes, lines] = [0, 0]
+    let bytes = 0
+    let lines = 0
     isPrinting = true
     for (const message of messages) {
       for (const piece of await format(message)) {

@@ -29,7 +29,8 @@ export async function formatterOf(values, properties) {
   /** @param {'key' | 'value'} part */
   const open = (part) =>
     values.json || properties.isOn(`print.${part}`, part === 'value') ? decoderOf(part, values, properties) : undecoded
-  const [decodeKey, decodeValue] = [await open('key'), await open('value')]
+  const decodeKey = await open('key')
+  const decodeValue = await open('value')
   const layout = values.json ? jsonLayout : textLayout(properties)
   /**
    * @param {Source} source
@@ -79,8 +80,10 @@ function textLayout(properties) {
    * @param {string} fallback
    */
   const bytesOf = (name, fallback) => Buffer.from(properties.exact(name) ?? fallback)
-  const [between, end] = [bytesOf('key.separator', '\t'), bytesOf('line.separator', '\n')]
-  const [betweenHeaders, nothing] = [bytesOf('headers.separator', ','), bytesOf('null.literal', 'null')]
+  const between = bytesOf('key.separator', '\t')
+  const end = bytesOf('line.separator', '\n')
+  const betweenHeaders = bytesOf('headers.separator', ',')
+  const nothing = bytesOf('null.literal', 'null')
   const beforeId = properties.isOn('print.schema.ids') && bytesOf('schema.id.separator', '\t')
   // As in Confluent's formatter, a key with one of Kafka's deserializers has no column for an id.
   const hasPlainKey = !/^$|Avro|Protobuf|JsonSchema/.test(

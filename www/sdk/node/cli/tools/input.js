@@ -3,7 +3,8 @@ import { addAbortSignal } from 'node:stream'
 import { withoutMark } from './byte-order-mark.js'
 import { ending, warn } from './output.js'
 
-const [LF, CR] = [10, 13]
+const LF = 10
+const CR = 13
 const LINE_BYTES_MAX = 64 << 20
 /** A longer line is sent by itself, so that a refusal of its size names it. */
 const LONG_BYTES = 1 << 16

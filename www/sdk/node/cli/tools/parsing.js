@@ -193,9 +193,11 @@ export function parseJson(line, note, encoders, properties) {
 
   /** @param {'key' | 'value'} part */
   function bytesOf(part) {
-    const [encoder, plain] = [encoders[part], record[part] ?? null]
+    const encoder = encoders[part]
+    const plain = record[part] ?? null
     const header = headers.findLast(([name]) => name === `__${part}_schema_id`)?.[1] ?? undefined
-    const [schemaId, origin] = [record[`${part}SchemaId`], originIn(record, part)]
+    const schemaId = record[`${part}SchemaId`]
+    const origin = originIn(record, part)
     const isDecoded = schemaId !== undefined || origin.deserializer !== undefined
     const isPrinted = isDecoded || record.offset !== undefined
     const stored = base64In(record, `${part}Base64`) ?? (typeof plain === 'string' && !isDecoded ? utf8Of(plain) : null)
@@ -218,7 +220,8 @@ export function parseJson(line, note, encoders, properties) {
       return copyOfNumber(origin.deserializer, json, origin)
     return utf8Of(typeof plain === 'string' ? plain : json)
   }
-  const [key, value] = [bytesOf('key'), bytesOf('value')]
+  const key = bytesOf('key')
+  const value = bytesOf('value')
   return { key, value, headers, record }
 }
 
@@ -296,7 +299,10 @@ function utf8Of(text) {
 function membersOf(json) {
   /** @type {[name: string, text: string][]} */
   const found = []
-  let [depth, isQuoted, start, colon] = [0, false, json.indexOf('{') + 1, 0]
+  let depth = 0
+  let isQuoted = false
+  let start = json.indexOf('{') + 1
+  let colon = 0
   for (const { 0: token, index } of json.matchAll(/\\.|["{}[\]:,]/g)) {
     if (token === '"') isQuoted = !isQuoted
     if (isQuoted) continue

@@ -53,7 +53,8 @@ export function resetterOf(values) {
       const ranges = new Map((await admin.fetchTopicOffsets(topic)).map((range) => [range.partition, range]))
       const atTime = byPartition(time === undefined ? [] : await admin.fetchTopicOffsetsByTimestamp(topic, time))
       yield (partitions ?? [...ranges.keys()]).map((partition) => {
-        const [range, current] = [ranges.get(partition), committed.get(topic)?.get(partition)]
+        const range = ranges.get(partition)
+        const current = committed.get(topic)?.get(partition)
         if (!range) throw new Error(`Topic '${topic}' has no partition ${partition}.`)
         if (shift !== undefined && current === undefined)
           throw new Error(`Group '${group}' has no offset to shift in ${topic}-${partition}.`)

@@ -103,7 +103,8 @@ export function declarationOf(service, folder, variables) {
       declaration.ignored.push(`${name}, which can't be ${form}`)
       return
     }
-    const [unset, errors] = [declaration.unset.length, declaration.errors.length]
+    const unset = declaration.unset.length
+    const errors = declaration.errors.length
     declaration.keys[key] = value === null ? null : normalized(name, interpolated(value, 0), folder)
     if (name === 'environment')
       declaration.keys[key] &&= withoutMistakes(mappingOf(declaration.keys[key]), declaration.ignored)

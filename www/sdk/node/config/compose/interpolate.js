@@ -27,7 +27,8 @@ export function interpolate(text, variables) {
    */
   function read(depth, isUsed) {
     if (depth > DEPTH_MAX) throw new Error(`its variables are nested more than ${DEPTH_MAX} deep`)
-    let [result, braces] = ['', 0]
+    let result = ''
+    let braces = 0
     for (let match; (match = token.exec(text));) {
       const [whole, bare, braced, operator] = match
       if (whole === '}' && depth > 0 && braces-- === 0) return result

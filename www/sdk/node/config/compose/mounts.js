@@ -30,7 +30,8 @@ export const pathIn = (folder, path) => resolve(folder, path.replace(/^~(?=$|[\\
  */
 export function volumeOf(entry, folder) {
   if (isMapping(entry)) {
-    const [source, target] = [scalarOf(entry.source), scalarOf(entry.target)]
+    const source = scalarOf(entry.source)
+    const target = scalarOf(entry.target)
     return [{ target, source: entry.type === 'bind' ? pathIn(folder, source) : undefined }]
   }
   const [, source = '', target] = /^(?:((?:[A-Za-z]:(?=[\\/].*:\/))?[^:]*):)?(\/[^:]*)/.exec(scalarOf(entry)) ?? []

@@ -16,11 +16,13 @@ export function publishedPorts(entries, replica) {
   const published = new Map()
   /** @type {Map<number, string[]>} */
   const addresses = new Map()
-  let [wrong, count] = [0, 0]
+  let wrong = 0
+  let count = 0
   for (const entry of entries) {
     const { address, host, container, protocol } = isMapping(entry) ? ofLong(entry) : ofShort(scalarOf(entry))
     if (protocol && protocol.toLowerCase() !== 'tcp') continue
-    const [inside, outside] = [rangeOf(container), rangeOf(host || '0')]
+    const inside = rangeOf(container)
+    const outside = rangeOf(host || '0')
     if (!inside?.first || !outside || (inside.size > 1 && outside.first > 0 && outside.size !== inside.size)) {
       wrong++
       continue

@@ -97,7 +97,8 @@ export function loadProject(files, env) {
     if (!given) return own
     if (depth === EXTENDS_MAX) throw new Error(`${name} extends itself, or more than ${EXTENDS_MAX} services in a row`)
     const link = isMapping(given) ? given : { service: given }
-    const [service, path] = [scalarOf(link.service), link.file ? pathIn(folder, scalarOf(link.file)) : undefined]
+    const service = scalarOf(link.service)
+    const path = link.file ? pathIn(folder, scalarOf(link.file)) : undefined
     const other = path ? open(path) : file
     if (!other || declarationsOf(other, service).length === 0) {
       const gap = `extends ${service}, which is missing from ${path ?? file.path}`
@@ -173,7 +174,8 @@ export function loadProject(files, env) {
   const services = [...declared].map(([name, { declaration, variables: own }]) => {
     const lenders = new Set(listOf(declaration.keys.volumes_from).map((entry) => scalarOf(entry).split(':')[0]))
     const volumes = [...lenders, name].flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes))
-    const [keys, gaps] = [{ ...declaration.keys, volumes }, [...declaration.gaps, ...missing]]
+    const keys = { ...declaration.keys, volumes }
+    const gaps = [...declaration.gaps, ...missing]
     return serviceOf(name, { ...declaration, keys, gaps }, own, resources)
   })
   return {

@@ -63,7 +63,9 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @returns {Service}
  */
 export function serviceOf(name, { keys, ...problems }, variables, resources) {
-  const [unset, errors, doubts] = [new Set(problems.unset), [...problems.errors], [...problems.doubts]]
+  const unset = new Set(problems.unset)
+  const errors = [...problems.errors]
+  const doubts = [...problems.doubts]
   const warnings = problems.ignored.slice(0, MISTAKES_MAX).map((what) => `in ${name}, ignored ${what}`)
   /**
    * A broken service that is no broker must not keep the brokers from starting.

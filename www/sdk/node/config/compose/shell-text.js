@@ -47,7 +47,8 @@ export function modified(value, operation) {
  */
 export function fieldsOf(text, separators, most = Infinity) {
   if (separators.includes(UNKNOWN)) return [UNKNOWN]
-  const [all, fields] = [new Set(separators), ['']]
+  const all = new Set(separators)
+  const fields = ['']
   let isAfterBlank = false
   for (const character of text) {
     const isBlank = all.has(character) && /\s/.test(character)
@@ -107,7 +108,8 @@ export function* xargsCommands(words, input) {
   const flags = new Map()
   let at = 0
   for (; words[at]?.startsWith('-'); at++) {
-    const [flag, value] = [words[at][1], words[at].slice(2)]
+    const flag = words[at][1]
+    const value = words[at].slice(2)
     flags.set(flag, value || ('adEILnPs'.includes(flag) ? (words[++at] ?? '') : ''))
   }
   const command = words.slice(at)

@@ -143,7 +143,8 @@ function readScripts(starts, files, assumes, missing) {
   let holds = true
   /** isUnlikely: in a `case`, after a syntax error, or in a script that is only named. isAsked: in a condition */
   let mode = { isUnsure: false, isUnlikely: false, isAsked: false, call: '' }
-  let [budget, depth] = [BUDGET, 0]
+  let budget = BUDGET
+  let depth = 0
   const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
   /**
    * The words that may name a script, and the texts of the scripts that were read.
@@ -369,7 +370,8 @@ function readScripts(starts, files, assumes, missing) {
    * @param {() => T} read
    */
   function contained(isContained, read) {
-    const [outer, result] = [isGuess, read()]
+    const outer = isGuess
+    const result = read()
     if (isContained) isGuess = outer
     return result
   }
@@ -411,7 +413,8 @@ function readScripts(starts, files, assumes, missing) {
     const parts = partsOf(commands, /^(&&|\|\|)/)
     /** @param {Command[]} part */
     function run(part) {
-      const [isNegated, asked] = [part[0].words[0] === '!', questions.length]
+      const isNegated = part[0].words[0] === '!'
+      const asked = questions.length
       const isAsked = mode.isAsked || isNegated || part !== parts.at(-1)
       const output = within({ isAsked }, () => piped(part.slice(Number(isNegated))))
       if (DECLARES.test(part[0].words[0]) || part[0].words[1] === '()') holds = true
@@ -428,7 +431,8 @@ function readScripts(starts, files, assumes, missing) {
     }
     const output = run(parts[0])
     for (let at = 1; at < parts.length;) {
-      const [isOr, group] = [parts[at][0].after === '||', [parts[at++]]]
+      const isOr = parts[at][0].after === '||'
+      const group = [parts[at++]]
       const runs = isOr ? not(holds) : holds
       // These see each other's variables.
       while (!isOr && !runs && parts[at]?.[0].after === '&&') group.push(parts[at++])
@@ -455,7 +459,8 @@ function readScripts(starts, files, assumes, missing) {
   function branch(keyword, body) {
     const [condition = [], then = [], ...others] = partsOf(body, /^\W+ (then|do|elif|else)$/)
     within({ isAsked: true }, () => walk(condition))
-    const [runs, [next, ...rest]] = [keyword === 'until' ? not(holds) : holds, others.flat()]
+    const runs = keyword === 'until' ? not(holds) : holds
+    const [next, ...rest] = others.flat()
     when(runs, () => walk(then.slice(1)))
     when(not(runs), () => walk(next?.words[0] === 'elif' ? [{ words: ['if'] }, ...rest, { words: ['fi'] }] : rest))
     if (runs === undefined) holds = undefined
@@ -471,7 +476,9 @@ function readScripts(starts, files, assumes, missing) {
     for (let at = 0, end; at < commands.length && budget > 0; at = end + 1) {
       const mayHaveFailed = at > 0 && !holds && variables.has('-o pipefail')
       end = endOf(commands, at)
-      const [{ words }, body, input] = [commands[at], commands.slice(at + 1, end), inputOf(commands[end], output)]
+      const { words } = commands[at]
+      const body = commands.slice(at + 1, end)
+      const input = inputOf(commands[end], output)
       budget -= COMMAND_COST + words.join().length
       output = UNKNOWN
       if (end === commands.length || /^['"]$/.test(words[0])) {
@@ -516,7 +523,9 @@ function readScripts(starts, files, assumes, missing) {
    */
   function loop([keyword, ...head], body, input) {
     const isRead = keyword === 'while' && body[0]?.words.includes('read')
-    const [mayHaveFailed, asked, first] = [maybe.has(FAIL), questions.length, assigned.length]
+    const mayHaveFailed = maybe.has(FAIL)
+    const asked = questions.length
+    const first = assigned.length
     if (keyword === 'for' || isRead) {
       const isCounted = /^\(\(| in (\$\(|`)seq | in \{\d/.test(head.join(' '))
       const list = head[1] === 'in' ? head.slice(2) : [isCounted ? UNKNOWN : '"$@"']
@@ -602,7 +611,8 @@ function readScripts(starts, files, assumes, missing) {
     const names = rest.filter((word) => /^[A-Za-z_]\w*$/.test(word))
     const flags = rest.filter((word) => word.startsWith('-')).join('')
     const lines = /[^-rat]/.test(flags) ? [UNKNOWN] : linesOf(input)
-    const [args, errexit] = [parameter('@'), /(?:^| )([-+])([a-z]*e|o errexit)/.exec(rest.join(' '))]
+    const args = parameter('@')
+    const errexit = /(?:^| )([-+])([a-z]*e|o errexit)/.exec(rest.join(' '))
     if (name === 'shift') assign('@', String(args) === UNKNOWN ? args : args.slice(Number(rest[0] ?? 1)))
     else if (name === 'cd') assign('PWD', [pathOf(rest[0] ?? UNKNOWN)])
     else if (name === 'set' && rest[0] === '--') assign('@', rest.slice(1))
@@ -669,7 +679,8 @@ function readScripts(starts, files, assumes, missing) {
     }
     followed.add(text)
     if (isScript && !isSourced) {
-      const [args, flags] = [words.slice(at + 1), at === 0 ? String(/^#!.*/.exec(text)) : words.slice(0, at).join(' ')]
+      const args = words.slice(at + 1)
+      const flags = at === 0 ? String(/^#!.*/.exec(text)) : words.slice(0, at).join(' ')
       const output = contained(STEP.test(path) && BROKER_PORT.test(words.join(' ')), () => spawn(body, args, flags))
       if (assumes) holds ??= statusOf([path, ...args])
       return output
@@ -739,7 +750,9 @@ function readScripts(starts, files, assumes, missing) {
   }
 
   function readTraps() {
-    const [outer, count, seen] = [variables, traps.length, new Set()]
+    const outer = variables
+    const count = traps.length
+    const seen = new Set()
     for (const [at, [text, own]] of traps.entries()) {
       // A handler may set its own trap again.
       if (at >= count && seen.has(text)) continue

@@ -6,7 +6,8 @@ import { loginWith, noCertificate, portsOf } from './queue-service.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {import('./queue-service.js').PortName} PortName */
 
-const [MQTT, JMX] = ['MQTT is not supported', 'JMX is not supported']
+const MQTT = 'MQTT is not supported'
+const JMX = 'JMX is not supported'
 /** @type {Record<number, string>} */
 const UNSUPPORTED = {
   1883: MQTT,
@@ -40,10 +41,8 @@ const LOGINS = [
 ]
 
 /** The files that may have any setting, and those that are only for logins. */
-const [CONFIGS, FOR_LOGINS] = [
-  /\/((activemq|broker)[\w-]*\.xml|conf)$/,
-  /\/(login\.config|(artemis-)?users\.properties)$/,
-]
+const CONFIGS = /\/((activemq|broker)[\w-]*\.xml|conf)$/
+const FOR_LOGINS = /\/(login\.config|(artemis-)?users\.properties)$/
 /** Elements that change where messages go, or who may read them. */
 const IGNORED = [
   'compositeQueue',

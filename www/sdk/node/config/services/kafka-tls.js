@@ -61,7 +61,8 @@ function storeOf(broker, kind) {
   const store = path && bytes(path)
   if (!store) throw new Error(named.length > 0 ? `its ${kind} ${named[0]} is missing` : `it has no ${kind}`)
   const keyFile = path.endsWith('kafka.keystore.pem') && broker.read(path.replace(/pem$/, 'key'))
-  const [password, keyPassword] = [passwordOf(broker, kind), kind === 'keystore' && passwordOf(broker, 'key')]
+  const password = passwordOf(broker, kind)
+  const keyPassword = kind === 'keystore' && passwordOf(broker, 'key')
   try {
     return pemOfStore(store, password, keyPassword) + (keyFile || '')
   } catch {

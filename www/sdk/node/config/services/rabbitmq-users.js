@@ -16,7 +16,8 @@ const PASSWORDS = ['RABBITMQ_DEFAULT_PASS', 'RABBITMQ_PASSWORD']
 export function loginDoubts(service, settings) {
   const { env, files } = service
   const listed = (/** @type {RegExp} */ pattern) => [...settings].filter(([key]) => pattern.test(key))
-  const [backends, mechanisms] = [listed(/^auth_backends\b/), listed(/^auth_mechanisms\b/)]
+  const backends = listed(/^auth_backends\b/)
+  const mechanisms = listed(/^auth_mechanisms\b/)
   // The other backends of a chain only admit further users.
   const hasInternal = backends.some(([key, value]) => /^\w+\.\w+$/.test(key) && /(^|_)internal$/.test(value))
   const missing = files.targets.filter((path) => path.endsWith('/definitions.json') && !files.has(path))

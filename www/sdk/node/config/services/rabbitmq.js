@@ -40,11 +40,9 @@ const DEFINITIONS_KEYS = ['load_definitions', OF_PLUGIN, 'definitions.local.path
 const LOADS = /^(management\.)?load_definitions$|^definitions\./
 const OTHER_KEYS =
   /^(default_(user|pass|vhost)$|definitions\.import_backend|loopback_users)|\bssl\w*\.((ca)?certfile|keyfile|password|verify|fail_if_no_peer_cert)$/
-const [MQTT, NODES, STREAM] = [
-  'MQTT is not supported',
-  'tabmq runs no Erlang nodes',
-  'the stream protocol is not supported',
-]
+const MQTT = 'MQTT is not supported'
+const NODES = 'tabmq runs no Erlang nodes'
+const STREAM = 'the stream protocol is not supported'
 /** @type {Record<number, string>} */
 const UNSUPPORTED = {
   1883: MQTT,

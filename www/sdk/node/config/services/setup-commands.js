@@ -52,14 +52,16 @@ export function changeOf(words) {
   if (/^(topic|acl|security|cluster)\b/.test(words[0])) names.unshift('rpk')
   const at = names.findIndex((name) => TOOLS.some(([tool]) => tool.test(name)))
   if (at < 0) return undefined
-  const [tool, rest] = [names[at], names.slice(at + 1).flatMap((word) => word.split(/\s+/))]
+  const tool = names[at]
+  const rest = names.slice(at + 1).flatMap((word) => word.split(/\s+/))
   const verbs = TOOLS.find(([pattern]) => pattern.test(tool))?.[1]
   if (!verbs) return tool
   const verb = rest.findIndex((word) => verbs.test(word))
   const plugins = rest.slice(verb + 1).filter((word) => !word.startsWith('-'))
   if (verb < 0 || (tool === 'rabbitmq-plugins' && plugins.every((name) => PLUGIN.test(name)))) return undefined
   const nounAt = (/** @type {number} */ index) => (NOUN.test(rest[index] ?? '') ? rest[index] : '')
-  const [before, after] = [/^(rpk|artemis|rabbitmqadmin)$/.test(tool) && nounAt(verb - 1), nounAt(verb + 1)]
+  const before = /^(rpk|artemis|rabbitmqadmin)$/.test(tool) && nounAt(verb - 1)
+  const after = nounAt(verb + 1)
   // These make the folder of the broker itself.
   if (/^(artemis|activemq)$/.test(tool) && rest[verb] === 'create' && !before) return undefined
   return [tool, before, rest[verb], tool === 'rabbitmqadmin' && !before && after].filter(Boolean).join(' ')
@@ -83,7 +85,8 @@ export function disputedIn(changes) {
  */
 export const stepsOf = (services) =>
   services.flatMap((sender) => {
-    const [sure, unsure] = [new Set(sender.commands), new Set(sender.inCases)]
+    const sure = new Set(sender.commands)
+    const unsure = new Set(sender.inCases)
     return sender.likely
       .filter((words) => sure.has(words) || unsure.has(words))
       .map((words) => ({ sender, words, isUndecided: !sure.has(words) }))

@@ -15,9 +15,12 @@ const PASSES_MAX = 5
 /** The journal's `delete.retention.ms`: after so long, the record of an ack may be gone. */
 const TOMBSTONES_KEPT_MS = 120_000
 /** The flags of src/queues/server/export.rs. */
-const [IS_PERSISTENT, HAS_MORE_KEYS, HAS_OTHER_USER, HAS_OPENWIRE_BODY, LACKS_JOB_FILES, LOSES_SECTIONS] = [
-  1, 2, 4, 8, 16, 32,
-]
+const IS_PERSISTENT = 1
+const HAS_MORE_KEYS = 2
+const HAS_OTHER_USER = 4
+const HAS_OPENWIRE_BODY = 8
+const LACKS_JOB_FILES = 16
+const LOSES_SECTIONS = 32
 
 /**
  * Positions rise within a lane, which is `persistent`, `transient`, or the number of a partition. Transient messages
@@ -353,7 +356,9 @@ function unpack(packed, lane) {
     return bytes.subarray(start, at)
   }
   while (at < bytes.length) {
-    const [position, ttl, flags] = [bytes.readDoubleBE(at), bytes.readDoubleBE(at + 8), bytes[at + 16]]
+    const position = bytes.readDoubleBE(at)
+    const ttl = bytes.readDoubleBE(at + 8)
+    const flags = bytes[at + 16]
     at += 17
     messages.push({
       lane: lane ?? (flags & IS_PERSISTENT ? 'persistent' : 'transient'),

@@ -17,7 +17,9 @@ const NO_AMQP = /^(Frame size \d+ exceeds|Invalid frame|Socket closed abruptly)/
 const ONLY_AMQP1 = `Frame size ${0x50030100} `
 
 /** AMQP's reply codes. */
-export const [ACCESS_REFUSED, NOT_FOUND, PRECONDITION_FAILED] = [403, 404, 406]
+export const ACCESS_REFUSED = 403
+export const NOT_FOUND = 404
+export const PRECONDITION_FAILED = 406
 
 /**
  * @typedef {import('amqplib').ConfirmChannel} Channel

@@ -2,7 +2,10 @@
 // damage strings that are not UTF-8, reorder headers, and drop `cluster_id`. So these frames are made here, and
 // amqplib's channel sends them and tracks their confirms.
 
-const [METHOD, HEADER, BODY, FRAME_END] = [1, 2, 3, 0xce]
+const METHOD = 1
+const HEADER = 2
+const BODY = 3
+const FRAME_END = 0xce
 /** The bytes of a frame besides its payload, and those of a header frame besides the properties. */
 const FRAME_BYTES = 8
 export const HEADER_FRAME_BYTES = FRAME_BYTES + 12

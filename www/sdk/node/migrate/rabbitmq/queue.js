@@ -94,7 +94,8 @@ export class QueueMove {
    */
   async plan(stored, counts) {
     const { target, topology } = this.#context
-    const [queue, limits] = [this.#queue, this.#limits]
+    const queue = this.#queue
+    const limits = this.#limits
     this.state = stored && counts ? await settled(stored, this.#connection) : UNTOUCHED
     this.#isBegun = Boolean(stored && counts)
     if (stored?.copied && !counts) this.#warn('was deleted on the target, so all its messages are copied again')
@@ -152,7 +153,8 @@ export class QueueMove {
     const most = this.#isStream ? copied : count
     const repeated = Math.max(0, Math.min(this.state.repeated, length - (copied - expired)))
     this.state = { ...this.state, repeated }
-    const [missing, surplus] = [this.#missingAt(length), length - most - repeated - released]
+    const missing = this.#missingAt(length)
+    const surplus = length - most - repeated - released
     // AMQP does not tell which tabmq this is, and purging the source would lose the messages.
     const mayBeSource = !this.#isBegun && target.isTabmq && source.isLive
     const first = mayBeSource ? "first, but only if the target is not the source's own queue server" : 'first'
@@ -226,7 +228,8 @@ export class QueueMove {
    */
   async verify(session, released) {
     if (this.#limits.expires < Infinity && this.#missingAt(0) === 0) return
-    const [length, most] = [await this.#measure(session), (this.#counts?.messageCount ?? 0) + this.count]
+    const length = await this.#measure(session)
+    const most = (this.#counts?.messageCount ?? 0) + this.count
     if (length > most) this.#checkAtMost(length, most + released())
   }
 

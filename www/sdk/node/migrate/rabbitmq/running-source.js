@@ -126,7 +126,8 @@ async function addRouting(api, vhost) {
     vhost.exchanges.push({ ...exchange, args: fromJson(exchange.arguments) })
   const transient = (/** @type {{ name: string, durable: boolean }[]} */ all) =>
     new Set(all.filter(({ durable }) => !durable).map(({ name }) => name))
-  const [queues, exchanges] = [transient(vhost.queues), transient(vhost.exchanges)]
+  const queues = transient(vhost.queues)
+  const exchanges = transient(vhost.exchanges)
   for (const binding of listed?.bindings.map(bindingOfJson) ?? [])
     if (exchanges.has(binding.source) || (binding.isToQueue ? queues : exchanges).has(binding.destination))
       vhost.bindings.push(binding)

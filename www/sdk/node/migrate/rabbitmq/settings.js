@@ -81,7 +81,8 @@ export function userSetting({ name, password_hash: hash, hashing_algorithm: algo
  * @returns {Setting}
  */
 export function permissionSetting(vhost, target, { user, ...body }) {
-  const [name, path] = [nameIn(vhost, user), pathOf('permissions', target, user)]
+  const name = nameIn(vhost, user)
+  const path = pathOf('permissions', target, user)
   return { kind: 'permission', name, path, body, tag: 'administrator', differences: differencesFrom(body) }
 }
 

@@ -253,7 +253,8 @@ export class Topology {
    * @param {boolean} isBound all bindings are made by then
    */
   routing(name, queue, isBound) {
-    const [exchange, existing] = [this.#exchanges.get(name), this.#existing.get(name)]
+    const exchange = this.#exchanges.get(name)
+    const existing = this.#existing.get(name)
     if (!exchange || !existing || exchange.internal || this.#permitted.get(`write ${name}`) === false) return undefined
     const added = isBound ? (this.#newBySource.get(name) ?? []) : this.temporaryBindings(name, queue)
     if (!this.#keys.has(name)) {

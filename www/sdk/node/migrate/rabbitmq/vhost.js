@@ -312,7 +312,8 @@ export class VhostMove {
    */
   async #accepted(queue) {
     const { target } = this.#context
-    const [typed, plain] = [{ ...queue.args.typed }, { ...queue.args.plain }]
+    const typed = { ...queue.args.typed }
+    const plain = { ...queue.args.plain }
     const tell = (/** @type {string} */ text) =>
       this.#leaveOut('queue', queue.name, `${text}. The application must declare it that way too`)
     for (const key of Object.keys(plain).filter((key) => DOUBTFUL.test(key))) {
@@ -338,7 +339,8 @@ export class VhostMove {
     /** @returns {Promise<Policy[]>} */
     const list = async (/** @type {string} */ kind) =>
       (isNew ? undefined : await target.api?.list(pathOf(kind, this.#name))) ?? []
-    const [existing, operator] = [await list('policies'), await list('operator-policies')]
+    const existing = await list('policies')
+    const operator = await list('operator-policies')
     const canMove = !obstacleTo(target, 'policymaker')
     /** @type {Map<string, Policy>} */
     const moved = new Map()
@@ -370,7 +372,8 @@ export class VhostMove {
   #warnOfDefaultType(queues) {
     const { target, topology, vhost } = this.#context
     const listed = target.vhosts.get(this.#name)?.default_queue_type
-    const [own, theirs] = [vhost.metadata.default_queue_type, listed === 'undefined' ? 'classic' : listed]
+    const own = vhost.metadata.default_queue_type
+    const theirs = listed === 'undefined' ? 'classic' : listed
     if (!topology.connection || queues.length === 0 || own === (theirs ?? 'classic')) return
     const warn = (/** @type {string} */ text) => target.findings.warnings.push(text)
     const untyped = queues.filter(({ args, auto_delete: autoDelete }) => !autoDelete && !('x-queue-type' in args.plain))

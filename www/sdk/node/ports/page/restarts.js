@@ -47,7 +47,8 @@ export async function lastRun(command) {
   const file = await open(fileOf(command))
   try {
     const stats = await file.stat()
-    const [{ uid, mode }, lifeMs] = [stats, lifeOf(stats)]
+    const { uid, mode } = stats
+    const lifeMs = lifeOf(stats)
     if (lifeMs <= 0) throw new Error('Its key has expired')
     if (process.getuid && (uid !== process.getuid() || mode & 0o077)) throw new Error('Others may know its key')
     const { version, port, key } = JSON.parse(await file.readFile('utf8'))

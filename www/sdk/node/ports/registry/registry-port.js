@@ -66,7 +66,8 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
         headers: { 'www-authenticate': 'Basic realm="tabmq"' },
       }
     if (method === 'GET' || method === 'HEAD') return serve('GET', url, '')
-    let bytes, body
+    let bytes
+    let body
     try {
       bytes = await bodyOf(request)
       body = jsonText(bytes)
