@@ -1,9 +1,14 @@
 // ESLint finds mistakes that the type checker does not see, and checks which folder may import which. Prettier checks
 // the layout.
-import { readdirSync } from 'node:fs'
+import { readFileSync, readdirSync } from 'node:fs'
 import js from '@eslint/js'
 import importX, { createNodeResolver } from 'eslint-plugin-import-x'
 import globals from 'globals'
+import layout from './scripts/lint/layout-rules.mjs'
+
+const OLDER_FILES = readFileSync(new URL('scripts/lint/older-files.txt', import.meta.url), 'utf8')
+  .split(/\r?\n/)
+  .filter((line) => line && !line.startsWith('#'))
 
 /** The page's folders, lowest first. Each may import from itself and from the folders before it. */
 const PAGE_LAYERS = [
@@ -125,6 +130,16 @@ export default [
           ],
         },
       ],
+    },
+  },
+  {
+    ignores: [...OLDER_FILES, 'tests/releases/*/files/**'],
+    plugins: { layout },
+    rules: {
+      'layout/comment-width': 'error',
+      'layout/one-declaration-per-line': 'error',
+      'layout/one-tag-per-line': 'error',
+      'one-var': ['error', { initialized: 'never' }],
     },
   },
   {

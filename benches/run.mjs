@@ -134,7 +134,8 @@ const names = (positionals.length > 0 ? positionals : Object.keys(BENCHMARKS)).f
 if (names.length === 0) process.exit(0)
 for (const name of names)
   if (!Object.hasOwn(BENCHMARKS, name)) refuse(`There is no benchmark "${name}"; --help lists them.`)
-const [scale = 1, limit] = [wholeNumber('scale'), wholeNumber('limit')]
+const scale = wholeNumber('scale') ?? 1
+const limit = wholeNumber('limit')
 if (given.write && (given.smoke || scale > 1))
   refuse('--write takes neither --smoke nor --scale, because the page states the sizes and rounds.')
 if (given.write && given.baseline) refuse('--write does not take --baseline, because the page shows only this build.')

@@ -97,8 +97,12 @@ async function compare() {
 /** One consumer reads the head of a backlog: alone, and while another looks for the last message. */
 async function search() {
   const { stompUrl } = await inNode(1)
-  /** @type {number[][]} */
-  const [found, alone, beside] = [[], [], []]
+  /** @type {number[]} */
+  const found = []
+  /** @type {number[]} */
+  const alone = []
+  /** @type {number[]} */
+  const beside = []
   const readHead = () => read(stompUrl, 'backlog', BACKLOG / 5, "kind = 'usual'")
   await send(stompUrl, 'backlog', BACKLOG)
   for (const round of rounds(3)) {

@@ -25,10 +25,18 @@ export async function measure() {
     await call('watch', SETTLE_MS)
     return call('watch', WATCH_MS)
   }
-  /** @type {Awaited<ReturnType<typeof watch>>[][]} */
-  const [play, map, playHandled, mapHandled] = [[], [], [], []]
-  /** @type {number[][]} */
-  const [heaps, nodes] = [[], []]
+  /** @type {Awaited<ReturnType<typeof watch>>[]} */
+  const play = []
+  /** @type {Awaited<ReturnType<typeof watch>>[]} */
+  const map = []
+  /** @type {Awaited<ReturnType<typeof watch>>[]} */
+  const playHandled = []
+  /** @type {Awaited<ReturnType<typeof watch>>[]} */
+  const mapHandled = []
+  /** @type {number[]} */
+  const heaps = []
+  /** @type {number[]} */
+  const nodes = []
   for (const round of rounds(4)) {
     progress(`round ${round}`)
     play.push(await watch('#/play/orders0', '.pic-cell'))

@@ -13,8 +13,10 @@ const BACKLOG = sized(100_000, 200)
 export async function measure() {
   const folder = await scratchFolder()
   const photos = Array.from({ length: PHOTOS }, (_, at) => fileOf(join(folder, `${at}.jpg`), 3))
-  /** @type {Awaited<ReturnType<typeof withPhotos>>[][]} */
-  const [peer, own] = [[], []]
+  /** @type {Awaited<ReturnType<typeof withPhotos>>[]} */
+  const peer = []
+  /** @type {Awaited<ReturnType<typeof withPhotos>>[]} */
+  const own = []
   for (const round of rounds(5)) {
     progress(`round ${round}`)
     for (const isPeer of round % 2 ? [true, false] : [false, true])

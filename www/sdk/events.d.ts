@@ -8,7 +8,10 @@ export interface ClusterEventFacts {
   // Generated from src/base/event.rs by scripts/event-types.mjs.
   /** This node's role in the Raft quorum changed. */
   quorumRole: {
-    /** `unattached`, `voted`, `prospective`, `candidate`, `follower`, `leader`, `resigned`, `observer`. */
+    /**
+     * `unattached`, `voted`, `prospective`, `candidate`, `follower`, `leader`, `resigned`,
+     * `observer`.
+     */
     role: 'unattached' | 'voted' | 'prospective' | 'candidate' | 'follower' | 'leader' | 'resigned' | 'observer'
     /** The quorum's epoch. */
     epoch: number
@@ -42,7 +45,8 @@ export interface ClusterEventFacts {
     state: 'registered' | 'running'
   }
   /**
-   * This broker was frozen for so long that other brokers may have become leaders. It checks this before it continues.
+   * This broker was frozen for so long that other brokers may have become leaders. It checks
+   * this before it continues.
    */
   paused: {
     /** Duration in ms. */
@@ -79,7 +83,10 @@ export interface ClusterEventFacts {
     /** The new number of partitions. */
     partitions: number
   }
-  /** The controller changed a config of a topic. Not emitted for the configs that a topic is created with. */
+  /**
+   * The controller changed a config of a topic. Not emitted for the configs that a topic is
+   * created with.
+   */
   configChanged: {
     /** The topic. */
     topic: string
@@ -110,7 +117,10 @@ export interface ClusterEventFacts {
     leaderEpoch: number
     /** Incremented with each change of the partition. */
     partitionEpoch: number
-    /** Replicas, preferred leader first. During a reassignment the new replicas, followed by those to remove. */
+    /**
+     * Replicas, preferred leader first. During a reassignment the new replicas, followed by
+     * those to remove.
+     */
     replicas: number[]
     /** Replicas that a reassignment is adding. */
     adding: number[]
@@ -168,8 +178,8 @@ export interface ClusterEventFacts {
     /** The partition. */
     partition: number
     /**
-     * Base offset and size of each segment, ascending. The last one is active; `partitionProgress` reports how it
-     * grows.
+     * Base offset and size of each segment, ascending. The last one is active;
+     * `partitionProgress` reports how it grows.
      */
     segments: [number, number][]
   }
@@ -219,7 +229,10 @@ export interface ClusterEventFacts {
     /** `retention.ms` or `retention.bytes`. */
     reason: string
   }
-  /** This broker is compacting a log. Emitted at the beginning and after each 5% of the work. Frequent. */
+  /**
+   * This broker is compacting a log. Emitted at the beginning and after each 5% of the work.
+   * Frequent.
+   */
   logCompacting: {
     /** The topic. */
     topic: string
@@ -231,8 +244,8 @@ export interface ClusterEventFacts {
     to: number
   }
   /**
-   * The compaction of a log on this broker stopped early: configs changed, the log was truncated, a write failed, or
-   * storage is damaged. The part that was compacted stays so.
+   * The compaction of a log on this broker stopped early: configs changed, the log was
+   * truncated, a write failed, or storage is damaged. The part that was compacted stays so.
    */
   logCompactionStopped: {
     /** The topic. */
@@ -275,9 +288,9 @@ export interface ClusterEventFacts {
     coded: Coded
   }
   /**
-   * A closed segment in this broker's storage is damaged. If other replicas are in sync, one of them becomes leader,
-   * and this broker fetches the records again. Otherwise reads of the damaged records are refused, and later records
-   * are served.
+   * A closed segment in this broker's storage is damaged. If other replicas are in sync, one of
+   * them becomes leader, and this broker fetches the records again. Otherwise reads of the
+   * damaged records are refused, and later records are served.
    */
   logDamaged: {
     /** The topic. */
@@ -296,8 +309,9 @@ export interface ClusterEventFacts {
     /** Kafka's name of its type: `classic`, `consumer` (KIP-848) or `share` (KIP-932). */
     kind: 'classic' | 'consumer' | 'share'
     /**
-     * Kafka's state name: `Empty`, `Stable` or `Dead`; for a classic group also `PreparingRebalance` and
-     * `CompletingRebalance`, for a consumer group `Assigning` and `Reconciling`.
+     * Kafka's state name: `Empty`, `Stable` or `Dead`; for a classic group also
+     * `PreparingRebalance` and `CompletingRebalance`, for a consumer group `Assigning` and
+     * `Reconciling`.
      */
     state: 'Empty' | 'Stable' | 'Dead' | 'PreparingRebalance' | 'CompletingRebalance' | 'Assigning' | 'Reconciling'
     /** The generation, or the epoch of a consumer or share group. */
@@ -310,7 +324,10 @@ export interface ClusterEventFacts {
       clientId: string
       /** The client's address, as in DescribeGroups. */
       host: string
-      /** True if the member has a `group.instance.id` and so keeps its assignment across a restart (KIP-345). */
+      /**
+       * True if the member has a `group.instance.id` and so keeps its assignment across a restart
+       * (KIP-345).
+       */
       isStatic: boolean
     }[]
     /** The reason for the change, in words. */
@@ -345,8 +362,8 @@ export interface ClusterEventFacts {
     coded: Coded
   }
   /**
-   * The records of a partition that a share group has begun to read and not finished, from the partition's leader.
-   * Frequent.
+   * The records of a partition that a share group has begun to read and not finished, from the
+   * partition's leader. Frequent.
    */
   sharedRecords: {
     /** The group. */
@@ -355,7 +372,10 @@ export interface ClusterEventFacts {
     topic: string
     /** The partition. */
     partition: number
-    /** The epoch in which this broker leads the partition. A later leader knows nothing of these acquisitions. */
+    /**
+     * The epoch in which this broker leads the partition. A later leader knows nothing of
+     * these acquisitions.
+     */
     leaderEpoch: number
     /** All records before this offset are finished. */
     start: number
@@ -375,12 +395,15 @@ export interface ClusterEventFacts {
       member: string
       /** How often the records were delivered, this time included. */
       deliveries: number
-      /** When the member loses them, unless it has acknowledged them or extended its lock, ms since the Unix epoch. */
+      /**
+       * When the member loses them, unless it has acknowledged them or extended its lock, ms since
+       * the Unix epoch.
+       */
       lockedUntil: number
     }[]
     /**
-     * Records that members gave back or lost, and that no member has now: first and last offset, and the number of
-     * deliveries so far. At most the first 100 entries.
+     * Records that members gave back or lost, and that no member has now: first and last
+     * offset, and the number of deliveries so far. At most the first 100 entries.
      */
     returned: [number, number, number][]
   }
@@ -389,8 +412,9 @@ export interface ClusterEventFacts {
     /** The transactional id. */
     id: string
     /**
-     * Kafka's state name: `Empty`, `Ongoing`, `PrepareCommit`, `PrepareAbort`, `CompleteCommit`, `CompleteAbort`, or
-     * `Dead` when the coordinator has deleted an unused id.
+     * Kafka's state name: `Empty`, `Ongoing`, `PrepareCommit`, `PrepareAbort`,
+     * `CompleteCommit`, `CompleteAbort`, or `Dead` when the coordinator has deleted an unused
+     * id.
      */
     state: 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort' | 'Dead'
     /** The producer id. */
@@ -404,7 +428,10 @@ export interface ClusterEventFacts {
     /** The coordinator aborts a transaction that is open for longer, ms. */
     timeoutMs: number
   }
-  /** A call of the storage has failed, or has been pending for seconds. None of its records was acknowledged. */
+  /**
+   * A call of the storage has failed, or has been pending for seconds. None of its records was
+   * acknowledged.
+   */
   storageFailed: {
     /** The storage's error message. */
     reason: string
@@ -412,7 +439,8 @@ export interface ClusterEventFacts {
     coded: Coded
   }
   /**
-   * The browser's quota, the disk or the memory is full: this broker refuses records of clients until there is room.
+   * The browser's quota, the disk or the memory is full: this broker refuses records of clients
+   * until there is room.
    */
   storageFull: {
     /** In Node: what is full, and what helps. */

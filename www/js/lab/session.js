@@ -147,7 +147,9 @@ export class Session {
     this.focus.back = 0
     const play = ++this.#plays
     const goesOn = () => this.isPlaying && play === this.#plays
-    for (let [before, owed] = [performance.now(), 0]; goesOn();) {
+    let before = performance.now()
+    let owed = 0
+    while (goesOn()) {
       if (this.speed !== Infinity) await new Promise(requestAnimationFrame)
       const passed = Math.min(performance.now() - before, FRAME_MAX_MS)
       before = performance.now()

@@ -119,8 +119,10 @@ export class Attempt {
    */
   inTime(handling, { timeout, stallTimeout }) {
     if (!timeout && !stallTimeout) return handling
-    /** @type {(ReturnType<typeof setTimeout> | undefined)[]} */
-    let [whole, stall] = []
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let whole
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let stall
     this.#stopTimers = () => {
       clearTimeout(whole)
       clearTimeout(stall)

@@ -71,8 +71,10 @@ export async function loadRows(call, files, { state, limit = Infinity }, earlier
   const byAdded = new Map(earlier.map((row) => [row.added, row]))
   /** @type {Row[]} */
   const all = []
+  let after = 0
+  let left = limit
   // Jobs may be added faster than they are listed.
-  for (let [after, left] = [0, limit]; left > 0;) {
+  while (left > 0) {
     const count = Math.min(left, PAGE_COUNT)
     const known = earlier.filter(({ added }) => added > after).slice(0, PAGE_COUNT)
     const { parts } = await call({

@@ -93,7 +93,8 @@ export class IdSource extends Source {
   }
 
   /**
-   * What a schema may decode. @abstract
+   * What a schema may decode.
+   * @abstract
    * @param {Item} _item
    * @returns {Parameters<typeof withDecoded>[0]}
    */

@@ -37,7 +37,8 @@ await addTexts('messages')
  */
 
 /**
- * The messages of one list. Another search or selection is another source. @abstract
+ * The messages of one list. Another search or selection is another source.
+ * @abstract
  * @template Ref
  */
 export class Source {

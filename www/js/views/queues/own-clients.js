@@ -66,7 +66,9 @@ function queueOf(name, setup, scene, known) {
  */
 function drawnOf(consumer, at, scene, known, isElsewhere) {
   const { service, name: label, subscriptions } = consumer
-  const [setup, tag = '', state] = [subscriptions[at], consumer.tags[at], stateOf(consumer)]
+  const setup = subscriptions[at]
+  const tag = consumer.tags[at] ?? ''
+  const state = stateOf(consumer)
   const [held, log, done] = [consumer.held, consumer.deliveries, consumer.done].map((all) =>
     subscriptions.length > 1 ? all.filter(({ subscription }) => subscription === at) : all,
   )

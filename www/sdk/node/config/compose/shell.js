@@ -148,9 +148,11 @@ function readScripts(starts, files, assumes, missing) {
   const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
   /**
    * The words that may name a script, and the texts of the scripts that were read.
-   * @type {Set<string>[]}
+   * @type {Set<string>}
    */
-  const [named, followed] = [new Set(), new Set()]
+  const named = new Set()
+  /** @type {Set<string>} */
+  const followed = new Set()
   /**
    * Each with the variables of its shell.
    * @type {[string, typeof variables][]}
@@ -421,7 +423,8 @@ function readScripts(starts, files, assumes, missing) {
       if (missing && holds === undefined && seeksMissingUser(part)) holds = false
       if (isNegated) holds = not(holds)
       variables.set('?', [holds ? '0' : UNKNOWN])
-      const [[last], [flag = '+'] = []] = [part[part.length - 1].words, variables.get('-e')]
+      const [last] = part[part.length - 1].words
+      const [flag = '+'] = variables.get('-e') ?? []
       const isCheck =
         TEST.test(last) || /grep$/.test(last) || functions.get(last)?.some((one) => /^return,[^0]/.test(`${one.words}`))
       if (flag === '+' || isAsked || holds || /^(fi|done|\})$/.test(last)) return output

@@ -106,8 +106,10 @@ function configOf(all, name, listeners) {
   const prefixOf = (/** @type {string} */ one) => `listener.name.${dotted(one)}.`
   const names = [...listeners.map((one) => one.name), ...itemsOf(all['controller.listener.names'] ?? 'CONTROLLER')]
   const prefixes = names.map(prefixOf).sort((a, b) => b.length - a.length)
-  /** @type {Broker['config'][]} */
-  const [common, own] = [{}, {}]
+  /** @type {Broker['config']} */
+  const common = {}
+  /** @type {Broker['config']} */
+  const own = {}
   for (const [key, value] of Object.entries(all)) {
     const isOf = (/** @type {string} */ prefix) =>
       dotted(key).startsWith(prefix) &&

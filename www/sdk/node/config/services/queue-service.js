@@ -63,8 +63,10 @@ export const noCertificate = (cause) => ({ need: 'tls', cause, flag: '--tls-cert
  */
 export function portsOf(service, served, unsupported, onHostNetwork) {
   const published = service.published() ?? new Map(onHostNetwork.map((port) => [port, [port]]))
-  /** @type {FilePorts[][]} */
-  const [plain, secured] = [[], []]
+  /** @type {FilePorts[]} */
+  const plain = []
+  /** @type {FilePorts[]} */
+  const secured = []
   /** @type {Pick<QueueService, 'skippedPorts' | 'warnings'>} */
   const result = { skippedPorts: [], warnings: [] }
 

@@ -40,8 +40,10 @@ export const redpandaConfigs = (service) => readRedpanda(service, []).configs
  */
 export function readRedpanda(service, senders) {
   const { commands, files, env } = service
-  /** @type {string[][]} */
-  const [doubts, gaps] = [[], []]
+  /** @type {string[]} */
+  const doubts = []
+  /** @type {string[]} */
+  const gaps = []
   /** @param {string} path */
   function yamlAt(path) {
     try {

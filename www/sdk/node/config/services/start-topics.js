@@ -19,8 +19,10 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
   // In Kafka's metrics, a dot and an underscore are the same, so such names collide.
   const keyOf = (/** @type {string} */ name) => name.replaceAll('.', '_')
   const names = new Map(taken.map((name) => [keyOf(name), name]))
-  /** @type {string[][]} */
-  const [lowered, undecided] = [[], []]
+  /** @type {string[]} */
+  const lowered = []
+  /** @type {string[]} */
+  const undecided = []
   /** @type {Map<string[], import('./setup-commands.js').Applied>} */
   const applied = new Map()
   const usable = topics.flatMap((spec) => {

@@ -128,7 +128,11 @@ export const bindingOfJson = (binding) => bindingOf(binding, fromJson(binding.ar
  */
 export function definitionsOf(exported, leftOut) {
   const vhosts = exported.vhosts.map((vhost) => {
-    const withArguments = /** @template {{ arguments: ExactTable }} T @param {T} one */ (one) => ({
+    /**
+     * @template {{ arguments: ExactTable }} T
+     * @param {T} one
+     */
+    const withArguments = (one) => ({
       ...one,
       args: argumentsOf(one.arguments),
     })
