@@ -84,8 +84,8 @@ function refuse(reason) {
 }
 
 function readArguments() {
-  const flag = { type: 'boolean' }
-  const text = { type: 'string' }
+  const flag = /** @type {const} */ ({ type: 'boolean' })
+  const text = /** @type {const} */ ({ type: 'string' })
   const options = {
     help: flag,
     write: flag,

@@ -35,7 +35,9 @@ export async function measure() {
 
   /** @param {(results: Results) => string} text */
   const cell = (text) => (text(engines[0]) ? engines.map(text).join(' / ') : '')
+  /** @type {string[][]} */
   const rates = []
+  /** @type {string[][]} */
   const ratios = []
   for (const size of Object.keys(SIZES)) {
     for (const [store, label] of STORES) {

@@ -1,10 +1,8 @@
 // The package's clients in the form that js.rs binds. Records cross as one array of bytes and one of numbers, because a
 // call between wasm and JavaScript costs as much as a small record.
 
-/**
- * @import { Admin, Cluster, ClusterEvent, ConsumerOptions, EachBatchPayload, MessageInput } from
- *   '../../../www/sdk/index.js'
- */
+/** @import { Admin, Cluster, ClusterEvent, ConsumerOptions } from '../../../www/sdk/index.js' */
+/** @import { EachBatchPayload, MessageInput } from '../../../www/sdk/index.js' */
 
 /** The most events that a stream keeps unread. */
 const EVENTS_MAX = 10_000

@@ -80,7 +80,7 @@ impl Management {
     ) {
         match self.answer(id, &request, queues) {
             Ok(Answer::Begun(transfer)) => {
-                drop(self.waiting.insert(id, Waiting::Transfer(transfer)))
+                self.waiting.insert(id, Waiting::Transfer(transfer));
             }
             Ok(Answer::Purged(response)) => {
                 queues.barrier(session_of(id), true);

@@ -289,7 +289,7 @@ impl Server {
         match input {
             Input::Kafka(input) => match self.brokers.route(&input) {
                 Some((Owner::Journal, conn)) => {
-                    drop(self.net.take::<()>(now, renumbered(input, conn)))
+                    self.net.take::<()>(now, renumbered(input, conn));
                 }
                 Some((Owner::Topics, conn)) => self.topics.take(now, renumbered(input, conn)),
                 Some((Owner::Producer, conn)) => {

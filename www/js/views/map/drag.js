@@ -12,8 +12,8 @@ const idOf = (card) => card?.getAttribute('data-node') ?? ''
  * @param {(from: string, to: string) => void} drop `to` is '' for free space
  */
 export function drag(press, canDrop, drop) {
-  const canvas = press.currentTarget
-  const target = press.target
+  const canvas = /** @type {HTMLElement} */ (press.currentTarget)
+  const target = /** @type {HTMLElement} */ (press.target)
   const card = target.closest('.map-card')
   const handle = card?.querySelector('.map-handle')
   if (!handle || press.button || !press.isPrimary || (press.pointerType !== 'mouse' && target !== handle)) return

@@ -25,8 +25,8 @@ const all = (within, selector) => /** @type {HTMLElement[]} */ ([...within.query
  * @param {KeyboardEvent} event
  */
 export function moveAmongMessages(event) {
-  const picture = event.currentTarget
-  const from = event.target
+  const picture = /** @type {HTMLElement} */ (event.currentTarget)
+  const from = /** @type {HTMLElement} */ (event.target)
   if (!Object.hasOwn(MOVES, event.key) || event.altKey || event.metaKey) return
   const messages = all(picture, SHOWN)
   const next = Math.max(0, Math.min(messages.indexOf(from) + MOVES[event.key], messages.length - 1))

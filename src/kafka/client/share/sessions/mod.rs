@@ -110,7 +110,7 @@ impl Sessions {
                 match net.leader(topic, *partition) {
                     Some(_) if self.paused.contains_key(&(id, *partition)) => {}
                     Some(leader) => {
-                        drop(wanted.entry(leader).or_default().insert((id, *partition)))
+                        wanted.entry(leader).or_default().insert((id, *partition));
                     }
                     None => {
                         net.refresh_soon(now);
