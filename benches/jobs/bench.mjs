@@ -31,9 +31,10 @@ export async function measure() {
   const storage = ['--dir', await scratchFolder(), '--appendonly', 'yes', '--save', '']
   const printed = start(redisPath(), ['--bind', host, '--port', `${port}`, ...storage])
   await until(() => printed().includes('Ready to accept'))
-  const require = createRequire(import.meta.url)
-  const { Queue, Worker } = require('bullmq')
-  const Redis = require('ioredis')
+  // With the name `require`, TypeScript would look for these packages, which only this benchmark installs.
+  const load = createRequire(import.meta.url)
+  const { Queue, Worker } = load('bullmq')
+  const Redis = load('ioredis')
   const connection = { host, port }
   const redis = new Redis(port, host)
   const defaultJobOptions = { attempts: 5, backoff: { type: 'exponential', delay: 1000 }, removeOnComplete: true }
