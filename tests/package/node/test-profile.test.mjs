@@ -144,7 +144,6 @@ test('a data folder does not store the profile, and keeps the one that it has', 
     return { heartbeatMs, ...settings }
   }
 
-  // @ts-expect-error The types refuse it, too.
   await assert.rejects(reopen({ defaults: { profile: 'test' } }), /profile.*not stored/)
   assert.deepEqual(await reopen({ profile: 'test' }), { heartbeatMs: '100', profile: 'kafka', config: {} })
   assert.deepEqual(await reopen({}), { heartbeatMs: '5000', profile: 'kafka', config: {} })

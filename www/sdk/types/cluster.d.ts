@@ -84,7 +84,7 @@ export interface ClusterOptions {
    * no stored settings, because it is new or its release stored none. With `store: false` they count until it is
    * closed, or until a tab with its own `profile` or `config` opens it, which then becomes the owner.
    */
-  defaults?: Pick<ClusterOptions, 'config'> & { profile?: ClusterSettings['profile']; store?: boolean }
+  defaults?: Pick<ClusterOptions, 'profile' | 'config'> & { store?: boolean }
   /**
    * What happens if several tabs open the cluster.
    *
