@@ -26,6 +26,7 @@ const PROVIDED: [&str; 8] = [
 /// A module's path, and one of its exports.
 type Export = (String, String);
 
+/// A JavaScript module, split into its imports, its exports and the rest of its code.
 #[derive(Default)]
 struct Module {
     imports: BTreeMap<String, Export>,

@@ -20,7 +20,8 @@ use tabmq_broker::{Broker, Conn, Input, Output};
 use tabmq_effects::Lane;
 use tabmq_storage::memory::MemoryStorage;
 
-pub enum Happening {
+/// A message to the brokers' thread, from a socket's thread or from the `TcpCluster`.
+pub enum Event {
     /// A client has connected to a broker.
     Accepted(BrokerId, TcpStream),
     Received(BrokerId, u64, Bytes),
@@ -34,12 +35,14 @@ pub enum Happening {
     Stop,
 }
 
+/// A running broker with its storage.
 struct Node {
     broker: Broker,
     storage: MemoryStorage,
     wake_at: Option<Instant>,
 }
 
+/// A client's TCP connection to a broker.
 struct Client {
     broker: BrokerId,
     stream: TcpStream,
@@ -70,7 +73,7 @@ pub struct Cluster {
     next_client: u64,
     /// The next inputs for the brokers, in order.
     inputs: VecDeque<(BrokerId, Input)>,
-    happenings: SyncSender<Happening>,
+    events: SyncSender<Event>,
 }
 
 /// The monotonic clock. It begins at the date of its first use.
@@ -104,7 +107,7 @@ impl Cluster {
     pub fn new(
         configs: Vec<BrokerConfig>,
         has_test_profile: bool,
-        happenings: SyncSender<Happening>,
+        events: SyncSender<Event>,
     ) -> Cluster {
         let mut cluster = Cluster {
             configs: configs
@@ -118,7 +121,7 @@ impl Cluster {
             clients: BTreeMap::new(),
             next_client: 0,
             inputs: VecDeque::new(),
-            happenings,
+            events,
         };
         configs
             .into_iter()
@@ -143,6 +146,7 @@ impl Cluster {
                 )
             }));
         }
+
         let seed = RandomState::new().hash_one(id.0);
         let mut broker = tabmq_broker::start(
             config,
@@ -154,6 +158,7 @@ impl Cluster {
         if self.has_test_profile {
             tabmq_broker::use_test_profile(&mut broker);
         }
+
         self.nodes.insert(
             id,
             Node {
@@ -213,10 +218,10 @@ impl Cluster {
         2 * live <= voters.len() || self.nodes.values().all(is_ready)
     }
 
-    pub fn run(mut self, inbox: &Receiver<Happening>) {
+    pub fn run(mut self, inbox: &Receiver<Event>) {
         loop {
             while let Some((id, input)) = self.inputs.pop_front() {
-                self.give(id, input);
+                self.handle_input(id, input);
             }
             self.read_on();
             if !self.awaiting_ready.is_empty() && self.is_settled() {
@@ -224,13 +229,15 @@ impl Cluster {
                     .drain(..)
                     .for_each(|answer| _ = answer.send(()));
             }
+
             let wake_at = self.nodes.values().filter_map(|node| node.wake_at).min();
             let wait = wake_at.map_or(1000, |at| at.0.saturating_sub(now().0));
             match inbox.recv_timeout(std::time::Duration::from_millis(wait)) {
-                Ok(Happening::Stop) | Err(RecvTimeoutError::Disconnected) => break,
-                Ok(happening) => self.happened(happening),
+                Ok(Event::Stop) | Err(RecvTimeoutError::Disconnected) => break,
+                Ok(event) => self.handle_event(event),
                 Err(RecvTimeoutError::Timeout) => {}
             }
+
             let now = now();
             let due = self
                 .nodes
@@ -240,12 +247,10 @@ impl Cluster {
         }
     }
 
-    fn happened(&mut self, happening: Happening) {
-        match happening {
-            Happening::Accepted(id, stream) if self.nodes.contains_key(&id) => {
-                self.accept(id, stream)
-            }
-            Happening::Received(id, number, bytes) => {
+    fn handle_event(&mut self, event: Event) {
+        match event {
+            Event::Accepted(id, stream) if self.nodes.contains_key(&id) => self.accept(id, stream),
+            Event::Received(id, number, bytes) => {
                 if let Some(client) = self.clients.get_mut(&number) {
                     client.is_held = true;
                     self.inputs.push_back((
@@ -257,7 +262,7 @@ impl Cluster {
                     ));
                 }
             }
-            Happening::Taken(id, number, bytes) if self.clients.contains_key(&number) => {
+            Event::Taken(id, number, bytes) if self.clients.contains_key(&number) => {
                 self.inputs.push_back((
                     id,
                     Input::Taken {
@@ -266,16 +271,16 @@ impl Cluster {
                     },
                 ));
             }
-            Happening::Closed(id, number) => {
+            Event::Closed(id, number) => {
                 if self.clients.remove(&number).is_some() {
                     self.inputs
                         .push_back((id, Input::Closed(Conn::Client(number))));
                 }
             }
-            Happening::Kill(id, answer) => _ = answer.send(self.kill(id)),
-            Happening::Start(id, answer) => _ = answer.send(self.start(id)),
-            Happening::AwaitReady(answer) => self.awaiting_ready.push(answer),
-            Happening::Accepted(..) | Happening::Taken(..) | Happening::Stop => {}
+            Event::Kill(id, answer) => _ = answer.send(self.kill(id)),
+            Event::Start(id, answer) => _ = answer.send(self.start(id)),
+            Event::AwaitReady(answer) => self.awaiting_ready.push(answer),
+            Event::Accepted(..) | Event::Taken(..) | Event::Stop => {}
         }
     }
 
@@ -301,34 +306,33 @@ impl Cluster {
         let (Ok(mut reading), Ok(mut writing)) = (stream.try_clone(), stream.try_clone()) else {
             return;
         };
-        let happenings = self.happenings.clone();
+
+        let events = self.events.clone();
         thread::spawn(move || {
             for bytes in to_write {
                 let written = writing.write_all(&bytes).is_ok();
-                if !written
-                    || happenings
-                        .send(Happening::Taken(id, number, bytes.len()))
-                        .is_err()
-                {
+                if !written || events.send(Event::Taken(id, number, bytes.len())).is_err() {
                     return;
                 }
             }
         });
-        let happenings = self.happenings.clone();
+
+        let events = self.events.clone();
         let (read_on, may_read) = channel();
         thread::spawn(move || {
             let mut chunk = vec![0; 64 * 1024];
             loop {
                 let read = reading.read(&mut chunk).unwrap_or(0);
-                let happening = match read {
-                    0 => Happening::Closed(id, number),
-                    _ => Happening::Received(id, number, Bytes::copy_from_slice(&chunk[..read])),
+                let event = match read {
+                    0 => Event::Closed(id, number),
+                    _ => Event::Received(id, number, Bytes::copy_from_slice(&chunk[..read])),
                 };
-                if happenings.send(happening).is_err() || read == 0 || may_read.recv().is_err() {
+                if events.send(event).is_err() || read == 0 || may_read.recv().is_err() {
                     return;
                 }
             }
         });
+
         self.clients.insert(
             number,
             Client {
@@ -349,16 +353,18 @@ impl Cluster {
         ));
     }
 
-    fn give(&mut self, id: BrokerId, input: Input) {
+    fn handle_input(&mut self, id: BrokerId, input: Input) {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
         };
+
         let begun = std::time::Instant::now();
         node.broker.set_skew(read_skew(node.broker.skew()));
         node.broker.handle(now(), input);
         if node.broker.counts_time() {
             node.broker.handle(now(), Input::Worked(begun.elapsed()));
         }
+
         loop {
             match node.broker.poll_output() {
                 Output::Send {

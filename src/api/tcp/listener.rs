@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use tabmq_base::types::BrokerId;
 
-use super::host::Happening;
+use super::host::Event;
 
-/// Drop it only after the receiver of its happenings.
+/// Accepts a broker's connections. Drop it only after the receiver of its events.
 #[derive(Debug)]
 pub struct Listener {
     pub address: SocketAddr,
@@ -18,18 +18,14 @@ pub struct Listener {
 }
 
 impl Listener {
-    pub fn open(
-        broker: BrokerId,
-        port: u16,
-        happenings: SyncSender<Happening>,
-    ) -> io::Result<Self> {
+    pub fn open(broker: BrokerId, port: u16, events: SyncSender<Event>) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
         let address = listener.local_addr()?;
         let thread = thread::Builder::new().spawn(move || {
             loop {
                 match listener
                     .accept()
-                    .map(|(stream, _)| happenings.send(Happening::Accepted(broker, stream)))
+                    .map(|(stream, _)| events.send(Event::Accepted(broker, stream)))
                 {
                     Ok(Ok(())) => {}
                     Ok(Err(_)) => return,

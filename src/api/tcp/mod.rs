@@ -13,11 +13,11 @@ use tabmq_base::types::BrokerId;
 use tabmq_broker::TEST_PROFILE_CONFIGS;
 
 use crate::error::{Error, ErrorKind};
-use host::{Cluster, Happening};
+use host::{Cluster, Event};
 use listener::Listener;
 
 /// Maximum number of events that wait for the brokers' thread.
-const HAPPENINGS_MAX: usize = 64;
+const EVENTS_MAX: usize = 64;
 const BROKERS_MAX: u32 = 9;
 const READY_WAIT: Duration = Duration::from_secs(60);
 
@@ -38,7 +38,7 @@ const READY_WAIT: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub struct TcpCluster {
     listeners: Vec<Listener>,
-    happenings: SyncSender<Happening>,
+    events: SyncSender<Event>,
     brokers: Option<JoinHandle<()>>,
 }
 
@@ -113,7 +113,7 @@ impl TcpClusterBuilder {
         // it.
         let mut listeners = Vec::new();
         let mut configs = Vec::new();
-        let (happenings, inbox) = sync_channel(HAPPENINGS_MAX);
+        let (events, inbox) = sync_channel(EVENTS_MAX);
         for index in 0..self.brokers as u16 {
             let mut config = self.config_of(BrokerId(i32::from(index) + 1))?;
             if index == 0 {
@@ -121,7 +121,7 @@ impl TcpClusterBuilder {
             }
             let port = if self.port == 0 { 0 } else { self.port + index };
             let listener =
-                Listener::open(config.node_id, port, happenings.clone()).map_err(|cause| {
+                Listener::open(config.node_id, port, events.clone()).map_err(|cause| {
                     Error::new(
                         ErrorKind::Start,
                         format!("cannot listen on port {port}: {cause}"),
@@ -132,17 +132,17 @@ impl TcpClusterBuilder {
             listeners.push(listener);
             configs.push(config);
         }
-        let to_brokers = happenings.clone();
+        let to_brokers = events.clone();
         let brokers = thread::Builder::new()
             .name("tabmq".into())
             .spawn(move || Cluster::new(configs, self.has_test_profile, to_brokers).run(&inbox));
         let brokers = brokers.map_err(|cause| Error::new(ErrorKind::Start, cause))?;
         let cluster = TcpCluster {
             listeners,
-            happenings,
+            events,
             brokers: Some(brokers),
         };
-        cluster.ask(Happening::AwaitReady)?;
+        cluster.ask(Event::AwaitReady)?;
         Ok(cluster)
     }
 
@@ -205,22 +205,22 @@ impl TcpCluster {
     /// Crashes a broker, which keeps its records. It also keeps its port, but closes every
     /// connection at once.
     pub fn kill(&self, broker: i32) -> Result<(), Error> {
-        self.ask(|answer| Happening::Kill(BrokerId(broker), answer))?
+        self.ask(|answer| Event::Kill(BrokerId(broker), answer))?
             .map_err(invalid)
     }
 
     /// Starts a killed broker again. Waits until it may lead partitions, unless too few brokers run
     /// to elect a controller.
     pub fn start(&self, broker: i32) -> Result<(), Error> {
-        self.ask(|answer| Happening::Start(BrokerId(broker), answer))?
+        self.ask(|answer| Event::Start(BrokerId(broker), answer))?
             .map_err(invalid)?;
-        self.ask(Happening::AwaitReady)
+        self.ask(Event::AwaitReady)
     }
 
-    fn ask<T>(&self, question: impl FnOnce(Sender<T>) -> Happening) -> Result<T, Error> {
+    fn ask<T>(&self, question: impl FnOnce(Sender<T>) -> Event) -> Result<T, Error> {
         let (answer, answered) = channel();
         // A failure drops the sender, which the next line notices.
-        let _ = self.happenings.send(question(answer));
+        let _ = self.events.send(question(answer));
         answered
             .recv_timeout(READY_WAIT)
             .map_err(|cause| match cause {
@@ -236,7 +236,7 @@ impl TcpCluster {
 impl Drop for TcpCluster {
     fn drop(&mut self) {
         // Fails if the brokers' thread has panicked, which the join below reports.
-        let _ = self.happenings.send(Happening::Stop);
+        let _ = self.events.send(Event::Stop);
         let ended = self.brokers.take().map(JoinHandle::join);
         if !thread::panicking() {
             assert!(

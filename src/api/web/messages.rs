@@ -112,14 +112,14 @@ impl Messages {
         #[derive(Serialize)]
         struct Options<'a> {
             topic: &'a str,
-            from: Vec<Place>,
+            from: Vec<StartOffset>,
         }
         #[derive(Serialize)]
-        struct Place {
+        struct StartOffset {
             partition: i32,
             offset: f64,
         }
-        let place = |(partition, offset)| Place {
+        let start_offset = |(partition, offset)| StartOffset {
             partition,
             offset: Number::MAX_SAFE_INTEGER.min(offset as f64),
         };
@@ -127,7 +127,7 @@ impl Messages {
             shared,
             &Options {
                 topic,
-                from: from.into_iter().map(place).collect(),
+                from: from.into_iter().map(start_offset).collect(),
             },
         )?;
         messages

@@ -9,7 +9,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_client::{Admin, AdminCall, HangingTransaction, NewTopic, Resource, TransactionFilter};
 
-use super::args::{FromJs, Misfit, field};
+use super::args::{ArgumentError, FromJs, field};
 use super::client::{Engine, ms};
 
 /// An admin client for JavaScript.
@@ -61,7 +61,7 @@ impl AdminHost {
 
 /// `{ call, ... }`: the name of the call and its arguments.
 impl FromJs for AdminCall {
-    fn from_js(args: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(args: &JsValue) -> Result<Self, ArgumentError> {
         let call: String = field(args, "call")?;
         Ok(match call.as_str() {
             "createTopics" => AdminCall::CreateTopics {
@@ -159,26 +159,30 @@ impl FromJs for AdminCall {
                 instance: field(args, "instance")?,
             },
             "close" => AdminCall::Close,
-            _ => return Err(Misfit::new(format!("there is no call `{call}`"))),
+            _ => return Err(ArgumentError::new(format!("there is no call `{call}`"))),
         })
     }
 }
 
 /// `{ type, name }`.
 impl FromJs for Resource {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok(match field::<String>(value, "type")?.as_str() {
             "topic" => Resource::Topic(field(value, "name")?),
             "group" => Resource::Group(field(value, "name")?),
             "transactionalId" => Resource::TransactionalId(field(value, "name")?),
             "cluster" => Resource::Cluster,
-            other => return Err(Misfit::new(format!("there is no resource type `{other}`"))),
+            other => {
+                return Err(ArgumentError::new(format!(
+                    "there is no resource type `{other}`"
+                )));
+            }
         })
     }
 }
 
 impl FromJs for NewTopic {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok(NewTopic {
             topic: field(value, "topic")?,
             partitions: field(value, "partitions")?,
@@ -190,7 +194,7 @@ impl FromJs for NewTopic {
 }
 
 impl FromJs for TransactionFilter {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok(TransactionFilter {
             states: field(value, "states")?,
             producer_ids: field(value, "producerIds")?,
@@ -201,7 +205,7 @@ impl FromJs for TransactionFilter {
 }
 
 impl FromJs for HangingTransaction {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok(HangingTransaction {
             topic: field(value, "topic")?,
             partition: field(value, "partition")?,

@@ -11,11 +11,11 @@ use tabmq_base::time::Duration;
 use tabmq_base::types::{TopicName, Uuid};
 use tabmq_client::ClientOptions;
 
-/// Why a value can't be read, with the way to it: `topics: 0: not a text`.
+/// Why a value from JavaScript can't be read, with the path to it: `topics: 0: not a text`.
 #[derive(Debug)]
-pub struct Misfit(String);
+pub struct ArgumentError(String);
 
-impl Misfit {
+impl ArgumentError {
     pub fn new(reason: impl Into<String>) -> Self {
         Self(reason.into())
     }
@@ -25,41 +25,42 @@ impl Misfit {
     }
 }
 
-impl From<Misfit> for JsValue {
-    fn from(Misfit(reason): Misfit) -> Self {
+impl From<ArgumentError> for JsValue {
+    fn from(ArgumentError(reason): ArgumentError) -> Self {
         TypeError::new(&reason).into()
     }
 }
 
 /// A type that can be read from a value of JavaScript.
 pub trait FromJs: Sized {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit>;
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError>;
 }
 
 /// Reads a field of an object. A field that is missing is `undefined`.
-pub fn field<T: FromJs>(object: &JsValue, name: &str) -> Result<T, Misfit> {
-    let value = Reflect::get(object, &name.into()).map_err(|_| Misfit::new("not an object"))?;
-    T::from_js(&value).map_err(|misfit| misfit.at(name))
+pub fn field<T: FromJs>(object: &JsValue, name: &str) -> Result<T, ArgumentError> {
+    let value =
+        Reflect::get(object, &name.into()).map_err(|_| ArgumentError::new("not an object"))?;
+    T::from_js(&value).map_err(|error| error.at(name))
 }
 
 /// Reads an item of a list.
-fn item<T: FromJs>(list: &JsValue, index: u32) -> Result<T, Misfit> {
-    let value = Reflect::get_u32(list, index).map_err(|_| Misfit::new("not a list"))?;
-    T::from_js(&value).map_err(|misfit| misfit.at(&index.to_string()))
+fn item<T: FromJs>(list: &JsValue, index: u32) -> Result<T, ArgumentError> {
+    let value = Reflect::get_u32(list, index).map_err(|_| ArgumentError::new("not a list"))?;
+    T::from_js(&value).map_err(|error| error.at(&index.to_string()))
 }
 
-fn whole(value: &JsValue) -> Result<i64, Misfit> {
+fn whole(value: &JsValue) -> Result<i64, ArgumentError> {
     let number = value.as_f64().filter(|number| number.trunc() == *number);
     number
         .map(|number| number as i64)
-        .ok_or_else(|| Misfit::new("not a whole number"))
+        .ok_or_else(|| ArgumentError::new("not a whole number"))
 }
 
 macro_rules! whole_numbers {
     ($($type:ty)*) => {
         $(impl FromJs for $type {
-            fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-                Self::try_from(whole(value)?).map_err(|_| Misfit::new("out of range"))
+            fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
+                Self::try_from(whole(value)?).map_err(|_| ArgumentError::new("out of range"))
             }
         })*
     };
@@ -67,57 +68,61 @@ macro_rules! whole_numbers {
 whole_numbers!(i8 i16 i32 i64 u16 u32 usize);
 
 impl FromJs for f64 {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        value.as_f64().ok_or_else(|| Misfit::new("not a number"))
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
+        value
+            .as_f64()
+            .ok_or_else(|| ArgumentError::new("not a number"))
     }
 }
 
 impl FromJs for bool {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         value
             .as_bool()
-            .ok_or_else(|| Misfit::new("neither true nor false"))
+            .ok_or_else(|| ArgumentError::new("neither true nor false"))
     }
 }
 
 impl FromJs for String {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
-        value.as_string().ok_or_else(|| Misfit::new("not a text"))
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
+        value
+            .as_string()
+            .ok_or_else(|| ArgumentError::new("not a text"))
     }
 }
 
 impl FromJs for TopicName {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         String::from_js(value).map(|name| name.as_str().into())
     }
 }
 
 /// An invalid text becomes the nil UUID, which the broker refuses.
 impl FromJs for Uuid {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         String::from_js(value).map(|text| Uuid::try_parse(&text).unwrap_or_default())
     }
 }
 
 /// A number of ms.
 impl FromJs for Duration {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         u32::from_js(value).map(|ms| Duration::from_millis(ms.into()))
     }
 }
 
 impl FromJs for Bytes {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         let bytes = value
             .dyn_ref::<Uint8Array>()
             .map(|bytes| bytes.to_vec().into());
-        bytes.ok_or_else(|| Misfit::new("not a Uint8Array"))
+        bytes.ok_or_else(|| ArgumentError::new("not a Uint8Array"))
     }
 }
 
 /// `None` for `null` and `undefined`.
 impl<T: FromJs> FromJs for Option<T> {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         if value.is_null() || value.is_undefined() {
             Ok(None)
         } else {
@@ -127,28 +132,28 @@ impl<T: FromJs> FromJs for Option<T> {
 }
 
 impl<T: FromJs> FromJs for Vec<T> {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         let list = value
             .dyn_ref::<Array>()
-            .ok_or_else(|| Misfit::new("not a list"))?;
+            .ok_or_else(|| ArgumentError::new("not a list"))?;
         (0..list.length()).map(|index| item(list, index)).collect()
     }
 }
 
 impl<A: FromJs, B: FromJs> FromJs for (A, B) {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok((item(value, 0)?, item(value, 1)?))
     }
 }
 
 impl<A: FromJs, B: FromJs, C: FromJs> FromJs for (A, B, C) {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok((item(value, 0)?, item(value, 1)?, item(value, 2)?))
     }
 }
 
 impl<A: FromJs, B: FromJs, C: FromJs, D: FromJs> FromJs for (A, B, C, D) {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok((
             item(value, 0)?,
             item(value, 1)?,
@@ -160,7 +165,7 @@ impl<A: FromJs, B: FromJs, C: FromJs, D: FromJs> FromJs for (A, B, C, D) {
 
 /// The options of every client. `brokers`: `[host, port]` of each.
 impl FromJs for ClientOptions {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         Ok(ClientOptions {
             client_id: field(value, "clientId")?,
             bootstrap: field(value, "brokers")?,

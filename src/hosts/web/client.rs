@@ -40,11 +40,11 @@ use super::transport::post_frame;
 type Caller<C> = oneshot::Sender<Result<<C as Client>::Reply, ClientError>>;
 
 /// What a client reports to its owner.
-pub(super) enum Told<C: Client> {
+pub(super) enum Notification<C: Client> {
     /// An event that is not the result of a call.
     Event(C::Event),
     /// The results of calls that were made with `take`.
-    Answers(Vec<(CallId, Result<C::Reply, ClientError>)>),
+    Results(Vec<(CallId, Result<C::Reply, ClientError>)>),
 }
 
 /// The functions of a client's owner. JavaScript's garbage collector can't see a cycle that passes
@@ -52,7 +52,7 @@ pub(super) enum Told<C: Client> {
 struct Owner<C: Client> {
     /// `connect(host, port)` returns a MessagePort that carries Kafka's protocol.
     connect: Function,
-    tell: Box<dyn Fn(Told<C>)>,
+    notify: Box<dyn Fn(Notification<C>)>,
 }
 
 /// A client, its connections, and the callers that wait for results.
@@ -75,6 +75,7 @@ pub(super) struct Engine<C: Client> {
     this: Weak<Engine<C>>,
 }
 
+/// A client's connection to a broker.
 struct Port {
     port: MessagePort,
     /// Bytes received that the broker does not know of yet.
@@ -105,17 +106,21 @@ impl Drop for Port {
 }
 
 impl<C: Client + 'static> Engine<C> {
-    pub(super) fn new(machine: C, connect: Function, tell: impl Fn(Told<C>) + 'static) -> Rc<Self> {
+    pub(super) fn new(
+        machine: C,
+        connect: Function,
+        notify: impl Fn(Notification<C>) + 'static,
+    ) -> Rc<Self> {
         Rc::new_cyclic(|this| Engine {
             machine: RefCell::new(machine),
             owner: RefCell::new(Some(Rc::new(Owner {
                 connect,
-                tell: Box::new(tell),
+                notify: Box::new(notify),
             }))),
             ports: RefCell::default(),
             callers: RefCell::default(),
             next_call: Cell::new(u64::MAX),
-            timer: Timer::new(this, |engine: &Self| engine.give(ClientInput::Tick)),
+            timer: Timer::new(this, |engine: &Self| engine.handle_input(ClientInput::Tick)),
             told_at: Cell::default(),
             ended: RefCell::default(),
             this: this.clone(),
@@ -135,14 +140,17 @@ impl<C: Client + 'static> Engine<C> {
         if let Some(reason) = self.ended.borrow().clone() {
             return Err(error_object(&ClientError::new(FailureKind::Closed, reason)));
         }
+
         let id = CallId(self.next_call.get());
         self.next_call.set(id.0 - 1);
         let (sender, receiver) = oneshot::channel();
         self.callers.borrow_mut().push_back((id, sender));
+
         let now = clock::now();
         start(&mut self.machine.borrow_mut(), now, id);
         self.machine.borrow_mut().turn(now);
         self.carry_out();
+
         match receiver.await {
             Ok(result) => result.map_err(|error| error_object(&error)),
             Err(_) => Err(JsValue::from_str("the client is gone")),
@@ -165,7 +173,8 @@ impl<C: Client + 'static> Engine<C> {
         self.promise(call, |_| JsValue::UNDEFINED)
     }
 
-    /// Starts a call whose result is reported as `Told::Answers`. It begins with the next `turn`.
+    /// Starts a call whose result is reported as `Notification::Results`. It begins with the next
+    /// `turn`.
     fn take(&self, id: CallId, call: C::Call) {
         self.machine
             .borrow_mut()
@@ -206,6 +215,7 @@ impl<C: Client + 'static> Engine<C> {
         if self.ended.borrow_mut().replace(reason.to_owned()).is_some() {
             return;
         }
+
         self.timer.cancel();
         self.owner.take();
         let ports = std::mem::take(&mut *self.ports.borrow_mut());
@@ -217,7 +227,7 @@ impl<C: Client + 'static> Engine<C> {
         }
     }
 
-    fn give(&self, input: ClientInput<C::Call>) {
+    fn handle_input(&self, input: ClientInput<C::Call>) {
         if self.ended.borrow().is_some() {
             return;
         }
@@ -225,11 +235,11 @@ impl<C: Client + 'static> Engine<C> {
         self.carry_out();
     }
 
-    fn tell(&self, told: Told<C>) {
+    fn notify(&self, notification: Notification<C>) {
         // Not borrowed during the call, which may end the client.
         let owner = self.owner.borrow().clone();
         if let Some(owner) = owner {
-            (owner.tell)(told);
+            (owner.notify)(notification);
         }
     }
 
@@ -267,15 +277,16 @@ impl<C: Client + 'static> Engine<C> {
                         None => answers.push((id, result)),
                     }
                 }
-                ClientOutput::Event(event) => self.tell(Told::Event(event)),
+                ClientOutput::Event(event) => self.notify(Notification::Event(event)),
                 ClientOutput::Wait(deadline) => {
                     self.timer.schedule(deadline);
                     break;
                 }
             }
         }
+
         if !answers.is_empty() {
-            self.tell(Told::Answers(answers));
+            self.notify(Notification::Results(answers));
         }
     }
 
@@ -285,6 +296,7 @@ impl<C: Client + 'static> Engine<C> {
             .connect
             .call2(&JsValue::NULL, &host.into(), &port.into())?;
         let port: MessagePort = opened.dyn_into()?;
+
         let this = self.this.clone();
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             let Some(engine) = this.upgrade() else { return };
@@ -296,18 +308,19 @@ impl<C: Client + 'static> Engine<C> {
                     if let Some(port) = engine.ports.borrow().get(&conn) {
                         port.took(bytes.len());
                     }
-                    engine.give(ClientInput::Bytes(conn, bytes));
+                    engine.handle_input(ClientInput::Bytes(conn, bytes));
                 }
                 Err(_) => {
                     let closed = engine.ports.borrow_mut().remove(&conn);
                     if closed.is_some() {
                         drop(closed);
-                        engine.give(ClientInput::Closed(conn));
+                        engine.handle_input(ClientInput::Closed(conn));
                     }
                 }
             }
         });
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
+
         // The first number tells the broker that this client reports the bytes it has taken.
         port.post_message(&JsValue::from(0))?;
         self.ports.borrow_mut().insert(
@@ -333,8 +346,9 @@ pub struct ProducerHost {
     engine: Rc<Engine<Producer>>,
 }
 
+/// The result of `ProducerHost::delay`.
 #[derive(Debug, Serialize)]
-struct ToldDelay {
+struct DelayReport {
     topic: String,
     partition: Option<i32>,
     ms: f64,
@@ -378,14 +392,15 @@ impl ProducerHost {
             },
             create_topics: field(config, "createTopics")?,
         };
+
         let own_engine = Rc::new(OnceCell::<Weak<Engine<Producer>>>::new());
         let answering = Rc::clone(&own_engine);
         let engine = Engine::new(
             Producer::new(options, clock::seed()),
             connect,
-            move |told| {
-                if let (Told::Answers(answers), Some(engine)) =
-                    (told, answering.get().and_then(Weak::upgrade))
+            move |notification| {
+                if let (Notification::Results(answers), Some(engine)) =
+                    (notification, answering.get().and_then(Weak::upgrade))
                 {
                     let outcomes = engine.machine.borrow_mut().take_outcomes();
                     let (numbers, names, failures) = packed_answers(answers, outcomes);
@@ -508,13 +523,13 @@ impl ProducerHost {
     /// Undefined if no batch is waiting.
     pub fn delay(&self) -> Result<JsValue, JsValue> {
         let delay = self.engine.machine.borrow().delay(clock::now());
-        let told = delay.map(|delay| ToldDelay {
+        let report = delay.map(|delay| DelayReport {
             topic: delay.topic.as_str().to_owned(),
             partition: delay.partition,
             ms: delay.waited.as_millis() as f64,
             error: delay.error.map(wire_name),
         });
-        Ok(serde_wasm_bindgen::to_value(&told)?)
+        Ok(serde_wasm_bindgen::to_value(&report)?)
     }
 
     /// The cluster was closed. Every call fails from now on, with this reason.
@@ -558,6 +573,7 @@ fn packed_answers(
     let mut names = Vec::<TopicName>::new();
     let failures = Array::new();
     let number = |value: Option<i64>| value.map_or(f64::NAN, |value| value as f64);
+
     for (CallId(id), answer) in answers {
         numbers.push(id as f64);
         let results = match answer {
@@ -575,9 +591,10 @@ fn packed_answers(
                 continue;
             }
         };
+
         numbers.push(results.len() as f64);
         for result in results {
-            let place = names
+            let name_index = names
                 .iter()
                 .position(|name| *name == result.topic)
                 .unwrap_or_else(|| {
@@ -586,7 +603,7 @@ fn packed_answers(
                 });
             let partition = result.partition.into();
             numbers.extend([
-                place as f64,
+                name_index as f64,
                 partition,
                 number(result.base_offset),
                 number(result.log_append_time),
@@ -594,6 +611,7 @@ fn packed_answers(
             ]);
         }
     }
+
     let names = names
         .iter()
         .map(|name| JsValue::from_str(name.as_str()))
@@ -622,6 +640,7 @@ pub(super) fn error_object(error: &ClientError) -> JsValue {
         FailureKind::Invalid => "invalid",
         FailureKind::Unsupported => "unsupported",
     };
+
     set(&object, "kind", &kind.into());
     set(&object, "message", &error.message.as_str().into());
     set(&object, "coded", &coded_object(&error.coded()));

@@ -18,7 +18,7 @@ use tabmq_client::{
 use tabmq_protocol::error::wire_name;
 
 use super::args::{FromJs, field};
-use super::client::{Engine, Told, error_object, ms, set};
+use super::client::{Engine, Notification, error_object, ms, set};
 use super::{clock, packed};
 
 /// A consumer for JavaScript.
@@ -72,8 +72,8 @@ impl ConsumerHost {
         if let Some(instance_id) = field(config, "groupInstanceId")? {
             consumer = consumer.with_instance_id(instance_id);
         }
-        let engine = Engine::new(consumer, connect, move |told| {
-            if let Told::Event(event) = told {
+        let engine = Engine::new(consumer, connect, move |notification| {
+            if let Notification::Event(event) = notification {
                 let (kind, payload) = event_object(&event);
                 // An error in a listener is not the consumer's.
                 let _ = tell.call2(&JsValue::NULL, &kind.into(), &payload);

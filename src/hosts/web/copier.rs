@@ -15,7 +15,7 @@ use tabmq_files::{log_end, without};
 use super::args::FromJs;
 use super::client::{Engine, ms, set};
 
-/// See the file's head.
+/// A client for JavaScript that reads and writes whole record batches.
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct CopierHost {

@@ -16,6 +16,7 @@ use super::client::{coded_object, set};
 /// The most steps that one call of `importSteps` returns.
 const STEPS_MAX: usize = 1000;
 
+/// A file in JavaScript's memory.
 struct HostFile(Uint8Array);
 
 impl LogFile for HostFile {

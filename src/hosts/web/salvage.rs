@@ -37,6 +37,7 @@ struct StoredBroker {
     rows: Option<Vec<Row>>,
 }
 
+/// The JavaScript functions through which a salvage reads and writes.
 struct JsHost {
     io: SalvageIo,
     error: Cell<JsValue>,

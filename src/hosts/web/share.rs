@@ -14,7 +14,7 @@ use tabmq_client::{
 };
 
 use super::args::{FromJs, field};
-use super::client::{Engine, Told, ms, set};
+use super::client::{Engine, Notification, ms, set};
 use super::clock;
 use super::consumer::{batch_object, event_object};
 
@@ -46,8 +46,8 @@ impl ShareConsumerHost {
             create_topics: field(config, "createTopics")?,
             extends_locks: field(config, "extendsLocks")?,
         };
-        let engine = Engine::new(ShareConsumer::new(options), connect, move |told| {
-            if let Told::Event(event) = told {
+        let engine = Engine::new(ShareConsumer::new(options), connect, move |notification| {
+            if let Notification::Event(event) = notification {
                 let (kind, payload) = event_object(&event);
                 // An error in a listener is not the consumer's.
                 let _ = tell.call2(&JsValue::NULL, &kind.into(), &payload);

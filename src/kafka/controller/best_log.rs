@@ -26,6 +26,7 @@ pub(super) struct LogEnd {
     pub(super) condition: Condition,
 }
 
+/// A replica whose log a recovery compares.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Replica {
     pub(super) id: BrokerId,

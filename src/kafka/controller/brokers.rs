@@ -11,7 +11,7 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::partitions::Leaving;
+use super::partitions::Departure;
 use super::record::MetadataRecord;
 use super::session::Session;
 use super::{Controller, Decision, Moment};
@@ -71,9 +71,9 @@ impl Controller {
         }
         // A broker that names its last epoch had a clean shutdown (KIP-966).
         let leaving = match known.filter(|_| same) {
-            Some(broker) if broker.fenced && broker.in_controlled_shutdown => Leaving::Intact,
-            Some(_) => Leaving::Halted,
-            None => Leaving::Unclean,
+            Some(broker) if broker.fenced && broker.in_controlled_shutdown => Departure::Intact,
+            Some(_) => Departure::Halted,
+            None => Departure::Unclean,
         };
         let epoch = BrokerEpoch(log_end.0);
         let record = MetadataRecord::RegisterBroker {
@@ -126,7 +126,7 @@ impl Controller {
         if request.want_shut_down {
             if !stopping {
                 self.change_registration(id, None, true, &mut decision);
-                self.leave_partitions(id, Leaving::Intact, &mut decision);
+                self.leave_partitions(id, Departure::Intact, &mut decision);
             }
         } else if fenced && !request.want_fence && caught_up {
             self.change_registration(id, Some(false), false, &mut decision);
@@ -173,7 +173,7 @@ impl Controller {
             }
             Some(epoch) => {
                 self.sessions.remove(&id);
-                self.leave_partitions(id, Leaving::Unclean, &mut decision);
+                self.leave_partitions(id, Departure::Unclean, &mut decision);
                 self.decide(
                     MetadataRecord::UnregisterBroker { id, epoch },
                     &mut decision,
@@ -220,7 +220,7 @@ impl Controller {
         self.sessions.remove(&id);
         if self.image.broker(id).is_some_and(|broker| !broker.fenced) {
             self.change_registration(id, Some(true), false, decision);
-            self.leave_partitions(id, Leaving::Intact, decision);
+            self.leave_partitions(id, Departure::Intact, decision);
         }
     }
 

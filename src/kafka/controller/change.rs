@@ -41,7 +41,8 @@ pub(super) struct Rules {
     pub(super) elr: bool,
 }
 
-/// Builds a change. Its fields are the partition's next state.
+/// Builds the change of one partition. Its lists begin as those of `before`, and become the next
+/// state.
 pub(super) struct Change<'a> {
     before: &'a PartitionState,
     pub(super) rules: Rules,
@@ -97,13 +98,13 @@ impl<'a> Change<'a> {
 
     /// Removes a broker that may have lost records from the ISR and the ELR.
     pub(super) fn without_unclean(mut self, id: BrokerId) -> Self {
-        // The other members may have ended together with it. If one of them became leader, the
-        // metadata would say that this one alone has all records.
+        // The other members of the ISR may have crashed together with this broker. If one of them
+        // became leader, the metadata would claim that it alone has all records.
         if self.isr.contains(&id)
             && !self
                 .isr
                 .iter()
-                .any(|other| *other != id && self.is_heard(*other))
+                .any(|other| *other != id && self.has_heard_from(*other))
         {
             self.isr.clear();
         }
@@ -111,8 +112,8 @@ impl<'a> Change<'a> {
         self.without(id)
     }
 
-    /// Makes the replicas with the best log the ISR. Unless that log `is_complete`, the others will
-    /// lose records to it.
+    /// Makes the replicas with the best log the ISR. Unless that log `is_complete`, the other
+    /// replicas will lose records when they follow it.
     pub(super) fn recovered(mut self, isr: Vec<BrokerId>, is_complete: bool) -> Self {
         self.isr = isr;
         if !is_complete {
@@ -139,12 +140,14 @@ impl<'a> Change<'a> {
     fn build(mut self) -> PartitionChange {
         let before = self.before;
         self.complete_reassignment();
+
         // Without the feature, the ELR exists only during a recovery.
         let has_elr = self.rules.elr;
         let recovers =
             self.unclean_shutdown.is_some() && self.isr.is_empty() && self.replicas.len() > 1;
         self.rules.elr |= recovers || before.isr.is_empty();
         self.keep_eligible();
+
         let (elected, unclean) = self.elected();
         let mut change = PartitionChange {
             leader: (elected != before.leader).then_some(elected),
@@ -160,6 +163,7 @@ impl<'a> Change<'a> {
                 self.elr.retain(|id| *id != leader);
             }
         }
+
         self.keep_last_known(elected);
         if self.meets_min_isr() || unclean || (!has_elr && elected.is_some()) {
             // A new leader may have fewer records than the old one, so the followers must compare
@@ -167,11 +171,13 @@ impl<'a> Change<'a> {
             self.elr.clear();
             self.last_known_elr.clear();
         }
+
         // A removed replica must see that its leader epoch is over.
         if change.leader.is_none() && before.replicas.iter().any(|id| !self.replicas.contains(id)) {
             change.leader = Some(before.leader);
         }
-        let changed = |now: Vec<BrokerId>, then: &[BrokerId]| (now != then).then_some(now);
+
+        let changed = |new: Vec<BrokerId>, old: &[BrokerId]| (new != old).then_some(new);
         // Without ELR the last in-sync replica stays in the ISR, because it alone has every
         // committed record.
         if !self.isr.is_empty() || self.rules.elr {
@@ -192,15 +198,18 @@ impl<'a> Change<'a> {
         if self.removing.is_empty() && self.adding.is_empty() {
             return;
         }
+
         let stays = |id: &BrokerId| !self.removing.contains(id);
         let replicas: Vec<BrokerId> = self.replicas.iter().copied().filter(stays).collect();
         let mut isr: Vec<BrokerId> = self.isr.iter().copied().filter(stays).collect();
         let in_sync = |ids: &[BrokerId]| ids.iter().all(|id| isr.contains(id));
         let gets_fewer = self.adding.len() < self.removing.len();
-        let whole = !isr.is_empty() && in_sync(&self.adding) && (!gets_fewer || in_sync(&replicas));
+        let is_complete =
+            !isr.is_empty() && in_sync(&self.adding) && (!gets_fewer || in_sync(&replicas));
+
         if mutated(Mutation::ReassignBeforeInSync) && isr.is_empty() {
             isr = replicas.clone();
-        } else if replicas.is_empty() || !(whole || mutated(Mutation::ReassignBeforeInSync)) {
+        } else if replicas.is_empty() || !(is_complete || mutated(Mutation::ReassignBeforeInSync)) {
             return;
         }
         if !mutated(Mutation::RemovedReplicaStaysInIsr) {
@@ -218,11 +227,13 @@ impl<'a> Change<'a> {
             self.elr.clear();
             return;
         }
+
         for id in &self.before.isr {
             if !self.elr.contains(id) {
                 self.elr.push(*id);
             }
         }
+
         let lost = self
             .unclean_shutdown
             .filter(|_| !mutated(Mutation::EligibleAfterUncleanShutdown));
@@ -242,10 +253,13 @@ impl<'a> Change<'a> {
         {
             return (Some(preferred), false);
         }
+
         let current = self.before.leader.filter(|id| self.may_lead(*id));
         if let Some(leader) = current.or_else(|| replicas.clone().find(|id| self.may_lead(*id))) {
             return (Some(leader), false);
         }
+
+        // A partition's only replica leads after a restart, even if it has lost records.
         if let [last] = *self.replicas
             && self.rules.elr
             && self.isr.is_empty()
@@ -255,7 +269,9 @@ impl<'a> Change<'a> {
         {
             return (Some(last), true);
         }
-        // A recovery elects the best replica, and not just any.
+
+        // A recovery elects the replica with the best log, so the config must not elect another
+        // first.
         let recovers = self.unclean_shutdown.is_some() || self.before.needs_recovery();
         let by_config = self.election == Election::Online && self.rules.unclean && !recovers;
         let unclean = by_config
@@ -271,13 +287,13 @@ impl<'a> Change<'a> {
     }
 
     fn may_lead(&self, id: BrokerId) -> bool {
-        let has_all = self.isr.contains(&id)
-            || (self.isr.is_empty() && self.elr.contains(&id) && self.is_heard(id));
-        (has_all || mutated(Mutation::ElectOutOfSync)) && (self.acceptable)(id)
+        let has_all_records = self.isr.contains(&id)
+            || (self.isr.is_empty() && self.elr.contains(&id) && self.has_heard_from(id));
+        (has_all_records || mutated(Mutation::ElectOutOfSync)) && (self.acceptable)(id)
     }
 
     /// True if this controller has heard from the broker's registered incarnation.
-    fn is_heard(&self, id: BrokerId) -> bool {
+    fn has_heard_from(&self, id: BrokerId) -> bool {
         self.sessions.get(&id).is_some_and(|session| session.heard)
     }
 
@@ -294,6 +310,7 @@ impl<'a> Change<'a> {
                 self.last_known_elr.push(id);
             }
         }
+
         self.last_known_elr.retain(|id| {
             let is_known = elected.is_some() && (self.isr.contains(id) || self.elr.contains(id));
             self.rules.elr && self.replicas.contains(id) && !is_known

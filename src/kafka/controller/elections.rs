@@ -1,4 +1,7 @@
-//! ElectLeaders 0-2 (KIP-183, KIP-460), and the periodic election of preferred leaders.
+//! Elections of partition leaders: those that an admin requests with ElectLeaders 0-2 (KIP-183,
+//! KIP-460), and the periodic election of preferred leaders.
+//!
+//! `change` chooses the leader. The controller itself is elected by Raft, in `tabmq_quorum`.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{BrokerId, PartitionIndex, TopicName};
@@ -13,6 +16,7 @@ use super::partition::PartitionState;
 use super::record::MetadataRecord;
 use super::{Controller, Decision, Moment};
 
+// The values of the request's `election_type`.
 const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;
 
@@ -37,7 +41,8 @@ impl Controller {
                 };
             }
         };
-        let asked: Vec<(TopicName, Vec<i32>)> = match &request.topic_partitions {
+
+        let requested: Vec<(TopicName, Vec<i32>)> = match &request.topic_partitions {
             Some(topics) => topics
                 .iter()
                 .map(|topic| {
@@ -58,9 +63,10 @@ impl Controller {
                 })
                 .collect(),
         };
+
         let mut results = Vec::new();
-        for (topic, partitions) in asked {
-            let mut told = Vec::new();
+        for (topic, partitions) in requested {
+            let mut partition_results = Vec::new();
             for index in partitions {
                 let error = self
                     .elect_one(&topic, PartitionIndex(index), election, &mut decision)
@@ -69,28 +75,31 @@ impl Controller {
                 {
                     continue;
                 }
-                let message = error.map(|error| StrBytes::from_static_str(why(error)));
-                told.push(
+                let message = error.map(|error| StrBytes::from_static_str(error_message(error)));
+                partition_results.push(
                     PartitionResult::default()
                         .with_partition_id(index)
                         .with_error_code(code_of(error))
                         .with_error_message(message),
                 );
             }
-            if !told.is_empty() || request.topic_partitions.is_some() {
+
+            if !partition_results.is_empty() || request.topic_partitions.is_some() {
                 let name = messages::TopicName(StrBytes::from_string(topic.to_string()));
                 results.push(
                     ReplicaElectionResult::default()
                         .with_topic(name)
-                        .with_partition_result(told),
+                        .with_partition_result(partition_results),
                 );
             }
         }
+
         let response = ElectLeadersResponse::default().with_replica_election_results(results);
         decision.response = Some(response.into());
         decision
     }
 
+    /// Elects the leader of one partition, and adds the record to `decision`.
     fn elect_one(
         &mut self,
         topic: &TopicName,
@@ -106,6 +115,7 @@ impl Controller {
             .partitions
             .get(&partition)
             .ok_or(ErrorCode::UnknownTopicOrPartition)?;
+
         let needed = match election {
             Election::Preferred => !led_by_preferred(state),
             Election::Unclean | Election::Online => state.leader.is_none(),
@@ -113,6 +123,7 @@ impl Controller {
         if !needed {
             return Err(ErrorCode::ElectionNotNeeded);
         }
+
         let acceptable = |id: BrokerId| self.image.is_active(id);
         let record = Change::of(state, self.rules(topic), &acceptable, &self.sessions)
             .elect(election)
@@ -129,6 +140,8 @@ impl Controller {
     /// unless that broker's imbalance is within `leader.imbalance.per.broker.percentage`.
     pub(super) fn balance_leaders(&mut self, decision: &mut Decision) {
         let allowed = self.config.leader_imbalance_per_broker_percentage();
+        // A broker's excess is positive if others lead more than the allowed percentage of the
+        // partitions that prefer it.
         let mut excess: SortedMap<BrokerId, i64> = SortedMap::new();
         for (.., state) in self.image.partitions() {
             let Some(first) = state.replicas.first() else {
@@ -137,16 +150,17 @@ impl Controller {
             *excess.entry(*first).or_default() +=
                 100 * i64::from(!led_by_preferred(state)) - allowed;
         }
+
         let acceptable = |id: BrokerId| self.image.is_active(id);
-        let concerned = |state: &PartitionState| {
-            let may = |first: &BrokerId| {
+        let needs_election = |state: &PartitionState| {
+            let should_lead = |first: &BrokerId| {
                 excess.get(first) > Some(&0) && state.isr.contains(first) && acceptable(*first)
             };
-            state.replicas.first().is_some_and(may)
+            state.replicas.first().is_some_and(should_lead)
                 && state.leader.is_some()
                 && !led_by_preferred(state)
         };
-        let changes: Vec<MetadataRecord> = self.changes(concerned, &acceptable, |change| {
+        let changes: Vec<MetadataRecord> = self.changes(needs_election, &acceptable, |change| {
             change.elect(Election::Preferred)
         });
         self.decide_all(changes, decision);
@@ -157,7 +171,7 @@ fn led_by_preferred(state: &PartitionState) -> bool {
     state.leader.is_some() && state.leader == state.replicas.first().copied()
 }
 
-fn why(error: ErrorCode) -> &'static str {
+fn error_message(error: ErrorCode) -> &'static str {
     match error {
         ErrorCode::UnknownTopicOrPartition => "The partition does not exist.",
         ErrorCode::ElectionNotNeeded => "Leader election not needed for topic partition.",

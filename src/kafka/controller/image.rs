@@ -112,7 +112,7 @@ fn has_limit(name: &TopicName) -> bool {
     InternalTopic::named(name.as_str()).is_none()
 }
 
-/// See the module's head.
+/// The cluster's metadata after some record of the metadata log: its brokers, topics and configs.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MetadataImage {
     brokers: SortedMap<BrokerId, BrokerRegistration>,

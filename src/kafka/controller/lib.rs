@@ -1,4 +1,8 @@
-//! The metadata image, which every broker replays, and the controller, which decides its changes.
+//! The KRaft controller, which decides all changes of the cluster's metadata: brokers, topics,
+//! configs, and each partition's leader and ISR.
+//!
+//! It answers a request with a `Decision`, whose records the broker appends to the metadata log.
+//! Every broker replays that log into a `MetadataImage`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -62,7 +66,7 @@ pub struct Decision {
     pub events: Vec<ClusterEvent>,
 }
 
-/// The circumstances of a request.
+/// The context in which the controller serves a request.
 #[derive(Debug, Clone)]
 pub struct Moment {
     /// The time at which the request arrived.
@@ -84,6 +88,7 @@ pub struct Controller {
     sessions: SortedMap<BrokerId, Session>,
     /// The partitions whose leader is elected by comparing logs.
     recoveries: SortedMap<LogId, Recovery>,
+    /// When to elect preferred leaders next.
     balance_at: Option<Instant>,
     /// True from the activation until every feature has a level.
     begins: bool,
@@ -128,6 +133,7 @@ impl Controller {
                 )
             })
             .collect();
+
         self.recoveries = image
             .partitions()
             .filter(|(.., state)| state.needs_recovery())
@@ -141,6 +147,7 @@ impl Controller {
                 )
             })
             .collect();
+
         self.begins = true;
         // The previous controller may have ended after it changed configs, but before it applied
         // them to the topics.
@@ -196,6 +203,7 @@ impl Controller {
         if std::mem::take(&mut self.begins) {
             self.begin_features(&mut decision);
         }
+
         if std::mem::take(&mut self.follows_configs) {
             let topics: Vec<TopicName> = self
                 .image
@@ -206,8 +214,10 @@ impl Controller {
                 .iter()
                 .for_each(|topic| self.follow_configs(topic, &mut decision));
         }
+
         self.fence_silent(now - self.image.session_grace(), &mut decision);
         self.recover_partitions(now, &mut decision);
+
         if self.balance_at.is_some_and(|at| at <= now) {
             self.balance_at = Some(now + self.balance_interval());
             self.balance_leaders(&mut decision);
@@ -251,6 +261,7 @@ impl Controller {
                 partition,
             });
         }
+
         if let Some(event) = self.event_of(&record, &changes, unclean) {
             decision.events.push(event);
         }
@@ -268,6 +279,7 @@ impl Controller {
         else {
             return false;
         };
+
         let state = self.image.partition(*topic, *partition);
         let has_all =
             |id, state: &PartitionState| state.isr.contains(&id) || state.elr.contains(&id);

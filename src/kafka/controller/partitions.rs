@@ -7,7 +7,7 @@ use tabmq_base::types::{BrokerEpoch, BrokerId, PartitionIndex, TopicId, TopicNam
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::Serve;
 use tabmq_protocol::error::code_of;
-use tabmq_protocol::messages::alter_partition_request::PartitionData as Asked;
+use tabmq_protocol::messages::alter_partition_request::PartitionData as RequestedPartition;
 use tabmq_protocol::messages::alter_partition_response::{PartitionData, TopicData};
 use tabmq_protocol::messages::{self, AlterPartitionRequest, AlterPartitionResponse};
 
@@ -19,7 +19,7 @@ use super::{Controller, Decision, Moment};
 
 /// How a broker came to leave its partitions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Leaving {
+pub(super) enum Departure {
     /// It has all its records, and becomes eligible.
     Intact,
     /// It has restarted after a clean shutdown that the controller did not see. Its storage may
@@ -33,17 +33,22 @@ impl Controller {
     /// Removes an inactive broker from every ISR and leadership. Without ELR, the last in-sync
     /// replica stays in the ISR, because it alone has every acknowledged record; the partition then
     /// has no leader.
-    pub(super) fn leave_partitions(&mut self, id: BrokerId, how: Leaving, decision: &mut Decision) {
+    pub(super) fn leave_partitions(
+        &mut self,
+        id: BrokerId,
+        how: Departure,
+        decision: &mut Decision,
+    ) {
         let concerned = |state: &PartitionState| {
             state.isr.contains(&id)
                 || state.leader == Some(id)
-                || (how != Leaving::Intact && state.elr.contains(&id))
+                || (how != Departure::Intact && state.elr.contains(&id))
         };
         let acceptable = |other: BrokerId| other != id && self.image.is_active(other);
         let changes = self.changes(concerned, &acceptable, |change| match how {
-            Leaving::Intact => change.without(id),
-            Leaving::Halted if change.replicas.len() == 1 => change.without(id),
-            Leaving::Halted | Leaving::Unclean => change.without_unclean(id),
+            Departure::Intact => change.without(id),
+            Departure::Halted if change.replicas.len() == 1 => change.without(id),
+            Departure::Halted | Departure::Unclean => change.without_unclean(id),
         });
         self.decide_all(changes, decision);
     }
@@ -62,6 +67,7 @@ impl Controller {
         let Some((id, found)) = self.image.topic_named(topic) else {
             return;
         };
+
         let rules = self.rules(topic);
         let acceptable = |other: BrokerId| self.image.is_active(other);
         let concerned = found.partitions.iter().filter(|(_, state)| {
@@ -75,6 +81,8 @@ impl Controller {
         self.decide_all(changes, decision);
     }
 
+    /// The records that `make` produces for the partitions that are `concerned`. `acceptable` tells
+    /// whether a broker may become leader.
     pub(super) fn changes(
         &self,
         concerned: impl Fn(&PartitionState) -> bool,
@@ -127,13 +135,14 @@ impl Controller {
             decision.response = Some(response.into());
             return decision;
         }
+
         let mut topics = Vec::new();
         for topic in &request.topics {
             let id = TopicId(topic.topic_id);
             let partitions = topic
                 .partitions
                 .iter()
-                .map(|asked| self.alter_one(leader, id, asked, &mut decision))
+                .map(|request| self.alter_one(leader, id, request, &mut decision))
                 .collect();
             topics.push(
                 TopicData::default()
@@ -141,6 +150,7 @@ impl Controller {
                     .with_partitions(partitions),
             );
         }
+
         decision.response = Some(AlterPartitionResponse::default().with_topics(topics).into());
         decision
     }
@@ -149,28 +159,34 @@ impl Controller {
         &mut self,
         leader: BrokerId,
         topic: TopicId,
-        asked: &Asked,
+        request: &RequestedPartition,
         decision: &mut Decision,
     ) -> PartitionData {
-        let partition = PartitionIndex(asked.partition_index);
-        let isr: Vec<BrokerId> = match asked.new_isr_with_epochs.is_empty() {
-            true => asked.new_isr.iter().map(|id| BrokerId(id.0)).collect(),
-            false => asked
+        let partition = PartitionIndex(request.partition_index);
+        let isr: Vec<BrokerId> = match request.new_isr_with_epochs.is_empty() {
+            true => request.new_isr.iter().map(|id| BrokerId(id.0)).collect(),
+            false => request
                 .new_isr_with_epochs
                 .iter()
                 .map(|state| BrokerId(state.broker_id.0))
                 .collect(),
         };
-        let mut error = self.alter_error(leader, topic, partition, asked, &isr);
+
+        let mut error = self.alter_error(leader, topic, partition, request, &isr);
         let found = self
             .image
             .topic(topic)
-            .and_then(|of| Some((of, of.partitions.get(&partition)?)));
+            .and_then(|found_topic| Some((found_topic, found_topic.partitions.get(&partition)?)));
         if error.is_none()
-            && let Some((of, state)) = found
+            && let Some((found_topic, state)) = found
         {
             let acceptable = |id: BrokerId| self.image.is_active(id);
-            let mut change = Change::of(state, self.rules(&of.name), &acceptable, &self.sessions);
+            let mut change = Change::of(
+                state,
+                self.rules(&found_topic.name),
+                &acceptable,
+                &self.sessions,
+            );
             change.isr = isr;
             if let Some(record) = change.record(topic, partition) {
                 self.decide(record, decision);
@@ -182,11 +198,12 @@ impl Controller {
                 .is_some_and(|now| now.leader == Some(leader));
             error = (!leads).then_some(ErrorCode::NewLeaderElected);
         }
-        let answer = PartitionData::default()
-            .with_partition_index(asked.partition_index)
+
+        let response = PartitionData::default()
+            .with_partition_index(request.partition_index)
             .with_error_code(code_of(error));
         match self.image.partition(topic, partition) {
-            Some(state) if error.is_none() => answer
+            Some(state) if error.is_none() => response
                 .with_leader_id(messages::BrokerId(state.leader.map_or(-1, |id| id.0)))
                 .with_leader_epoch(state.leader_epoch.0)
                 .with_isr(
@@ -197,16 +214,17 @@ impl Controller {
                         .collect(),
                 )
                 .with_partition_epoch(state.partition_epoch.0),
-            _ => answer,
+            _ => response,
         }
     }
 
+    /// The reason to refuse a leader's request for a new ISR, if there is one.
     fn alter_error(
         &self,
         leader: BrokerId,
         topic: TopicId,
         partition: PartitionIndex,
-        asked: &Asked,
+        request: &RequestedPartition,
         isr: &[BrokerId],
     ) -> Option<ErrorCode> {
         let Some(known) = self.image.topic(topic) else {
@@ -215,8 +233,9 @@ impl Controller {
         let Some(state) = known.partitions.get(&partition) else {
             return Some(ErrorCode::UnknownTopicOrPartition);
         };
+
         let ineligible = |member: &BrokerId| {
-            let stated = asked
+            let stated = request
                 .new_isr_with_epochs
                 .iter()
                 .find(|state| state.broker_id.0 == member.0);
@@ -230,15 +249,18 @@ impl Controller {
             });
             (stale || !self.image.is_active(*member)) && !mutated(Mutation::AcceptIneligibleReplica)
         };
+
         match () {
             () if mutated(Mutation::AcceptStaleIsr) => None,
             // The leader names a later epoch than this controller knows, so this controller is out
             // of date.
-            () if asked.leader_epoch > state.leader_epoch.0 => Some(ErrorCode::NotController),
-            () if asked.partition_epoch > state.partition_epoch.0 => Some(ErrorCode::NotController),
-            () if asked.leader_epoch < state.leader_epoch.0 => Some(ErrorCode::FencedLeaderEpoch),
+            () if request.leader_epoch > state.leader_epoch.0 => Some(ErrorCode::NotController),
+            () if request.partition_epoch > state.partition_epoch.0 => {
+                Some(ErrorCode::NotController)
+            }
+            () if request.leader_epoch < state.leader_epoch.0 => Some(ErrorCode::FencedLeaderEpoch),
             () if state.leader != Some(leader) => Some(ErrorCode::InvalidRequest),
-            () if asked.partition_epoch < state.partition_epoch.0 => {
+            () if request.partition_epoch < state.partition_epoch.0 => {
                 Some(ErrorCode::InvalidUpdateVersion)
             }
             () if !isr.contains(&leader) => Some(ErrorCode::InvalidRequest),

@@ -43,6 +43,7 @@ fn words(message: String) -> Option<StrBytes> {
     (!message.is_empty()).then(|| StrBytes::from_string(message))
 }
 
+/// A validated topic to create: the replicas of each partition, and its configs.
 struct Plan {
     replicas: Vec<Vec<BrokerId>>,
     configs: SortedMap<String, String>,

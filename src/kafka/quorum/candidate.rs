@@ -1,4 +1,4 @@
-//! A node that wants to lead: who has granted it a vote.
+//! The tally of a node that asks for votes or pre-votes. `election` has the rules.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Instant, earliest};
@@ -6,7 +6,7 @@ use tabmq_base::types::BrokerId;
 
 use super::node::Node;
 
-/// The votes, or pre-votes, that this node has asked for.
+/// One round of votes or pre-votes that this node has asked for.
 #[derive(Debug, Clone)]
 pub(super) struct Candidacy {
     /// The leader that this node followed before. The node follows it again if other voters still

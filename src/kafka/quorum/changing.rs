@@ -17,7 +17,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Serve};
 
 use super::change::{Change, Kind, response};
-use super::leader::Leadership;
+use super::leader::LeaderState;
 use super::node::Node;
 use super::role::Role;
 use super::voters::find;
@@ -125,7 +125,7 @@ impl Role {
     }
 
     /// The leadership, if a change can begin now.
-    fn can_change_voters(&self, node: &Node) -> Result<&Leadership, ErrorCode> {
+    fn can_change_voters(&self, node: &Node) -> Result<&LeaderState, ErrorCode> {
         let Role::Leader(leadership) = self else {
             return Err(ErrorCode::NotLeaderOrFollower);
         };
@@ -246,7 +246,7 @@ impl Role {
     }
 }
 
-impl Leadership {
+impl LeaderState {
     /// True if the replica had fetched up to the log end offset within the last fetch timeout.
     fn has_caught_up(&self, node: &Node, now: Instant, id: BrokerId, directory: Uuid) -> bool {
         let replica = self

@@ -1,5 +1,8 @@
-//! Elections: Vote 0-2. A node first asks for pre-votes (KIP-996), which change no state, and then
-//! for votes.
+//! Raft's leader election, with Vote 0-2 (KIP-595).
+//!
+//! A node first asks for pre-votes (KIP-996), which change no state. With a majority of them, it
+//! becomes a candidate in the next epoch and asks for votes. With a majority of those, it leads.
+//! `restart` has the additional rules for voters whose storage may have lost records.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::{Dated, Duration};
@@ -12,7 +15,7 @@ use tabmq_protocol::messages::{VoteRequest, VoteResponse, vote_request, vote_res
 use tabmq_protocol::{ErrorCode, Response};
 
 use super::candidate::Candidacy;
-use super::leader::Leadership;
+use super::leader::LeaderState;
 use super::node::Node;
 use super::outbox::Purpose;
 use super::requests::{send_begin_epoch, send_vote};
@@ -28,14 +31,16 @@ impl Role {
             // later.
             return self.detach(node, turn.now);
         }
+
         node.count_lost_voters();
         let leader = node.leader;
         let candidacy = Candidacy::new(node, turn.now, leader);
         self.enter(node, Role::Prospective(candidacy));
         // Responses to an earlier round no longer count.
         node.outbox.retain(|purpose| purpose != Purpose::PreVote);
-        let elected = node.majority() == 1 && node.is_voter();
-        if elected || mutated(Mutation::StandWithoutPreVote) {
+
+        let is_only_voter = node.majority() == 1 && node.is_voter();
+        if is_only_voter || mutated(Mutation::StandWithoutPreVote) {
             return self.become_candidate(node, turn);
         }
         for voter in node.voters.others(node.id) {
@@ -48,12 +53,14 @@ impl Role {
         if node.storage_retry_at.is_some() {
             return self.detach(node, turn.now);
         }
+
         node.state = QuorumState {
             epoch: node.state.epoch.next(),
             voted_for: Some(node.id),
             ..node.state
         };
         node.persist(turn);
+
         let candidacy = Candidacy::new(node, turn.now, None);
         self.enter(node, Role::Candidate(candidacy));
         for voter in node.voters.others(node.id) {
@@ -62,24 +69,27 @@ impl Role {
         node.outbox.lead_when_stored();
     }
 
+    /// Answers a request for a vote or a pre-vote.
     fn on_vote(
         &mut self,
         node: &mut Node,
         turn: &mut Turn<'_>,
         body: &VoteRequest,
     ) -> VoteResponse {
-        let whole = |error: ErrorCode| VoteResponse::default().with_error_code(error.code());
-        let Some(asked) = body
+        let error_response =
+            |error: ErrorCode| VoteResponse::default().with_error_code(error.code());
+        let Some(request) = body
             .topics
             .first()
             .and_then(|topic| topic.partitions.first())
         else {
-            return whole(ErrorCode::InvalidRequest);
+            return error_response(ErrorCode::InvalidRequest);
         };
         if node.is_other_cluster(body.cluster_id.as_ref()) {
-            return whole(ErrorCode::InconsistentClusterId);
+            return error_response(ErrorCode::InconsistentClusterId);
         }
-        let vote = self.vote(node, turn, asked);
+
+        let vote = self.vote(node, turn, request);
         let partition = vote_response::PartitionData::default()
             .with_partition_index(0)
             .with_error_code(code_of(vote.err()))
@@ -92,48 +102,52 @@ impl Role {
         VoteResponse::default().with_topics(vec![topic])
     }
 
-    /// True if this node grants its vote, or a pre-vote.
+    /// Decides whether this node grants its vote or pre-vote, and stores a vote that it grants.
     fn vote(
         &mut self,
         node: &mut Node,
         turn: &mut Turn<'_>,
-        asked: &vote_request::PartitionData,
+        request: &vote_request::PartitionData,
     ) -> Result<bool, ErrorCode> {
-        let candidate = BrokerId(asked.replica_id.0);
-        let epoch = LeaderEpoch(asked.replica_epoch);
+        let candidate = BrokerId(request.replica_id.0);
+        let epoch = LeaderEpoch(request.replica_epoch);
         // The candidate may be missing from this node's set of voters: the log here may not have
         // the newest set yet.
-        if !node.is_asked_as(asked.voter_directory_id) {
+        if !node.is_asked_as(request.voter_directory_id) {
             return Err(ErrorCode::InvalidVoterKey);
         }
         if epoch < node.state.epoch {
             return Err(ErrorCode::FencedLeaderEpoch);
         }
-        let theirs = (
-            LeaderEpoch(asked.last_offset_epoch),
-            Offset(asked.last_offset),
-        );
-        let up_to_date = theirs >= node.durable_position() || mutated(Mutation::VoteForShorterLog);
-        // Damaged metadata is better than none.
-        let up_to_date = up_to_date && !(node.restart.is_damaged && theirs.1 == Offset::ZERO);
+
+        let last_epoch = LeaderEpoch(request.last_offset_epoch);
+        let last_offset = Offset(request.last_offset);
+        let up_to_date = (last_epoch, last_offset) >= node.durable_position()
+            || mutated(Mutation::VoteForShorterLog);
+        // A node with damaged metadata does not vote for an empty log, which would be worse.
+        let up_to_date = up_to_date && !(node.restart.is_damaged && last_offset == Offset::ZERO);
+
         self.see_epoch(node, turn, epoch);
-        let needs_new_storage = asked.voter_directory_id.is_nil() && theirs.1 > Offset::ZERO;
+        let needs_new_storage = request.voter_directory_id.is_nil() && last_offset > Offset::ZERO;
         if needs_new_storage && !up_to_date && node.is_lost_voter() && !self.hears_leader() {
             node.restart.replaces_itself = true;
             self.voters_changed(node, turn.now);
         }
-        if asked.pre_vote {
+
+        if request.pre_vote {
             // A node that hears its leader grants no pre-vote.
             return Ok(up_to_date && (!self.hears_leader() || mutated(Mutation::PreVoteWhileLed)));
         }
-        let free = node.state.voted_for.is_none_or(|voted| voted == candidate);
-        let free = free || mutated(Mutation::VoteTwice);
+
+        let may_vote = node.state.voted_for.is_none_or(|voted| voted == candidate);
+        let may_vote = may_vote || mutated(Mutation::VoteTwice);
         let leaderless = match self {
             Role::Unattached { .. } => true,
             Role::Prospective(candidacy) => candidacy.leader.is_none(),
             _ => false,
         };
-        let granted = up_to_date && free && leaderless;
+        let granted = up_to_date && may_vote && leaderless;
+
         if granted {
             if node.state.voted_for.is_none() {
                 node.state.voted_for = Some(candidate);
@@ -153,51 +167,56 @@ impl Role {
         (purpose, epoch): (Purpose, LeaderEpoch),
         result: &PeerResult,
     ) {
-        let current = epoch == node.state.epoch;
+        let is_current_epoch = epoch == node.state.epoch;
         if unreachable_peer(result)
-            && current
-            && let Some(candidacy) = self.canvass(purpose)
+            && is_current_epoch
+            && let Some(candidacy) = self.round_for(purpose)
         {
             candidacy.ask_again.insert(from, turn.now + RETRY);
         }
+
         let Ok(Response::Vote(body)) = result else {
             return;
         };
-        let Some(answer) = body
+        let Some(response) = body
             .topics
             .first()
             .and_then(|topic| topic.partitions.first())
         else {
             return;
         };
-        let learned = self.learn(node, turn, answer.leader_id.0, answer.leader_epoch);
-        if purpose == Purpose::Epoch && answer.error_code == 0 {
-            node.heard_since(from, answer.leader_epoch);
+
+        let role_changed = self.learn(node, turn, response.leader_id.0, response.leader_epoch);
+        if purpose == Purpose::Epoch && response.error_code == 0 {
+            node.heard_since(from, response.leader_epoch);
         }
-        if learned || !current {
+        if role_changed || !is_current_epoch {
             return;
         }
+
         let needed = node.votes_needed();
         let voters = node.voters.ids().len();
         let backoff = 1 + node
             .rng
             .below(node.config.quorum_election_backoff_max().as_millis() as u64);
-        let Some(candidacy) = self.canvass(purpose) else {
+        let Some(candidacy) = self.round_for(purpose) else {
             return;
         };
-        match answer.vote_granted {
+
+        match response.vote_granted {
             true => candidacy.granted.insert(from),
             false => candidacy.rejected.insert(from),
         };
-        if answer.error_code == ErrorCode::InvalidVoterKey.code() {
+        if response.error_code == ErrorCode::InvalidVoterKey.code() {
             node.restart.lost_voters.insert(from);
         }
-        let granted = purpose == Purpose::PreVote && node.wins_pre_vote(candidacy, turn.now);
+
+        let won_pre_vote = purpose == Purpose::PreVote && node.wins_pre_vote(candidacy, turn.now);
         let lost = candidacy.rejected.len() > voters - needed;
         match purpose {
             // The node was paused: votes from before the pause may be out of date.
             Purpose::PreVote if candidacy.ends_at <= turn.now => {}
-            Purpose::PreVote if granted => self.become_candidate(node, turn),
+            Purpose::PreVote if won_pre_vote => self.become_candidate(node, turn),
             Purpose::PreVote if node.has_lost_majority() => self.start_election(node, turn),
             Purpose::PreVote if lost => self.lose_pre_vote(node, turn),
             Purpose::PreVote => {}
@@ -212,8 +231,8 @@ impl Role {
         }
     }
 
-    /// The round of votes that a response belongs to.
-    fn canvass(&mut self, purpose: Purpose) -> Option<&mut Candidacy> {
+    /// The current round of votes, if a response with this purpose belongs to it.
+    fn round_for(&mut self, purpose: Purpose) -> Option<&mut Candidacy> {
         match (self, purpose) {
             (Role::Prospective(candidacy), Purpose::PreVote) => Some(candidacy),
             (Role::Candidate(candidacy), Purpose::Vote) => Some(candidacy),
@@ -232,7 +251,7 @@ impl Role {
         }
     }
 
-    /// Leads if a majority has granted its vote and this node's own vote is durable.
+    /// Becomes leader if a majority has granted its vote and this node's own vote is durable.
     pub(super) fn lead_if_elected(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let Role::Candidate(candidacy) = self else {
             return;
@@ -240,13 +259,16 @@ impl Role {
         if candidacy.granted.len() < node.votes_needed() || !node.state_is_stored() {
             return;
         }
+
         let granted: Vec<BrokerId> = candidacy.granted.iter().copied().collect();
         let start = node.log.log_end_offset();
         let fetch_timeout = node.config.quorum_fetch_timeout();
         self.enter(
             node,
-            Role::Leader(Leadership::new(turn.now, start, fetch_timeout)),
+            Role::Leader(LeaderState::new(turn.now, start, fetch_timeout)),
         );
+
+        // The epoch begins with a record of its own. Committing it commits all earlier records.
         let timestamp = turn.date().as_timestamp();
         let voters = node.voters.ids().collect::<Vec<_>>();
         let mut batch = leader_change(timestamp, node.id, &voters, &granted).to_vec();
@@ -267,6 +289,7 @@ impl Role {
             replaced.for_each(|voter| voter.directory = Uuid::nil());
             batch.extend_from_slice(&control_batch(timestamp, &[ControlRecord::Voters(voters)]));
         }
+
         node.end_restart(turn);
         if self.append(node, turn, &batch.into()).is_ok() {
             for voter in node.voters.others(node.id) {
@@ -275,15 +298,17 @@ impl Role {
         }
     }
 
+    /// Handles the timeouts of a round of votes or pre-votes, and asks unreachable voters again.
     pub(super) fn tick_candidate(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let (candidacy, purpose) = match self {
             Role::Prospective(candidacy) => (candidacy, Purpose::PreVote),
             Role::Candidate(candidacy) => (candidacy, Purpose::Vote),
             _ => return,
         };
-        let granted = purpose == Purpose::PreVote && node.wins_pre_vote(candidacy, turn.now);
+
+        let won_pre_vote = purpose == Purpose::PreVote && node.wins_pre_vote(candidacy, turn.now);
         match purpose {
-            // A majority has agreed, and the node still waits for the others.
+            // A majority has agreed, but a node that has just restarted waits for the others too.
             Purpose::PreVote
                 if candidacy.ends_at <= turn.now
                     && candidacy.granted.len() >= node.votes_needed()
@@ -292,7 +317,7 @@ impl Role {
                 self.start_election(node, turn)
             }
             Purpose::PreVote if candidacy.ends_at <= turn.now => self.lose_pre_vote(node, turn),
-            Purpose::PreVote if granted => self.become_candidate(node, turn),
+            Purpose::PreVote if won_pre_vote => self.become_candidate(node, turn),
             _ if candidacy.ends_at <= turn.now => self.start_election(node, turn),
             _ => {
                 for voter in candidacy.due_again(turn.now) {

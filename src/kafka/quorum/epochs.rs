@@ -22,27 +22,29 @@ impl Role {
         turn: &mut Turn<'_>,
         body: &BeginQuorumEpochRequest,
     ) -> BeginQuorumEpochResponse {
-        let whole =
+        let error_response =
             |error: ErrorCode| BeginQuorumEpochResponse::default().with_error_code(error.code());
-        let Some(begun) = body
+        let Some(request) = body
             .topics
             .first()
             .and_then(|topic| topic.partitions.first())
         else {
-            return whole(ErrorCode::InvalidRequest);
+            return error_response(ErrorCode::InvalidRequest);
         };
         if node.is_other_cluster(body.cluster_id.as_ref()) {
-            return whole(ErrorCode::InconsistentClusterId);
+            return error_response(ErrorCode::InconsistentClusterId);
         }
-        let epoch = LeaderEpoch(begun.leader_epoch);
-        let error = if !node.is_asked_as(begun.voter_directory_id) {
+
+        let epoch = LeaderEpoch(request.leader_epoch);
+        let error = if !node.is_asked_as(request.voter_directory_id) {
             Some(ErrorCode::InvalidVoterKey)
         } else if epoch < node.state.epoch {
             Some(ErrorCode::FencedLeaderEpoch)
         } else {
-            self.follow(node, turn, BrokerId(begun.leader_id.0), epoch);
+            self.follow(node, turn, BrokerId(request.leader_id.0), epoch);
             None
         };
+
         let partition = begin_quorum_epoch_response::PartitionData::default()
             .with_partition_index(0)
             .with_error_code(code_of(error))
@@ -63,17 +65,17 @@ impl Role {
         epoch: LeaderEpoch,
         result: &PeerResult,
     ) {
-        let answer = match result {
+        let response = match result {
             Ok(Response::BeginQuorumEpoch(body)) => body
                 .topics
                 .first()
                 .and_then(|topic| topic.partitions.first()),
             _ => None,
         };
-        if let Some(answer) = answer {
-            self.learn(node, turn, answer.leader_id.0, answer.leader_epoch);
-            if answer.error_code == 0 {
-                node.heard_since(from, answer.leader_epoch);
+        if let Some(response) = response {
+            self.learn(node, turn, response.leader_id.0, response.leader_epoch);
+            if response.error_code == 0 {
+                node.heard_since(from, response.leader_epoch);
             }
         } else if result.is_err()
             && epoch == node.state.epoch
@@ -89,7 +91,7 @@ impl Role {
         turn: &mut Turn<'_>,
         body: &EndQuorumEpochRequest,
     ) -> EndQuorumEpochResponse {
-        let Some(ended) = body
+        let Some(request) = body
             .topics
             .first()
             .and_then(|topic| topic.partitions.first())
@@ -97,19 +99,21 @@ impl Role {
             return EndQuorumEpochResponse::default()
                 .with_error_code(ErrorCode::InvalidRequest.code());
         };
-        let epoch = LeaderEpoch(ended.leader_epoch);
+
+        let epoch = LeaderEpoch(request.leader_epoch);
         let error = (epoch < node.state.epoch).then_some(ErrorCode::FencedLeaderEpoch);
         if error.is_none() {
             self.see_epoch(node, turn, epoch);
-            let follows = node.leader == Some(BrokerId(ended.leader_id.0)) && !node.is_leader();
+            let follows = node.leader == Some(BrokerId(request.leader_id.0)) && !node.is_leader();
             if follows && node.may_start_election() {
-                let place = ended
+                let rank = request
                     .preferred_candidates
                     .iter()
-                    .position(|c| c.candidate_id.0 == node.id.0);
-                self.succeed(node, turn, place);
+                    .position(|candidate| candidate.candidate_id.0 == node.id.0);
+                self.succeed(node, turn, rank);
             }
         }
+
         let partition = end_quorum_epoch_response::PartitionData::default()
             .with_partition_index(0)
             .with_error_code(code_of(error))
@@ -121,14 +125,16 @@ impl Role {
         EndQuorumEpochResponse::default().with_topics(vec![topic])
     }
 
-    /// Starts an election after the leader has ended its epoch: the first successor at once, each
-    /// other one a little later than the one before.
-    fn succeed(&mut self, node: &mut Node, turn: &mut Turn<'_>, place: Option<usize>) {
-        if place == Some(0) {
+    /// Starts an election after the leader has ended its epoch. `rank` is this node's position
+    /// among the leader's preferred successors. The first starts at once, and each other one an
+    /// election timeout after the one before, so that they don't split the vote.
+    fn succeed(&mut self, node: &mut Node, turn: &mut Turn<'_>, rank: Option<usize>) {
+        if rank == Some(0) {
             return self.start_election(node, turn);
         }
+
         let base = node.config.quorum_election_timeout().as_millis() as u64;
-        let wait = place.map_or(2 * base, |place| place as u64 * base);
+        let wait = rank.map_or(2 * base, |rank| rank as u64 * base);
         let election_at = Some(turn.now + Duration::from_millis(wait));
         self.enter(
             node,

@@ -6,7 +6,7 @@ use tabmq_effects::Turn;
 use tabmq_protocol::messages::{FetchResponse, FetchSnapshotResponse};
 
 use super::RETRY;
-use super::follower::Following;
+use super::follower::FollowerState;
 use super::node::Node;
 use super::outbox::Purpose;
 use super::role::Role;
@@ -25,14 +25,16 @@ impl Role {
         let Some(partition) = topic.and_then(|topic| topic.partitions.into_iter().next()) else {
             return self.fetch_failed(node, turn.now, epoch, false);
         };
+
         let current = &partition.current_leader;
-        let learned = self.learn(node, turn, current.leader_id.0, current.leader_epoch);
+        let role_changed = self.learn(node, turn, current.leader_id.0, current.leader_epoch);
         if purpose == Purpose::Fetch && partition.error_code == 0 {
             node.heard_since(from, current.leader_epoch);
         }
-        if learned || purpose == Purpose::Ask {
+        if role_changed || purpose == Purpose::Ask {
             return;
         }
+
         if let Some(following) = self.following_in(node, from, epoch) {
             following.fetched(node, turn, partition);
         }
@@ -44,7 +46,7 @@ impl Role {
         node: &Node,
         from: BrokerId,
         epoch: LeaderEpoch,
-    ) -> Option<&mut Following> {
+    ) -> Option<&mut FollowerState> {
         match self {
             Role::Follower(following) if epoch == node.state.epoch && following.leader == from => {
                 Some(following)
@@ -88,6 +90,7 @@ impl Role {
         else {
             return self.fetch_failed(node, turn.now, epoch, false);
         };
+
         let current = &piece.current_leader;
         if self.learn(node, turn, current.leader_id.0, current.leader_epoch) {
             return;

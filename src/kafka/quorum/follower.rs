@@ -15,7 +15,7 @@ use super::{RETRY, SnapshotId};
 
 /// A follower's state towards its leader.
 #[derive(Debug, Clone)]
-pub(super) struct Following {
+pub(super) struct FollowerState {
     pub(super) leader: BrokerId,
     /// The follower gives the leader up at this time if no fetch succeeds before.
     pub(super) give_up_at: Instant,
@@ -31,7 +31,7 @@ pub(super) struct Following {
     pub(super) high_watermark: Offset,
 }
 
-impl Following {
+impl FollowerState {
     /// Follows `leader` from now on.
     pub(super) fn new(leader: BrokerId, now: Instant, fetch_timeout: Duration) -> Self {
         Self {
@@ -83,16 +83,18 @@ impl Following {
         if self.in_flight || self.fetch_at.is_some_and(|at| at > turn.now) {
             return;
         }
+
         self.fetch_at = None;
-        let settled = node.log.durable_end_offset() == node.log.log_end_offset()
+        let is_durable = node.log.durable_end_offset() == node.log.log_end_offset()
             && !node.log.is_truncating()
             && !node.log.storage_failed()
             && node.log.io_idle()
             && !node.snapshots.installing();
-        if !settled {
+        if !is_durable {
             // `Role::log_durable` calls this function again.
             return;
         }
+
         self.in_flight = true;
         if let Some(transfer) = &self.transfer {
             let body = transfer.request(node);
@@ -104,8 +106,9 @@ impl Following {
                 Purpose::Snapshot,
             );
         }
+
         // During the check after a pause, the leader must answer at once, even without new records.
-        let wait = match node.has_heard(self.leader) {
+        let max_wait_ms = match node.has_heard(self.leader) {
             false => 0,
             true => (node.config.quorum_fetch_timeout() / 2)
                 .as_millis()
@@ -115,7 +118,7 @@ impl Following {
             turn,
             self.leader,
             Lane::QuorumFetch,
-            fetch_request(node, wait),
+            fetch_request(node, max_wait_ms),
             Purpose::Fetch,
         );
     }
@@ -132,10 +135,12 @@ impl Following {
             self.fetch_at = Some(turn.now + RETRY);
             return;
         }
+
         self.was_answered(node, turn.now);
         if node.end_restart(turn) {
             return self.fetch(node, turn);
         }
+
         let snapshot = &partition.snapshot_id;
         let diverging = &partition.diverging_epoch;
         if snapshot.end_offset >= 0 && snapshot.epoch >= 0 {
@@ -161,6 +166,7 @@ impl Following {
             self.high_watermark = self.high_watermark.max(Offset(partition.high_watermark));
             self.raise_high_watermark(node);
         }
+
         self.fetch(node, turn);
     }
 
@@ -190,6 +196,7 @@ impl Following {
             self.fetch_at = Some(turn.now + RETRY);
             return;
         }
+
         self.was_answered(node, turn.now);
         match transfer.add(piece) {
             Err(transfer) => self.transfer = Some(transfer),

@@ -7,7 +7,7 @@ use tabmq_log::io::{IoId, IoOp};
 
 /// The purpose of a storage operation. It decides which part of the quorum gets the result.
 #[derive(Debug, Clone)]
-pub(super) enum IoFor {
+pub(super) enum IoPurpose {
     /// The log's own operation; the log takes the results in the order of the operations.
     Log,
     /// A write of the epoch and the vote.
@@ -29,18 +29,18 @@ pub(super) struct LogRead {
 
 /// Storage operations under way.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Ios(SortedMap<IoId, IoFor>);
+pub(super) struct PendingIo(SortedMap<IoId, IoPurpose>);
 
-impl Ios {
+impl PendingIo {
     /// Submits an operation.
-    pub(super) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoFor, op: IoOp) -> IoId {
+    pub(super) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoPurpose, op: IoOp) -> IoId {
         let io = turn.fx.submit(StorageUser::Quorum, op);
         self.0.insert(io, io_for);
         io
     }
 
     /// Removes an operation that has ended, and returns its purpose.
-    pub(super) fn ended(&mut self, io: IoId) -> Option<IoFor> {
+    pub(super) fn ended(&mut self, io: IoId) -> Option<IoPurpose> {
         self.0.remove(&io)
     }
 }

@@ -17,7 +17,7 @@ const OBSERVER_SESSION: Duration = Duration::from_secs(300);
 
 /// What a leader knows of the other nodes, and the requests that wait for it.
 #[derive(Debug, Clone)]
-pub(super) struct Leadership {
+pub(super) struct LeaderState {
     /// The offset of this epoch's first record, the LeaderChange.
     epoch_start: Offset,
     /// The voters and observers that fetch.
@@ -53,7 +53,7 @@ pub(super) struct Replica {
     /// The leader's log end offset at the last fetch.
     pub(super) log_end: Offset,
     /// The high watermark in the last response to the replica.
-    pub(super) told: Offset,
+    pub(super) sent_high_watermark: Offset,
     /// For a voter's new storage: the end of a record that was appended after its first fetch.
     pub(super) seen_before: Option<Offset>,
 }
@@ -79,7 +79,7 @@ impl Replica {
     }
 }
 
-impl Leadership {
+impl LeaderState {
     /// The leader of a new epoch, whose records begin at `epoch_start`.
     pub(super) fn new(now: Instant, epoch_start: Offset, fetch_timeout: Duration) -> Self {
         Self {
@@ -115,7 +115,8 @@ impl Leadership {
         for parked in self.parked.values_mut() {
             parked.deadline = at;
             if let Some(replica) = self.replicas.get_mut(&parked.replica) {
-                (replica.fetched_at, replica.caught_up_at) = (Some(now), Some(now));
+                replica.fetched_at = Some(now);
+                replica.caught_up_at = Some(now);
             }
         }
     }
@@ -170,18 +171,20 @@ impl Leadership {
         } else {
             majority
         };
-        let own = match mutated(Mutation::QuorumCountsUnflushedTail) {
+
+        let own_end = match mutated(Mutation::QuorumCountsUnflushedTail) {
             true => node.log.log_end_offset(),
             false => node.log.durable_end_offset(),
         };
         let end_of = |id: BrokerId| match self.replica_of_voter(node, id) {
-            _ if id == node.id => own,
+            _ if id == node.id => own_end,
             Some(replica) => replica.end,
             None => Offset::ZERO,
         };
         let mut ends: Vec<Offset> = node.voters.ids().map(end_of).collect();
         sort_short(&mut ends, |a, b| a > b);
-        let reached = ends.get(majority - 1).map(|reached| own.min(*reached));
+
+        let reached = ends.get(majority - 1).map(|reached| own_end.min(*reached));
         let reached =
             reached.filter(|reached| *reached > self.epoch_start && *reached > node.high_watermark);
         node.high_watermark = reached.unwrap_or(node.high_watermark);
@@ -193,6 +196,7 @@ impl Leadership {
         if self.check_at > now {
             return false;
         }
+
         let since = now - 2 * node.config.quorum_fetch_timeout();
         let fetches = |id: &BrokerId| {
             let replica = self.replica_of_voter(node, *id);
@@ -215,6 +219,7 @@ impl Leadership {
             self.replicas
                 .retain(|id, replica| node.voters.directory(*id).is_some() || !gone(replica));
         }
+
         let due: Vec<BrokerId> = self
             .begin_again
             .iter()

@@ -1,5 +1,8 @@
-//! The Raft quorum over `__cluster_metadata` (KRaft, KIP-595): Vote, BeginQuorumEpoch and
-//! EndQuorumEpoch. Records are replicated with Fetch alone.
+//! The Raft quorum that elects the active controller and replicates `__cluster_metadata` (KRaft,
+//! KIP-595). Nodes elect a leader with Vote, and it announces its epoch with BeginQuorumEpoch and
+//! EndQuorumEpoch. Unlike in the Raft paper, followers pull the records, with Fetch.
+//!
+//! Each node has one of these roles:
 //!
 //! | role | means | becomes |
 //! |---|---|---|
@@ -14,9 +17,9 @@
 //! In every role, a message with a higher epoch makes the node unattached in that epoch, or a
 //! follower if the message names the leader.
 //!
-//! A node grants a pre-vote (KIP-996) if its log is not longer than the log of the node that asks,
-//! and if it does not hear a leader. A leader hears itself. A follower hears its leader from the
-//! first fetch response until the connection closes.
+//! A node grants a pre-vote (KIP-996) if the candidate's log is at least as up to date as its own,
+//! and if it does not *hear* a leader. A follower hears its leader from the first fetch response
+//! until the connection closes, and a leader hears itself.
 //!
 //! Snapshots replace the beginning of the log (`snapshot`), and the voters are named by records of
 //! the log (`voters`, `changing`). A node that the newest set of voters does not name is an
@@ -85,12 +88,12 @@ use tabmq_protocol::control::Voter;
 use tabmq_protocol::messages::{self, FetchRequest};
 use tabmq_protocol::{QuorumRequest, Response, StrBytes};
 
-use ios::IoFor;
+use ios::IoPurpose;
 use node::Node;
 use outbox::Purpose;
 use replay::Replay;
 use role::Role;
-use snapshots::Written;
+use snapshots::SnapshotOutcome;
 
 pub use replay::Committed;
 pub use snapshot::{Snapshot, SnapshotId, snapshot_end};
@@ -120,11 +123,19 @@ pub struct Quorum {
     announced: Announced,
 }
 
-/// The state that the last event told the page.
+/// The state that this node has last reported in events, so that only changes are reported.
 #[derive(Debug, Clone, Default)]
 struct Announced {
-    role: Option<(&'static str, LeaderEpoch, Option<BrokerId>)>,
+    role: Option<RoleReport>,
     voters: Vec<BrokerId>,
+}
+
+/// The contents of a `ClusterEvent::QuorumRole`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct RoleReport {
+    role: &'static str,
+    epoch: LeaderEpoch,
+    leader: Option<BrokerId>,
 }
 
 impl Quorum {
@@ -144,11 +155,13 @@ impl Quorum {
             replay: Replay::default(),
             announced: Announced::default(),
         };
+
         let Quorum { node, role, .. } = &mut quorum;
         node.name_directory(turn);
         // The role is chosen after `name_directory`, because the directory id decides whether this
         // node votes.
         *role = Role::first(node, turn.now);
+
         if node.voters.ids().len() == 1 && node.is_voter() && node.may_start_election() {
             // The only voter needs no one else's vote.
             role.start_election(node, turn);
@@ -156,7 +169,7 @@ impl Quorum {
         quorum
     }
 
-    // --- what the broker asks ---
+    // --- The node's state ---
 
     /// The leader of the current epoch, as far as this node knows.
     pub fn leader(&self) -> Option<BrokerId> {
@@ -226,7 +239,7 @@ impl Quorum {
         self.role.name(&self.node)
     }
 
-    // --- what the broker replays ---
+    // --- Replay and snapshots ---
 
     /// The next committed batches, each of them once and in order; `None` while there are no more.
     pub fn next_committed(&mut self, turn: &mut Turn<'_>) -> Option<Committed> {
@@ -251,6 +264,7 @@ impl Quorum {
         };
         let voters = node.voters.at(end).map(<[Voter]>::to_vec);
         let snapshot = Snapshot::new(id, turn.date().as_timestamp(), voters, values);
+
         node.snapshots.write(turn, &mut node.ios, snapshot);
         if mutated(Mutation::TrimBeforeSnapshot) {
             node.log.trim_before(end);
@@ -258,7 +272,7 @@ impl Quorum {
         }
     }
 
-    // --- what comes in ---
+    // --- Inputs ---
 
     /// Appends the controller's batch as leader. The batch is committed when the high watermark
     /// reaches the offset returned.
@@ -313,6 +327,7 @@ impl Quorum {
         let Some((purpose, epoch)) = node.outbox.answered(id) else {
             return;
         };
+
         match (purpose, result) {
             (Purpose::PreVote | Purpose::Vote | Purpose::Epoch, result) => {
                 role.on_vote_response(node, turn, from, (purpose, epoch), &result);
@@ -341,13 +356,14 @@ impl Quorum {
         let Some(io_for) = node.ios.ended(io) else {
             return;
         };
+
         match (io_for, result) {
-            (IoFor::Snapshots, result) => {
+            (IoPurpose::Snapshots, result) => {
                 let written = node.snapshots.io_ended(turn, &mut node.ios, io, &result);
                 self.snapshot_written(turn, written);
             }
-            (IoFor::Log, result) => self.log_written(turn, &result),
-            (IoFor::State, result) => {
+            (IoPurpose::Log, result) => self.log_written(turn, &result),
+            (IoPurpose::State, result) => {
                 node.outbox
                     .state_written(!matches!(result, IoResult::Failed(_)));
                 match result {
@@ -359,14 +375,14 @@ impl Quorum {
                     }
                 }
             }
-            (IoFor::Replay(read), IoResult::Read(chunks)) => {
+            (IoPurpose::Replay(read), IoResult::Read(chunks)) => {
                 replay.read_ended(node, read, Some(&chunks))
             }
-            (IoFor::Fetch(token, read), IoResult::Read(chunks)) => {
+            (IoPurpose::Fetch(token, read), IoResult::Read(chunks)) => {
                 serving::answer_from_storage(node, turn, token, read, &chunks);
             }
             (io_for, IoResult::Failed(error)) => {
-                if let IoFor::Replay(read) = io_for {
+                if let IoPurpose::Replay(read) = io_for {
                     replay.read_ended(node, read, None);
                 }
                 self.storage_failed(turn, error.coded());
@@ -382,6 +398,7 @@ impl Quorum {
         if node.voters.truncate(node.log.log_end_offset()) {
             role.voters_changed(node, turn.now);
         }
+
         match outcome {
             IoOutcome::Done { .. } => role.log_durable(node, turn),
             IoOutcome::Failed { error, .. } => self.storage_failed(turn, error.coded()),
@@ -389,18 +406,19 @@ impl Quorum {
         self.node.submit_log_io(turn);
     }
 
-    /// After a snapshot came into force, the log begins at it.
-    fn snapshot_written(&mut self, turn: &mut Turn<'_>, written: Option<Written>) {
+    /// Trims the log once a snapshot is in force. If a fetched snapshot could not be stored,
+    /// fetches it again later.
+    fn snapshot_written(&mut self, turn: &mut Turn<'_>, written: Option<SnapshotOutcome>) {
         let Quorum { node, role, .. } = self;
         match (written, role) {
-            (Some(Written::InForce), role) => {
+            (Some(SnapshotOutcome::InForce), role) => {
                 if node.begin_log_at_snapshot() {
                     role.voters_changed(node, turn.now);
                 }
                 node.submit_log_io(turn);
                 role.fetch(node, turn);
             }
-            (Some(Written::Failed { fetched: true }), Role::Follower(following)) => {
+            (Some(SnapshotOutcome::Failed { fetched: true }), Role::Follower(following)) => {
                 following.fetch_at = Some(turn.now + STORAGE_RETRY);
             }
             _ => {}
@@ -419,7 +437,7 @@ impl Quorum {
             .get_or_insert(turn.now + STORAGE_RETRY);
     }
 
-    // --- time ---
+    // --- Timers ---
 
     /// Does everything that is due.
     pub fn tick(&mut self, turn: &mut Turn<'_>) {
@@ -433,6 +451,7 @@ impl Quorum {
                 node.persist(turn);
             }
         }
+
         node.trim_log();
         node.submit_log_io(turn);
         role.tick(node, turn);
@@ -446,8 +465,8 @@ impl Quorum {
         self.role.hears_leader() && !changes
     }
 
-    /// Counts the other nodes as heard `now`, and lets the timeouts for them begin at `at`. Waiting
-    /// fetches end then.
+    /// Counts the other nodes as heard `now`, and restarts their timeouts from `at`. Waiting
+    /// fetches also end at `at`.
     pub fn renew_peers(&mut self, now: Instant, at: Instant) {
         let fetch_timeout = self.node.config.quorum_fetch_timeout();
         match &mut self.role {
@@ -465,7 +484,7 @@ impl Quorum {
         earliest(earliest(self.role.next_deadline(), snapshot), failing)
     }
 
-    /// Tells the page when the role, the epoch, the leader or the voters have changed.
+    /// Emits events if the role, the epoch, the leader or the voters have changed.
     fn announce(&mut self, turn: &mut Turn<'_>) {
         let Quorum {
             node,
@@ -473,17 +492,24 @@ impl Quorum {
             announced,
             ..
         } = self;
+
         let role = role.name(node);
         let epoch = node.state.epoch;
         let leader = node.leader;
-        if announced.role != Some((role, epoch, leader)) {
-            announced.role = Some((role, epoch, leader));
+        let report = Some(RoleReport {
+            role,
+            epoch,
+            leader,
+        });
+        if announced.role != report {
+            announced.role = report;
             turn.fx.event(ClusterEvent::QuorumRole {
                 role,
                 epoch,
                 leader,
             });
         }
+
         if !node.voters.ids().eq(announced.voters.iter().copied()) {
             announced.voters = node.voters.ids().collect();
             turn.fx.event(ClusterEvent::QuorumVoters {

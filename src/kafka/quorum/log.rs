@@ -9,14 +9,14 @@ use tabmq_effects::Turn;
 use tabmq_log::AppendError;
 use tabmq_log::io::IoOp;
 
-use super::ios::{IoFor, LogRead};
+use super::ios::{IoPurpose, LogRead};
 use super::node::Node;
 
 impl Node {
     /// Writes to storage what the log has queued.
     pub(super) fn submit_log_io(&mut self, turn: &mut Turn<'_>) {
         for op in self.log.take_io() {
-            self.ios.submit(turn, IoFor::Log, op);
+            self.ios.submit(turn, IoPurpose::Log, op);
         }
     }
 
@@ -26,7 +26,7 @@ impl Node {
         turn: &mut Turn<'_>,
         from: Offset,
         op: IoOp,
-        io_for: impl FnOnce(LogRead) -> IoFor,
+        io_for: impl FnOnce(LogRead) -> IoPurpose,
     ) {
         let read = LogRead {
             from,

@@ -14,7 +14,7 @@ use tabmq_log::{Opened, PartitionLog};
 use tabmq_protocol::control::Voter;
 use tabmq_protocol::{Request, Response, StrBytes, messages};
 
-use super::ios::{IoFor, Ios};
+use super::ios::{IoPurpose, PendingIo};
 use super::outbox::{Held, Outbox, Purpose};
 use super::snapshots::Snapshots;
 use super::stored::Stored;
@@ -50,7 +50,7 @@ pub(super) struct Restart {
     pub(super) replaces_itself: bool,
 }
 
-/// See the file's head.
+/// The state that a quorum node has in every role.
 #[derive(Debug, Clone)]
 pub(super) struct Node {
     pub(super) id: BrokerId,
@@ -67,7 +67,7 @@ pub(super) struct Node {
     pub(super) high_watermark: Offset,
     pub(super) snapshots: Snapshots,
     pub(super) outbox: Outbox,
-    pub(super) ios: Ios,
+    pub(super) ios: PendingIo,
     /// When to write to the storage again; set while it fails.
     pub(super) storage_retry_at: Option<Instant>,
     pub(super) recheck: Option<Recheck>,
@@ -92,10 +92,10 @@ impl Node {
             voters,
             is_damaged,
         } = Stored::take(turn, config, recovered);
-        let mut ios = Ios::default();
+        let mut ios = PendingIo::default();
         snapshots.delete_outdated(turn, &mut ios);
         for op in ops {
-            ios.submit(turn, IoFor::Log, op);
+            ios.submit(turn, IoPurpose::Log, op);
         }
         let is_fresh = config.has_run || log.log_end_offset() > Offset::ZERO;
         let restart = Restart {
@@ -248,7 +248,7 @@ impl Node {
         let value = self.state.encode();
         self.ios.submit(
             turn,
-            IoFor::State,
+            IoPurpose::State,
             IoOp::WriteMeta {
                 key,
                 value,

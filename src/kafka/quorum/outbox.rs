@@ -40,7 +40,8 @@ pub(super) enum Held {
     Lead,
 }
 
-/// See the file's head.
+/// The messages that wait until the epoch and the vote are durable, and the requests that wait for
+/// a response.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Outbox {
     /// Writes of the epoch and the vote that are under way.

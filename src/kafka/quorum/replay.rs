@@ -10,7 +10,7 @@ use tabmq_log::io::Chunk;
 use tabmq_protocol::batch::batches;
 
 use super::Snapshot;
-use super::ios::{IoFor, LogRead};
+use super::ios::{IoPurpose, LogRead};
 use super::node::Node;
 
 /// The most bytes that one read for replay brings.
@@ -63,7 +63,7 @@ impl Replay {
             ReadOutcome::Batches(bytes) => self.hand_out(node, bytes),
             ReadOutcome::NeedsIo(op) => {
                 self.reading = true;
-                node.read_stored(turn, self.at, op, IoFor::Replay);
+                node.read_stored(turn, self.at, op, IoPurpose::Replay);
                 None
             }
             ReadOutcome::OutOfRange => None,

@@ -80,7 +80,7 @@ pub(super) fn send_end_epoch(node: &mut Node, turn: &mut Turn<'_>, successors: &
 }
 
 /// Asks a random node for the leader, with a fetch.
-pub(super) fn ask_around(node: &mut Node, turn: &mut Turn<'_>) {
+pub(super) fn discover_leader(node: &mut Node, turn: &mut Turn<'_>) {
     let others = node.voters.to_ask(node.id);
     let at = node.rng.below(others.len().max(1) as u64) as usize;
     if let Some(&voter) = others.get(at) {

@@ -4,7 +4,7 @@
 //!
 //! | situation | rule |
 //! |---|---|
-//! | a restarted voter has not known a leader yet | it waits one fetch timeout for the pre-votes of all voters, before it does with a majority |
+//! | a restarted voter has not known a leader yet | it waits one fetch timeout for the pre-votes of all voters, and only then settles for a majority |
 //! | its log is empty | it needs all voters, however long that takes |
 //! | its metadata is damaged | it starts as an empty storage would, but starts no election, and deletes nothing until it has a leader |
 //! | a majority of the voters has lost its storage | the new storages vote, all of them must agree, and the winner makes them voters |
@@ -59,10 +59,12 @@ impl Node {
         if candidacy.granted.len() < self.votes_needed() {
             return false;
         }
+
         let agrees = |id| candidacy.granted.contains(&id) || self.restart.lost_voters.contains(&id);
         if !self.restart.is_fresh || self.voters.ids().all(agrees) {
             return true;
         }
+
         let timeout = self.config.quorum_fetch_timeout();
         self.log.log_end_offset() > Offset::ZERO
             && *self

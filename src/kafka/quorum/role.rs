@@ -1,5 +1,4 @@
-//! A node's role, with the work that waits in it, and the changes from one role to another (see the
-//! table in `mod.rs`).
+//! A node's Raft role, and the transitions between roles. `lib.rs` has a table of them.
 
 use bytes::Bytes;
 
@@ -11,29 +10,36 @@ use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::batches;
 
 use super::candidate::Candidacy;
-use super::follower::Following;
-use super::leader::Leadership;
+use super::follower::FollowerState;
+use super::leader::LeaderState;
 use super::node::Node;
-use super::requests::{ask_around, send_end_epoch};
+use super::requests::{discover_leader, send_end_epoch};
 use super::{NotLeader, QuorumState, RETRY};
 
 /// A node that has just started waits between this long and twice as long before it starts an
-/// election. The lowest voter stands sooner if all are connected: see `starting`.
+/// election. The voter with the lowest id starts sooner if all are connected: see `starting`.
 const FIRST_ELECTION: Duration = Duration::from_millis(100);
 
+/// What a node does in its current epoch, with the state that only this role needs.
 #[derive(Debug, Clone)]
 pub(super) enum Role {
+    /// Knows no leader of its epoch.
     Unattached {
+        /// When to start an election. `None` if this node may not start one.
         election_at: Option<Instant>,
+        /// When to ask the other nodes for the leader again.
         ask_at: Instant,
     },
+    /// Asks for pre-votes.
     Prospective(Candidacy),
+    /// Asks for votes.
     Candidate(Candidacy),
-    Leader(Leadership),
-    Follower(Following),
-    Resigned {
-        election_at: Instant,
-    },
+    /// Appends records, and serves the fetches of the other nodes.
+    Leader(LeaderState),
+    /// Fetches from the leader.
+    Follower(FollowerState),
+    /// Was the leader of this epoch, and can't lead in it again.
+    Resigned { election_at: Instant },
 }
 
 impl Role {
@@ -56,10 +62,10 @@ impl Role {
             ..
         } = &mut role
         {
-            // The node finds a working leader with its first fetches, sooner than this. Without a
-            // leader there is no reason to wait long.
-            let more = node.rng.below(FIRST_ELECTION.as_millis() as u64);
-            *at = now + FIRST_ELECTION + Duration::from_millis(more);
+            // If there is a leader, the node's first fetches find it before this time. If there is
+            // none, a full election timeout would only delay the start.
+            let jitter = node.rng.below(FIRST_ELECTION.as_millis() as u64);
+            *at = now + FIRST_ELECTION + Duration::from_millis(jitter);
         }
         role
     }
@@ -118,7 +124,7 @@ impl Role {
             }
             Role::Unattached { ask_at, .. } if *ask_at <= turn.now => {
                 *ask_at = turn.now + RETRY;
-                ask_around(node, turn);
+                discover_leader(node, turn);
             }
             Role::Unattached { .. } | Role::Resigned { .. } => {}
             Role::Prospective(_) | Role::Candidate(_) => self.tick_candidate(node, turn),
@@ -163,12 +169,12 @@ impl Role {
 
     /// Updates the time of this node's election if the node became a voter or stopped being one.
     pub(super) fn voters_changed(&mut self, node: &mut Node, now: Instant) {
-        let has_one_due = match self {
+        let plans_election = match self {
             Role::Unattached { election_at, .. } => election_at.is_some(),
             Role::Prospective(_) | Role::Candidate(_) => true,
             _ => return,
         };
-        if has_one_due != node.may_start_election() {
+        if plans_election != node.may_start_election() {
             self.detach(node, now);
         }
     }
@@ -188,6 +194,7 @@ impl Role {
         if epoch < node.state.epoch {
             return false;
         }
+
         match (leader, &*self) {
             // The voters' pre-votes decide whether this node follows its previous leader again;
             // that they name the leader is not enough.
@@ -231,7 +238,7 @@ impl Role {
         turn: &mut Turn<'_>,
         leader: BrokerId,
     ) {
-        let following = Following::new(leader, turn.now, node.config.quorum_fetch_timeout());
+        let following = FollowerState::new(leader, turn.now, node.config.quorum_fetch_timeout());
         self.enter(node, Role::Follower(following));
         self.fetch(node, turn);
     }
@@ -249,6 +256,7 @@ impl Role {
         if epoch <= node.state.epoch {
             return;
         }
+
         self.end_leadership(node, turn);
         node.state = QuorumState {
             epoch,
@@ -256,9 +264,10 @@ impl Role {
             ..node.state
         };
         node.persist(turn);
+
         // A higher epoch alone does not postpone this node's own election. Otherwise a candidate
         // that can't win would keep the others from starting one.
-        let standing = match self {
+        let deadline = match self {
             Role::Unattached { election_at, .. } => *election_at,
             Role::Prospective(candidacy) | Role::Candidate(candidacy) => {
                 Some(candidacy.next_deadline())
@@ -266,8 +275,8 @@ impl Role {
             _ => None,
         };
         self.detach(node, turn.now);
-        if let (Role::Unattached { election_at, .. }, Some(standing)) = (self, standing) {
-            *election_at = Some(standing);
+        if let (Role::Unattached { election_at, .. }, Some(deadline)) = (self, deadline) {
+            *election_at = Some(deadline);
         }
     }
 
@@ -301,12 +310,13 @@ impl Role {
         }
     }
 
-    /// The leadership, for a request in leader epoch `epoch`.
+    /// The leader's state, if this node leads in `epoch`. Otherwise the error for a request that
+    /// names that epoch.
     pub(super) fn leading_in(
         &mut self,
         node: &Node,
         epoch: LeaderEpoch,
-    ) -> Result<&mut Leadership, ErrorCode> {
+    ) -> Result<&mut LeaderState, ErrorCode> {
         match self {
             _ if epoch < node.state.epoch => Err(ErrorCode::FencedLeaderEpoch),
             _ if epoch > node.state.epoch => Err(ErrorCode::UnknownLeaderEpoch),
@@ -326,6 +336,7 @@ impl Role {
         let Role::Leader(leadership) = self else {
             return Err(NotLeader);
         };
+
         let before = node.log.log_end_offset();
         if node
             .log
@@ -335,21 +346,23 @@ impl Role {
             self.resign(node, turn);
             return Err(NotLeader);
         }
-        let control = batches(records)
+
+        let is_control = batches(records)
             .next()
-            .is_some_and(|first| first.is_ok_and(|(h, _)| h.is_control()));
+            .is_some_and(|first| first.is_ok_and(|(header, _)| header.is_control()));
         let end = node.log.log_end_offset();
-        if control
+        if is_control
             && let ReadOutcome::Batches(appended) = node.log.read(before, end, usize::MAX, true)
         {
             node.voters.appended(&appended);
         }
+
         node.submit_log_io(turn);
         leadership.answer_parked(node, turn);
         Ok(end)
     }
 
-    /// After a write: the log is durable up to a higher offset.
+    /// Continues the work that waited for a write of the log to become durable.
     pub(super) fn log_durable(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         match self {
             Role::Leader(_) => self.advance_high_watermark(node, turn),
@@ -370,12 +383,13 @@ impl Role {
         if !leadership.advance_high_watermark(node) {
             return;
         }
+
         leadership.answer_committed_change(node, turn);
-        let left = node
+        let voters_committed = node
             .voters
             .latest()
             .is_some_and(|(offset, _)| offset < node.high_watermark);
-        if left && !node.is_voter() {
+        if voters_committed && !node.is_voter() {
             return self.resign(node, turn);
         }
         leadership.answer_parked(node, turn);

@@ -16,8 +16,8 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Serve};
 
-use super::ios::{IoFor, LogRead};
-use super::leader::{Leadership, ParkedFetch};
+use super::ios::{IoPurpose, LogRead};
+use super::leader::{LeaderState, ParkedFetch};
 use super::node::Node;
 use super::role::Role;
 use super::{FETCH_BYTES, Quorum, SnapshotId, topic_name};
@@ -198,15 +198,15 @@ pub(super) fn answer_from_storage(
     node.reply(turn, token, response);
 }
 
-impl Leadership {
+impl LeaderState {
     /// Answers the parked fetches for which there is something new, or whose wait is over.
     pub(super) fn answer_parked(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let end = node.log.log_end_offset();
         let high_watermark = node.high_watermark;
         let is_due = |parked: &ParkedFetch| {
-            let told = self.replicas.get(&parked.replica);
-            let news =
-                parked.from < end || told.is_none_or(|replica| replica.told < high_watermark);
+            let replica = self.replicas.get(&parked.replica);
+            let news = parked.from < end
+                || replica.is_none_or(|replica| replica.sent_high_watermark < high_watermark);
             news || parked.deadline <= turn.now
         };
         let due: Vec<(ReplyToken, ParkedFetch)> = self
@@ -217,13 +217,16 @@ impl Leadership {
             .collect();
         for (token, ParkedFetch { replica, from, .. }) in due {
             self.parked.remove(&token);
-            self.replicas.entry(replica).or_default().told = high_watermark;
+            self.replicas
+                .entry(replica)
+                .or_default()
+                .sent_high_watermark = high_watermark;
             match node.log.read(from, end, FETCH_BYTES as usize, true) {
                 ReadOutcome::Batches(bytes) => {
                     node.reply(turn, token, response(node, None, None, bytes))
                 }
                 ReadOutcome::NeedsIo(op) => {
-                    node.read_stored(turn, from, op, |read| IoFor::Fetch(token, read));
+                    node.read_stored(turn, from, op, |read| IoPurpose::Fetch(token, read));
                 }
                 ReadOutcome::OutOfRange => {
                     node.reply(turn, token, refusal(node, ErrorCode::OffsetOutOfRange));

@@ -16,7 +16,7 @@ use tabmq_effects::Turn;
 use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, RecoveredLog, SegmentRow};
 use tabmq_log::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX, PartitionLog};
 
-use super::ios::{IoFor, Ios};
+use super::ios::{IoPurpose, PendingIo};
 use super::snapshot::{read_row, row};
 use super::{STORAGE_RETRY, Snapshot, SnapshotId};
 
@@ -35,14 +35,14 @@ struct Writing {
 
 /// How the writing of a snapshot ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Written {
+pub(super) enum SnapshotOutcome {
     /// The snapshot is in force.
     InForce,
     /// Storage failed. A snapshot that came from the leader (`fetched`) must be fetched again.
     Failed { fetched: bool },
 }
 
-/// See the file's head.
+/// A node's stored snapshots: the one in force, and the one being written.
 #[derive(Debug, Clone)]
 pub(super) struct Snapshots {
     /// The last one is in force. The one before it may still be in transfer to another node.
@@ -129,11 +129,11 @@ impl Snapshots {
     }
 
     /// Deletes the older snapshots that opening found.
-    pub(super) fn delete_outdated(&self, turn: &mut Turn<'_>, ios: &mut Ios) {
+    pub(super) fn delete_outdated(&self, turn: &mut Turn<'_>, ios: &mut PendingIo) {
         if let Some(before) = self.outdated_before {
             ios.submit(
                 turn,
-                IoFor::Snapshots,
+                IoPurpose::Snapshots,
                 IoOp::DeleteBefore {
                     log: LogId::SNAPSHOTS,
                     before,
@@ -143,10 +143,10 @@ impl Snapshots {
     }
 
     /// Deletes the stored snapshots, of which none is in use.
-    pub(super) fn delete_stored(&self, turn: &mut Turn<'_>, ios: &mut Ios) {
+    pub(super) fn delete_stored(&self, turn: &mut Turn<'_>, ios: &mut PendingIo) {
         ios.submit(
             turn,
-            IoFor::Snapshots,
+            IoPurpose::Snapshots,
             IoOp::DeleteLog {
                 log: LogId::SNAPSHOTS,
             },
@@ -207,7 +207,7 @@ impl Snapshots {
     }
 
     /// Writes this node's own snapshot.
-    pub(super) fn write(&mut self, turn: &mut Turn<'_>, ios: &mut Ios, snapshot: Snapshot) {
+    pub(super) fn write(&mut self, turn: &mut Turn<'_>, ios: &mut PendingIo, snapshot: Snapshot) {
         // The log keeps the records since the previous snapshot, so that a node that is a little
         // behind needs no snapshot.
         let start = self
@@ -218,7 +218,7 @@ impl Snapshots {
     }
 
     /// Writes a complete snapshot that came from the leader.
-    pub(super) fn install(&mut self, turn: &mut Turn<'_>, ios: &mut Ios, snapshot: Snapshot) {
+    pub(super) fn install(&mut self, turn: &mut Turn<'_>, ios: &mut PendingIo, snapshot: Snapshot) {
         let start = snapshot.id;
         self.begin_writing(turn, ios, snapshot, start, true);
     }
@@ -226,7 +226,7 @@ impl Snapshots {
     fn begin_writing(
         &mut self,
         turn: &mut Turn<'_>,
-        ios: &mut Ios,
+        ios: &mut PendingIo,
         snapshot: Snapshot,
         start: SnapshotId,
         fetched: bool,
@@ -240,7 +240,7 @@ impl Snapshots {
             keep: None,
             rows: Vec::new(),
         };
-        let io = ios.submit(turn, IoFor::Snapshots, cut);
+        let io = ios.submit(turn, IoPurpose::Snapshots, cut);
         self.writing = Some(Writing {
             snapshot,
             base,
@@ -257,10 +257,10 @@ impl Snapshots {
     pub(super) fn io_ended(
         &mut self,
         turn: &mut Turn<'_>,
-        ios: &mut Ios,
+        ios: &mut PendingIo,
         io: IoId,
         result: &IoResult,
-    ) -> Option<Written> {
+    ) -> Option<SnapshotOutcome> {
         // A failed deletion of an old snapshot needs no retry: the next snapshot deletes it, too.
         let mut writing = self.writing.take_if(|writing| writing.io == io)?;
         if let IoResult::Failed(error) = result {
@@ -272,21 +272,21 @@ impl Snapshots {
             if !writing.fetched {
                 self.bytes_since = self.bytes_max;
             }
-            return Some(Written::Failed {
+            return Some(SnapshotOutcome::Failed {
                 fetched: writing.fetched,
             });
         }
         if writing.counts {
             self.put_in_force(turn, ios, writing);
-            return Some(Written::InForce);
+            return Some(SnapshotOutcome::InForce);
         }
         let append = writing.next_append();
-        writing.io = ios.submit(turn, IoFor::Snapshots, append);
+        writing.io = ios.submit(turn, IoPurpose::Snapshots, append);
         self.writing = Some(writing);
         None
     }
 
-    fn put_in_force(&mut self, turn: &mut Turn<'_>, ios: &mut Ios, writing: Writing) {
+    fn put_in_force(&mut self, turn: &mut Turn<'_>, ios: &mut PendingIo, writing: Writing) {
         let Writing {
             snapshot,
             base,
@@ -308,7 +308,7 @@ impl Snapshots {
             log: LogId::SNAPSHOTS,
             before: base,
         };
-        ios.submit(turn, IoFor::Snapshots, delete);
+        ios.submit(turn, IoPurpose::Snapshots, delete);
         let end = id.end;
         let epoch = id.epoch;
         let bytes = bytes as u64;

@@ -12,7 +12,7 @@ use tabmq_protocol::control::{ControlRecord, Voter, read_control};
 
 use super::Snapshot;
 
-/// See the file's head.
+/// The history of the quorum's voters, of which the newest set is in force.
 #[derive(Debug, Clone)]
 pub(super) struct Voters {
     /// The voters that the configuration names. Once the log names others, this node still asks

@@ -49,6 +49,7 @@ pub struct Clients {
     to_report: RefCell<Vec<u64>>,
 }
 
+/// One client's connection.
 struct ClientPort {
     port: MessagePort,
     /// The client's tab or worker.

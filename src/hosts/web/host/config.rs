@@ -7,7 +7,7 @@ use tabmq_base::config::{BrokerConfig, Profile, use_kafka_3_defaults};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::TEST_PROFILE_CONFIGS;
 
-use crate::args::{FromJs, Misfit, field};
+use crate::args::{ArgumentError, FromJs, field};
 
 /// True if a broker's options name the profile `test`, for which the released `Profile` has no
 /// variant.
@@ -17,13 +17,13 @@ pub(super) fn has_test_profile(options: &JsValue) -> bool {
 
 /// The options that the page sets for a broker. `config`: broker configs by Kafka's names.
 impl FromJs for BrokerConfig {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         let profile: String = field(value, "profile")?;
         let profile = match profile.as_str() {
             "lab" => Profile::Lab,
             "kafka" | "test" => Profile::Kafka,
             _ => {
-                return Err(Misfit::new(format!(
+                return Err(ArgumentError::new(format!(
                     "profile '{profile}' is not 'kafka', 'lab' or 'test'"
                 )));
             }
@@ -44,7 +44,7 @@ impl FromJs for BrokerConfig {
         {
             broker
                 .set(name, default)
-                .map_err(|error| Misfit::new(error.to_string()))?;
+                .map_err(|error| ArgumentError::new(error.to_string()))?;
         }
 
         let configs: Object = Reflect::get(value, &"config".into())
@@ -53,7 +53,7 @@ impl FromJs for BrokerConfig {
         for (name, value) in Vec::<(String, String)>::from_js(&Object::entries(&configs))? {
             broker
                 .set(&name, &value)
-                .map_err(|error| Misfit::new(error.to_string()))?;
+                .map_err(|error| ArgumentError::new(error.to_string()))?;
         }
         Ok(broker)
     }

@@ -1,4 +1,4 @@
-//! The broker's side of `www/sdk/cluster/shrunk-topics.js`.
+//! Reports the topics that a broker creates automatically, for `www/sdk/cluster/shrunk-topics.js`.
 
 use std::cell::RefCell;
 

@@ -19,7 +19,7 @@ const STALL_SECONDS: u32 = 5;
 
 /// What the storage's operations have shown. A full storage does not count as failing.
 #[derive(Clone, Copy, Default)]
-pub struct Failures {
+pub struct StorageHealth {
     is_failing: bool,
     failed_since_check: bool,
     succeeded_since_failure: bool,
@@ -33,7 +33,7 @@ impl Inner {
             match result {
                 IoResult::Failed(error @ IoError::Other(_)) => self.note_failure(error),
                 IoResult::Failed(_) => {}
-                _ => self.failures.update(|known| Failures {
+                _ => self.failures.update(|known| StorageHealth {
                     succeeded_since_failure: true,
                     ..known
                 }),
@@ -43,7 +43,7 @@ impl Inner {
 
     fn note_failure(&self, error: &IoError) {
         let known = self.failures.get();
-        self.failures.set(Failures {
+        self.failures.set(StorageHealth {
             is_failing: true,
             failed_since_check: true,
             succeeded_since_failure: false,
@@ -63,13 +63,13 @@ impl Inner {
     fn check_recovery(&self) {
         let known = self.failures.get();
         if known.failed_since_check || !known.succeeded_since_failure {
-            self.failures.set(Failures {
+            self.failures.set(StorageHealth {
                 failed_since_check: false,
                 ..known
             });
             self.after(QUIET_MS, Inner::check_recovery);
         } else {
-            self.failures.set(Failures {
+            self.failures.set(StorageHealth {
                 is_failing: false,
                 ..known
             });
@@ -81,7 +81,7 @@ impl Inner {
     pub(super) fn watch_calls(&self) {
         let known = self.failures.get();
         if !known.is_watching && self.io.is_running() && matches!(self.store, Store::IndexedDb(_)) {
-            self.failures.set(Failures {
+            self.failures.set(StorageHealth {
                 is_watching: true,
                 ..known
             });
@@ -95,7 +95,7 @@ impl Inner {
         }
         let known = self.failures.get();
         let stall = Pending::tick().filter(|(_, age)| *age > STALL_SECONDS);
-        self.failures.set(Failures {
+        self.failures.set(StorageHealth {
             is_watching: false,
             is_stalled: stall.is_some(),
             ..known

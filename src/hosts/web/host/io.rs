@@ -2,7 +2,7 @@
 //!
 //! Writes that arrive during a transaction go into the next one together. Reads run beside them
 //! (`storage::scheduler`). Between two transactions, and when nothing else is to do, the storage
-//! tidies up: it moves its journal and merges rows.
+//! tidies up: it flushes its write-ahead log and merges rows.
 
 use std::cell::{Cell, RefCell};
 use std::pin::Pin;
@@ -25,9 +25,10 @@ use super::page::Fence;
 use super::store::{Store, storage_estimate};
 use crate::clock;
 
-/// While storage is full it is asked this often whether it has room again: in general, and after a
-/// deletion.
-const LOOK_FOR_ROOM_MS: (u32, u32) = (1000, 100);
+/// A full storage is polled for room this often.
+const ROOM_POLL_MS: u32 = 1000;
+/// The same interval after a deletion, when room is expected soon.
+const ROOM_POLL_AFTER_DELETION_MS: u32 = 100;
 /// Storage is idle after this many ms without an operation.
 const IDLE_MS: u32 = 1000;
 /// Rows are merged only while this many bytes are free, because a browser frees the old rows late.
@@ -46,12 +47,12 @@ pub struct IoQueue {
     activity: Cell<Activity>,
     awaits_idle: Cell<bool>,
     free_bytes: Cell<f64>,
-    /// Storage is to be asked whether it has room.
+    /// True if the storage is to be polled for room before the next write.
     room_wanted: Cell<bool>,
-    /// It will be, in a moment.
-    looking: Cell<bool>,
-    /// What the page was told of that.
-    told_full: Cell<bool>,
+    /// True while the timer for the next poll runs.
+    room_poll_scheduled: Cell<bool>,
+    /// True if the last report to the page said that the storage is full.
+    reported_full: Cell<bool>,
 }
 
 /// Whether operations are being submitted.
@@ -59,7 +60,7 @@ pub struct IoQueue {
 enum Activity {
     #[default]
     Busy,
-    /// There was none since the timer for `IDLE_MS` was set.
+    /// No operation was submitted since the timer for `IDLE_MS` was set.
     Quiet,
     Idle,
 }
@@ -76,12 +77,13 @@ impl IoQueue {
 }
 
 impl Inner {
-    /// Begins what may begin.
+    /// Starts the reads that may begin, and the task that writes unless it is running.
     pub(super) fn run_io(&self) {
         let io = &self.io;
         let Some(inner) = self.this.upgrade().filter(|_| !self.fenced.get()) else {
             return;
         };
+
         let reads = if io.is_merging.get() {
             Vec::new()
         } else {
@@ -96,6 +98,7 @@ impl Inner {
                 inner.task_ended();
             });
         }
+
         let tidies = io.room_wanted.get() || io.activity.get() == Activity::Idle;
         if !io.is_writing.get() && (tidies || io.scheduler.borrow().may_write()) {
             io.is_writing.set(true);
@@ -106,6 +109,7 @@ impl Inner {
                 inner.task_ended();
             });
         }
+
         self.watch_calls();
     }
 
@@ -121,8 +125,9 @@ impl Inner {
         while !self.fenced.get() {
             if io.room_wanted.take() {
                 self.store.look_for_room().await;
-                self.tell_space();
+                self.report_space();
             }
+
             let is_behind = may_tidy && self.due() == Due::Now;
             let writes = if is_behind {
                 Vec::new()
@@ -135,6 +140,7 @@ impl Inner {
                 io.scheduler.borrow_mut().writes_ended();
                 self.complete(results);
             }
+
             may_tidy = (may_tidy || wrote) && self.tidy().await;
             if !wrote && !may_tidy && !io.scheduler.borrow().may_write() {
                 break;
@@ -154,7 +160,7 @@ impl Inner {
         matches!(&self.store, Store::IndexedDb(db) if db.may_merge() && has_room && !self.stopping.get())
     }
 
-    /// Does one step, if one is due. True if it has succeeded.
+    /// Does one step of flushing or merging, if one is due. True if it has succeeded.
     async fn tidy(&self) -> bool {
         let (Store::IndexedDb(db), io) = (&self.store, &self.io) else {
             return false;
@@ -163,6 +169,7 @@ impl Inner {
         if self.due() >= if is_idle { Due::WhenIdle } else { Due::Soon } {
             return db.move_some().await;
         }
+
         io.is_merging.set(is_idle && self.may_merge());
         let merged = io.is_merging.get() && db.merge_some().await;
         io.is_merging.set(false);
@@ -202,7 +209,8 @@ impl Inner {
         {
             return self.fence(Fence::DataDeleted);
         }
-        self.tell_space();
+
+        self.report_space();
         self.note_failures(&results);
         self.turn(|broker, now| broker.handle_completed(now, results));
     }
@@ -211,15 +219,14 @@ impl Inner {
         if !self.fenced.get() {
             self.carry_out();
         } else if self.ending.get() && !self.io.is_running() {
-            self.let_go();
+            self.finish_ending();
         }
     }
 
-    /// Reports the damage that the storage has found, and no log can: entries of the journal that
-    /// do not say any more whose records they had, and a folder's files that belong to no known
-    /// log.
-    pub(super) fn tell_damage(&self) {
-        let tell = |topic: &str, end, bytes_cut, why: Coded| {
+    /// Reports the damage that only the storage can find: entries of the write-ahead log that no
+    /// longer say whose records they had, and a folder's files that belong to no known log.
+    pub(super) fn report_damage(&self) {
+        let report = |topic: &str, end, bytes_cut, why: Coded| {
             let topic = TopicName::from(topic);
             let partition = PartitionIndex(0);
             let reason = why.text.clone();
@@ -232,11 +239,12 @@ impl Inner {
             };
             self.page.push_event(clock::now(), event, Some(why));
         };
+
         match &self.store {
             Store::IndexedDb(db) => {
                 for (end, size) in db.take_damaged_entries() {
                     let why = coded!("journalEntry", "an entry of the journal is unreadable");
-                    tell("(journal)", end, size as u64, why);
+                    report("(journal)", end, size as u64, why);
                 }
             }
             Store::Folder(folder) => {
@@ -245,7 +253,7 @@ impl Inner {
                         "the index does not list its file number {}, which is set aside",
                         file.0
                     );
-                    tell("(folder)", Default::default(), size, Coded::other(&why));
+                    report("(folder)", Default::default(), size, Coded::other(&why));
                 }
             }
             Store::Memory(_) => {}
@@ -254,9 +262,9 @@ impl Inner {
 
     /// Tells the page when storage is full, and when it has room again; until then it is asked
     /// every second.
-    fn tell_space(&self) {
+    fn report_space(&self) {
         let full = self.store.is_full();
-        if !self.fenced.get() && self.io.told_full.replace(full) != full {
+        if !self.fenced.get() && self.io.reported_full.replace(full) != full {
             let event = if full {
                 ClusterEvent::StorageFull
             } else {
@@ -269,31 +277,31 @@ impl Inner {
             if let Some(why) = why {
                 self.broker.borrow_mut().set_storage_full_message(why);
             }
-            self.give(Input::StorageFull(full));
+            self.handle_input(Input::StorageFull(full));
             if full {
-                self.look_for_room_soon();
+                self.schedule_room_poll();
             }
         }
     }
 
-    pub(super) fn look_for_room_soon(&self) {
-        if self.io.looking.replace(true) {
+    pub(super) fn schedule_room_poll(&self) {
+        if self.io.room_poll_scheduled.replace(true) {
             return;
         }
-        let (seldom, often) = LOOK_FOR_ROOM_MS;
+
         self.after(
             if self.store.expects_room() {
-                often
+                ROOM_POLL_AFTER_DELETION_MS
             } else {
-                seldom
+                ROOM_POLL_MS
             },
             |inner| {
                 if !inner.fenced.get() {
-                    inner.io.looking.set(false);
+                    inner.io.room_poll_scheduled.set(false);
                     inner.io.room_wanted.set(true);
                     inner.run_io();
-                    if inner.io.told_full.get() {
-                        inner.look_for_room_soon();
+                    if inner.io.reported_full.get() {
+                        inner.schedule_room_poll();
                     }
                 }
             },
@@ -312,7 +320,7 @@ impl Inner {
                     total_bytes: quota as i64,
                     usable_bytes: (quota - usage).max(0.0) as i64,
                 };
-                inner.give(Input::Measured(space));
+                inner.handle_input(Input::Measured(space));
             }
         });
     }
@@ -324,7 +332,8 @@ impl Inner {
         self.page.post_fenced(why);
     }
 
-    pub(super) fn let_go(&self) {
+    /// Completes `BrokerHost::end`, once no storage operation is running.
+    pub(super) fn finish_ending(&self) {
         self.store.close();
         self.page.post_type("ended");
     }

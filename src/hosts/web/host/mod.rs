@@ -1,7 +1,7 @@
-//! Runs a broker in its worker: passes inputs to the core and carries out its outputs.
+//! Runs a broker in its Web Worker, or in its thread in Node.
 //!
-//! Every callback of the browser becomes one `Input`, and all outputs are carried out before the
-//! next one.
+//! The broker is a state machine that does no I/O. This host turns each message, timer and storage
+//! result into an `Input`, and carries out all of the broker's `Output`s before the next input.
 
 mod clients;
 mod config;
@@ -43,20 +43,20 @@ use super::transport::{LinkFaults, PeerLink};
 use clients::Clients;
 use config_report::ConfigReport;
 use created_topics::CreationReport;
-use failures::Failures;
+use failures::StorageHealth;
 use io::IoQueue;
 use page::{Page, report_panics};
 use producer_hosts::HostReport;
 use store::Store;
 use trimming::PendingTrims;
 
-/// Time in which events are collected before they are sent to the page: one message per frame.
+/// How long events are collected before they go to the page. This is about one animation frame.
 const EVENTS_EVERY_MS: u32 = 16;
 
 /// Time between two reports of metrics to the page, while the broker is active.
 const METRICS_EVERY_MS: u32 = 500;
 
-/// The same while it only exchanges heartbeats and empty fetches.
+/// Time between two reports while the broker only exchanges heartbeats and empty fetches.
 const IDLE_METRICS_EVERY: Duration = Duration::from_secs(5);
 /// A little more than the time over which the page calculates rates (`www/sdk/events/metrics.js`).
 const RATES_WINDOW: Duration = Duration::from_secs(3);
@@ -71,11 +71,12 @@ pub struct BrokerHost {
     inner: Rc<Inner>,
 }
 
+/// The host's state. Callbacks hold it weakly, so that dropping the `BrokerHost` frees it.
 struct Inner {
     broker: RefCell<Broker>,
     store: Store,
     io: IoQueue,
-    failures: Cell<Failures>,
+    failures: Cell<StorageHealth>,
     peers: RefCell<SortedMap<BrokerId, Rc<PeerLink>>>,
     clients: Clients,
     configs: ConfigReport,
@@ -84,20 +85,23 @@ struct Inner {
     trimming: PendingTrims,
     timer: Rc<Timer>,
     page: Page,
-    /// See `progress_of`.
+    /// A function to call once, at the end of the next turn: see `progress_of`.
     on_turn: Cell<Option<Function>>,
     metrics_scheduled: Cell<bool>,
     /// True if a client, an event or storage has kept the broker busy in this turn.
     is_active: Cell<bool>,
-    /// Until then reports follow each other although it is idle, so that the page's rates fall to
-    /// zero.
+    /// Metrics are reported until this time even if the broker is idle, so that the page's rates
+    /// fall to zero.
     reports_until: Cell<Instant>,
     reported_at: Cell<Instant>,
+    /// The number of metrics reports so far.
     reports: Cell<u32>,
+    /// True once the broker is ready to stop. The page is told when storage is idle, too.
     stopping: Cell<bool>,
     /// True once another owner has the storage, or `end` was called. From then on the broker does
     /// nothing and sends nothing.
     fenced: Cell<bool>,
+    /// True once `end` was called.
     ending: Cell<bool>,
     this: Weak<Inner>,
 }
@@ -105,10 +109,12 @@ struct Inner {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl BrokerHost {
-    /// Opens the storage and starts the broker. Besides the broker's own options, `config` has
-    /// `database`, the name of the database, without which everything is kept in memory, and
-    /// `ownerEpoch`, the number of the cluster's owner: see `beginOwnership`. `post` gets messages
-    /// for the page; `reserve` is the reserve of the database.
+    /// Opens the storage and starts the broker. `post` gets the messages for the page, and
+    /// `reserve` is the space that the database keeps for when its quota is reached.
+    ///
+    /// Besides the broker's own options, `config` has `database` and `ownerEpoch`. The first names
+    /// the database; without it, everything is kept in memory. The second is the number of the
+    /// cluster's owner: see `beginOwnership`.
     pub async fn open(
         config: JsValue,
         post: Function,
@@ -116,6 +122,7 @@ impl BrokerHost {
     ) -> Result<BrokerHost, JsValue> {
         report_panics(post.clone());
         let broker_config = BrokerConfig::from_js(&config)?;
+
         let opened = Store::of_config(&config, reserve).await;
         let (store, mut opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
         // Without this mark, the controller compares the logs of all replicas before it elects a
@@ -123,6 +130,7 @@ impl BrokerHost {
         if crate::args::field(&config, "prefersLongestLog").unwrap_or(false) {
             opened.meta.remove("clean-shutdown");
         }
+
         let mut broker = tabmq_broker::start(
             broker_config,
             opened,
@@ -135,6 +143,7 @@ impl BrokerHost {
         if config::has_test_profile(&config) {
             tabmq_broker::use_test_profile(&mut broker);
         }
+
         let inner = Rc::new_cyclic(|this| Inner {
             broker: RefCell::new(broker),
             store,
@@ -143,7 +152,7 @@ impl BrokerHost {
             peers: RefCell::default(),
             clients: Clients::default(),
             configs: ConfigReport::default(),
-            timer: Timer::new(this, |inner: &Inner| inner.give(Input::Tick)),
+            timer: Timer::new(this, |inner: &Inner| inner.handle_input(Input::Tick)),
             producer_hosts: HostReport::default(),
             creations: CreationReport::default(),
             trimming: PendingTrims::default(),
@@ -159,9 +168,10 @@ impl BrokerHost {
             ending: Cell::new(false),
             this: this.clone(),
         });
-        inner.tell_damage();
+
+        inner.report_damage();
         inner.carry_out();
-        inner.look_for_room_soon();
+        inner.schedule_room_poll();
         Ok(BrokerHost { inner })
     }
 
@@ -170,23 +180,25 @@ impl BrokerHost {
     pub fn connect_peer(&self, broker: i32, port: MessagePort) {
         let id = BrokerId(broker);
         self.disconnect_peer(broker);
+
         let this = self.inner.this.clone();
-        let told = self.inner.this.clone();
-        let receive = move |lane, answer, bytes| {
+        let for_idle_change = self.inner.this.clone();
+        let receive = move |lane, is_response, bytes| {
             if let Some(inner) = this.upgrade() {
                 let from = Conn::Peer {
                     broker: id,
                     lane,
-                    outbound: answer,
+                    outbound: is_response,
                 };
-                inner.give(Input::Frame { from, bytes });
+                inner.handle_input(Input::Frame { from, bytes });
             }
         };
         let link = PeerLink::open(port, receive, move || {
-            if let Some(inner) = told.upgrade() {
+            if let Some(inner) = for_idle_change.upgrade() {
                 inner.turn(|_, _| {});
             }
         });
+
         self.inner.peers.borrow_mut().insert(id, link);
         self.each_peer_conn(id, |conn| Input::Opened {
             conn,
@@ -194,7 +206,7 @@ impl BrokerHost {
         });
     }
 
-    /// The peer's worker has ended: closes all connections with it.
+    /// Closes all connections with a peer whose worker has ended.
     #[wasm_bindgen(js_name = disconnectPeer)]
     pub fn disconnect_peer(&self, broker: i32) {
         let id = BrokerId(broker);
@@ -206,9 +218,10 @@ impl BrokerHost {
     }
 
     /// Accepts a client's connection: a port that carries Kafka's protocol, and `null` to close.
-    /// `host`: the client's tab or worker. For a client that came through TCP, `host` is its
-    /// address, and `reached` the address at which it has reached this broker. The broker then also
-    /// reports the bytes that it has read: see `clients`.
+    ///
+    /// `host` names the client's tab or worker. For a client that came through TCP, `host` is its
+    /// address, and `reached` is the address at which it has reached this broker. The broker then
+    /// also reports the bytes that it has read: see `clients`.
     #[wasm_bindgen(js_name = connectClient)]
     pub fn connect_client(&self, port: MessagePort, host: String, reached: Option<String>) {
         self.accept_client(port, host, reached, 0, false);
@@ -249,7 +262,8 @@ impl BrokerHost {
                 }
             },
         );
-        self.inner.give(Input::Opened { conn, host });
+
+        self.inner.handle_input(Input::Opened { conn, host });
         if let Some(reached) = reached {
             self.inner
                 .broker
@@ -276,18 +290,18 @@ impl BrokerHost {
 
     /// Sets the TCP port of each broker: a list of `[id, port]`.
     pub fn advertise(&self, ports: &JsValue) -> Result<(), JsValue> {
-        self.inner.give(Input::Ports(by_broker(ports)?));
+        self.inner.handle_input(Input::Ports(by_broker(ports)?));
         Ok(())
     }
 
     /// Sets the advertised host of each broker that has one: a list of `[id, host]`.
     #[wasm_bindgen(js_name = advertiseHosts)]
     pub fn advertise_hosts(&self, hosts: &JsValue) -> Result<(), JsValue> {
-        self.inner.give(Input::Hosts(by_broker(hosts)?));
+        self.inner.handle_input(Input::Hosts(by_broker(hosts)?));
         Ok(())
     }
 
-    /// A tab or worker has ended: closes its connections, and those of the tab's workers.
+    /// Closes the connections of a tab or worker that has ended, and those of the tab's workers.
     #[wasm_bindgen(js_name = disconnectHost)]
     pub fn disconnect_host(&self, host: &str) {
         for number in self.inner.clients.of_host(host) {
@@ -317,7 +331,7 @@ impl BrokerHost {
     /// Begins a controlled shutdown. Posts `{ type: 'stopped' }` when it is done.
     #[wasm_bindgen(js_name = shutDown)]
     pub fn shut_down(&self) {
-        self.inner.give(Input::ShutDown);
+        self.inner.handle_input(Input::ShutDown);
     }
 
     /// Shuts down cleanly together with the other brokers. Posts `{ type: 'stopped' }` when it is
@@ -333,14 +347,14 @@ impl BrokerHost {
         self.inner.fenced.set(true);
         self.inner.ending.set(true);
         if !self.inner.io.is_running() {
-            self.inner.let_go();
+            self.inner.finish_ending();
         }
     }
 
     fn each_peer_conn(&self, broker: BrokerId, input: impl Fn(Conn) -> Input) {
         for lane in Lane::ALL {
             for outbound in [false, true] {
-                self.inner.give(input(Conn::Peer {
+                self.inner.handle_input(input(Conn::Peer {
                     broker,
                     lane,
                     outbound,
@@ -385,7 +399,8 @@ fn is_urgent(event: &ClusterEvent) -> bool {
 }
 
 impl Inner {
-    fn give(&self, input: Input) {
+    /// Runs a turn with one input.
+    fn handle_input(&self, input: Input) {
         let is_housekeeping = matches!(
             input,
             Input::Tick
@@ -398,20 +413,24 @@ impl Inner {
         self.turn(|broker, now| broker.handle(now, input));
     }
 
+    /// Calls the broker at the current time, and carries out its outputs. A fenced broker is not
+    /// called.
     fn turn(&self, handle: impl FnOnce(&mut Broker, Instant)) {
         if self.fenced.get() {
             return;
         }
+
         let counts_time = self.broker.borrow().counts_time();
-        let begun = if counts_time { clock::now_ms() } else { 0.0 };
+        let started_ms = if counts_time { clock::now_ms() } else { 0.0 };
         self.broker.borrow_mut().set_skew(clock::skew());
         handle(&mut self.broker.borrow_mut(), clock::now());
         self.trimming
             .advance(&mut self.broker.borrow_mut(), clock::now());
         self.creations.follow(&self.broker.borrow(), &self.page);
         self.carry_out();
+
         if counts_time {
-            let took = Duration::from_secs_f64((clock::now_ms() - begun).max(0.0) / 1000.0);
+            let took = Duration::from_secs_f64((clock::now_ms() - started_ms).max(0.0) / 1000.0);
             self.broker
                 .borrow_mut()
                 .handle(clock::now(), Input::Worked(took));
@@ -421,17 +440,19 @@ impl Inner {
 
     fn client_message(&self, number: u64, data: &JsValue) {
         if let Some(input) = self.clients.receive(number, data) {
-            self.give(input);
+            self.handle_input(input);
         }
     }
 
+    /// Carries out all of the broker's outputs, and then starts storage operations and reports.
     fn carry_out(&self) {
         let now = clock::now();
         self.agree_on_sleep(now);
-        let names = self.configs.changed(now, &self.broker.borrow());
-        if let Some(names) = names {
-            self.page.post_report("configs", &names);
+        let config_names = self.configs.changed(now, &self.broker.borrow());
+        if let Some(config_names) = config_names {
+            self.page.post_report("configs", &config_names);
         }
+
         let mut has_urgent_event = false;
         loop {
             let output = self.broker.borrow_mut().poll_output();
@@ -458,17 +479,20 @@ impl Inner {
                 }
             }
         }
+
         if has_urgent_event {
             self.page.flush_events();
         }
         self.clients
             .report_read(|conn| self.broker.borrow().is_behind(conn));
+
         self.run_io();
         self.schedule_events();
         self.schedule_metrics(now);
         if let Some(on_turn) = self.on_turn.take() {
             let _ = on_turn.call0(&JsValue::NULL);
         }
+
         if self.stopping.get() && !self.io.is_running() {
             self.page.flush_events();
             self.page.post_type("stopped");
@@ -508,6 +532,7 @@ impl Inner {
         if self.is_active.take() {
             self.reports_until.set(now + RATES_WINDOW);
         }
+
         let is_due =
             now < self.reports_until.get() || now >= self.reported_at.get() + IDLE_METRICS_EVERY;
         if is_due && !self.metrics_scheduled.replace(true) {
@@ -518,6 +543,7 @@ impl Inner {
     fn report_metrics(&self) {
         self.metrics_scheduled.set(false);
         self.reported_at.set(clock::now());
+
         if self
             .reports
             .replace(self.reports.get() + 1)

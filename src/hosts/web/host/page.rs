@@ -78,7 +78,7 @@ impl Page {
     pub fn flush_events(&self) {
         let events = self.events.borrow_mut().take();
         let list = Array::new();
-        for (at, event, coded) in events {
+        for BufferedEvent { at, event, coded } in events {
             // Cannot fail: an event has only numbers, strings and lists.
             if let Ok(value) = serde_wasm_bindgen::to_value(&event) {
                 let _ = Reflect::set(
@@ -187,11 +187,19 @@ pub fn report_panics(post: Function) {
     }));
 }
 
+/// An event that waits to be sent to the page.
+struct BufferedEvent {
+    at: Instant,
+    event: ClusterEvent,
+    /// The code of its reason, if it has one.
+    coded: Option<Coded>,
+}
+
 /// Events to send to the page, in order. Of frequent events only the latest per key is kept.
 #[derive(Default)]
 struct EventBuffer {
     /// `None` in place of an event that a later one with the same key has replaced.
-    events: Vec<Option<(Instant, ClusterEvent, Option<Coded>)>>,
+    events: Vec<Option<BufferedEvent>>,
     latest: SortedMap<StateKey, usize>,
     has_discrete: bool,
     paused_until: Instant,
@@ -208,10 +216,14 @@ impl EventBuffer {
         {
             *place = None;
         }
-        self.events.push(Some((now, event, coded)));
+        self.events.push(Some(BufferedEvent {
+            at: now,
+            event,
+            coded,
+        }));
     }
 
-    fn take(&mut self) -> impl Iterator<Item = (Instant, ClusterEvent, Option<Coded>)> + use<> {
+    fn take(&mut self) -> impl Iterator<Item = BufferedEvent> + use<> {
         self.has_discrete = false;
         self.latest.clear();
         std::mem::take(&mut self.events).into_iter().flatten()

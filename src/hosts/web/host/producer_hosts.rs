@@ -1,4 +1,5 @@
-//! The broker's side of `www/sdk/tabs/abandoned-transactions.js`.
+//! Reports the tabs and workers that have open transactions, for
+//! `www/sdk/tabs/abandoned-transactions.js`.
 
 use std::cell::RefCell;
 

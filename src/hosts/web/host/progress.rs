@@ -1,4 +1,4 @@
-//! The broker's answer to the waits of tests.
+//! Reports a broker's progress to `waitFor` and `drained`, which poll it.
 
 use js_sys::Function;
 use serde::Serialize;
@@ -9,10 +9,10 @@ use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId};
 use tabmq_broker::Probe;
 
 use super::BrokerHost;
-use crate::args::{FromJs, Misfit, field};
+use crate::args::{ArgumentError, FromJs, field};
 
 impl FromJs for Probe {
-    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+    fn from_js(value: &JsValue) -> Result<Self, ArgumentError> {
         let log = LogId {
             topic_id: TopicId(field(value, "topicId")?),
             partition: PartitionIndex(field(value, "partition")?),

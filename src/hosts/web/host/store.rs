@@ -35,6 +35,7 @@ thread_local! {
     static MEMORY: Rc<RefCell<BoundedMemory>> = Rc::default();
 }
 
+/// The storage backend of one broker.
 pub enum Store {
     Memory(Rc<RefCell<BoundedMemory>>),
     Folder(Box<RefCell<Folder>>),

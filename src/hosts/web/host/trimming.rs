@@ -1,4 +1,4 @@
-//! The broker's side of `www/sdk/cluster/logs.js`.
+//! Lists a broker's logs and deletes their oldest records, for `www/sdk/cluster/logs.js`.
 
 use std::cell::RefCell;
 
@@ -55,6 +55,7 @@ pub fn trim_logs(
     Ok(())
 }
 
+/// A call of `trim_logs` that has not finished.
 struct Call {
     /// Those that are not done.
     trims: Vec<Trim>,

@@ -36,22 +36,24 @@ use crate::names::name;
 /// Maximum number of attempts for a transaction whose connection the browser closes.
 pub const ATTEMPTS_MAX: usize = 3;
 
+/// A connection to one IndexedDB database, which reopens it if the browser has closed it.
 pub struct Connection {
     pub name: String,
     /// True if `commit` may be called before the browser has begun the transaction: see `webkit`.
-    tells: bool,
-    open: RefCell<Option<Open>>,
-    /// A range of keys in the store of small values. A database without a row in it is another one.
+    commits_early: bool,
+    open: RefCell<Option<OpenDatabase>>,
+    /// A key range in `meta` in which this owner has a row. If a reopened database has none there,
+    /// it was deleted and created again.
     pub own_rows: RefCell<Option<JsValue>>,
 }
 
 /// An open database and its listeners.
-struct Open {
+struct OpenDatabase {
     database: IdbDatabase,
     _on_version_change: Closure<dyn FnMut(IdbVersionChangeEvent)>,
 }
 
-impl Drop for Open {
+impl Drop for OpenDatabase {
     fn drop(&mut self) {
         self.database.close();
     }
@@ -84,18 +86,18 @@ impl Connection {
     /// refuses a newer one.
     pub async fn open(name: &str) -> Result<Connection, IoError> {
         let open = open(name, true).await?;
-        let tells = !keeps_what_workers_leave();
+        let commits_early = !keeps_what_workers_leave();
         Ok(Connection {
             name: name.to_owned(),
-            tells,
+            commits_early,
             open: RefCell::new(Some(open)),
             own_rows: RefCell::default(),
         })
     }
 
     /// Makes `requests` in one transaction on `stores`, waits until it is complete, and returns the
-    /// result of `requests`. After an error the transaction had no effect; but if the browser
-    /// closed the connection at every attempt, it may have had.
+    /// result of `requests`. After an error the transaction had no effect, unless the browser
+    /// closed the connection at every attempt. Then its effect is unknown.
     pub async fn transact<T>(
         &self,
         stores: &[&'static str],
@@ -105,13 +107,16 @@ impl Connection {
         let mut attempts = 0;
         loop {
             let transaction = self.transaction(stores, mode).await?;
-            let outcome = complete(&transaction, mode, self.tells, &mut requests).await;
+            let outcome = complete(&transaction, mode, self.commits_early, &mut requests).await;
             attempts += 1;
+
             if matches!(outcome, Err(IoError::QuotaExceeded)) {
                 // Firefox lets the next transaction only delete, and would refuse its writes with
                 // another error.
                 self.recount().await;
             }
+
+            // Only a closed connection, on which no transaction can begin, is a reason to repeat.
             if outcome.is_ok()
                 || attempts == ATTEMPTS_MAX
                 || self.begin(stores, Mode::Read).is_some()
@@ -148,14 +153,15 @@ impl Connection {
         if let Some(transaction) = self.begin(stores, mode) {
             return Ok(transaction);
         }
+
         let open = open(&self.name, false).await?;
         let own_rows = self.own_rows.borrow().clone();
         if let Some(range) = own_rows {
             let transaction =
                 begin(&open.database, &[META], Mode::Read).map_err(|error| thrown(&error))?;
-            let mut ask =
+            let mut find_own_row =
                 |transaction: &IdbTransaction| store_in(transaction, META)?.get_key(&range);
-            if complete(&transaction, Mode::Read, false, &mut ask)
+            if complete(&transaction, Mode::Read, false, &mut find_own_row)
                 .await?
                 .result()
                 == Ok(JsValue::UNDEFINED)
@@ -163,6 +169,7 @@ impl Connection {
                 return Err(IoError::Deleted);
             }
         }
+
         let transaction = begin(&open.database, stores, mode).map_err(|error| thrown(&error))?;
         *self.open.borrow_mut() = Some(open);
         Ok(transaction)
@@ -177,12 +184,13 @@ impl Connection {
     }
 }
 
-/// Makes the requests of a transaction, and waits for its end. `tells`: as in `Connection`.
+/// Makes the requests of a transaction, and waits for its end. `commits_early` is as in
+/// `Connection`.
 #[expect(deprecated, reason = "`commit` is by web-sys, and by no browser")]
 async fn complete<T>(
     transaction: &IdbTransaction,
     mode: Mode,
-    tells: bool,
+    commits_early: bool,
     requests: &mut impl FnMut(&IdbTransaction) -> Result<T, JsValue>,
 ) -> Result<T, IoError> {
     let reads = matches!(mode, Mode::Read | Mode::ReadEach);
@@ -191,6 +199,7 @@ async fn complete<T>(
     } else {
         "IndexedDB write"
     });
+
     let (sender, ended) = oneshot::channel();
     let sender = RefCell::new(Some(sender));
     let watched = transaction.clone();
@@ -223,18 +232,19 @@ async fn complete<T>(
     if reads {
         transaction.set_onerror(Some(on_end.as_ref().unchecked_ref()));
     }
+
     // `commit` saves a round trip after the last request. Not for reads: Chromium 156 never ends a
     // read transaction if `commit` is called before it has read a value that has its own file.
-    let tell = tells && matches!(mode, Mode::Write { .. });
-    let told = |made| {
-        if tell {
-            transaction.commit().map(|()| made)
+    let commits = commits_early && matches!(mode, Mode::Write { .. });
+    let commit = |value| {
+        if commits {
+            transaction.commit().map(|()| value)
         } else {
-            Ok(made)
+            Ok(value)
         }
     };
-    let made = match requests(transaction).and_then(told) {
-        Ok(made) => made,
+    let value = match requests(transaction).and_then(commit) {
+        Ok(value) => value,
         Err(error) => {
             // The end of the transaction no longer matters.
             transaction.set_oncomplete(None);
@@ -245,9 +255,10 @@ async fn complete<T>(
             return Err(thrown(&error));
         }
     };
+
     let forgotten = || IoError::Other("the transaction was forgotten".to_owned());
     ended.await.unwrap_or_else(|_| Err(forgotten()))?;
-    Ok(made)
+    Ok(value)
 }
 
 fn begin(db: &IdbDatabase, stores: &[&'static str], mode: Mode) -> Result<IdbTransaction, JsValue> {
@@ -296,13 +307,14 @@ extern "C" {
 
 /// Opens a database and migrates it to the current version. If it does not exist, `may_create`
 /// creates it; otherwise that is an error, because its data is lost.
-async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
+async fn open(name: &str, may_create: bool) -> Result<OpenDatabase, IoError> {
     let _pending = Pending::begin("IndexedDB open");
     let factory = Reflect::get(&js_sys::global(), &JsValue::from_str("indexedDB"));
     let factory: IdbFactory = factory.map_err(|error| thrown(&error))?.unchecked_into();
     let request: IdbOpenDbRequest = factory
         .open_with_u32(name, VERSION)
         .map_err(|error| thrown(&error))?;
+
     let (sender, ended) = oneshot::channel();
     let sender = RefCell::new(Some(sender));
     let on_end = Closure::<dyn FnMut(Event)>::new(move |event: Event| {
@@ -312,17 +324,20 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     });
     request.set_onsuccess(Some(on_end.as_ref().unchecked_ref()));
     request.set_onerror(Some(on_end.as_ref().unchecked_ref()));
+
     let gone = Rc::new(Cell::new(false));
-    let upgraded = request.clone();
+    let upgrade_request = request.clone();
     let is_gone = Rc::clone(&gone);
     let on_upgrade =
         Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |event: IdbVersionChangeEvent| {
-            let Some(transaction) = upgraded.transaction() else {
+            let Some(transaction) = upgrade_request.transaction() else {
                 return;
             };
             let found = event.old_version() as u32;
             is_gone.set(found == 0 && !may_create);
-            let database = upgraded.result().map(JsCast::unchecked_into::<IdbDatabase>);
+            let database = upgrade_request
+                .result()
+                .map(JsCast::unchecked_into::<IdbDatabase>);
             let migrated = database.and_then(|database| migrate(&database, &transaction, found));
             if is_gone.get() || migrated.is_err() {
                 // Undoes the migration, and makes opening fail.
@@ -330,6 +345,7 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
             }
         });
     request.set_onupgradeneeded(Some(on_upgrade.as_ref().unchecked_ref()));
+
     match ended.await {
         Ok(true) => {
             let database: IdbDatabase = request
@@ -387,7 +403,8 @@ pub(super) async fn delete_database(name: &str) -> Result<(), IoError> {
     Rexie::delete(name).await.map_err(io_error)
 }
 
-fn watched(database: IdbDatabase) -> Open {
+/// Makes the connection close itself when another one migrates or deletes the database.
+fn watched(database: IdbDatabase) -> OpenDatabase {
     // A migration by a newer tabmq and a deletion both wait until this connection is closed. A
     // deletion can't be refused: if it had to wait, it would later delete the records that were
     // acknowledged in the meantime.
@@ -395,7 +412,7 @@ fn watched(database: IdbDatabase) -> Open {
     let on_version_change =
         Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |_| closing.close());
     database.set_onversionchange(Some(on_version_change.as_ref().unchecked_ref()));
-    Open {
+    OpenDatabase {
         database,
         _on_version_change: on_version_change,
     }

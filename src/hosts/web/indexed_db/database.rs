@@ -1,4 +1,5 @@
-//! The transactions on a broker's database: commits that take a turn, and reads.
+//! The IndexedDB transactions behind `tabmq_storage`'s `Database`: commits, reads, and the listing
+//! of what is stored. An owner's commits are fenced: see `turns`.
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
@@ -18,7 +19,7 @@ use super::connection::{Connection, Mode, store_in, thrown};
 use super::inline::Inline;
 use super::listing::Listing;
 use super::migrations::{CHUNKS, JOURNAL, META, SEGMENTS};
-use super::reading::{Reading, RowSize, text};
+use super::reading::{LogRead, RowSize, text};
 use super::rows::{between_logs, bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
 use super::unreadable::Unreadable;
@@ -26,7 +27,7 @@ use super::unreadable::Unreadable;
 /// How many keys of chunks opening lists for each log.
 const LISTED_KEYS_EACH: u32 = 4;
 
-/// The stores of one database.
+/// The object stores of one broker's database.
 pub struct Stores {
     pub connection: Connection,
     /// `None` if the database was opened without an owner. Then nobody can take it over.
@@ -68,6 +69,7 @@ impl Stores {
                 self.unreadable.all(&self.connection, SEGMENTS).await?,
             ],
         };
+
         let mut inventory = Inventory::default();
         let mut inline_owner = None;
         for (keys, values) in stores {
@@ -84,15 +86,17 @@ impl Stores {
                 }
             }
         }
+
         if let (None, Some(epoch)) = (&self.turns, inline_owner) {
-            // Only a new life may take the entries out of an owner's turns.
+            // Inline entries are stored with the owner's turns. Only a new opening may move them
+            // out.
             Turns::begin(&self.connection, epoch).await?;
         }
         Ok(inventory)
     }
 
-    /// Adds the logs that have chunks, but have lost their only row. They would begin anew, and
-    /// overwrite these chunks.
+    /// Adds the logs that have chunks, but have lost their only segment row. Otherwise they would
+    /// begin anew, and overwrite these chunks.
     pub async fn add_logs_without_rows(&self, inventory: &mut Inventory) -> Result<(), IoError> {
         // One listing covers many small logs. After its end, each gap between two known logs takes
         // a request.
@@ -110,6 +114,7 @@ impl Stores {
             .result()
             .map_err(|error| thrown(&error))?
             .unchecked_into();
+
         let mut last = None;
         for (log, _) in keys.iter().filter_map(|key| log_key(&key)) {
             inventory.rows.entry(*last.insert(log)).or_default();
@@ -117,6 +122,7 @@ impl Stores {
         if keys.length() < limit {
             return Ok(());
         }
+
         let last = last.map(|log| log.to_string()).unwrap_or_default();
         let mut known: Vec<String> = inventory
             .rows
@@ -139,6 +145,7 @@ impl Stores {
                 };
                 gaps.iter().map(first_in).collect::<Result<Vec<_>, _>>()
             };
+
             let requests = self
                 .connection
                 .transact(&[CHUNKS], Mode::Read, requests)
@@ -169,10 +176,12 @@ impl Database for Stores {
                 include(&mut stores, SEGMENTS);
             }
         }
+
         let mut mode = Mode::Write {
             strict: commit.flush,
         };
         let mut inline = None;
+        // Tidying deletes the rows of earlier turns, so their inline entries must move with it.
         let mut tidies = false;
         if let Some(turns) = &self.turns {
             turns.prepare(&self.connection).await?;
@@ -189,6 +198,7 @@ impl Database for Stores {
         } else if tidies {
             include(&mut stores, JOURNAL);
         }
+
         let abort = self.abort_next.take();
         let requests = |transaction: &IdbTransaction| {
             if let Some(turns) = &self.turns {
@@ -215,6 +225,7 @@ impl Database for Stores {
             if abort { transaction.abort() } else { Ok(()) }
         };
         let outcome = self.connection.transact(&stores, mode, requests).await;
+
         let Some(turns) = &self.turns else {
             return outcome;
         };
@@ -228,9 +239,10 @@ impl Database for Stores {
     }
 
     async fn read(&self, reads: &[Read]) -> Result<Vec<Vec<Chunk>>, IoError> {
-        if let Ok(found) = Intact(self).read(reads).await {
+        if let Ok(found) = StrictStores(self).read(reads).await {
             return Ok(found);
         }
+
         let mut found = Vec::new();
         for read in reads {
             // Boxed, so that it does not enlarge the future of every read.
@@ -240,11 +252,11 @@ impl Database for Stores {
     }
 }
 
-/// The stores for work that replaces the rows that it has read. A read fails if one of its values
-/// is unreadable.
-pub struct Intact<'a>(pub &'a Stores);
+/// A view of the stores in which a read fails if one of its values is unreadable. Work that
+/// replaces the rows that it has read needs this, or it would make the loss permanent.
+pub struct StrictStores<'a>(pub &'a Stores);
 
-impl Database for Intact<'_> {
+impl Database for StrictStores<'_> {
     async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
         self.0.commit(commit).await
     }
@@ -260,21 +272,23 @@ impl Database for Intact<'_> {
         let mut readings = Vec::new();
         for read in reads {
             include(&mut stores, store_of(read.log));
-            readings.push(Reading::new(read, row_sizes.borrow().get(&read.log)));
+            readings.push(LogRead::new(read, row_sizes.borrow().get(&read.log)));
         }
-        while readings.iter().any(Reading::wants_more) {
+
+        while readings.iter().any(LogRead::wants_more) {
             let requests = |transaction: &IdbTransaction| {
                 readings
                     .iter_mut()
                     .try_for_each(|reading| reading.ask(transaction))
             };
             connection.transact(&stores, Mode::Read, requests).await?;
-            readings.iter_mut().try_for_each(Reading::take)?;
+            readings.iter_mut().try_for_each(LogRead::take)?;
         }
+
         row_sizes
             .borrow_mut()
-            .extend(readings.iter().filter_map(Reading::row_size));
-        Ok(readings.into_iter().map(Reading::finish).collect())
+            .extend(readings.iter().filter_map(LogRead::row_size));
+        Ok(readings.into_iter().map(LogRead::finish).collect())
     }
 }
 
@@ -295,6 +309,7 @@ fn request(transaction: &IdbTransaction, change: &Change) -> Result<(), JsValue>
         }
         Ok::<(), JsValue>(())
     };
+
     delete(store_of(log), &change.chunks_gone)?;
     delete(SEGMENTS, &change.rows_gone)?;
     for chunk in &change.chunks {

@@ -68,16 +68,16 @@ impl Inline {
 }
 
 /// The requests for the inline entries of the previous opening.
-pub struct Inherited {
+pub struct InheritedEntries {
     values: IdbRequest,
     last_row: IdbRequest,
 }
 
-impl Inherited {
+impl InheritedEntries {
     /// `turns`: the range of all turns in the store `meta`.
-    pub fn ask(meta: &IdbObjectStore, turns: &JsValue) -> Result<Inherited, JsValue> {
+    pub fn ask(meta: &IdbObjectStore, turns: &JsValue) -> Result<InheritedEntries, JsValue> {
         let journal = store_in(&meta.transaction(), JOURNAL)?;
-        Ok(Inherited {
+        Ok(InheritedEntries {
             values: meta.get_all_with_key(turns)?,
             last_row: journal.open_key_cursor_with_range_and_direction(
                 &JsValue::NULL,

@@ -23,6 +23,7 @@ pub const JOURNAL: &str = "journal";
 /// The stores of the current version.
 pub const STORES: [&str; 4] = [META, SEGMENTS, CHUNKS, JOURNAL];
 
+/// Migrates a database from one version to the next.
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.

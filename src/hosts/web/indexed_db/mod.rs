@@ -4,13 +4,18 @@
 //! store     key              value
 //! meta      key              Uint8Array
 //! segments  [log, base]      Uint8Array: one row per segment
-//! chunks    see `rows`       Uint8Array: a run of whole record batches, or a piece of it; or a bundle of such chunks
-//! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), or a piece of it; or a bundle of entries
+//! chunks    see `rows`       Uint8Array: a run of whole record batches, a piece of it, or a
+//!                            bundle of such chunks
+//! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), a piece of
+//!                            it, or a bundle of entries
 //! ```
 //!
-//! `log` is the text of a `LogId`. Consecutive writes, of all logs, share a transaction (group
-//! commit), and so do consecutive reads. When the cluster's owner opens the database, earlier
-//! owners can no longer write to it: see `turns`. For earlier formats see `migrations`.
+//! `log` is the text of a `LogId`, and `base` is a base offset. The *journal* is the write-ahead
+//! log, from which appends are later flushed into `chunks`.
+//!
+//! Consecutive writes, of all logs, share a transaction (group commit), and so do consecutive
+//! reads. When the cluster's owner opens the database, earlier owners can no longer write to it:
+//! see `turns`. For earlier formats see `migrations`.
 
 mod catalog;
 mod connection;
@@ -43,7 +48,7 @@ use tabmq_storage::space::{Remedy, Space};
 use tabmq_storage::{Inventory, Storage};
 
 use connection::{Connection, delete_database};
-use database::{Intact, Stores};
+use database::{Stores, StrictStores};
 use reclaiming::{Reclaiming, count_anew};
 use turns::Turns;
 
@@ -51,24 +56,25 @@ pub(crate) use pending::Pending;
 pub use reserve::Reserve;
 pub use webkit::keeps_what_workers_leave;
 
-/// How often a refused write looks for room before it fails, once this broker has nothing to
+/// How often a refused write polls for room before it fails, once this broker has nothing to
 /// reclaim.
-const LOOKS_MAX: usize = 5;
+const POLLS_MAX: usize = 5;
 /// The most parts of other brokers' reserves that one write releases. These brokers may set them
 /// aside again meanwhile.
 const RELEASES_MAX: usize = 32;
-/// Time between two looks if this broker has deleted nothing, in milliseconds.
-const LOOK_WAIT_MS: u32 = 200;
+/// Time between two polls for room if this broker has deleted nothing, in milliseconds.
+const POLL_WAIT_MS: u32 = 200;
 /// Time between two steps of reclaiming for a refused write, in milliseconds.
 const RECLAIM_WAIT_MS: u32 = 30;
 
-/// The database of one broker.
+/// The `Storage` of one broker in a browser.
 pub struct IndexedDb {
     name: String,
     stores: Stores,
     journal: Journal,
     /// Logs whose last write failed. They refuse appends until a truncation succeeds.
     poisoned: RefCell<SortedSet<LogId>>,
+    /// Space that is set aside, and released when the quota is reached: see `reserve`.
     reserve: Option<Reserve>,
     space: Cell<Space>,
     reclaiming: Reclaiming,
@@ -76,9 +82,10 @@ pub struct IndexedDb {
 
 /// What was tried to make room for one write.
 #[derive(Default)]
-struct Tries {
+struct RoomAttempts {
+    /// True if the last attempt made the browser recount the space in use.
     counted_anew: bool,
-    looks: usize,
+    polls: usize,
     releases: usize,
 }
 
@@ -87,12 +94,14 @@ impl Storage for IndexedDb {
         let mut results = Vec::with_capacity(ops.len());
         let mut ops = ops.into_iter().peekable();
         while let Some(first) = ops.next() {
-            let reads = is_read(&first.1);
+            // Consecutive reads share a transaction, and so do consecutive writes.
+            let is_read_run = is_read(&first.1);
             let mut run = vec![first];
-            while let Some(next) = ops.next_if(|(_, op)| is_read(op) == reads) {
+            while let Some(next) = ops.next_if(|(_, op)| is_read(op) == is_read_run) {
                 run.push(next);
             }
-            if reads {
+
+            if is_read_run {
                 results.extend(self.read_run(run).await);
             } else {
                 results.extend(self.write_run(run).await);
@@ -138,11 +147,12 @@ impl IndexedDb {
                 (opened, _) => break opened?,
             }
         };
+
         db.reserve = reserve;
-        let mut tries = Tries::default();
+        let mut attempts = RoomAttempts::default();
         db.stores.turns = loop {
             match Turns::begin(db.connection(), epoch).await {
-                Err(IoError::QuotaExceeded) if db.make_room(&mut tries).await => {}
+                Err(IoError::QuotaExceeded) if db.make_room(&mut attempts).await => {}
                 begun => break Some(begun?),
             }
         };
@@ -154,16 +164,17 @@ impl IndexedDb {
         self.space.get().is_full()
     }
 
-    /// Sets the reserve aside again if there is room. Ask now and then while it is full, and once
-    /// after opening; not while operations are under way.
+    /// Sets the reserve aside again if there is room. Call it once after opening and periodically
+    /// while the storage is full, but not while operations are under way.
     pub async fn look_for_room(&self) {
         if self.is_full() {
-            self.reclaiming.note_look();
+            self.reclaiming.note_poll();
             if !self.reclaim().await {
                 self.connection().recount().await;
             }
         }
-        // Without a reserve only a write can tell.
+
+        // Without a reserve, only the next write can show whether there is room.
         let space = match &self.reserve {
             Some(reserve) => reserve.restore(self.reclaiming.take_has_deleted()).await,
             None => Space::Open,
@@ -174,8 +185,8 @@ impl IndexedDb {
         }
     }
 
-    /// The other brokers are told before a part of the reserve is released: they would fill it with
-    /// records.
+    /// Changes the state of the space. The other brokers are told before a part of the reserve is
+    /// released, because they would fill it with records.
     fn enter(&self, space: Space) {
         let was = self.space.replace(space);
         if let Some(reserve) = self
@@ -185,43 +196,46 @@ impl IndexedDb {
         {
             reserve.tell_peers(space.is_full());
         }
+
         if space == Space::AllSpent && was != space {
             // Rows that were deleted, also before this opening, may still count twice.
             self.reclaiming.begin_search();
         }
     }
 
-    /// The quota has refused a write. False when there is nothing more to do about it.
-    async fn make_room(&self, tries: &mut Tries) -> bool {
-        if self.is_full() && !std::mem::replace(&mut tries.counted_anew, true) {
-            // One that fails is followed by a refusal, and that by the next remedy.
+    /// Tries the next way to make room after the quota has refused a write. False if none is left.
+    async fn make_room(&self, attempts: &mut RoomAttempts) -> bool {
+        if self.is_full() && !std::mem::replace(&mut attempts.counted_anew, true) {
+            // If the recount fails, the write is refused again, which leads to the next remedy.
             let _ = count_anew(&self.name).await;
             return true;
         }
-        tries.counted_anew = false;
+
+        attempts.counted_anew = false;
         let mut space = self.space.get();
         let remedy = space.refused();
         self.enter(space);
+
         match (remedy, &self.reserve) {
             (Remedy::Release(part), Some(reserve)) => reserve.give(part).await,
             (Remedy::LeaveOut | Remedy::Release(_), _) => {}
             (Remedy::Nothing, Some(reserve))
-                if tries.releases < RELEASES_MAX && reserve.give_any().await =>
+                if attempts.releases < RELEASES_MAX && reserve.give_any().await =>
             {
-                tries.releases += 1;
+                attempts.releases += 1;
             }
             (Remedy::Nothing, _) => {
                 let reclaims = self.reclaim().await;
-                tries.looks += usize::from(!reclaims);
-                if tries.looks > LOOKS_MAX {
+                attempts.polls += usize::from(!reclaims);
+                if attempts.polls > POLLS_MAX {
                     return false;
                 }
-                // The browser compacts in the background. Or another broker is at it: all databases
-                // of a site count together.
+                // The browser compacts in the background. Another broker may also be freeing space,
+                // as all databases of a site share the quota.
                 TimeoutFuture::new(if reclaims {
                     RECLAIM_WAIT_MS
                 } else {
-                    LOOK_WAIT_MS
+                    POLL_WAIT_MS
                 })
                 .await;
             }
@@ -229,7 +243,8 @@ impl IndexedDb {
         true
     }
 
-    /// False when there is nothing to give back any more.
+    /// Takes one step to make the browser free the space of deleted rows. False if there is no more
+    /// to free.
     async fn reclaim(&self) -> bool {
         self.reclaiming.is_under_way()
             && self
@@ -285,8 +300,8 @@ impl IndexedDb {
         self.journal.take_damaged()
     }
 
-    /// How soon `move_some` is needed. The reserve must make up for a round that the quota ends
-    /// halfway. While the storage is full, a move must free space.
+    /// How soon `move_some` is needed. The reserve must be able to cover a flush that the quota
+    /// interrupts. While the storage is full, a flush is due only if it frees space.
     pub fn due(&self) -> Due {
         match self.is_full() {
             false => self.journal.due_within(
@@ -300,16 +315,17 @@ impl IndexedDb {
         }
     }
 
-    /// Moves a part of the journal into the logs; not while writes are under way. False if that has
-    /// failed.
+    /// Flushes a part of the write-ahead log into the logs. False if that has failed. Don't call it
+    /// while writes are under way.
     pub async fn move_some(&self) -> bool {
         self.move_step().await.is_ok()
     }
 
     async fn move_step(&self) -> Result<(), IoError> {
         if !self.stores.inline.is_empty() {
-            // A step deletes entries by their rows, and reads these if it fails. Each change of
-            // their store ends inline ones.
+            // A step deletes entries by their rows, and reads the rows if it fails, so inline
+            // entries need rows first. Any change of the journal's store gives them rows, even this
+            // empty deletion.
             let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
             self.stores
                 .commit(&Commit {
@@ -318,6 +334,7 @@ impl IndexedDb {
                 })
                 .await?;
         }
+
         let moved = self.journal.step(&self.stores).await;
         if moved == Ok(true) && self.is_full() {
             self.reclaiming.remember_log(ENTRIES);
@@ -331,38 +348,46 @@ impl IndexedDb {
         !self.is_full() && self.journal.may_merge()
     }
 
-    /// Makes one large row of a closed segment; not while operations are under way. False if that
-    /// has failed.
+    /// Merges the chunks of a closed segment into one large row. False if that has failed. Don't
+    /// call it while operations are under way.
     pub async fn merge_some(&self) -> bool {
-        self.journal.merge(&Intact(&self.stores)).await.is_ok()
+        self.journal
+            .merge(&StrictStores(&self.stores))
+            .await
+            .is_ok()
     }
 
+    /// Writes consecutive operations in one transaction, and repeats it while room can be made.
     async fn write_run(&self, run: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
-        let mut tries = Tries::default();
+        let mut attempts = RoomAttempts::default();
         let (outcome, refused, poisoned) = loop {
             if !self.is_full() && self.reserve.as_ref().is_some_and(Reserve::peers_full) {
                 self.space.set(Space::Full);
             }
+
             let (refused, poisoned) = self.refusals(&run);
-            let taken = run
+            let accepted = run
                 .iter()
                 .zip(&refused)
                 .filter(|(_, refused)| refused.is_none());
-            let taken: Vec<&IoOp> = taken.map(|((_, op), _)| op).collect();
-            let outcome = if taken.is_empty() {
+            let accepted: Vec<&IoOp> = accepted.map(|((_, op), _)| op).collect();
+            let outcome = if accepted.is_empty() {
                 Ok(())
             } else {
-                self.write(&taken).await
+                self.write(&accepted).await
             };
-            if outcome == Err(IoError::QuotaExceeded) && self.make_room(&mut tries).await {
+
+            if outcome == Err(IoError::QuotaExceeded) && self.make_room(&mut attempts).await {
                 continue;
             }
             break (outcome, refused, poisoned);
         };
+
         if outcome.is_ok() {
             *self.poisoned.borrow_mut() = poisoned;
             if self.reclaiming.remember(run.iter().map(|(_, op)| op)) && self.is_full() {
-                // At once: until then what is deleted counts twice, and others can't write.
+                // This can't wait: until then the deleted rows count twice, and other brokers can't
+                // write.
                 self.reclaim().await;
             }
         } else {
@@ -370,6 +395,7 @@ impl IndexedDb {
                 .borrow_mut()
                 .extend(run.iter().filter_map(|(_, op)| op.log()));
         }
+
         let result = |refused| match (refused, &outcome) {
             (Some(error), _) | (None, Err(error)) => IoResult::Failed(IoError::clone(error)),
             (None, Ok(())) => IoResult::Done,
@@ -381,8 +407,8 @@ impl IndexedDb {
     }
 
     async fn write(&self, ops: &[&IoOp]) -> Result<(), IoError> {
-        // A damaged entry must go before new writes, even at the cost of the reserve. If that is
-        // not enough, only metadata and deletions are taken, and they must not wait.
+        // A damaged entry must be removed before new writes, even if that spends the reserve. Once
+        // the reserve is spent, only metadata and deletions are accepted, and they must not wait.
         while self.journal.has_damaged() && self.space.get() != Space::AllSpent {
             self.move_step().await?;
         }
@@ -392,9 +418,11 @@ impl IndexedDb {
         }
     }
 
-    /// Why each operation of a run is left out, if it is; and the logs that are poisoned when the
-    /// others are done. Left out are a poisoned log's appends (one that is truncated in this run is
-    /// sound again from there on), and what is not taken while storage is full.
+    /// Returns the error of each operation that is refused, and the logs that are poisoned once the
+    /// other operations are done.
+    ///
+    /// A poisoned log's appends are refused until it is truncated, which may happen within the run.
+    /// A full storage also refuses what `Space::takes` does not accept.
     fn refusals(&self, run: &[(IoId, IoOp)]) -> (Vec<Option<IoError>>, SortedSet<LogId>) {
         let space = self.space.get();
         let mut poisoned = self.poisoned.borrow().clone();
@@ -419,6 +447,7 @@ impl IndexedDb {
         (refusals, poisoned)
     }
 
+    /// Serves consecutive reads together. If that fails, each of them gets the error.
     async fn read_run(&self, run: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
         let mut reads = Vec::new();
         for (_, op) in &run {
@@ -435,6 +464,7 @@ impl IndexedDb {
                 });
             }
         }
+
         let mut found = self
             .journal
             .read(&self.stores, &reads)

@@ -8,6 +8,7 @@ thread_local! {
     static CALLS: RefCell<Vec<Call>> = const { RefCell::new(Vec::new()) };
 }
 
+/// A call that waits for the browser, and its age.
 struct Call {
     number: u64,
     name: &'static str,

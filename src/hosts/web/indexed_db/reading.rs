@@ -48,12 +48,13 @@ impl RowSize {
     }
 }
 
-pub struct Reading {
+/// The progress of one read. While it `wants_more`, call `ask` in a transaction, then `take`.
+pub struct LogRead {
     log: LogId,
     from: Offset,
     bytes_max: usize,
     /// The base offset of the chunk that contains `from`, if that is below `from`.
-    floor: Floor,
+    floor: FloorChunk,
     /// True if that chunk is read with its key. That saves a transaction, but reads it twice if it
     /// begins at `from`.
     is_eager: bool,
@@ -73,8 +74,9 @@ pub struct Reading {
     requests: Requests,
 }
 
+/// What is known of the chunk that begins below the wanted offset and may contain it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Floor {
+enum FloorChunk {
     /// It is asked for only if no row begins at `from`.
     Unlikely,
     Unknown,
@@ -93,7 +95,7 @@ struct Requests {
     beyond: Option<IdbRequest>,
 }
 
-impl Reading {
+impl LogRead {
     /// `size`: the mean row size of the log, from its last read.
     pub fn new(
         Read {
@@ -102,13 +104,13 @@ impl Reading {
             bytes_max,
         }: &Read,
         size: Option<&RowSize>,
-    ) -> Reading {
+    ) -> LogRead {
         let floor = match size {
-            _ if *from <= Offset::ZERO => Floor::Read,
-            Some(size) if size.is_aligned && *bytes_max > 0 => Floor::Unlikely,
-            _ => Floor::Unknown,
+            _ if *from <= Offset::ZERO => FloorChunk::Read,
+            Some(size) if size.is_aligned && *bytes_max > 0 => FloorChunk::Unlikely,
+            _ => FloorChunk::Unknown,
         };
-        Reading {
+        LogRead {
             log: *log,
             from: *from,
             bytes_max: *bytes_max,
@@ -130,7 +132,7 @@ impl Reading {
 
     /// True until the read has `bytes_max` bytes from `from` on, and the row before.
     pub fn wants_more(&self) -> bool {
-        self.floor != Floor::Read || !(self.at_end || self.has_enough())
+        self.floor != FloorChunk::Read || !(self.at_end || self.has_enough())
     }
 
     fn has_enough(&self) -> bool {
@@ -139,11 +141,11 @@ impl Reading {
 
     /// Makes the next requests in a transaction.
     pub fn ask(&mut self, transaction: &IdbTransaction) -> Result<(), JsValue> {
-        // Those of a transaction that the browser has aborted have no results.
+        // The requests of a transaction that the browser has aborted have no results.
         self.requests = Requests::default();
         let chunks = transaction.object_store(store_of(self.log))?;
         match self.floor {
-            Floor::Unknown => {
+            FloorChunk::Unknown => {
                 let up_to = js(span(self.log, Offset::ZERO, self.from.plus(1)))?;
                 let prev = IdbCursorDirection::Prev;
                 self.requests.floor = Some(match self.is_eager {
@@ -151,12 +153,13 @@ impl Reading {
                     false => chunks.open_key_cursor_with_range_and_direction(&up_to, prev)?,
                 });
             }
-            Floor::At(base) => {
+            FloorChunk::At(base) => {
                 let range = js(span(self.log, base, self.from))?;
                 self.requests.below = Some(Listing::of(&chunks, &range, 0)?);
             }
-            Floor::Unlikely | Floor::Read => {}
+            FloorChunk::Unlikely | FloorChunk::Read => {}
         }
+
         if !self.at_end && !self.has_enough() {
             self.ask_for_page(&chunks)?;
         }
@@ -171,6 +174,7 @@ impl Reading {
             from = until.unwrap_or(from);
             Listing::of(chunks, &range, count).map(|part| self.requests.rows.push((part, count)))
         };
+
         let Some(size) = self.size.filter(|_| self.page > PAGE_ROWS_FEW) else {
             return ask(None, self.page);
         };
@@ -188,6 +192,7 @@ impl Reading {
         if until >= OFFSET_MAX {
             return ask(None, PAGE_ROWS_FEW);
         }
+
         let each = size.page(PART_BYTES).min(self.page);
         for part in 1..self.page.div_ceil(each) {
             ask(Some(after((part * each).into())), SPAN_FACTOR as u32 * each)?;
@@ -205,6 +210,7 @@ impl Reading {
             rows,
             beyond,
         } = std::mem::take(&mut self.requests);
+
         if let Some(request) = floor {
             let cursor = request.result().map_err(|error| thrown(&error))?;
             let row: &Record = cursor.unchecked_ref();
@@ -213,38 +219,43 @@ impl Reading {
             } else {
                 row.key()
             };
-            self.floor = Floor::Read;
+            self.floor = FloorChunk::Read;
             match log_key(&key).filter(|(_, base)| *base < self.from) {
                 Some(_) if self.is_eager && !is_piece(&key) => self.below.add(&key, &row.value()),
-                Some((_, base)) => self.floor = Floor::At(base),
+                Some((_, base)) => self.floor = FloorChunk::At(base),
                 None => {}
             }
         }
+
         if let Some(requests) = below {
-            self.floor = Floor::Read;
+            self.floor = FloorChunk::Read;
             let (keys, values) = requests.lists()?;
             for (key, value) in keys.iter().zip(values.iter()) {
                 self.below.add(&key, &value);
             }
         }
+
         if !rows.is_empty() {
             let mut keys = Array::new();
             let mut values = Array::new();
             for (part, count) in rows {
-                let (its_keys, its_values) = part.lists()?;
-                (keys, values) = (keys.concat(&its_keys), values.concat(&its_values));
-                self.at_end = its_keys.length() < count;
+                let (part_keys, part_values) = part.lists()?;
+                keys = keys.concat(&part_keys);
+                values = values.concat(&part_values);
+                self.at_end = part_keys.length() < count;
                 // A full part may lack rows before the next one.
                 if !self.at_end {
                     break;
                 }
             }
+
             if let Some(request) = beyond.filter(|_| self.at_end) {
                 let key = request.result().map_err(|error| thrown(&error))?;
                 if !key.is_undefined() {
                     keys.push(&key);
                 }
             }
+
             for (at, key) in (0..).zip(keys.iter()) {
                 self.next_base = log_key(&key).map_or(self.next_base, |(_, base)| base);
                 // What is not needed is not copied, since a wasm memory never shrinks.
@@ -258,15 +269,16 @@ impl Reading {
                 self.rows.add(&key, &value);
                 self.last = Some(key);
             }
+
             if let Some((_, size)) = self.row_size() {
                 self.page = size.page(self.bytes_max.saturating_sub(self.bytes));
                 self.size = Some(size);
             }
-            if self.floor == Floor::Unlikely {
+            if self.floor == FloorChunk::Unlikely {
                 self.floor = if self.first_base == Some(self.from) {
-                    Floor::Read
+                    FloorChunk::Read
                 } else {
-                    Floor::Unknown
+                    FloorChunk::Unknown
                 };
             }
         }

@@ -1,17 +1,17 @@
 //! Makes the browser give back the space of deleted rows.
 //!
-//! Chromium's LevelDB writes what a transaction deletes once more, to be able to undo it, and frees
-//! both when it compacts. By itself it does that only after much more has been written (measured
-//! with Chromium 156: a database of 12 MB, all deleted, counts 28 MB for good). Two things make it
-//! compact:
+//! Chromium's LevelDB writes the deleted data once more, so that it can undo the transaction, and
+//! frees both copies when it compacts. On its own, it compacts only after much more has been
+//! written. In Chromium 156, a database of 12 MB whose rows were all deleted counted 28 MB
+//! indefinitely. Two things make it compact:
 //!
-//! - A database that is deleted, however small: its place among the keys is compacted, and what is
-//!   in memory is written first.
-//! - Reads of keys that are not there, where the deleted rows were. Each has to look into two
-//!   files, and after some hundred of them LevelDB merges the two.
+//! - Deleting a database, however small. LevelDB writes what it has in memory, and then compacts
+//!   that database's range of keys.
+//! - Reading missing keys where the deleted rows were. Each read has to consult two files, and
+//!   after some hundred such reads LevelDB merges the two.
 //!
-//! Together they free the space within a second or two. Other engines take no harm. For Firefox,
-//! see `Reserve::restore`.
+//! Together they free the space within a second or two, and they do no harm in other browsers. For
+//! Firefox, see `Reserve::restore`.
 //!
 //! A broker does not know what was deleted before it started. A *search* therefore reads before and
 //! after the logs that it has.
@@ -32,18 +32,18 @@ use super::connection::{Connection, Mode, delete_database, open_without_logs, th
 use super::migrations::{CHUNKS, JOURNAL, SEGMENTS};
 use super::rows::{log_key, store_of};
 
-/// Logs with deleted rows that are remembered, at most.
+/// The most logs with deleted rows that are remembered.
 const LOGS_MAX: usize = 64;
-/// After so many steps the space of a deletion is given back, or will not be.
+/// The number of steps after a deletion. Space that is not free by then will not be.
 const STEPS: usize = 60;
 /// Logs that one step of a search visits.
 const SEARCHED_LOGS: usize = 4;
-/// A storage that stays full searches again after so many looks for room, and then after twice as
+/// A storage that stays full searches again after so many polls for room, and then after twice as
 /// many each time.
-const LOOKS_MIN: usize = 4;
+const POLLS_MIN: usize = 4;
 /// The steps of such a search.
 const LATER_STEPS: usize = 8;
-/// Reads of a step: few, because brokers write and read in between.
+/// The reads of one step. They are few, so that brokers can write and read in between.
 const READS: usize = 200;
 /// Offsets that are looked for in each log, up to 2^32.
 const OFFSETS: usize = 500;
@@ -51,7 +51,7 @@ const OFFSETS: usize = 500;
 /// to the wasm.
 const OFFSET_FACTOR: f64 = 1.045360100205165;
 
-/// What was deleted, and how much was done about it.
+/// The logs whose rows were deleted, and the progress of freeing their space.
 #[derive(Default)]
 pub(super) struct Reclaiming {
     logs: RefCell<SortedSet<LogId>>,
@@ -59,8 +59,8 @@ pub(super) struct Reclaiming {
     reads: Cell<usize>,
     searches: Cell<bool>,
     has_deleted: Cell<bool>,
-    /// The looks for room without a step, since the last deletion.
-    looks: Cell<usize>,
+    /// The polls for room without a step, since the last deletion.
+    polls: Cell<usize>,
 }
 
 impl Reclaiming {
@@ -87,7 +87,7 @@ impl Reclaiming {
         logs.insert(log);
         self.has_deleted.set(true);
         self.steps_left.set(STEPS);
-        self.looks.set(0);
+        self.polls.set(0);
     }
 
     /// Begins to search for deleted rows.
@@ -96,18 +96,19 @@ impl Reclaiming {
         self.searches.set(true);
     }
 
-    /// Counts a look for room of a full storage. On a busy machine the steps may have ended before
+    /// Counts a poll for room of a full storage. On a busy machine the steps may have ended before
     /// the browser was done.
-    pub fn note_look(&self) {
+    pub fn note_poll(&self) {
         if self.is_under_way() {
             return;
         }
-        let looks = self.looks.get() + 1;
-        if looks >= LOOKS_MIN && looks.is_power_of_two() {
+
+        let polls = self.polls.get() + 1;
+        if polls >= POLLS_MIN && polls.is_power_of_two() {
             self.begin_search();
             self.steps_left.set(LATER_STEPS);
         }
-        self.looks.set(looks);
+        self.polls.set(polls);
     }
 
     /// True if rows were deleted, or a search has begun, since the last call.
@@ -120,21 +121,22 @@ impl Reclaiming {
         self.steps_left.get() > 0
     }
 
-    /// There is room: the rest is left to the browser.
+    /// Stops reclaiming because there is room. The browser frees the rest in its own time.
     pub fn end(&self) {
         self.steps_left.set(0);
         self.searches.set(false);
-        self.looks.set(0);
+        self.polls.set(0);
         self.logs.borrow_mut().clear();
     }
 
-    /// Makes the browser free some of it.
+    /// Makes the browser free some of the deleted rows' space.
     pub async fn step(&self, connection: &Connection, database: &str) -> Result<(), IoError> {
         self.steps_left.set(self.steps_left.get().saturating_sub(1));
         count_anew(database).await?;
         if self.searches.get() {
             search(connection).await?;
         }
+
         let logs: Vec<LogId> = self.logs.borrow().iter().copied().collect();
         let from = self.reads.get();
         self.reads.set(from + READS);
@@ -143,11 +145,10 @@ impl Reclaiming {
                 let Some(log) = logs.get(read % logs.len().max(1)) else {
                     break;
                 };
-                // Near the log's beginning they are close to each other: how far it reached is not
-                // known any more.
+                // The log's former length is unknown, so the offsets grow exponentially.
                 let at = read / logs.len() % OFFSETS;
                 let offset = OFFSET_FACTOR.powi(at as i32).floor();
-                // Between two offsets there never was a row.
+                // A fractional offset is a key that never had a row.
                 transaction.object_store(store_of(*log))?.get(&Array::of2(
                     &JsValue::from_str(&log.to_string()),
                     &JsValue::from_f64(offset + 0.5),
@@ -175,26 +176,28 @@ async fn search(connection: &Connection) -> Result<(), IoError> {
         .filter_map(|key| Some(log_key(&key)?.0))
         .collect();
     logs.dedup();
+
     let first = (js_sys::Math::random() * logs.len() as f64) as usize;
-    let mut places = vec![Array::new()];
+    let mut probe_keys = vec![Array::new()];
     for log in logs.iter().cycle().skip(first).take(SEARCHED_LOGS) {
-        places.extend(
+        probe_keys.extend(
             [-1.0, f64::MAX].map(|offset| Array::of2(&log.to_string().into(), &offset.into())),
         );
     }
+
     let requests = |transaction: &IdbTransaction| {
         let store = transaction.object_store(CHUNKS)?;
-        for after in places
+        for after in probe_keys
             .iter()
-            .filter_map(|place| KeyRange::lower_bound(place, None).ok())
+            .filter_map(|key| KeyRange::lower_bound(key, None).ok())
         {
             store.get_key(&after.into())?;
         }
-        places
+        probe_keys
             .iter()
             .cycle()
             .take(READS)
-            .try_for_each(|place| store.get(place).map(drop))
+            .try_for_each(|key| store.get(key).map(drop))
     };
     connection.transact(&[CHUNKS], Mode::Read, requests).await
 }

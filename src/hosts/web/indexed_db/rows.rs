@@ -29,15 +29,30 @@ use super::migrations::{CHUNKS, JOURNAL};
 
 /// No piece of a chunk up to this size needs a file.
 pub const FILELESS_BYTES_MAX: usize = (192 << 10) - 1;
-/// How chunks are split: the sizes to which it applies, the size of each piece but the last, and
-/// the most pieces.
-const SPLITS: [(Range<usize>, usize, usize); 2] = [
-    (63 << 10..FILELESS_BYTES_MAX + 1, 60 << 10, PIECES_MAX),
-    (768 << 10..1280 << 10, 512 << 10, 2),
+/// The sizes of chunks that are split into pieces.
+const SPLITS: [Split; 2] = [
+    Split {
+        sizes: 63 << 10..FILELESS_BYTES_MAX + 1,
+        piece_bytes: 60 << 10,
+        pieces_max: PIECES_MAX,
+    },
+    Split {
+        sizes: 768 << 10..1280 << 10,
+        piece_bytes: 512 << 10,
+        pieces_max: 2,
+    },
 ];
 const PIECES_MAX: usize = 4;
 /// The largest offset: a JavaScript number is exact up to here.
 pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
+
+/// How the chunks in a range of sizes are split.
+struct Split {
+    sizes: Range<usize>,
+    /// The size of each piece but the last.
+    piece_bytes: usize,
+    pieces_max: usize,
+}
 
 thread_local! {
     /// A buffer for each size of pieces. A put clones its value at once, and new memory costs more
@@ -116,7 +131,7 @@ fn keys(
 
 /// Converts bytes to a value for IndexedDB.
 pub fn value_of(bytes: &[u8]) -> JsValue {
-    // Twice, for the frame in which they came.
+    // The bytes count twice, because the frame in which they arrived is garbage too.
     garbage::count(2 * bytes.len());
     // Copies the bytes: the structured clone of a view would copy the whole wasm memory.
     Uint8Array::from(bytes).into()
@@ -137,14 +152,15 @@ pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(),
     let whole = &chunk.bytes[..];
     let Some(split) = SPLITS
         .iter()
-        .position(|(sizes, ..)| sizes.contains(&whole.len()))
+        .position(|split| split.sizes.contains(&whole.len()))
     else {
         return store
             .put_with_key(&value_of(whole), &key_of(log, chunk.base))
             .map(drop);
     };
-    let (_, size, pieces_max) = SPLITS[split];
-    let pieces = whole.len().div_ceil(size).min(pieces_max);
+
+    let size = SPLITS[split].piece_bytes;
+    let pieces = whole.len().div_ceil(size).min(SPLITS[split].pieces_max);
     for piece in 0..pieces {
         let key: Array = key_of(log, chunk.base).unchecked_into();
         key.push(&JsValue::from_f64(piece as f64));
@@ -162,7 +178,7 @@ pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(),
 
 /// As `value_of`, in the buffer for this one of `SPLITS`. The value lasts until the next call.
 fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
-    // For the frame in which they came.
+    // The frame in which the bytes arrived is garbage.
     garbage::count(bytes.len());
     BUFFERS.with_borrow_mut(|buffers| {
         let buffer =
@@ -177,11 +193,11 @@ fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
 #[derive(Default)]
 pub struct Assembly {
     chunks: Vec<Chunk>,
-    open: Option<Open>,
+    open: Option<PartialChunk>,
 }
 
 /// A chunk that is not complete yet.
-struct Open {
+struct PartialChunk {
     base: Offset,
     pieces: Vec<Bytes>,
 }
@@ -200,6 +216,7 @@ impl Assembly {
                 bytes: bytes_of(value),
             });
         };
+
         let piece = piece as usize;
         let pieces = pieces as usize;
         if self
@@ -209,12 +226,13 @@ impl Assembly {
         {
             self.close();
         }
-        let open = self.open.get_or_insert_with(|| Open {
+
+        let open = self.open.get_or_insert_with(|| PartialChunk {
             base,
             pieces: vec![Bytes::new(); pieces.min(PIECES_MAX)],
         });
-        if let Some(place) = open.pieces.get_mut(piece) {
-            *place = bytes_of(value);
+        if let Some(slot) = open.pieces.get_mut(piece) {
+            *slot = bytes_of(value);
         }
         if piece >= pieces.saturating_sub(1) {
             self.close();
@@ -222,10 +240,11 @@ impl Assembly {
     }
 
     fn close(&mut self) {
-        let Some(Open { base, pieces }) = self.open.take() else {
+        let Some(PartialChunk { base, pieces }) = self.open.take() else {
             return;
         };
-        // All but the last have the same size.
+
+        // All pieces but the last have the same size.
         let size = pieces
             .iter()
             .rev()

@@ -1,18 +1,20 @@
 //! Fences old owners of a database. A worker may still run although it must no longer write: its
 //! tab was frozen and another tab has taken over the cluster, or its page was closed or the worker
-//! terminated a moment ago. So every write transaction takes a turn, a number that only one
-//! transaction can take.
+//! terminated a moment ago. So every write transaction takes a *turn*: a sequence number that only
+//! one transaction can take, and which works as a fencing token.
 //!
 //! ```text
 //! store   key                     value
 //! meta    [epoch, life, turn]     null, or a Uint8Array: an entry of the journal (see `inline`)
 //! ```
 //!
-//! `epoch`: the number of the cluster's owner (`beginOwnership`). `life`: counts the openings of
-//! this database. `turn`: counts the write transactions since the opening, which has turn 0. Each
-//! transaction adds its row together with its writes. If the row exists, the browser aborts the
-//! whole transaction. Opening the database adds the row of the previous life's next turn, so all
-//! later writes of that life fail. An owner with a lower epoch can't open the database.
+//! `epoch` is the number of the cluster's owner (`beginOwnership`). A *life* lasts from one opening
+//! of the database to the next, and `life` counts them. `turn` counts the write transactions since
+//! the opening, which has turn 0.
+//!
+//! Each transaction adds its row together with its writes. If the row exists, the browser aborts
+//! the whole transaction. Opening the database adds the row of the previous life's next turn, so
+//! all later writes of that life fail. An owner with a lower epoch can't open the database.
 //!
 //! One row of each earlier life is kept, the one that ended it. Of the current life only the rows
 //! since the last clean-up are kept.
@@ -34,7 +36,7 @@ use web_sys::{Event, IdbObjectStore, IdbRequest, IdbTransaction};
 use tabmq_log::io::IoError;
 
 use super::connection::{Connection, Mode, io_error, store_in, thrown};
-use super::inline::Inherited;
+use super::inline::InheritedEntries;
 use super::migrations::{JOURNAL, META};
 use super::reading::text;
 
@@ -57,13 +59,14 @@ pub struct Turns {
     has_failed: Cell<bool>,
     /// True if the result of the last transaction is unknown. It may have taken the turn `next`.
     unsure: Cell<bool>,
+    /// True once another owner has taken over the database.
     lost: Cell<bool>,
     /// True if transactions may call `commit` at once.
     prompt: bool,
     on_answer: Closure<dyn FnMut(Event)>,
 }
 
-/// The key of a row.
+/// The key of the row that a write transaction adds.
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Turn {
     epoch: f64,
@@ -75,10 +78,10 @@ impl Turns {
     /// Takes over the database from its previous owner. Fails if the database has an owner with a
     /// higher epoch.
     pub async fn begin(connection: &Connection, epoch: f64) -> Result<Turns, IoError> {
-        let inherited: Rc<Cell<Option<Inherited>>> = Rc::default();
+        let inherited: Rc<Cell<Option<InheritedEntries>>> = Rc::default();
         let asked = Rc::clone(&inherited);
         let ask = |store: &IdbObjectStore| {
-            asked.set(Some(Inherited::ask(store, &all_turns()?)?));
+            asked.set(Some(InheritedEntries::ask(store, &all_turns()?)?));
             turn_keys(store)
         };
         let answer = move |store: &IdbObjectStore, keys: JsValue| {
@@ -90,6 +93,7 @@ impl Turns {
             begin(store, &turns_of(&keys), epoch)
         };
         let life = change(connection, ask, answer).await?;
+
         let first = Turn {
             epoch,
             life,
@@ -104,7 +108,8 @@ impl Turns {
         )
         .map_err(|error| thrown(&error))?;
         connection.own_rows.replace(Some(own_rows));
-        let prompt = aborts_when_told_at_once(connection, first).await;
+
+        let prompt = aborts_after_early_commit(connection, first).await;
         let unsure = Cell::new(false);
         let lost = Cell::new(false);
         Ok(Turns {
@@ -134,7 +139,8 @@ impl Turns {
         self.lost.get()
     }
 
-    /// Call this before a transaction.
+    /// Prepares a transaction: finds the next turn if it is unknown, and fails if this owner is
+    /// fenced.
     pub async fn prepare(&self, connection: &Connection) -> Result<(), IoError> {
         if self.unsure.get() {
             self.next.set(self.last(connection).await? + 1.0);
@@ -148,7 +154,7 @@ impl Turns {
         self.has_failed.get() || self.next.get() - self.kept.get() >= TIDY_EVERY
     }
 
-    /// Takes the next turn, as part of a transaction. `value`: that of its row.
+    /// Takes the next turn as part of a transaction, by adding its row with `value`.
     pub fn take(
         &self,
         transaction: &IdbTransaction,
@@ -162,8 +168,9 @@ impl Turns {
             added.set_onsuccess(Some(self.on_answer.as_ref().unchecked_ref()));
         }
         added.set_onerror(Some(self.on_answer.as_ref().unchecked_ref()));
+
         if tidies {
-            // Not from turn 0 on: LevelDB would walk over all the rows that it has deleted.
+            // The range does not begin at turn 0, because LevelDB would walk over all deleted rows.
             store.delete(&between(self.at(self.kept.get()), turn)?)?;
         }
         Ok(())
@@ -192,6 +199,7 @@ impl Turns {
             }
             self.unsure.set(false);
         }
+
         if tidies {
             self.kept.set(self.next.get());
             self.has_failed.set(false);
@@ -249,7 +257,7 @@ fn answered(event: Event) {
 
 /// Tests whether the browser aborts a transaction if a request fails after `commit`. To make one
 /// fail, adds a row that exists.
-async fn aborts_when_told_at_once(connection: &Connection, taken: Turn) -> bool {
+async fn aborts_after_early_commit(connection: &Connection, taken: Turn) -> bool {
     let refused = Rc::new(Cell::new(false));
     let requests = |transaction: &IdbTransaction| {
         let store = transaction.object_store(META)?;
@@ -257,14 +265,15 @@ async fn aborts_when_told_at_once(connection: &Connection, taken: Turn) -> bool 
         // Firefox completes the transaction only if another request follows the failed one. This
         // one changes nothing.
         store.put_with_key(&JsValue::NULL, &taken.key())?;
-        let said = Rc::clone(&refused);
+        let refused_in_callback = Rc::clone(&refused);
         let on_error = Closure::once_into_js(move |event: Event| {
             event.prevent_default();
-            said.set(true);
+            refused_in_callback.set(true);
         });
         added.set_onerror(Some(on_error.unchecked_ref()));
         Ok(())
     };
+
     let outcome = connection
         .transact(&[META], Mode::Write { strict: false }, requests)
         .await;
@@ -281,29 +290,31 @@ async fn change<T: 'static>(
     answer: impl Fn(&IdbObjectStore, JsValue) -> Result<T, IoError> + 'static,
 ) -> Result<T, IoError> {
     let answer = Rc::new(answer);
-    let given: Rc<RefCell<Option<Result<T, IoError>>>> = Rc::default();
+    let result: Rc<RefCell<Option<Result<T, IoError>>>> = Rc::default();
+
     let requests = |transaction: &IdbTransaction| {
         let store = transaction.object_store(META)?;
         let request = ask(&store)?;
         let asked = request.clone();
         let transaction = transaction.clone();
         let answer = Rc::clone(&answer);
-        let given = Rc::clone(&given);
+        let result = Rc::clone(&result);
         let on_success = Closure::once_into_js(move || {
             let found = asked.result().map_err(|error| thrown(&error));
             let made = found.and_then(|found| answer(&store, found));
             if made.is_err() {
                 let _ = transaction.abort();
             }
-            *given.borrow_mut() = Some(made);
+            *result.borrow_mut() = Some(made);
         });
         request.set_onsuccess(Some(on_success.unchecked_ref()));
         Ok(())
     };
+
     let ended = connection
         .transact(&[META, JOURNAL], Mode::Change, requests)
         .await;
-    match given.take() {
+    match result.take() {
         Some(Err(error)) => Err(error),
         Some(Ok(made)) => ended.map(|()| made),
         None => Err(ended
@@ -329,12 +340,14 @@ fn begin(store: &IdbObjectStore, turns: &[Turn], epoch: f64) -> Result<f64, IoEr
             last.life + 1.0
         }
     };
+
     add(Turn {
         epoch,
         life,
         turn: 0.0,
     })
     .map_err(|error| thrown(&error))?;
+
     if let Some(oldest) = turns
         .len()
         .checked_sub(ROWS_MAX)

@@ -57,13 +57,15 @@ pub struct Unreadable {
     stored_ends: RefCell<SortedMap<LogId, Offset>>,
 }
 
+/// A value that has failed to be read, but does not count as lost yet.
 struct Suspect {
     failing_ms: f64,
     failed_at: f64,
 }
 
 impl Unreadable {
-    /// Nobody would repeat the reads that open the logs.
+    /// Makes reads wait instead of failing, because nobody would repeat the reads that open the
+    /// logs.
     pub fn begin_opening(&self) {
         self.opening.set(Some(0.0));
     }
@@ -107,6 +109,7 @@ impl Unreadable {
         let mut damaged = Vec::new();
         let mut last = None;
         let mut bytes = 0;
+
         'pages: loop {
             let range = page(read.log, first, last.as_ref(), None)?.into();
             let keys = keys_in(connection, store, &range, PAGE_ROWS as u32).await?;
@@ -136,6 +139,7 @@ impl Unreadable {
             }
             last = keys.last().cloned();
         }
+
         let chunks = chunks.finish();
         if let Some(chunk) = chunks.iter().rfind(|chunk| damaged.contains(&chunk.base)) {
             // The chunk may have lost only its last piece.
@@ -161,10 +165,11 @@ impl Unreadable {
                 .map(|key| store_in(transaction, store)?.get(key))
                 .collect::<Result<Vec<_>, _>>()
         };
+
         let mut has_probed = false;
         loop {
             let mut rows = Vec::new();
-            let mut doubt = None;
+            let mut suspect_error = None;
             let mut failing_ms = PATIENCE_MS;
             for (key, request) in keys
                 .iter()
@@ -182,10 +187,13 @@ impl Unreadable {
                 rows.push((key.clone(), None));
                 if error.name() != "NotReadableError" || !error.message().contains("missing file") {
                     failing_ms = failing_ms.min(self.note_failure(format!("{store} {key:?}")));
-                    doubt = Some(why(Some(error)));
+                    suspect_error = Some(why(Some(error)));
                 }
             }
-            let Some(error) = doubt else { return Ok(rows) };
+
+            let Some(error) = suspect_error else {
+                return Ok(rows);
+            };
             match (failing_ms >= PATIENCE_MS, self.opening.get()) {
                 (true, _) if store == JOURNAL => return Err(error),
                 (true, _) if has_probed => return Ok(rows),
@@ -206,6 +214,7 @@ impl Unreadable {
             Some(known) => known.failing_ms + (now - known.failed_at).min(STEP_MS_MAX),
             None => self.opening.get().unwrap_or(0.0),
         };
+
         suspects.insert(
             name,
             Suspect {
@@ -216,15 +225,19 @@ impl Unreadable {
         failing_ms
     }
 
+    /// True if the browser can store and read a large value, so that a failure is not a general
+    /// one.
     async fn reads_other_values(&self, connection: &Connection) -> bool {
         if self.is_probing.replace(true) {
             return false;
         }
+
         let name = format!("{}/probe", connection.name);
         let works = probe(&name).await.is_ok();
         // If this fails, the next probe uses the same database.
         let _ = delete_database(&name).await;
         self.is_probing.set(false);
+
         if works {
             // A power cut shortens several files, and an opening has no time to wait for each.
             self.opening.set(
@@ -241,9 +254,10 @@ impl Unreadable {
 
 /// Stores a large value in the database `name`, and reads it.
 async fn probe(name: &str) -> Result<(), IoError> {
-    // Browsers compress values.
+    // The bytes are random, because browsers compress values.
     let mut rng = Rng::new(0);
     let noise: Vec<u8> = (0..PROBE_BYTES).map(|_| rng.next_u64() as u8).collect();
+
     let connection = Connection::open(name).await?;
     let key = JsValue::from(0);
     let put = |transaction: &IdbTransaction| {

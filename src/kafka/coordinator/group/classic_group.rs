@@ -1,5 +1,5 @@
-//! A classic group: its state, members, generation and protocol. `join`, `sync`, `rebalance` and
-//! others change it.
+//! A consumer group of the classic protocol, in which one member assigns the partitions. This file
+//! has its state, members and generation. `join`, `sync` and `rebalance` make the transitions:
 //!
 //! ```text
 //! from                 on                                                      to
@@ -37,7 +37,7 @@ use super::{ShardTurn, Timer, Wait};
 /// The protocol type of consumers.
 pub(super) const CONSUMER: &str = "consumer";
 
-/// Named as in Kafka.
+/// The state of a classic group. The names are Kafka's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     /// No members; there may be committed offsets.
@@ -76,6 +76,7 @@ pub(super) struct Protocol {
     pub(super) metadata: Bytes,
 }
 
+/// A member of a classic group.
 #[derive(Debug, Clone)]
 pub(super) struct Member {
     pub(super) id: String,
@@ -88,7 +89,9 @@ pub(super) struct Member {
     /// In the member's order of preference.
     pub(super) protocols: Vec<Protocol>,
     pub(super) assignment: Bytes,
+    /// The member's JoinGroup, while it waits for the end of the join phase.
     pub(super) awaiting_join: Option<Waiter>,
+    /// The member's SyncGroup, while it waits for the leader's assignment.
     pub(super) awaiting_sync: Option<Waiter>,
     /// True until the member has got its first JoinGroup response. Until then it sends no
     /// heartbeats.
@@ -127,6 +130,7 @@ pub(super) struct InitialDelay {
     pub(super) remaining: Duration,
 }
 
+/// A classic group in the coordinator's memory, with its members and their waiting requests.
 #[derive(Debug, Clone)]
 pub(super) struct ClassicGroup {
     id: String,
@@ -151,7 +155,7 @@ pub(super) struct ClassicGroup {
 }
 
 impl ClassicGroup {
-    /// A group without members.
+    /// Creates a group without members.
     pub(super) fn simple(id: String, since: Option<Instant>) -> Self {
         Self {
             id,
@@ -171,12 +175,13 @@ impl ClassicGroup {
         }
     }
 
-    /// A group as in its last record. `None`: the log has only offsets of the group.
+    /// Restores a group from its last record. `value` is `None` if the log has only its offsets.
     pub(super) fn written(id: String, value: Option<&GroupValue>) -> Self {
         let mut group = ClassicGroup::simple(id, None);
         let Some(value) = value.cloned() else {
             return group;
         };
+
         group.state = if value.members.is_empty() {
             State::Empty
         } else {
@@ -188,6 +193,7 @@ impl ClassicGroup {
         group.generation = value.generation;
         group.protocol_type = Some(value.protocol_type).filter(|name| !name.is_empty());
         group.leader = value.leader;
+
         for member in value.members {
             let name = value.protocol.clone().unwrap_or_default();
             let member = Member {
@@ -215,6 +221,7 @@ impl ClassicGroup {
             }
             group.members.insert(member.id.clone(), member);
         }
+
         group.protocol = value.protocol;
         group
     }
@@ -319,9 +326,9 @@ impl ClassicGroup {
         if self.state == State::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
-        let shared =
+        let all_support =
             |protocol: &Protocol| self.members().all(|member| member.supports(&protocol.name));
-        self.protocol_type() == Some(protocol_type) && protocols.iter().any(shared)
+        self.protocol_type() == Some(protocol_type) && protocols.iter().any(all_support)
     }
 
     /// Adds a member. The first one becomes leader and sets the protocol type.
@@ -364,11 +371,13 @@ impl ClassicGroup {
         new.awaiting_join = None;
         new.awaiting_sync = None;
         new.is_new = false;
+
         if let Some(instance) = &new.instance {
             self.static_members
                 .insert(instance.clone(), new_id.to_owned());
         }
         self.members.insert(new_id.to_owned(), new);
+
         if self.is_leader(old_id) {
             self.leader = Some(new_id.to_owned());
         }
@@ -382,12 +391,12 @@ impl ClassicGroup {
     /// has.
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let joined = |member: &Member| member.awaiting_join.is_some();
-        let leads = self
+        let leader_has_joined = self
             .leader
             .as_ref()
             .and_then(|leader| self.members.get(leader))
             .is_some_and(joined);
-        if !leads {
+        if !leader_has_joined {
             let Some(next) = self
                 .members()
                 .find(|member| joined(member))
@@ -405,15 +414,16 @@ impl ClassicGroup {
     pub(super) fn select_protocol(&self) -> Option<String> {
         let mut votes: SortedMap<&str, usize> = SortedMap::new();
         for member in self.members() {
-            let shared = |name: &str| self.members().all(|other| other.supports(name));
+            let all_support = |name: &str| self.members().all(|other| other.supports(name));
             if let Some(vote) = member
                 .protocols
                 .iter()
-                .find(|protocol| shared(&protocol.name))
+                .find(|protocol| all_support(&protocol.name))
             {
                 *votes.entry(&vote.name).or_default() += 1;
             }
         }
+
         let most = votes.values().copied().max()?;
         votes
             .iter()
@@ -434,12 +444,14 @@ impl ClassicGroup {
             self.id,
             self.state
         );
+
         self.previous = Some(self.state);
         self.state = state;
         self.state_since = Some(turn.date());
         self.announce(turn, state.name(), reason);
     }
 
+    /// Emits an event with the group's state and members.
     pub(super) fn announce(&self, turn: &mut ShardTurn<'_>, state: &'static str, reason: Coded) {
         let members = self.members().map(|member| GroupMember {
             id: member.id.clone(),
@@ -520,19 +532,20 @@ impl ClassicGroup {
         Some(topics)
     }
 
-    /// The group has been restored from its last record. Every member gets a new session.
+    /// Resumes a group that was restored from its last record: every member gets a new session.
     pub(super) fn restored(&mut self, turn: &mut ShardTurn<'_>, reason: Coded) {
         for member in self.member_ids() {
             self.restart_session(turn, &member);
         }
         self.announce(turn, self.state.name(), reason);
+
         if self.size() > turn.shared.settings.group_size_max {
             self.prepare_rebalance(
                 turn,
                 coded!("groupTooLarge", "the group is larger than group.max.size"),
             );
         } else if self.size() > 0 && self.leader.is_none() {
-            // It was a consumer group, and a member has left.
+            // Only a group that was downgraded from KIP-848, because a member left, has no leader.
             self.prepare_rebalance(
                 turn,
                 coded!("notDivided", "no leader has divided the partitions"),
@@ -574,6 +587,7 @@ impl ClassicGroup {
                 turn.reply(waiter.token, sync_error(error));
             }
         }
+
         turn.cancel_timer(&Timer::Join {
             group: self.id.clone(),
         });
@@ -585,8 +599,8 @@ impl ClassicGroup {
         }
     }
 
-    /// The new ids of static members could not be written: gives them back the old ids in
-    /// `written`. If a rebalance has begun since, they keep the new ids.
+    /// Gives static members back the ids in `written`, after their new ids could not be written. If
+    /// a rebalance has begun since, they keep the new ids.
     pub(super) fn restore_static_members(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -596,17 +610,19 @@ impl ClassicGroup {
         if self.state != State::Stable || self.generation != written.generation {
             return;
         }
+
         for member in &written.members {
-            let now = member
+            let current_id = member
                 .instance_id
                 .as_deref()
                 .and_then(|instance| self.static_member_id(instance));
-            let Some(new_id) = now
-                .filter(|now| *now != member.member_id)
+            let Some(new_id) = current_id
+                .filter(|current_id| *current_id != member.member_id)
                 .map(str::to_owned)
             else {
                 continue;
             };
+
             let waiter = self
                 .rename_static(&new_id, &member.member_id)
                 .and_then(|new| new.awaiting_join);
@@ -614,6 +630,7 @@ impl ClassicGroup {
             if let Some(waiter) = waiter {
                 turn.reply(waiter.token, join_error("", waiter.version, error));
             }
+
             if let Some(restored) = self.members.get_mut(&member.member_id) {
                 restored.session_timeout_ms = member.session_timeout_ms;
                 restored.rebalance_timeout_ms = member
@@ -634,6 +651,7 @@ fn subscription_topics(metadata: &[u8]) -> Option<Vec<String>> {
         rest = after;
         Some(taken)
     };
+
     let count = u32::from_be_bytes(*take(4)?.first_chunk()?);
     let mut topics = Vec::new();
     for _ in 0..count {

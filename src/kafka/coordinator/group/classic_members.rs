@@ -22,7 +22,7 @@ use tabmq_protocol::messages::{
 
 use super::classic_group::CONSUMER;
 use super::consumer_group::{ClassicClient, ConsumerGroup, Current, MemberState, Subscriber};
-use super::draft::{Draft, Refused, refused};
+use super::draft::{Draft, Refusal, refused};
 use super::errors::append_error;
 use super::responses::{join_error, leave_result, sync_error, wire};
 use super::shard::Shard;
@@ -58,7 +58,7 @@ impl ConsumerGroup {
 }
 
 impl Shard {
-    pub(super) fn classic_joins(
+    pub(super) fn classic_join(
         &mut self,
         turn: &mut ShardTurn<'_>,
         token: ReplyToken,
@@ -115,7 +115,7 @@ impl Shard {
         version: i16,
         client: &ClientInfo,
         request: JoinGroupRequest,
-    ) -> Result<JoinGroupResponse, Refused> {
+    ) -> Result<JoinGroupResponse, Refusal> {
         let mut draft = self.draft(turn, &request.group_id, false)?;
         let before = draft.group.clone();
         if !turn.shared.settings.migrates {
@@ -171,7 +171,7 @@ impl Shard {
             0 => request.session_timeout_ms,
             _ => request.rebalance_timeout_ms,
         };
-        let told = Subscriber {
+        let subscriber = Subscriber {
             instance: instance.map(str::to_owned),
             rack: None,
             client_id: client.client_id.clone(),
@@ -189,7 +189,7 @@ impl Shard {
                     .collect(),
             }),
         };
-        let resubscribed = draft.subscribe(&id, told);
+        let resubscribed = draft.subscribe(&id, subscriber);
         draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, Some(&owned), resubscribed);
         let response = JoinGroupResponse::default()
@@ -219,7 +219,7 @@ impl Shard {
         Ok(response)
     }
 
-    pub(super) fn classic_syncs(
+    pub(super) fn classic_sync(
         &self,
         turn: &mut ShardTurn<'_>,
         group: &ConsumerGroup,
@@ -240,11 +240,11 @@ impl Shard {
         if request
             .protocol_type
             .as_deref()
-            .is_some_and(|told| told != CONSUMER)
+            .is_some_and(|requested| requested != CONSUMER)
             || request
                 .protocol_name
                 .as_deref()
-                .is_some_and(|told| Some(told) != protocol)
+                .is_some_and(|requested| Some(requested) != protocol)
         {
             return sync_error(ErrorCode::InconsistentGroupProtocol);
         }

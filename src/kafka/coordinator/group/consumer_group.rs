@@ -77,7 +77,7 @@ pub struct TargetEpoch {
     pub computed_at: i64,
 }
 
-/// What a member has told about itself.
+/// A member's metadata, such as its subscription, as its client has sent it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Subscriber {
     /// `group.instance.id` of a static member.
@@ -100,7 +100,7 @@ pub struct Subscriber {
     pub classic: Option<ClassicClient>,
 }
 
-/// What a member of the classic protocol has told in addition.
+/// The additional metadata of a member that uses the classic protocol.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ClassicClient {
     /// Its session timeout, in ms.
@@ -203,7 +203,7 @@ impl GroupChange {
     }
 }
 
-/// See the module's head.
+/// A consumer group (KIP-848) or share group (KIP-932): its members, epochs and assignments.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConsumerGroup {
     kind: GroupKind,

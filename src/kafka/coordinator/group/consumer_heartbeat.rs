@@ -1,9 +1,11 @@
 //! ConsumerGroupHeartbeat 0-1 (KIP-848): a member joins a consumer group, stays in it, learns its
 //! assignment, and leaves.
 //!
-//! The request's member epoch says what the member wants: 0 to join, -1 to leave, -2 to leave for a
-//! while as a static member; any other epoch is the member's own. 1: the client chooses the member
-//! id, and may subscribe with a regular expression.
+//! The request's member epoch says what the member wants: 0 to join, -1 to leave, and -2 to leave
+//! for a while as a static member. Any other value is the member's current epoch.
+//!
+//! From version 1 on, the client chooses the member id, and may subscribe with a regular
+//! expression.
 
 use std::rc::Rc;
 
@@ -21,7 +23,7 @@ use super::assignors::ASSIGNORS;
 use super::consumer_group::{
     AWAY, ConsumerGroup, GroupChange, GroupKind, MemberState, Owned, by_topic, places,
 };
-use super::draft::{Draft, Refused, refused};
+use super::draft::{Draft, Refusal, refused};
 use super::errors::{append_error, fits_schema};
 use super::responses::wire;
 use super::shard::Shard;
@@ -32,14 +34,15 @@ const JOINS: i32 = 0;
 /// The member epoch of a member that leaves.
 const LEAVES: i32 = -1;
 
-/// Checks that do not need the group, as in Kafka.
+/// Makes Kafka's checks of a heartbeat that don't depend on its group.
 pub(super) fn malformed(
     version: i16,
     request: &ConsumerGroupHeartbeatRequest,
-) -> Result<(), Refused> {
+) -> Result<(), Refusal> {
     let invalid = |message: &str| refused(ErrorCode::InvalidRequest, message);
     let empty = |text: &Option<StrBytes>| text.as_ref().is_some_and(|text| text.trim().is_empty());
     let epoch = request.member_epoch;
+
     if (version >= 1 || epoch > 0 || epoch == LEAVES) && request.member_id.trim().is_empty() {
         return invalid("MemberId can't be empty.");
     }
@@ -52,6 +55,7 @@ pub(super) fn malformed(
     if empty(&request.rack_id) {
         return invalid("RackId can't be empty.");
     }
+
     match epoch {
         JOINS if request.rebalance_timeout_ms == -1 => {
             return invalid("RebalanceTimeoutMs must be provided in first request.");
@@ -76,6 +80,7 @@ pub(super) fn malformed(
         ..AWAY => return invalid("MemberEpoch is invalid."),
         _ => {}
     }
+
     if let Some(name) = request
         .server_assignor
         .as_deref()
@@ -87,7 +92,8 @@ pub(super) fn malformed(
         );
         return refused(ErrorCode::UnsupportedAssignor, message);
     }
-    // The keys of the group's records have short strings.
+
+    // The keys of the group's records store a string's length in 16 bits.
     let ids = [
         Some(&request.group_id.0),
         Some(&request.member_id),
@@ -107,7 +113,7 @@ pub(super) fn heartbeat_error(error: ErrorCode, message: &str) -> ConsumerGroupH
 }
 
 /// The answer to a member of a group that was deleted: see `deleted_groups`.
-pub(super) fn former_member(group: &str) -> Result<Draft, Refused> {
+pub(super) fn former_member(group: &str) -> Result<Draft, Refusal> {
     refused(
         ErrorCode::UnknownMemberId,
         format!("Group {group} was deleted, so it no longer has this member."),
@@ -115,6 +121,7 @@ pub(super) fn former_member(group: &str) -> Result<Draft, Refused> {
 }
 
 impl Shard {
+    /// Handles ConsumerGroupHeartbeat. The response waits until the group's changes are committed.
     pub(super) fn consumer_heartbeat(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -122,11 +129,11 @@ impl Shard {
         client: &ClientInfo,
         request: ConsumerGroupHeartbeatRequest,
     ) {
-        let answer = match request.member_epoch {
-            LEAVES | AWAY => self.leaves(turn, &request),
-            _ => self.stays(turn, client, request),
+        let result = match request.member_epoch {
+            LEAVES | AWAY => self.handle_leave(turn, &request),
+            _ => self.handle_join_or_heartbeat(turn, client, request),
         };
-        match answer {
+        match result {
             Err((error, message)) => turn.reply(token, heartbeat_error(error, &message)),
             Ok(response) => turn.then(move |_, turn, written| {
                 let failed = |error| heartbeat_error(append_error(error), "");
@@ -135,19 +142,21 @@ impl Shard {
         }
     }
 
-    /// A member joins, or is still there.
-    fn stays(
+    /// Adds or updates the member, moves it towards its target assignment, and restarts its
+    /// session.
+    fn handle_join_or_heartbeat(
         &mut self,
         turn: &mut ShardTurn<'_>,
         client: &ClientInfo,
         request: ConsumerGroupHeartbeatRequest,
-    ) -> Result<ConsumerGroupHeartbeatResponse, Refused> {
+    ) -> Result<ConsumerGroupHeartbeatResponse, Refusal> {
         let joins = request.member_epoch == JOINS;
         let mut draft = self.draft(turn, &request.group_id, joins)?;
         let before = draft.group.clone();
         let owned = request
             .topic_partitions
             .map(|topics| places(topics, |topic| (topic.topic_id, topic.partitions)));
+
         let id = match request.member_id.as_str() {
             "" => turn.shared.rng.uuid().to_string(),
             id => id.to_owned(),
@@ -162,29 +171,35 @@ impl Shard {
         draft.identify(&id, instance, joins, request.member_epoch, owned.as_ref())?;
         let assigned_before = draft.group.current(&id).assigned;
 
-        let mut told = draft.group.members().get(&id).cloned().unwrap_or_default();
+        // A heartbeat omits the fields that have not changed.
+        let mut subscriber = draft.group.members().get(&id).cloned().unwrap_or_default();
         let text = |text: StrBytes| text.to_string();
-        told.instance = request.instance_id.map(text).or(told.instance);
-        told.rack = request.rack_id.map(text).or(told.rack);
-        told.assignor = request.server_assignor.map(text).or(told.assignor);
-        told.pattern = request.subscribed_topic_regex.map(text).or(told.pattern);
-        // All that a member sends when it joins, or after an error.
+        subscriber.instance = request.instance_id.map(text).or(subscriber.instance);
+        subscriber.rack = request.rack_id.map(text).or(subscriber.rack);
+        subscriber.assignor = request.server_assignor.map(text).or(subscriber.assignor);
+        subscriber.pattern = request
+            .subscribed_topic_regex
+            .map(text)
+            .or(subscriber.pattern);
+
+        // A member sends all fields when it joins and after an error. It then needs its assignment.
         let is_full = request.rebalance_timeout_ms != -1
-            && (request.subscribed_topic_names.is_some() || told.pattern.is_some())
+            && (request.subscribed_topic_names.is_some() || subscriber.pattern.is_some())
             && owned.is_some();
         if request.rebalance_timeout_ms != -1 {
-            told.rebalance_timeout_ms = request.rebalance_timeout_ms;
+            subscriber.rebalance_timeout_ms = request.rebalance_timeout_ms;
         }
         if let Some(topics) = request.subscribed_topic_names {
-            told.topics = topics
+            subscriber.topics = topics
                 .iter()
                 .map(|topic| TopicName::from(topic.as_str()))
                 .collect();
         }
-        told.client_id = client.client_id.clone();
-        told.client_host = client.host.clone();
-        told.classic = None;
-        let resubscribed = draft.subscribe(&id, told);
+        subscriber.client_id = client.client_id.clone();
+        subscriber.client_host = client.host.clone();
+        subscriber.classic = None;
+
+        let resubscribed = draft.subscribe(&id, subscriber);
         draft.resolve_pattern(turn, &id)?;
         draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, owned.as_ref(), resubscribed);
@@ -193,16 +208,19 @@ impl Shard {
         let session = config.session_timeout;
         let interval = config.heartbeat_interval;
         let current = draft.group.current(&id);
+
         if joins && draft.records.is_empty() {
-            // A coordinator that was replaced can commit no record, and so hands out no partitions.
+            // The join writes a record even if nothing has changed. A coordinator that was replaced
+            // can't commit it, and so hands out no partitions.
             draft.change(GroupChange::Current(id.clone(), Some(current.clone())));
         }
-        let tells = joins || is_full || current.assigned != assigned_before;
+        let sends_assignment = joins || is_full || current.assigned != assigned_before;
         let response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(wire(&id)))
             .with_member_epoch(current.epoch)
             .with_heartbeat_interval_ms(interval.as_millis() as i32)
-            .with_assignment(tells.then(|| assignment(&current.assigned)));
+            .with_assignment(sends_assignment.then(|| assignment(&current.assigned)));
+
         let reason = if joins {
             coded!("joined", "{id} joined", id)
         } else {
@@ -216,18 +234,19 @@ impl Shard {
         Ok(response)
     }
 
-    /// A member leaves.
-    fn leaves(
+    /// Removes a member. A static member that will come back keeps its partitions instead.
+    fn handle_leave(
         &mut self,
         turn: &mut ShardTurn<'_>,
         request: &ConsumerGroupHeartbeatRequest,
-    ) -> Result<ConsumerGroupHeartbeatResponse, Refused> {
+    ) -> Result<ConsumerGroupHeartbeatResponse, Refusal> {
         let mut draft = self.draft(turn, &request.group_id, false)?;
         let id = request.member_id.as_str();
         match request.instance_id.as_deref() {
             Some(instance) => draft.check_static(id, instance)?,
             None => draft.check_member(id)?,
         }
+
         let response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(request.member_id.clone()))
             .with_member_epoch(request.member_epoch);
@@ -253,13 +272,14 @@ impl Shard {
         Ok(response)
     }
 
-    /// The group for changes. A member that joins creates it.
+    /// Begins a change of the group `name`. If the member `joins`, a missing group is created, and
+    /// a classic group is upgraded.
     pub(super) fn draft(
         &self,
         turn: &ShardTurn<'_>,
         name: &str,
         joins: bool,
-    ) -> Result<Draft, Refused> {
+    ) -> Result<Draft, Refusal> {
         if self.hard.share_group(name).is_some() {
             return refused(
                 ErrorCode::GroupIdNotFound,
@@ -282,25 +302,28 @@ impl Shard {
         }
     }
 
-    /// Writes a draft's records, and tells its new state.
+    /// Writes a draft's records, and emits an event if the group's state, epoch or size changes.
     pub(super) fn write_draft(&mut self, turn: &mut ShardTurn<'_>, draft: Draft, reason: Coded) {
         if let Some(mut classic) = self.groups.remove(&draft.name) {
             // The members learn from this error that they must join again.
             classic.dissolve(turn, ErrorCode::RebalanceInProgress);
             self.start_sessions(turn, &draft.name, &draft.group);
         }
+
         let before = self.hard.modern_group(&draft.name);
-        let seen =
+        let summary =
             |group: &ConsumerGroup| (group.state(), group.epoch().epoch, group.members().len());
-        if before.map(|group| seen(group)) != Some(seen(&draft.group)) {
+        if before.map(|group| summary(group)) != Some(summary(&draft.group)) {
             draft.group.announce(turn, &draft.name, reason);
         }
+
         if !draft.records.is_empty() {
             turn.write(draft.records);
         }
     }
 
-    /// This broker has become the coordinator, or the group has not changed its type after all.
+    /// Restarts a group's timers, after this broker has become its coordinator or a change of its
+    /// type was undone.
     pub(super) fn restore_consumer_group(
         &self,
         turn: &mut ShardTurn<'_>,
@@ -372,7 +395,7 @@ impl Shard {
         self.write_draft(turn, draft, reason);
     }
 
-    /// A member's time is over: it is removed.
+    /// Removes a member that has left or has missed a deadline.
     pub(super) fn expel(
         &mut self,
         turn: &mut ShardTurn<'_>,

@@ -25,11 +25,11 @@ use super::assignors::ASSIGNORS;
 use super::classic_group::{ClassicGroup, State};
 use super::consumer_group::{ConsumerGroup, by_topic};
 use super::errors::append_error;
-use super::hard_state::Written;
+use super::hard_state::StoredGroup;
 use super::responses::{deleted, described_error, wire};
 use super::schema::{GroupRecord, deletion, tombstone};
 use super::shard::Shard;
-use super::{Gather, GroupCoordinator, ShardTurn, Shared};
+use super::{GroupCoordinator, PartialResponse, ShardTurn, Shared};
 
 /// All operations on a group, one bit each: read, delete, describe, describe configs, alter
 /// configs. There are no ACLs.
@@ -95,7 +95,7 @@ impl GroupCoordinator {
                 for (name, written) in shard.hard.groups() {
                     let (kind, state, protocol_type) = match (written, shard.groups.get(name)) {
                         // Their protocol types are Kafka's names of their kinds, too.
-                        (Written::Consumer(group), _) => {
+                        (StoredGroup::Consumer(group), _) => {
                             (group.kind().name(), group.state(), group.kind().name())
                         }
                         (_, Some(group)) => (
@@ -155,9 +155,9 @@ impl GroupCoordinator {
                 .fx
                 .reply(token, DeleteGroupsResponse::default().with_results(results));
         }
-        self.shared.gathers.insert(
+        self.shared.partial_responses.insert(
             token,
-            Gather::Delete {
+            PartialResponse::Delete {
                 results,
                 waiting: by_partition.len(),
             },
@@ -319,7 +319,7 @@ impl Shard {
         }
         turn.write(records);
         turn.then(move |_, turn, written| {
-            turn.shared.gathered_delete(
+            turn.shared.add_delete_part(
                 turn.fx,
                 token,
                 &slots,

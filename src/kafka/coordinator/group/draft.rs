@@ -1,5 +1,5 @@
-//! A consumer group with the changes of one request. Each change is made in a copy of the group at
-//! once, so that the next step sees it, and its record is kept for the log.
+//! Collects the changes that one request makes to a group of KIP-848. Each change is applied to a
+//! copy of the group at once, so that the next step sees it, and its record is kept for the log.
 
 use std::rc::Rc;
 
@@ -22,14 +22,14 @@ const SHARE_GROUP_SIZE_MAX: usize = 200;
 /// How much of a pattern an error repeats.
 const SHOWN_BYTES_MAX: usize = 200;
 
-/// Why a request is refused.
-pub(super) type Refused = (ErrorCode, String);
+/// The error code and the message with which a request is refused.
+pub(super) type Refusal = (ErrorCode, String);
 
-pub(super) fn refused<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, Refused> {
+pub(super) fn refused<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, Refusal> {
     Err((error, message.into()))
 }
 
-fn invalid_pattern(pattern: &str, reason: &str) -> Refused {
+fn invalid_pattern(pattern: &str, reason: &str) -> Refusal {
     let shown = &pattern[..pattern.floor_char_boundary(SHOWN_BYTES_MAX)];
     let more = if shown.len() < pattern.len() {
         "…"
@@ -67,14 +67,14 @@ impl Draft {
         });
     }
 
-    /// Sets what a member has told about itself. True if its topics changed.
-    pub(super) fn subscribe(&mut self, member: &str, told: Subscriber) -> bool {
+    /// Sets a member's metadata. True if its subscription has changed.
+    pub(super) fn subscribe(&mut self, member: &str, subscriber: Subscriber) -> bool {
         let before = self.group.members().get(member);
         let changed = before.is_none_or(|before| {
-            (&before.topics, &before.pattern) != (&told.topics, &told.pattern)
+            (&before.topics, &before.pattern) != (&subscriber.topics, &subscriber.pattern)
         });
-        if before != Some(&told) {
-            self.change(GroupChange::Subscriber(member.to_owned(), Some(told)));
+        if before != Some(&subscriber) {
+            self.change(GroupChange::Subscriber(member.to_owned(), Some(subscriber)));
         }
         changed
     }
@@ -84,6 +84,7 @@ impl Draft {
         let subscriber = self.group.members().get(old).cloned();
         let target = self.group.target(old);
         let current = self.group.current(old);
+
         self.delete(old);
         self.change(GroupChange::Subscriber(new.to_owned(), subscriber));
         self.change(GroupChange::Target(new.to_owned(), Some(target)));
@@ -110,6 +111,7 @@ impl Draft {
         members.iter().for_each(|member| self.delete(member));
         self.forget_patterns();
         self.next_epoch(shared);
+
         if self.group.members().is_empty() {
             // There is nothing to assign. The next member gets its assignment without delay.
             let epoch = TargetEpoch {
@@ -144,14 +146,15 @@ impl Draft {
             .for_each(|pattern| self.change(GroupChange::Pattern(pattern, None)));
     }
 
-    /// Looks up the topics of a member's regular expression. Those of other members wait for their
-    /// own heartbeats.
+    /// Looks up the topics of a member's regular expression. The expressions of other members are
+    /// resolved on their own heartbeats.
     pub(super) fn resolve_pattern(
         &mut self,
         turn: &mut ShardTurn<'_>,
         member: &str,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), Refusal> {
         self.forget_patterns();
+
         let pattern = self
             .group
             .members()
@@ -160,6 +163,7 @@ impl Draft {
         let Some(pattern) = pattern.filter(|pattern| !pattern.is_empty()) else {
             return Ok(());
         };
+
         let before = self
             .group
             .patterns()
@@ -204,6 +208,7 @@ impl Draft {
     ) {
         let shared = &*turn.shared;
         let now = turn.date().as_timestamp();
+
         self.forget_patterns();
         if resubscribed
             || before.assignor() != self.group.assignor()
@@ -211,6 +216,7 @@ impl Draft {
         {
             self.next_epoch(shared);
         }
+
         let epoch = self.group.epoch().epoch;
         let target = self.group.target_epoch();
         let interval = shared
@@ -218,12 +224,13 @@ impl Draft {
             .consumer
             .assignment_interval
             .as_millis() as i64;
-        // The clock may have been set back since then.
+        // The difference is absolute, because the clock may have been set back.
         let is_recent = target.computed_at != 0
             && now.saturating_sub(target.computed_at).saturating_abs() < interval;
         if target.epoch >= epoch || is_recent {
             return;
         }
+
         let mut candidates = SortedMap::new();
         let mut counts = SortedMap::new();
         for (id, member) in self.group.members() {
@@ -240,6 +247,7 @@ impl Draft {
                 },
             );
         }
+
         let assignor = self.group.assignor().unwrap_or(ASSIGNORS[0]).to_owned();
         for (id, target) in assign(&assignor, &candidates, &counts) {
             if self.group.target(&id) != target {
@@ -263,6 +271,7 @@ impl Draft {
         let Some(subscriber) = self.group.members().get(member) else {
             return;
         };
+
         let topics = turn
             .shared
             .topics_with_ids(&self.group.topics_of(subscriber));
@@ -275,11 +284,13 @@ impl Draft {
             }
             GroupKind::Share => next_share(&self.group, member, &topics),
         };
+
         if next == self.group.current(member) {
             return;
         }
+
         let timer = Timer::member(&self.name, member, Wait::Revocation);
-        // A member of the classic protocol has a time to rejoin instead.
+        // A member of the classic protocol has a timeout for rejoining instead.
         if next.state == MemberState::Revoking && !is_classic {
             turn.set_timer(timer, Duration::from_millis(timeout.max(0) as u64));
         } else {
@@ -304,7 +315,7 @@ impl Shared {
 }
 
 impl Draft {
-    pub(super) fn check_member(&self, id: &str) -> Result<(), Refused> {
+    pub(super) fn check_member(&self, id: &str) -> Result<(), Refusal> {
         match self.group.members().contains_key(id) {
             true => Ok(()),
             false => refused(
@@ -315,7 +326,7 @@ impl Draft {
     }
 
     /// Checks that `id` is the static member `instance`.
-    pub(super) fn check_static(&self, id: &str, instance: &str) -> Result<(), Refused> {
+    pub(super) fn check_static(&self, id: &str, instance: &str) -> Result<(), Refusal> {
         match self.group.static_member(instance) {
             None => refused(
                 ErrorCode::UnknownMemberId,
@@ -332,11 +343,12 @@ impl Draft {
     }
 
     /// Checks that there is room for a member.
-    pub(super) fn check_room(&self, shared: &Shared, id: &str) -> Result<(), Refused> {
+    pub(super) fn check_room(&self, shared: &Shared, id: &str) -> Result<(), Refusal> {
         let (kind, max) = match self.group.kind() {
             GroupKind::Consumer => ("consumer", shared.settings.consumer_group_size_max),
             GroupKind::Share => ("share", SHARE_GROUP_SIZE_MAX),
         };
+
         if self.group.members().len() < max || self.group.members().contains_key(id) {
             return Ok(());
         }
@@ -354,7 +366,7 @@ impl Draft {
         joins: bool,
         epoch: i32,
         owned: Option<&SortedSet<LogId>>,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), Refusal> {
         let Some(instance) = instance else {
             return if joins {
                 Ok(())
@@ -367,6 +379,7 @@ impl Draft {
             self.check_static(id, instance)?;
             return self.check_epoch(id, epoch, owned);
         }
+
         let Some(current) = self.group.static_member(instance).map(str::to_owned) else {
             return Ok(());
         };
@@ -382,6 +395,7 @@ impl Draft {
             );
             return refused(ErrorCode::UnreleasedInstanceId, message);
         }
+
         self.rename(&current, id);
         Ok(())
     }
@@ -393,16 +407,14 @@ impl Draft {
         id: &str,
         epoch: i32,
         owned: Option<&SortedSet<LogId>>,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), Refusal> {
         let current = self.group.current(id);
-        let subset = owned.is_some_and(|owned| {
-            owned
-                .iter()
-                .all(|place| current.assigned.contains_key(place))
-        });
-        if epoch == current.epoch || (epoch == current.previous_epoch && subset) {
+        let owns_only_assigned =
+            owned.is_some_and(|owned| owned.iter().all(|log| current.assigned.contains_key(log)));
+        if epoch == current.epoch || (epoch == current.previous_epoch && owns_only_assigned) {
             return Ok(());
         }
+
         let than = if epoch > current.epoch {
             "greater"
         } else {

@@ -18,9 +18,9 @@ use super::schema::{GroupRecord, GroupValue, OffsetValue};
 /// The committed offsets of a group.
 pub(super) type GroupOffsets = SortedMap<TopicName, SortedMap<PartitionIndex, OffsetValue>>;
 
-/// What the log says of a group.
+/// A group as its records in the log define it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Written {
+pub enum StoredGroup {
     /// It has only offsets.
     Offsets,
     /// It is a classic group.
@@ -29,20 +29,23 @@ pub enum Written {
     Consumer(Rc<ConsumerGroup>),
 }
 
-impl Written {
+impl StoredGroup {
     /// The classic group as it was written.
     pub(super) fn classic(&self, name: &str) -> Option<ClassicGroup> {
         match self {
-            Written::Offsets => Some(ClassicGroup::written(name.to_owned(), None)),
-            Written::Classic(value) => Some(ClassicGroup::written(name.to_owned(), Some(value))),
-            Written::Consumer(_) => None,
+            StoredGroup::Offsets => Some(ClassicGroup::written(name.to_owned(), None)),
+            StoredGroup::Classic(value) => {
+                Some(ClassicGroup::written(name.to_owned(), Some(value)))
+            }
+            StoredGroup::Consumer(_) => None,
         }
     }
 }
 
+/// The groups and offsets that the records of one partition define.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct HardState {
-    groups: SortedMap<String, Written>,
+    groups: SortedMap<String, StoredGroup>,
     offsets: SortedMap<String, GroupOffsets>,
     /// The offsets of open transactions, in the order of their records.
     pending: SortedMap<u64, Pending>,
@@ -71,7 +74,7 @@ pub enum Undo {
     /// `before`: `None` if there was no such group.
     Group {
         group: String,
-        before: Option<Written>,
+        before: Option<StoredGroup>,
     },
     /// `back`: the change that undoes the record's.
     Consumer { group: String, back: GroupChange },
@@ -122,7 +125,7 @@ impl HardState {
                 let before = match value {
                     Some(value) => self
                         .groups
-                        .insert(group.clone(), Written::Classic(value.clone())),
+                        .insert(group.clone(), StoredGroup::Classic(value.clone())),
                     None => self.groups.remove(group),
                 };
                 Undo::Group {
@@ -145,7 +148,7 @@ impl HardState {
     }
 
     fn change(&mut self, name: &str, kind: GroupKind, change: &GroupChange) -> Undo {
-        let Some(Written::Consumer(group)) = self.groups.get_mut(name) else {
+        let Some(StoredGroup::Consumer(group)) = self.groups.get_mut(name) else {
             if change.deletes() {
                 return Undo::Nothing;
             }
@@ -153,7 +156,7 @@ impl HardState {
             group.apply(change);
             let before = self
                 .groups
-                .insert(name.to_owned(), Written::Consumer(Rc::new(group)));
+                .insert(name.to_owned(), StoredGroup::Consumer(Rc::new(group)));
             return Undo::Group {
                 group: name.to_owned(),
                 before,
@@ -185,7 +188,7 @@ impl HardState {
     ) -> Undo {
         let first = value.is_some() && !self.groups.contains_key(group);
         if first {
-            self.groups.insert(group.to_owned(), Written::Offsets);
+            self.groups.insert(group.to_owned(), StoredGroup::Offsets);
         }
         let before = self.put(group, topic, partition, value);
         let obsolete =
@@ -305,7 +308,7 @@ impl HardState {
                 self.groups.remove(&group);
             }
             Undo::Consumer { group, back } => {
-                if let Some(Written::Consumer(group)) = self.groups.get_mut(&group) {
+                if let Some(StoredGroup::Consumer(group)) = self.groups.get_mut(&group) {
                     Rc::make_mut(group).apply(&back);
                 }
             }
@@ -365,14 +368,14 @@ impl HardState {
     }
 
     /// What the log says of a group. `None` if there is no such group.
-    pub(super) fn group(&self, group: &str) -> Option<&Written> {
+    pub(super) fn group(&self, group: &str) -> Option<&StoredGroup> {
         self.groups.get(group)
     }
 
     /// A consumer group or share group.
     pub(super) fn modern_group(&self, group: &str) -> Option<&Rc<ConsumerGroup>> {
         match self.groups.get(group) {
-            Some(Written::Consumer(group)) => Some(group),
+            Some(StoredGroup::Consumer(group)) => Some(group),
             _ => None,
         }
     }
@@ -390,7 +393,7 @@ impl HardState {
     }
 
     /// All groups, ordered by name.
-    pub(super) fn groups(&self) -> impl Iterator<Item = (&String, &Written)> {
+    pub(super) fn groups(&self) -> impl Iterator<Item = (&String, &StoredGroup)> {
         self.groups.iter()
     }
 

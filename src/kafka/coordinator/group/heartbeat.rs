@@ -1,5 +1,5 @@
 //! Heartbeat 0-4: keeps a member's session alive; the response says whether the member must rejoin.
-//! 3: static members (KIP-345).
+//! Version 3 adds static members (KIP-345).
 
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::ErrorCode;
@@ -10,6 +10,7 @@ use super::classic_group::{ClassicGroup, State};
 use super::shard::Shard;
 
 impl Shard {
+    /// Handles Heartbeat. A classic member may also belong to a group of KIP-848.
     pub(super) fn heartbeat(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -22,6 +23,7 @@ impl Shard {
             (Some(group), _) => group.heartbeat(turn, &request),
             (None, Some(group)) => self.classic_heartbeat(turn, group, &request),
         };
+
         let code = result.err().map_or(0, |error| error.code());
         turn.reply(token, HeartbeatResponse::default().with_error_code(code));
     }
@@ -38,6 +40,7 @@ impl ClassicGroup {
         if request.generation_id != self.generation.0 {
             return Err(ErrorCode::IllegalGeneration);
         }
+
         match self.state() {
             State::Empty => Err(ErrorCode::UnknownMemberId),
             State::PreparingRebalance => {

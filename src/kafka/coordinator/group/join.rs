@@ -1,6 +1,6 @@
 //! JoinGroup 0-9: a client becomes a member, or a member takes part in the next generation.
-//!
-//! - 0: the rebalance timeout is the session timeout; 1 has a field for it (KIP-62).
+//! The versions differ as follows:
+//! - 0: the session timeout is also the rebalance timeout. Version 1 separates them (KIP-62).
 //! - 4: a client without a member id gets one with MEMBER_ID_REQUIRED, and joins again with it
 //!   (KIP-394).
 //! - 5: static members, by `group.instance.id` (KIP-345).
@@ -89,7 +89,7 @@ impl Join {
     }
 }
 
-/// A member id that begins with `name`, as far as the id then fits the group's records.
+/// Makes a member id from `name` and a UUID. The name is cut if the id would not fit in a record.
 pub(super) fn new_member_id(name: &str, rng: &mut Rng) -> String {
     let suffix = format!("-{}", rng.uuid());
     format!(
@@ -99,6 +99,7 @@ pub(super) fn new_member_id(name: &str, rng: &mut Rng) -> String {
 }
 
 impl Shard {
+    /// Handles JoinGroup, and creates the group if it does not exist.
     pub(super) fn join(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -111,22 +112,25 @@ impl Shard {
         let is_new_group = !self.groups.contains_key(&name);
         let consumer_group = self.hard.consumer_group(&name).filter(|_| is_new_group);
         if consumer_group.is_some_and(|group| !group.members().is_empty()) {
-            return self.classic_joins(turn, token, version, client, request);
+            return self.classic_join(turn, token, version, client, request);
         }
+
         let join = Join::new(token, version, client, request);
         if is_new_group && !join.member.is_empty() {
             return join.refuse(turn, &join.member, ErrorCode::UnknownMemberId);
         }
+
         // A group without members may change its type.
         let generation = Generation(consumer_group.map_or(0, |group| group.epoch().epoch));
         let mut records = consumer_group
             .map(|group| deletion(&name, group))
             .unwrap_or_default();
-        let group = || ClassicGroup::simple(name.clone(), Some(turn.date()));
-        let group = self.groups.entry(name.clone()).or_insert_with(group);
+        let new_group = || ClassicGroup::simple(name.clone(), Some(turn.date()));
+        let group = self.groups.entry(name.clone()).or_insert_with(new_group);
         if is_new_group {
             group.generation = generation;
         }
+
         group.join(turn, join);
         if is_new_group && turn.writes_nothing() {
             records.push(group.first_record());
@@ -162,13 +166,13 @@ impl ClassicGroup {
         let size_max = turn.shared.settings.group_size_max;
         match self.state() {
             State::Empty => true,
-            // Counts the members that have rejoined. So if the group is too large, the last ones to
-            // rejoin are refused.
+            // Only the members that have rejoined count. If the group is too large, the last ones
+            // to rejoin are therefore refused.
             State::PreparingRebalance => {
-                let waits = self
+                let has_joined = self
                     .member(member)
                     .is_some_and(|member| member.awaiting_join.is_some());
-                waits || self.joined_count() < size_max
+                has_joined || self.joined_count() < size_max
             }
             State::CompletingRebalance | State::Stable => {
                 self.member(member).is_some() || self.size() < size_max
@@ -176,6 +180,7 @@ impl ClassicGroup {
         }
     }
 
+    /// Gives the client a member id. From version 4 on, a dynamic member must join again with it.
     fn join_without_id(&mut self, turn: &mut ShardTurn<'_>, join: Join) {
         let name = join.instance.as_ref().unwrap_or(&join.client_id);
         let new_id = new_member_id(name, &mut turn.shared.rng);
@@ -199,6 +204,7 @@ impl ClassicGroup {
         if self.state() == State::PreparingRebalance && self.previous == Some(State::Empty) {
             self.new_member_added = true;
         }
+
         let reason = match &join.instance {
             Some(instance) => coded!(
                 "staticJoined",
@@ -222,40 +228,47 @@ impl ClassicGroup {
             is_new: true,
         };
         self.add(member, &join.protocol_type);
+
         // The new member sends no heartbeats yet; this session ends the wait if its client is gone.
         self.start_session(turn, &id, NEW_MEMBER_JOIN_TIMEOUT);
         self.rebalance_or_complete_join(turn, reason.noting(&join.reason));
     }
 
-    /// An existing member joins again.
+    /// Handles the JoinGroup of an existing member, which starts a rebalance if it changes
+    /// anything.
     fn rejoin(&mut self, turn: &mut ShardTurn<'_>, join: Join) {
         let Some(member) = self.member(&join.member) else {
             return;
         };
-        let same = member.protocols == join.protocols;
-        let leads = self.is_leader(&join.member);
+        let unchanged = member.protocols == join.protocols;
+        let is_leader = self.is_leader(&join.member);
         let id = &join.member;
+
         let reason = match self.state() {
             State::PreparingRebalance => coded!("rejoined", "{id} rejoined", id),
             // The member may not have received the first response.
-            State::CompletingRebalance if same => return self.tell_generation(turn, &join, leads),
-            State::Stable if leads => coded!(
+            State::CompletingRebalance if unchanged => {
+                return self.reply_with_generation(turn, &join, is_leader);
+            }
+            State::Stable if is_leader => coded!(
                 "leaderAsked",
                 "the leader {id} asked for a new assignment",
                 id
             ),
-            State::Stable if same => return self.tell_generation(turn, &join, false),
+            State::Stable if unchanged => return self.reply_with_generation(turn, &join, false),
             State::CompletingRebalance | State::Stable => {
                 coded!("subscribed", "{id} changed its subscription", id)
             }
             State::Empty => return join.refuse(turn, id, ErrorCode::UnknownMemberId),
         };
+
         let reason = reason.noting(&join.reason);
         self.update_member(turn, join);
         self.rebalance_or_complete_join(turn, reason);
     }
 
-    fn tell_generation(&self, turn: &mut ShardTurn<'_>, join: &Join, with_members: bool) {
+    /// Answers a JoinGroup with the current generation, without a rebalance.
+    fn reply_with_generation(&self, turn: &mut ShardTurn<'_>, join: &Join, with_members: bool) {
         let response = self.joined_response(&join.member, with_members);
         turn.reply(
             join.waiter.token,
@@ -270,6 +283,7 @@ impl ClassicGroup {
         member.protocols = join.protocols;
         member.rebalance_timeout_ms = join.rebalance_timeout_ms;
         member.session_timeout_ms = join.session_timeout_ms;
+
         if let Some(older) = member.awaiting_join.replace(join.waiter) {
             // The client has given up its earlier request, but the connection still needs a
             // response to it.
@@ -278,8 +292,8 @@ impl ClassicGroup {
         }
     }
 
-    /// A static member has restarted without its id. The new id replaces the old one, which is
-    /// fenced.
+    /// Gives a new id to a static member that has restarted, and fences its old id. A stable group
+    /// needs no rebalance for this, unless its protocol changes.
     fn replace_static_member(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -292,6 +306,7 @@ impl ClassicGroup {
             return;
         };
         self.cancel_session(turn, old_id);
+
         let fenced = ErrorCode::FencedInstanceId;
         if let Some(waiter) = old.awaiting_join {
             turn.reply(waiter.token, join_error(old_id, waiter.version, fenced));
@@ -300,6 +315,7 @@ impl ClassicGroup {
             turn.reply(waiter.token, sync_error(fenced));
         }
         self.restart_session(turn, &new_id);
+
         let reason = coded!(
             "staticBack",
             "static member {instance} came back",
@@ -309,6 +325,7 @@ impl ClassicGroup {
         let waiter = join.waiter;
         join.member = new_id.clone();
         self.update_member(turn, join);
+
         match self.state() {
             State::Stable if self.select_protocol() == self.protocol => {
                 let assignment = self
@@ -325,6 +342,7 @@ impl ClassicGroup {
                     was_leader,
                     waiter,
                 };
+
                 turn.write(vec![record]);
                 turn.then(move |shard, turn, written| {
                     if let Some(group) = shard.groups.get_mut(&group) {
@@ -339,7 +357,7 @@ impl ClassicGroup {
         }
     }
 
-    /// The record with a static member's new id is committed, or its write has failed or timed out.
+    /// Answers a restarted static member, once the write of its new id has succeeded or failed.
     fn static_member_written(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -354,11 +372,12 @@ impl ClassicGroup {
             waiter,
         } = replaced;
         let unchanged = self.state() == State::Stable && self.generation == generation;
-        let waits = |member: &Member| member.awaiting_join == Some(waiter);
-        if !unchanged || !self.member(&new_id).is_some_and(waits) {
+        let still_waits = |member: &Member| member.awaiting_join == Some(waiter);
+        if !unchanged || !self.member(&new_id).is_some_and(still_waits) {
             // A rebalance has begun meanwhile: this JoinGroup takes part in it.
             return;
         }
+
         if let Some(member) = self.member_mut(&new_id) {
             member.awaiting_join = None;
         }
@@ -368,10 +387,11 @@ impl ClassicGroup {
                 join_error("", waiter.version, append_error(error)),
             );
         }
-        let leads = self.is_leader(&new_id);
-        let mut response = self.joined_response(&new_id, leads && waiter.version >= 9);
+
+        let is_leader = self.is_leader(&new_id);
+        let mut response = self.joined_response(&new_id, is_leader && waiter.version >= 9);
         if waiter.version >= 9 {
-            response.skip_assignment = leads;
+            response.skip_assignment = is_leader;
         } else if was_leader {
             // The response names the old id as leader, so that the member keeps the assignment
             // instead of making a new one.

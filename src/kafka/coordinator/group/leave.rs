@@ -19,6 +19,7 @@ use super::shard::Shard;
 use super::{GroupCoordinator, ShardTurn};
 
 impl Shard {
+    /// Handles LeaveGroup. Each member in the request succeeds or fails by itself.
     pub(super) fn leave(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -32,6 +33,7 @@ impl Shard {
         };
         let unknown =
             |identity: &MemberIdentity| leave_result(identity, Some(ErrorCode::UnknownMemberId));
+
         let group = request.group_id.as_str();
         let members = match (
             self.groups.get_mut(group),
@@ -41,6 +43,7 @@ impl Shard {
             (Some(group), _) => group.leave(turn, &leaving),
             (None, Some(members)) => self.members_leave(turn, Draft::new(group, members), &leaving),
         };
+
         let response = LeaveGroupResponse::default().with_members(members);
         // If the group has become empty, the response waits until the record of the empty group is
         // committed.
@@ -100,15 +103,16 @@ impl ClassicGroup {
         leaving: &[MemberIdentity],
     ) -> Vec<MemberResponse> {
         let mut gone = Vec::new();
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         for identity in leaving {
             let left = self.member_leaving(identity);
             if let Ok(id) = &left {
                 self.remove_waiting(turn, id);
                 gone.push((id.clone(), identity.reason.as_deref().unwrap_or_default()));
             }
-            answers.push(leave_result(identity, left.err()));
+            responses.push(leave_result(identity, left.err()));
         }
+
         if !gone.is_empty() {
             match self.state() {
                 State::Stable | State::CompletingRebalance => {
@@ -118,7 +122,7 @@ impl ClassicGroup {
                 State::Empty => {}
             }
         }
-        answers
+        responses
     }
 
     /// The id of the member that `identity` names.
@@ -131,6 +135,7 @@ impl ClassicGroup {
                 .map(str::to_owned)
                 .ok_or(ErrorCode::UnknownMemberId);
         }
+
         if !self.pending_join.contains(id) {
             self.validate_member(id, instance)?;
         }

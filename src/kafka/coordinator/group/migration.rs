@@ -21,13 +21,13 @@ use super::consumer_group::{
     ClassicClient, Current, Epoch, GroupChange, MemberState, Subscriber, Target, TargetEpoch,
     hash_of,
 };
-use super::draft::{Draft, Refused, refused};
+use super::draft::{Draft, Refusal, refused};
 use super::schema::{GroupRecord, GroupValue, MemberValue, deletion};
 use super::shard::Shard;
 use super::{ShardTurn, Shared};
 
 /// A classic group as a consumer group. Its epoch begins with the generation.
-pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<Draft, Refused> {
+pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<Draft, Refusal> {
     let name = classic.id();
     let mut draft = Draft::new(name, Rc::default());
     draft.records.push(GroupRecord::Group {

@@ -10,17 +10,19 @@
 //! | file | contents |
 //! |---|---|
 //! | `shard` | one partition: its hard state and its groups |
-//! | `hard_state` | the state that the partition's log defines |
+//! | `hard_state` | the durable state, which replaying the partition's log produces |
 //! | `classic_group` | a group's state machine and its members |
 //! | `join`, `sync`, `heartbeat`, `leave`, `rebalance` | the classic protocol (KIP-62, 345, 394, 800, 814) |
 //! | `consumer_group` | a group of the new protocol (KIP-848), and how a member reaches its assignment |
-//! | `consumer_heartbeat`, `draft`, `assignors` | that protocol's only request; its changes to the group; who gets which partitions |
+//! | `consumer_heartbeat` | ConsumerGroupHeartbeat, the only request that such a member sends |
+//! | `draft` | the changes that one request makes to such a group |
+//! | `assignors` | which member gets which partitions |
 //! | `matches` | the topics that the patterns of subscriptions match |
 //! | `classic_members`, `migration` | classic members in such a group; a live group changes its type |
 //! | `share_group` | ShareGroupHeartbeat, ShareGroupDescribe (KIP-932) |
 //! | `offsets`, `expiry` | OffsetCommit, OffsetFetch; expiry of offsets |
 //! | `describe` | DescribeGroups, ConsumerGroupDescribe, ListGroups, DeleteGroups |
-//! | `progress` | what the waits of tests see |
+//! | `progress` | the groups' progress, for `waitFor` and `drained` |
 //! | `errors`, `responses` | checks of requests; parts of responses |
 //! | `schema` | the records, in Kafka's own format |
 
@@ -77,7 +79,7 @@ const NEW_MEMBER_JOIN_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 
 /// The coordinator of the groups whose partition this broker leads.
 pub type GroupCoordinator = runtime::Runtime<Shard>;
-/// One turn on one partition.
+/// The context in which a shard handles one request, timer or finished write.
 type ShardTurn<'a> = runtime::ShardTurn<'a, Shard>;
 
 /// The client that sent a request.
@@ -94,7 +96,8 @@ pub struct ClientInfo {
 pub struct Shared {
     settings: Settings,
     rng: Rng,
-    gathers: SortedMap<ReplyToken, Gather>,
+    /// The responses that still wait for a part from some partition.
+    partial_responses: SortedMap<ReplyToken, PartialResponse>,
     /// The topics that exist. `None` before the first `topics_changed`.
     topics: Option<SortedMap<TopicName, KnownTopic>>,
     /// The names of these topics.
@@ -113,7 +116,7 @@ pub struct KnownTopic {
     pub partitions: usize,
 }
 
-/// Values of broker configs.
+/// The broker configs that the group coordinator uses.
 #[derive(Debug, Clone)]
 struct Settings {
     session_timeout_min: Duration,
@@ -164,11 +167,11 @@ pub enum Timer {
     Expiry,
 }
 
-/// What a member must do in time.
+/// The kind of a member's timeout: what the member must do before it expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Wait {
-    /// Send any request. In a classic group also the end of a new member's waiting JoinGroup, and
-    /// of a member id that nobody has joined with.
+    /// Send any request. In a classic group, this timeout also limits how long a new member's
+    /// JoinGroup waits, and how long an unused member id is kept.
     Session,
     /// Give up partitions.
     Revocation,
@@ -181,7 +184,7 @@ pub enum Wait {
 impl Wait {
     const ALL: [Wait; 4] = [Wait::Session, Wait::Revocation, Wait::Rejoin, Wait::Sync];
 
-    /// Why the coordinator removes a member that did not do it, for the group's event.
+    /// The reason that the group's event gives when a member is removed by this timeout.
     fn overdue(self, id: &str) -> Coded {
         match self {
             Wait::Session => coded!(
@@ -210,13 +213,15 @@ impl Timer {
     }
 }
 
-/// A response to which several partitions contribute.
+/// A response that is collected from several partitions, because its request names several groups.
 #[derive(Debug, Clone)]
-enum Gather {
+enum PartialResponse {
+    /// An OffsetFetch response. A group is `None` until its partition has answered.
     Fetch {
         version: i16,
         groups: Vec<Option<OffsetFetchResponseGroup>>,
     },
+    /// A DeleteGroups response. `waiting` counts the partitions that have not finished.
     Delete {
         results: Vec<DeletableGroupResult>,
         waiting: usize,
@@ -245,14 +250,15 @@ impl GroupCoordinator {
             downgrades: matches!(policy.as_deref(), Some("bidirectional" | "downgrade")),
             migrates: policy.as_deref() != Some("disabled"),
         };
-        let gathers = SortedMap::new();
+
+        let partial_responses = SortedMap::new();
         let topic_names = SortedMap::new();
         let configured = SortedMap::new();
         let matches = matches::Matches::default();
         Self::leading_nothing(Shared {
             settings,
             rng,
-            gathers,
+            partial_responses,
             topics: None,
             topic_names,
             matches,
@@ -260,16 +266,18 @@ impl GroupCoordinator {
         })
     }
 
-    /// The configs of the groups that have some of their own, and those of all others.
+    /// Sets the configs of the `groups` that have their own, and the defaults for all `others`.
     pub fn configure(&mut self, others: GroupConfig, groups: SortedMap<String, GroupConfig>) {
         self.shared.settings.group_config = others;
         self.shared.configured = groups;
     }
 
-    /// `changed`: topics that are new or have changed; in the first call, all topics. `gone`:
-    /// deleted topics, whose offsets are deleted. Commits to unknown topics are refused with
-    /// UNKNOWN_TOPIC_OR_PARTITION. Before the first call every topic counts as known, and
-    /// `__consumer_offsets` has the configured number of partitions.
+    /// Updates the known topics, and deletes the offsets of the topics that are `gone`. `changed`
+    /// has the new and changed topics, or all topics in the first call.
+    ///
+    /// Commits to unknown topics are refused with UNKNOWN_TOPIC_OR_PARTITION. Before the first call
+    /// every topic counts as known, and `__consumer_offsets` has the configured number of
+    /// partitions.
     pub fn topics_changed(
         &mut self,
         turn: &mut Turn<'_>,
@@ -281,6 +289,7 @@ impl GroupCoordinator {
         if !gone.is_empty() || changed.keys().any(|name| !topics.contains_key(name)) {
             self.shared.matches = matches::Matches::default();
         }
+
         for topic in gone {
             topics
                 .remove(topic)
@@ -293,6 +302,7 @@ impl GroupCoordinator {
                 names.remove(&old.id);
             }
         }
+
         if gone.is_empty() {
             return;
         }
@@ -335,6 +345,9 @@ impl GroupCoordinator {
                 .fx
                 .reply(token, share_group::heartbeat_error(error, &message));
         }
+
+        // The request is refused if it is invalid, if this broker does not coordinate its group, or
+        // if the group is a share group and the request is for another kind.
         let refused = errors::unservable(&request, version, &self.shared.settings).or_else(|| {
             let partition = errors::group_of(&request).map(|group| self.partition_of(group));
             partition.and_then(Result::err)
@@ -352,6 +365,7 @@ impl GroupCoordinator {
                 .fx
                 .reply(token, responses::error_response(&request, version, error));
         }
+
         let partition = partition_for(
             errors::group_of(&request).unwrap_or_default(),
             self.offsets_partitions(),
@@ -419,25 +433,29 @@ impl Shared {
     }
 
     /// Adds one group's part to an OffsetFetch response. The response is sent when it is complete.
-    fn gathered_fetch(
+    fn add_fetch_part(
         &mut self,
         fx: &mut Effects,
         token: ReplyToken,
         slot: usize,
         group: OffsetFetchResponseGroup,
     ) {
-        let Some(Gather::Fetch { version, groups }) = self.gathers.get_mut(&token) else {
+        let Some(PartialResponse::Fetch { version, groups }) =
+            self.partial_responses.get_mut(&token)
+        else {
             return;
         };
         let version = *version;
         if let Some(part) = groups.get_mut(slot) {
             *part = Some(group);
         }
+
         // The parts mostly come in order, so the last one is the likeliest to be missing.
         if groups.iter().rev().any(Option::is_none) {
             return;
         }
-        if let Some(Gather::Fetch { groups, .. }) = self.gathers.remove(&token) {
+
+        if let Some(PartialResponse::Fetch { groups, .. }) = self.partial_responses.remove(&token) {
             let mut groups: Vec<OffsetFetchResponseGroup> = groups.into_iter().flatten().collect();
             if version >= offsets::BY_ID {
                 groups
@@ -450,16 +468,19 @@ impl Shared {
 
     /// Notes that one partition has finished its part of a DeleteGroups request. The response is
     /// sent when all have.
-    fn gathered_delete(
+    fn add_delete_part(
         &mut self,
         fx: &mut Effects,
         token: ReplyToken,
         slots: &[usize],
         error: Option<ErrorCode>,
     ) {
-        let Some(Gather::Delete { results, waiting }) = self.gathers.get_mut(&token) else {
+        let Some(PartialResponse::Delete { results, waiting }) =
+            self.partial_responses.get_mut(&token)
+        else {
             return;
         };
+
         if let Some(error) = error {
             for slot in slots {
                 if let Some(result) = results.get_mut(*slot) {
@@ -467,11 +488,13 @@ impl Shared {
                 }
             }
         }
+
         *waiting = waiting.saturating_sub(1);
         if *waiting > 0 {
             return;
         }
-        if let Some(Gather::Delete { results, .. }) = self.gathers.remove(&token) {
+        if let Some(PartialResponse::Delete { results, .. }) = self.partial_responses.remove(&token)
+        {
             fx.reply(token, DeleteGroupsResponse::default().with_results(results));
         }
     }

@@ -1,10 +1,11 @@
-//! OffsetCommit 2-10, TxnOffsetCommit 0-6, OffsetFetch 1-10, OffsetDelete 0 (KIP-496).
+//! A group's committed offsets: OffsetCommit 2-10, TxnOffsetCommit 0-6, OffsetFetch 1-10 and
+//! OffsetDelete 0 (KIP-496). The lists below say how the versions differ.
 //!
 //! OffsetCommit is accepted from members of the current generation, and from simple consumers
 //! (generation -1, no member id) while the group has no members.
 //! - 2-4: the request may have a retention time.
 //! - 6: leader epochs (KIP-320). 7: static members (KIP-345).
-//! - 9: GROUP_ID_NOT_FOUND for a group that does not exist, before it ILLEGAL_GENERATION (KIP-848).
+//! - 9: an unknown group gets GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION (KIP-848).
 //! - 10: topics have ids in place of names.
 //!
 //! TxnOffsetCommit is an OffsetCommit that takes effect when its producer's transaction is
@@ -12,12 +13,13 @@
 //! ids, and errors are those of OffsetCommit 10 (KIP-1319).
 //!
 //! OffsetFetch returns committed offsets, or -1 for a partition without one.
-//! - 2: a request without topics asks for all partitions; errors are in the response, before it in
-//!   each partition.
+//! - 2: a request without topics asks for all partitions. A group's error is reported once, instead
+//!   of in each partition.
 //! - 7: with `require_stable` the response waits for commits that are not replicated yet, and a
 //!   partition with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT (KIP-447).
-//! - 8: several groups (KIP-709). 9: member id and epoch, only for the groups of KIP-848. 10:
-//!   topics have ids.
+//! - 8: several groups (KIP-709).
+//! - 9: member id and epoch, only for the groups of KIP-848.
+//! - 10: topics have ids.
 
 use crate::runtime::OpenTxn;
 use tabmq_base::sorted::SortedMap;
@@ -55,15 +57,18 @@ use super::responses::{
 };
 use super::schema::{GroupRecord, OffsetValue, tombstone};
 use super::shard::Shard;
-use super::{Gather, GroupCoordinator, ShardTurn, Shared};
+use super::{GroupCoordinator, PartialResponse, ShardTurn, Shared};
 
-/// The first version of OffsetCommit and OffsetFetch with topic ids, and that of TxnOffsetCommit.
+/// The first version of OffsetCommit and OffsetFetch with topic ids.
 pub(super) const BY_ID: i16 = 10;
+/// The first version of TxnOffsetCommit with topic ids.
 const TXN_BY_ID: i16 = 6;
-/// The version of OffsetCommit whose errors TxnOffsetCommit has before that.
+/// Earlier versions of TxnOffsetCommit have the errors of this version of OffsetCommit.
 const LIKE_COMMIT_VERSION: i16 = 8;
 
 impl Shard {
+    /// Handles OffsetCommit, or TxnOffsetCommit if `txn` is given. The response waits until the
+    /// offsets' records are committed.
     pub(super) fn commit_offsets(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -80,11 +85,13 @@ impl Shard {
                     .unwrap_or_default();
             }
         }
+
         let name = request.group_id.to_string();
         let respond = move |response: OffsetCommitResponse| match txn {
             None => Response::from(response),
             Some(_) => in_transaction(response).into(),
         };
+
         if let Err(error) = self.may_commit(turn, version, &request, txn.is_some()) {
             let mut response = commit_error(accepted(request.topics), error);
             // As in Kafka, unknown partitions are refused before the group is checked.
@@ -101,6 +108,7 @@ impl Shard {
             }
             return turn.reply(token, respond(response));
         }
+
         let expire_timestamp = Some(request.retention_time_ms)
             .filter(|retention| version <= 4 && *retention != -1)
             .map(|retention| turn.date().as_timestamp().saturating_add(retention));
@@ -118,6 +126,7 @@ impl Shard {
                 if error.is_some() {
                     continue;
                 }
+
                 let epoch = partition.committed_leader_epoch;
                 records.push(GroupRecord::Offset {
                     group: name.clone(),
@@ -139,10 +148,12 @@ impl Shard {
             }
             topics.push(commit_topic(topic.name, topic.topic_id, results));
         }
+
         let response = OffsetCommitResponse::default().with_topics(topics);
         if records.is_empty() {
             return turn.reply(token, respond(response));
         }
+
         match txn {
             Some(txn) => turn.write_in_transaction(txn, records),
             None => {
@@ -179,29 +190,31 @@ impl Shard {
             },
             (None, Some(group)) => group.topics().iter().map(ToString::to_string).collect(),
         };
+
         let mut records = Vec::new();
         let mut topics = Vec::new();
         for topic in request.topics {
-            let of = TopicName::from(topic.name.as_str());
-            let known = self
+            let topic_name = TopicName::from(topic.name.as_str());
+            let committed = self
                 .hard
                 .offsets_of(&name)
-                .and_then(|topics| topics.get(&of));
+                .and_then(|topics| topics.get(&topic_name));
             let mut results = Vec::new();
-            for asked in &topic.partitions {
-                let index = PartitionIndex(asked.partition_index);
+            for partition in &topic.partitions {
+                let index = PartitionIndex(partition.partition_index);
                 let result = OffsetDeleteResponsePartition::default().with_partition_index(index.0);
-                results.push(match subscribed.contains(of.as_str()) {
-                    _ if !turn.shared.knows(&of, index.0) => {
+                results.push(match subscribed.contains(topic_name.as_str()) {
+                    _ if !turn.shared.knows(&topic_name, index.0) => {
                         result.with_error_code(ErrorCode::UnknownTopicOrPartition.code())
                     }
                     true => result.with_error_code(ErrorCode::GroupSubscribedToTopic.code()),
                     false => result,
                 });
-                let exists = known.is_some_and(|known| known.contains_key(&index))
-                    || self.hard.is_pending(&name, &of, index);
-                if exists && !subscribed.contains(of.as_str()) {
-                    records.push(tombstone(&name, &of, index));
+
+                let exists = committed.is_some_and(|committed| committed.contains_key(&index))
+                    || self.hard.is_pending(&name, &topic_name, index);
+                if exists && !subscribed.contains(topic_name.as_str()) {
+                    records.push(tombstone(&name, &topic_name, index));
                 }
             }
             topics.push(
@@ -210,6 +223,7 @@ impl Shard {
                     .with_partitions(results),
             );
         }
+
         let response = OffsetDeleteResponse::default().with_topics(topics);
         if !records.is_empty() {
             turn.write(records);
@@ -235,6 +249,7 @@ impl Shard {
         if self.hard.share_group(&request.group_id).is_some() {
             return Err(ErrorCode::GroupIdNotFound);
         }
+
         let Some(group) = self.groups.get(request.group_id.as_str()) else {
             if let Some(group) = self.hard.consumer_group(&request.group_id) {
                 return member_may_commit(turn.shared, group, version, request, in_transaction);
@@ -248,23 +263,26 @@ impl Shard {
                 _ => Err(ErrorCode::IllegalGeneration),
             };
         };
+
         if generation < 0 && group.state() == State::Empty {
             return Ok(());
         }
         let id = request.member_id.as_str();
         if generation < 0 && id.is_empty() && request.group_instance_id.is_none() {
-            // The request is from a simple consumer, and the group has members. Older producers
-            // name no member.
+            // A simple consumer may not commit while the group has members. A transaction may,
+            // because older producers never name a member.
             return if in_transaction {
                 Ok(())
             } else {
                 Err(ErrorCode::UnknownMemberId)
             };
         }
+
         group.validate_member(id, request.group_instance_id.as_deref())?;
         if generation != group.generation.0 {
             return Err(ErrorCode::IllegalGeneration);
         }
+
         match group.state() {
             State::CompletingRebalance if !in_transaction => Err(ErrorCode::RebalanceInProgress),
             State::CompletingRebalance | State::Stable | State::PreparingRebalance => {
@@ -275,7 +293,8 @@ impl Shard {
         }
     }
 
-    /// A member that names itself must know its epoch.
+    /// Checks that the sender may fetch offsets. If it names a member, it must have that member's
+    /// epoch.
     fn may_fetch(&self, request: &OffsetFetchRequestGroup) -> Result<(), ErrorCode> {
         if self.hard.share_group(&request.group_id).is_some() {
             return Err(ErrorCode::GroupIdNotFound);
@@ -283,10 +302,12 @@ impl Shard {
         let Some(group) = self.hard.consumer_group(&request.group_id) else {
             return Ok(());
         };
+
         let id = match &request.member_id {
             None if request.member_epoch < 0 => return Ok(()),
             id => id.as_deref().unwrap_or_default(),
         };
+
         let member = group.members().get(id).ok_or(ErrorCode::UnknownMemberId)?;
         match member.classic {
             _ if request.member_epoch == group.current(id).epoch => Ok(()),
@@ -306,6 +327,7 @@ impl Shard {
         if let Err(error) = self.may_fetch(request) {
             return fetch_error(version, request, error);
         }
+
         let offsets = self.hard.offsets_of(&request.group_id);
         let mut topics: Vec<OffsetFetchResponseTopics> = match &request.topics {
             Some(topics) => topics
@@ -318,6 +340,7 @@ impl Shard {
                 .filter_map(|topic| all_of_topic(shared, topic))
                 .collect(),
         };
+
         if stable && self.hard.has_pending(&request.group_id) {
             for topic in &mut topics {
                 let name = TopicName::from(topic.name.as_str());
@@ -333,14 +356,15 @@ impl Shard {
                 }
             }
         }
+
         OffsetFetchResponseGroup::default()
             .with_group_id(request.group_id.clone())
             .with_topics(topics)
     }
 }
 
-/// Checks that the sender may commit offsets of a consumer group. A member may do so with an older
-/// epoch too, for partitions that it has had since then (KIP-1251).
+/// Checks that the sender may commit offsets of a consumer group. A member may use an older epoch
+/// too, if it has owned the partitions ever since that epoch (KIP-1251).
 fn member_may_commit(
     shared: &Shared,
     group: &ConsumerGroup,
@@ -354,35 +378,40 @@ fn member_may_commit(
     if (epoch < 0 && group.members().is_empty()) || (in_transaction && is_anonymous) {
         return Ok(());
     }
+
     let member = group.members().get(id).ok_or(ErrorCode::UnknownMemberId)?;
     if !in_transaction && member.classic.is_none() && version < 9 {
         return Err(ErrorCode::UnsupportedVersion);
     }
+
     let current = group.current(id);
-    let since = |topic: &OffsetCommitRequestTopic, partition: i32| {
+    let owned_since = |topic: &OffsetCommitRequestTopic, partition: i32| {
         let topic_id = shared
             .topics
             .as_ref()?
             .get(&TopicName::from(topic.name.as_str()))?
             .id;
-        let place = LogId {
+        let log = LogId {
             topic_id,
             partition: PartitionIndex(partition),
         };
         current
             .assigned
-            .get(&place)
-            .or_else(|| current.revoking.get(&place))
+            .get(&log)
+            .or_else(|| current.revoking.get(&log))
             .copied()
     };
+
     let is_current = epoch == current.epoch
         || (epoch < current.epoch
             && request.topics.iter().all(|topic| {
                 let mut partitions = topic.partitions.iter();
-                partitions.all(|one| {
-                    since(topic, one.partition_index).is_some_and(|since| epoch >= since)
+                partitions.all(|partition| {
+                    owned_since(topic, partition.partition_index)
+                        .is_some_and(|since| epoch >= since)
                 })
             }));
+
     match member.classic {
         _ if is_current => Ok(()),
         None if !in_transaction || version >= BY_ID => Err(ErrorCode::StaleMemberEpoch),
@@ -408,8 +437,9 @@ impl Shared {
         }
     }
 
-    /// False for an offset of a deleted topic. It has no tombstone if the group had no coordinator
-    /// at that time, if the write failed, or if the offset was in an open transaction.
+    /// False for an offset of a deleted topic. Such an offset remains if the group had no
+    /// coordinator when the topic was deleted, if writing its tombstone failed, or if it was in an
+    /// open transaction.
     pub(super) fn applies(&self, offset: &OffsetValue) -> bool {
         offset
             .topic_id
@@ -423,8 +453,8 @@ impl Shared {
             .map(|name| wire(name.as_str()).into())
     }
 
-    /// Gives the topics in a response to OffsetFetch their ids. A response to a request for all
-    /// topics lacks them. Leaves out deleted topics, which have none.
+    /// Adds the topic ids to an OffsetFetch response, which lacks them if the request was for all
+    /// topics. Deleted topics have no id, and are left out.
     pub(super) fn add_topic_ids(&self, group: &mut OffsetFetchResponseGroup) {
         group.topics.retain_mut(|topic| {
             if topic.topic_id.is_nil() && !topic.name.is_empty() {
@@ -488,7 +518,7 @@ fn as_commit(request: &TxnOffsetCommitRequest) -> OffsetCommitRequest {
 }
 
 impl GroupCoordinator {
-    /// Serves TxnOffsetCommit. `txn`: the producer's transaction.
+    /// Serves TxnOffsetCommit as an OffsetCommit that belongs to the producer's transaction `txn`.
     pub fn commit_in_transaction(
         &mut self,
         mut call: Call<'_>,
@@ -498,17 +528,18 @@ impl GroupCoordinator {
         let token = call.token;
         let version = call.version;
         let commit = GroupRequest::from(as_commit(&request));
-        let like = if version >= TXN_BY_ID {
+        let commit_version = if version >= TXN_BY_ID {
             BY_ID
         } else {
             LIKE_COMMIT_VERSION
         };
-        let refused = unservable(&commit, like, &self.shared.settings);
+
+        let refused = unservable(&commit, commit_version, &self.shared.settings);
         let partition = refused.map_or_else(|| self.partition_of(&request.group_id), Err);
         match (partition, commit) {
             (Ok(partition), GroupRequest::OffsetCommit(commit)) => {
                 self.on_shard(&mut call.turn, partition, |shard, turn| {
-                    shard.commit_offsets(turn, token, like, commit, Some(txn));
+                    shard.commit_offsets(turn, token, commit_version, commit, Some(txn));
                 });
             }
             (partition, _) => {
@@ -518,6 +549,8 @@ impl GroupCoordinator {
         }
     }
 
+    /// Serves OffsetFetch. Its groups may be in different partitions, so the response is collected
+    /// in parts.
     pub(super) fn fetch_offsets(
         &mut self,
         turn: &mut Turn<'_>,
@@ -530,10 +563,11 @@ impl GroupCoordinator {
         if requests.is_empty() {
             return turn.fx.reply(token, OffsetFetchResponse::default());
         }
+
         let groups = vec![None; requests.len()];
         self.shared
-            .gathers
-            .insert(token, Gather::Fetch { version, groups });
+            .partial_responses
+            .insert(token, PartialResponse::Fetch { version, groups });
         for (slot, mut request) in requests.into_iter().enumerate() {
             if version >= BY_ID {
                 for topic in request.topics.iter_mut().flatten() {
@@ -543,26 +577,28 @@ impl GroupCoordinator {
                         .unwrap_or_default();
                 }
             }
+
             let partition = match self.partition_of(&request.group_id) {
                 Ok(partition) => partition,
                 Err(error) => {
                     let part = fetch_error(version, &request, error);
-                    self.shared.gathered_fetch(turn.fx, token, slot, part);
+                    self.shared.add_fetch_part(turn.fx, token, slot, part);
                     continue;
                 }
             };
+
             if require_stable {
                 self.read_stable(turn, partition, move |shard, turn, written| {
                     let part = match written {
                         Ok(()) => shard.fetch(turn.shared, version, &request, true),
                         Err(_) => fetch_error(version, &request, ErrorCode::NotCoordinator),
                     };
-                    turn.shared.gathered_fetch(turn.fx, token, slot, part);
+                    turn.shared.add_fetch_part(turn.fx, token, slot, part);
                 });
             } else if let Some(part) = self.read(partition, |shard, shared| {
                 shard.fetch(shared, version, &request, false)
             }) {
-                self.shared.gathered_fetch(turn.fx, token, slot, part);
+                self.shared.add_fetch_part(turn.fx, token, slot, part);
             }
         }
     }

@@ -8,7 +8,7 @@ use tabmq_protocol::consumer_protocol::{decode_assignment, decode_subscription};
 
 use super::classic_group::{ClassicGroup, State};
 use super::consumer_group::{ConsumerGroup, GroupKind};
-use super::hard_state::Written;
+use super::hard_state::StoredGroup;
 use super::shard::Shard;
 use super::{GroupCoordinator, Shared};
 
@@ -86,7 +86,7 @@ pub fn group_progress(
 
     let mut all = Vec::from_iter(shard.groups.values().map(classic));
     for (name, written) in shard.hard.groups() {
-        if let Written::Consumer(group) = written {
+        if let StoredGroup::Consumer(group) = written {
             all.push(modern(name, group, &groups.shared));
         }
     }

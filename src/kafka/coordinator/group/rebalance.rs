@@ -1,5 +1,8 @@
-//! A rebalance: the join phase (PreparingRebalance) and the sync phase (CompletingRebalance). Each
-//! ends when all members have sent their request, or by a timeout.
+//! The rebalance of a classic group, in which its partitions are assigned anew.
+//!
+//! In the join phase (PreparingRebalance) the members send JoinGroup. In the sync phase
+//! (CompletingRebalance) they send SyncGroup, and get their assignments. Each phase ends when all
+//! members have sent their request, or when the rebalance timeout expires.
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
@@ -14,21 +17,21 @@ use super::shard::Shard;
 use super::{ShardTurn, Timer};
 
 impl Shard {
-    /// The session of a member or of an unused member id has ended.
+    /// Removes a member, or an unused member id, whose session has expired.
     pub(super) fn session_expired(&mut self, turn: &mut ShardTurn<'_>, group: &str, member: &str) {
         if let Some(group) = self.groups.get_mut(group) {
             group.session_expired(turn, member);
         }
     }
 
-    /// The initial delay or the rebalance timeout is over.
+    /// Handles the end of the initial delay or of the join phase's timeout.
     pub(super) fn join_phase_over(&mut self, turn: &mut ShardTurn<'_>, group: &str) {
         if let Some(group) = self.groups.get_mut(group) {
             group.join_phase_over(turn);
         }
     }
 
-    /// The rebalance timeout is over: removes the members that have not sent SyncGroup.
+    /// Removes the members that have not sent SyncGroup within the rebalance timeout.
     pub(super) fn sync_phase_over(&mut self, turn: &mut ShardTurn<'_>, group: &str) {
         if let Some(group) = self.groups.get_mut(group) {
             group.sync_phase_over(turn);
@@ -51,9 +54,9 @@ impl ClassicGroup {
     /// Completes the join phase if all members have joined. The initial delay always runs to its
     /// end.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut ShardTurn<'_>) {
-        let waiting =
+        let may_end_early =
             self.state() == State::PreparingRebalance && self.previous != Some(State::Empty);
-        if waiting && self.all_joined() {
+        if may_end_early && self.all_joined() {
             self.complete_join(turn);
         }
     }
@@ -66,10 +69,11 @@ impl ClassicGroup {
         self.pending_sync.clear();
         turn.cancel_timer(&self.sync_timer());
 
-        let initial = self.state() == State::Empty;
+        let was_empty = self.state() == State::Empty;
         self.transition(turn, State::PreparingRebalance, reason);
+
         let timeout = self.rebalance_timeout();
-        if initial {
+        if was_empty {
             let delay = turn.shared.settings.initial_rebalance_delay;
             self.initial_delay = Some(InitialDelay {
                 delay,
@@ -89,6 +93,7 @@ impl ClassicGroup {
         if self.state() != State::PreparingRebalance {
             return;
         }
+
         match self.initial_delay {
             Some(InitialDelay { delay, remaining })
                 if self.new_member_added && !remaining.is_zero() =>
@@ -111,25 +116,29 @@ impl ClassicGroup {
     fn complete_join(&mut self, turn: &mut ShardTurn<'_>) {
         turn.cancel_timer(&self.join_timer());
         self.initial_delay = None;
-        let late = |member: &&Member| member.awaiting_join.is_none() && !member.is_static();
+
+        let is_late = |member: &&Member| member.awaiting_join.is_none() && !member.is_static();
         let late: Vec<String> = self
             .members()
-            .filter(late)
+            .filter(is_late)
             .map(|member| member.id.clone())
             .collect();
         for member in &late {
             self.remove(member);
             self.cancel_session(turn, member);
         }
+
         if !self.elect_joined_leader() && self.size() > 0 {
             // Only static members are left, and none has joined: wait until they join or their
             // sessions end.
             let timeout = self.rebalance_timeout();
             return self.set_join_timer(turn, timeout);
         }
+
         self.generation = Generation(self.generation.0.wrapping_add(1).max(0));
         self.protocol = self.select_protocol();
         self.pending_sync.clear();
+
         if self.size() == 0 {
             self.transition(
                 turn,
@@ -155,6 +164,7 @@ impl ClassicGroup {
                     coded!("someJoined", &text, count, late)
                 }
             };
+
             self.transition(turn, State::CompletingRebalance, reason);
             self.answer_joins(turn);
             turn.set_timer(self.sync_timer(), self.rebalance_timeout());
@@ -199,11 +209,13 @@ impl ClassicGroup {
         if !syncing || self.pending_sync.is_empty() {
             return;
         }
+
         let late = std::mem::take(&mut self.pending_sync);
         for member in &late {
             self.remove(member);
             self.cancel_session(turn, member);
         }
+
         let text = format!(
             "{} did not fetch the assignment in time",
             members_in_words(late.len())
@@ -217,15 +229,17 @@ impl ClassicGroup {
             self.remove(id);
             return self.complete_join_if_last_was_waited_for(turn);
         }
+
         let Some(member) = self.member_mut(id) else {
             return;
         };
         // A waiting request shows that the client is alive, except for a new member: its client may
         // be gone.
-        let waits = member.awaiting_join.is_some() || member.awaiting_sync.is_some();
-        if waits && !member.is_new {
+        let has_waiting_request = member.awaiting_join.is_some() || member.awaiting_sync.is_some();
+        if has_waiting_request && !member.is_new {
             return;
         }
+
         let reason = match member.is_new {
             true => coded!("joinWaited", "the join of {id} waited too long", id),
             false => coded!(
@@ -235,6 +249,7 @@ impl ClassicGroup {
                 ms = member.session_timeout_ms
             ),
         };
+
         self.remove_waiting(turn, id);
         match self.state() {
             State::Stable | State::CompletingRebalance => {
@@ -245,6 +260,8 @@ impl ClassicGroup {
         }
     }
 
+    /// Completes the join phase if the member that was just removed was the last one missing.
+    /// Unlike `complete_join_if_all_joined`, this also ends the initial delay.
     fn complete_join_if_last_was_waited_for(&mut self, turn: &mut ShardTurn<'_>) {
         if self.state() == State::PreparingRebalance && self.all_joined() {
             self.complete_join(turn);

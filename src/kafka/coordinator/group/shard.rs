@@ -1,5 +1,5 @@
-//! One partition of `__consumer_offsets`: the state in its log, and the classic groups with their
-//! members. Consumer groups have no other state than that in the log.
+//! The groups of one partition of `__consumer_offsets`. Classic groups also have state in memory,
+//! whereas the groups of KIP-848 have only what is in the log.
 //!
 //! Only records change the hard state (`hard_state.rs`). As in Kafka, members' waiting requests and
 //! timers are in memory only. When another broker takes over, it restores each group from its last
@@ -19,13 +19,14 @@ use super::classic_group::ClassicGroup;
 use super::consumer_group::GroupChange;
 use super::deleted_groups::DeletedGroups;
 use super::errors::append_error;
-use super::hard_state::{HardState, Undo, Written};
+use super::hard_state::{HardState, StoredGroup, Undo};
 use super::schema::GroupRecord;
 use super::{ShardTurn, Shared, Timer, Wait, runtime};
 
 /// One partition of `__consumer_offsets` that this broker leads.
 #[derive(Debug, Clone, Default)]
 pub struct Shard {
+    /// The durable state: what replaying the partition's records produces.
     pub(super) hard: HardState,
     /// The classic groups.
     pub(super) groups: SortedMap<String, ClassicGroup>,
@@ -79,6 +80,7 @@ impl runtime::Shard for Shard {
             Timer::Expiry,
             turn.shared.settings.offsets_retention_check_interval,
         );
+
         let reason = coded!(
             "loaded",
             "loaded from __consumer_offsets-{partition}",
@@ -91,13 +93,15 @@ impl runtime::Shard for Shard {
                 None => consumer_groups.push(name.clone()),
             }
         }
+
         for group in self.groups.values_mut() {
             group.restored(turn, reason.clone());
         }
         for name in consumer_groups {
             self.restore_consumer_group(turn, &name, reason.clone());
         }
-        // A page that was opened after a commit has no other way to hear of it.
+
+        // A page that was opened after a commit has no other way to learn of it.
         for (group, topics) in self.hard.offsets() {
             for (topic, partitions) in topics {
                 for (partition, value) in partitions {
@@ -129,8 +133,8 @@ impl runtime::Shard for Shard {
                 group.dissolve(turn, append_error(error));
                 self.groups.remove(name);
             }
-            // It could not become a classic group.
-            (Some(Written::Consumer(_)), Some(group)) => {
+            // A consumer group could not become a classic group.
+            (Some(StoredGroup::Consumer(_)), Some(group)) => {
                 group.dissolve(turn, append_error(error));
                 self.groups.remove(name);
                 self.restore_consumer_group(
@@ -140,7 +144,7 @@ impl runtime::Shard for Shard {
                 );
             }
             // A member could not be removed.
-            (Some(Written::Consumer(group)), None) => {
+            (Some(StoredGroup::Consumer(group)), None) => {
                 if let GroupRecord::Consumer {
                     change: GroupChange::Subscriber(id, None),
                     ..
@@ -149,17 +153,17 @@ impl runtime::Shard for Shard {
                     self.start_session(turn, name, group, id);
                 }
             }
-            // It could not be deleted, or could not become a consumer group.
+            // A classic group could not be deleted, or could not become a consumer group.
             (Some(written), None) => {
                 if let Some(mut group) = written.classic(name) {
                     group.restored(turn, coded!("unchanged", "it could not be changed"));
                     self.groups.insert(name.to_owned(), group);
                 }
             }
-            (Some(Written::Classic(written)), Some(group)) => {
+            (Some(StoredGroup::Classic(written)), Some(group)) => {
                 group.restore_static_members(turn, written, append_error(error));
             }
-            (Some(Written::Offsets), Some(_)) | (None, None) => {}
+            (Some(StoredGroup::Offsets), Some(_)) | (None, None) => {}
         }
     }
 

@@ -24,7 +24,7 @@ use tabmq_protocol::{ErrorCode, StrBytes};
 use super::consumer_group::{ConsumerGroup, GroupKind, by_topic};
 use super::consumer_heartbeat::former_member;
 use super::describe::ALL_OPERATIONS;
-use super::draft::{Draft, Refused, refused};
+use super::draft::{Draft, Refusal, refused};
 use super::errors::{append_error, fits_schema};
 use super::responses::wire;
 use super::shard::Shard;
@@ -36,7 +36,7 @@ const JOINS: i32 = 0;
 const LEAVES: i32 = -1;
 
 /// Checks that do not need the group, as in Kafka.
-pub(super) fn malformed(request: &ShareGroupHeartbeatRequest) -> Result<(), Refused> {
+pub(super) fn malformed(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal> {
     let invalid = |message: &str| refused(ErrorCode::InvalidRequest, message);
     if request.member_id.trim().is_empty() {
         return invalid("MemberId can't be empty.");
@@ -104,7 +104,7 @@ impl Shard {
         turn: &mut ShardTurn<'_>,
         client: &ClientInfo,
         request: ShareGroupHeartbeatRequest,
-    ) -> Result<ShareGroupHeartbeatResponse, Refused> {
+    ) -> Result<ShareGroupHeartbeatResponse, Refusal> {
         let joins = request.member_epoch == JOINS;
         let mut draft = self.share_draft(&request.group_id, joins)?;
         let before = draft.group.clone();
@@ -115,18 +115,21 @@ impl Shard {
             draft.check_share_epoch(&id, request.member_epoch)?;
         }
         let assigned_before = draft.group.current(&id).assigned;
-        let mut told = draft.group.members().get(&id).cloned().unwrap_or_default();
-        told.rack = request.rack_id.map(|rack| rack.to_string()).or(told.rack);
+        let mut subscriber = draft.group.members().get(&id).cloned().unwrap_or_default();
+        subscriber.rack = request
+            .rack_id
+            .map(|rack| rack.to_string())
+            .or(subscriber.rack);
         let is_full = request.subscribed_topic_names.is_some();
         if let Some(topics) = request.subscribed_topic_names {
-            told.topics = topics
+            subscriber.topics = topics
                 .iter()
                 .map(|topic| TopicName::from(topic.as_str()))
                 .collect();
         }
-        told.client_id = client.client_id.clone();
-        told.client_host = client.host.clone();
-        let resubscribed = draft.subscribe(&id, told);
+        subscriber.client_id = client.client_id.clone();
+        subscriber.client_host = client.host.clone();
+        let resubscribed = draft.subscribe(&id, subscriber);
         draft.note_first_partitions(turn.shared);
         draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, None, resubscribed);
@@ -166,7 +169,7 @@ impl Shard {
         &mut self,
         turn: &mut ShardTurn<'_>,
         request: &ShareGroupHeartbeatRequest,
-    ) -> Result<ShareGroupHeartbeatResponse, Refused> {
+    ) -> Result<ShareGroupHeartbeatResponse, Refusal> {
         let draft = self.share_draft(&request.group_id, false)?;
         let id = request.member_id.as_str();
         draft.check_member(id)?;
@@ -182,7 +185,7 @@ impl Shard {
     }
 
     /// The group for changes. A member that joins creates it.
-    fn share_draft(&self, name: &str, joins: bool) -> Result<Draft, Refused> {
+    fn share_draft(&self, name: &str, joins: bool) -> Result<Draft, Refusal> {
         match self.hard.share_group(name) {
             Some(group) => Ok(Draft::new(name, group.clone())),
             None if !joins && self.deleted.contains(name) => former_member(name),
@@ -205,7 +208,7 @@ impl Shard {
 impl Draft {
     /// The epoch must be the member's or the one before, because the response with the new epoch
     /// may have been lost.
-    fn check_share_epoch(&self, id: &str, epoch: i32) -> Result<(), Refused> {
+    fn check_share_epoch(&self, id: &str, epoch: i32) -> Result<(), Refusal> {
         let current = self.group.current(id);
         let message = match epoch {
             _ if epoch == current.epoch || epoch == current.previous_epoch => return Ok(()),

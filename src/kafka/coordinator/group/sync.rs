@@ -1,6 +1,6 @@
 //! SyncGroup 0-5: the leader sends the assignment of the generation, and each member gets its own
 //! part. The responses wait until the assignment is committed.
-//!
+//! The versions differ as follows:
 //! - 3: static members (KIP-345).
 //! - 5: the request names the protocol type and protocol, which must be those of the group
 //!   (KIP-559).
@@ -21,6 +21,7 @@ use super::responses::{sync_error, wire};
 use super::shard::Shard;
 
 impl Shard {
+    /// Handles SyncGroup. A classic member may also belong to a group of KIP-848.
     pub(super) fn sync(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -28,19 +29,19 @@ impl Shard {
         version: i16,
         request: SyncGroupRequest,
     ) {
-        let unknown = ErrorCode::UnknownMemberId;
         if let (None, Some(group)) = (
             self.groups.get(request.group_id.as_str()),
             self.hard.consumer_group(&request.group_id),
         ) {
-            let response = self.classic_syncs(turn, group, request);
+            let response = self.classic_sync(turn, group, request);
             return turn.reply(token, response);
         }
+
         match self.groups.get_mut(request.group_id.as_str()) {
-            None => turn.reply(token, sync_error(unknown)),
+            None => turn.reply(token, sync_error(ErrorCode::UnknownMemberId)),
             Some(group) => {
-                let refused = group.sync(turn, Waiter { token, version }, request);
-                if let Err(code) = refused {
+                let result = group.sync(turn, Waiter { token, version }, request);
+                if let Err(code) = result {
                     turn.reply(token, sync_error(code));
                 }
             }
@@ -60,15 +61,20 @@ impl ClassicGroup {
         if request.generation_id != self.generation.0 {
             return Err(ErrorCode::IllegalGeneration);
         }
-        let contradicts = |said: &Option<_>, known: Option<&str>| {
-            said.as_ref()
-                .is_some_and(|said: &tabmq_protocol::StrBytes| Some(said.as_str()) != known)
+
+        let contradicts = |requested: &Option<_>, actual: Option<&str>| {
+            requested
+                .as_ref()
+                .is_some_and(|requested: &tabmq_protocol::StrBytes| {
+                    Some(requested.as_str()) != actual
+                })
         };
         if contradicts(&request.protocol_type, self.protocol_type())
             || contradicts(&request.protocol_name, self.protocol.as_deref())
         {
             return Err(ErrorCode::InconsistentGroupProtocol);
         }
+
         match self.state() {
             State::Empty => Err(ErrorCode::UnknownMemberId),
             State::PreparingRebalance => Err(ErrorCode::RebalanceInProgress),
@@ -90,6 +96,7 @@ impl ClassicGroup {
                     // response to it.
                     turn.reply(older.token, sync_error(ErrorCode::RebalanceInProgress));
                 }
+
                 if self.is_leader(id) {
                     self.write_assignment(turn, request);
                 }
@@ -98,14 +105,16 @@ impl ClassicGroup {
         }
     }
 
+    /// Writes the leader's assignment to the log. The members get it when it is committed.
     fn write_assignment(&mut self, turn: &mut ShardTurn<'_>, request: SyncGroupRequest) {
         let assigned = request.assignments.into_iter();
         let assignment: SortedMap<String, Bytes> = assigned
-            .map(|one| (one.member_id.to_string(), one.assignment))
+            .map(|member| (member.member_id.to_string(), member.assignment))
             .collect();
         let record = self.record(&assignment);
         let group = self.id().to_owned();
         let generation = self.generation;
+
         turn.write(vec![record]);
         turn.then(move |shard, turn, written| {
             if let Some(group) = shard.groups.get_mut(&group) {
@@ -114,8 +123,8 @@ impl ClassicGroup {
         });
     }
 
-    /// The assignment is committed, or its write has failed. It is ignored if another rebalance has
-    /// begun meanwhile.
+    /// Answers the waiting members once the assignment is committed, or starts another rebalance if
+    /// its write has failed. Does nothing if another rebalance has begun meanwhile.
     fn assignment_written(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -126,6 +135,7 @@ impl ClassicGroup {
         if self.state() != State::CompletingRebalance || self.generation != generation {
             return;
         }
+
         if let Err(error) = written.map_err(append_error) {
             self.drop_assignments(turn, error);
             return self.prepare_rebalance(
@@ -133,6 +143,7 @@ impl ClassicGroup {
                 coded!("notWritten", "the assignment could not be written").because(error.coded()),
             );
         }
+
         for id in self.member_ids() {
             let own = assignment.remove(&id).unwrap_or_default();
             let response = self.assigned_response(own.clone());
@@ -145,6 +156,7 @@ impl ClassicGroup {
                 self.restart_session(turn, &id);
             }
         }
+
         let leader = self.leader.clone().unwrap_or_default();
         self.transition(
             turn,
@@ -160,20 +172,21 @@ impl ClassicGroup {
     /// Removes all assignments, and answers waiting SyncGroup requests with `error`, so that the
     /// members join again.
     pub(super) fn drop_assignments(&mut self, turn: &mut ShardTurn<'_>, error: ErrorCode) {
-        let mut told = Vec::new();
+        let mut answered = Vec::new();
         for member in self.members_mut() {
             member.assignment = Bytes::new();
             if let Some(waiter) = member.awaiting_sync.take() {
                 turn.reply(waiter.token, sync_error(error));
-                told.push(member.id.clone());
+                answered.push(member.id.clone());
             }
         }
-        for id in told {
+
+        for id in answered {
             self.restart_session(turn, &id);
         }
     }
 
-    /// A member has sent its SyncGroup. After the last one the timeout is cancelled.
+    /// Notes a member's SyncGroup. The last one cancels the timeout of the sync phase.
     fn synced(&mut self, turn: &mut ShardTurn<'_>, id: &str) {
         self.pending_sync.remove(id);
         if self.pending_sync.is_empty() {

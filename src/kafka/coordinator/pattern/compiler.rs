@@ -24,6 +24,7 @@ struct Group {
     flags: Flags,
 }
 
+/// The state of the translation of one pattern.
 struct Compiler<'a> {
     scanner: Scanner<'a>,
     steps: &'a mut Steps,
@@ -82,9 +83,15 @@ impl Compiler<'_> {
             return Ok(None);
         };
         match character {
-            '*' => self.repeat((0, None), previous)?,
-            '+' => self.repeat((1, None), previous)?,
-            '?' => self.repeat((0, Some(1)), previous)?,
+            '*' => self.repeat(Count { min: 0, max: None }, previous)?,
+            '+' => self.repeat(Count { min: 1, max: None }, previous)?,
+            '?' => self.repeat(
+                Count {
+                    min: 0,
+                    max: Some(1),
+                },
+                previous,
+            )?,
             '{' => match self.scanner.count()? {
                 Some(count) => self.repeat(count, previous)?,
                 None => self.literal('{'.into())?,
@@ -150,7 +157,7 @@ impl Compiler<'_> {
         self.take_one(Member::range(code, code), false)
     }
 
-    fn repeat(&mut self, (min, max): Count, previous: Token) -> Result<(), Invalid> {
+    fn repeat(&mut self, Count { min, max }: Count, previous: Token) -> Result<(), Invalid> {
         // A lazy repetition matches the same whole names.
         self.scanner.skip("?");
         if previous == Token::Repetition {

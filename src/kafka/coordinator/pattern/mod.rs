@@ -109,7 +109,11 @@ impl Steps {
 }
 
 /// A state of the automaton: the previous character, and the next instruction of each thread.
-type State = (Side, Vec<u32>);
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct State {
+    previous: Side,
+    threads: Vec<u32>,
+}
 
 /// A compiled pattern.
 pub(super) struct Matcher {
@@ -144,7 +148,10 @@ impl Matcher {
             program,
             classes,
             steps,
-            states: vec![(Side::Nothing, vec![0])],
+            states: vec![State {
+                previous: Side::Nothing,
+                threads: vec![0],
+            }],
             numbers: SortedMap::new(),
             transitions: SortedMap::new(),
         })
@@ -172,7 +179,7 @@ impl Matcher {
                 Some(next) => *next,
                 None => self.add_transition(state, character)?,
             };
-            if self.states[state].1.is_empty() {
+            if self.states[state].threads.is_empty() {
                 return Ok(false);
             }
         }
@@ -181,12 +188,16 @@ impl Matcher {
 
     fn add_transition(&mut self, from: usize, character: Option<char>) -> Result<usize, Invalid> {
         self.steps.spend(TRANSITION_STEPS)?;
-        let (before, mut threads) = self.states[from].clone();
+        let State {
+            previous: before,
+            mut threads,
+        } = self.states[from].clone();
         let after = Side::of(character);
         let number = self.transitions.len();
         let cases = character
             .map(|character| self.folds.cases(character))
             .unwrap_or_default();
+
         let mut next = Vec::new();
         // `threads` is a stack. Reversed, it keeps the threads in order, so that equal states look
         // the same.
@@ -212,7 +223,11 @@ impl Matcher {
                 }
             }
         }
-        let state = (after, next);
+
+        let state = State {
+            previous: after,
+            threads: next,
+        };
         let to = *self
             .numbers
             .entry(state.clone())

@@ -20,8 +20,13 @@ pub(super) struct Flags {
     pub(super) dot_takes_newline: bool,
 }
 
-/// The least and the most repetitions; `None` for no most.
-pub(super) type Count = (usize, Option<usize>);
+/// How often an operand may repeat.
+#[derive(Clone, Copy)]
+pub(super) struct Count {
+    pub(super) min: usize,
+    /// `None` if there is no limit.
+    pub(super) max: Option<usize>,
+}
 
 /// A pattern that is being read.
 pub(super) struct Scanner<'a> {
@@ -118,22 +123,22 @@ impl<'a> Scanner<'a> {
     /// Reads what follows `{`. `None` if it is no count: the brace is a literal then.
     pub(super) fn count(&mut self) -> Result<Option<Count>, Invalid> {
         let start = self.rest;
-        let count = self.number().map(|min| {
-            (
-                min,
-                if self.skip(",") {
-                    self.number()
-                } else {
-                    Some(min)
-                },
-            )
+        let count = self.number().map(|min| Count {
+            min,
+            max: if self.skip(",") {
+                self.number()
+            } else {
+                Some(min)
+            },
         });
         match count.filter(|_| self.skip("}")) {
             None => {
                 self.rest = start;
                 Ok(None)
             }
-            Some((min, max)) if (min..=REPEAT_MAX).contains(&max.unwrap_or(min)) => Ok(count),
+            Some(Count { min, max }) if (min..=REPEAT_MAX).contains(&max.unwrap_or(min)) => {
+                Ok(count)
+            }
             Some(_) => Err("invalid repeat count"),
         }
     }

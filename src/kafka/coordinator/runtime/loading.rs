@@ -215,7 +215,7 @@ impl<S: Shard> Coordinator for Runtime<S> {
 
     fn append_writes(&mut self, turn: &mut Turn<'_>, log: &mut dyn Log) {
         self.lingers
-            .take_if(|(until, last)| *until <= turn.now || *last != self.last_write);
+            .take_if(|linger| linger.until <= turn.now || linger.write != self.last_write);
         while self.lingers.is_none() {
             let writes = self.take_writes();
             if writes.is_empty() {
@@ -241,7 +241,7 @@ impl<S: Shard> Coordinator for Runtime<S> {
         let retry = self.loads.values().filter_map(|load| load.retry_at).min();
         earliest(
             earliest(self.timers.next(), retry),
-            self.lingers.map(|(until, _)| until),
+            self.lingers.map(|linger| linger.until),
         )
     }
 

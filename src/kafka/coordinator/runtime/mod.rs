@@ -174,6 +174,7 @@ pub struct OpenTxn {
 /// A timer and its partition.
 type Timer<S> = (Due<<S as Shard>::Timer>, PartitionIndex);
 
+/// What a timer is for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Due<T> {
     /// A timer of the shard.
@@ -316,10 +317,17 @@ pub struct Runtime<S: Shard> {
     /// Writes that are not appended yet.
     outbox: VecDeque<PendingWrite>,
     last_write: u64,
-    /// Until this time nothing is appended, while this is the number of the last write: see
-    /// `linger`.
-    lingers: Option<(Instant, u64)>,
+    /// Set while a write is held back: see `linger`.
+    lingers: Option<Linger>,
     suspended: bool,
+}
+
+/// A write that is held back until the next write is made, or until a deadline.
+#[derive(Debug, Clone, Copy)]
+struct Linger {
+    until: Instant,
+    /// The number of the write.
+    write: u64,
 }
 
 impl<S: Shard> Runtime<S> {
@@ -447,7 +455,10 @@ impl<S: Shard> Runtime<S> {
     /// `until` at the latest. Followers then replicate both at once, and the next one need not wait
     /// for its turn.
     pub(crate) fn linger(&mut self, until: Instant) {
-        self.lingers = (self.outbox.len() == 1).then_some((until, self.last_write));
+        self.lingers = (self.outbox.len() == 1).then_some(Linger {
+            until,
+            write: self.last_write,
+        });
     }
 
     /// The shard of a partition. Its state includes the writes in flight.

@@ -28,6 +28,7 @@ use tabmq_protocol::records::decode_records;
 
 use super::{Due, PendingWrite, Shard, ShardTurn, StableRead, Then, WriteId};
 
+/// A partition that this broker leads, with its shard and its uncommitted writes.
 #[derive(Clone)]
 pub(super) struct Partition<S: Shard> {
     epoch: LeaderEpoch,
@@ -37,6 +38,7 @@ pub(super) struct Partition<S: Shard> {
     in_flight: VecDeque<Write<S>>,
 }
 
+/// How far a partition is loaded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
     /// `load` gets batches. `end`: the offset after the last one.
@@ -47,6 +49,7 @@ enum Phase {
     Active,
 }
 
+/// A write that is replayed into the shard, but not committed yet.
 #[derive(Clone)]
 struct Write<S: Shard> {
     number: u64,
@@ -60,6 +63,7 @@ struct Write<S: Shard> {
     reads: Vec<StableRead<S>>,
 }
 
+/// What a write appends to the log.
 #[derive(Clone)]
 enum Content<R> {
     /// Records, and the producer if they belong to a transaction.

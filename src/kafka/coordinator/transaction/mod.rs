@@ -35,7 +35,7 @@ use tabmq_effects::{ReplyToken, Turn};
 use tabmq_protocol::ErrorCode;
 
 use super::runtime::{self, partition_for};
-use requests::Gather;
+use requests::PartialResponse;
 use shard::Shard;
 
 pub use hosts::ProducerHosts;
@@ -60,7 +60,7 @@ pub struct Shared {
     partitions: usize,
     /// The number of partitions of `__consumer_offsets`.
     offsets_partitions: usize,
-    gathers: SortedMap<ReplyToken, Gather>,
+    partial_responses: SortedMap<ReplyToken, PartialResponse>,
     /// A producer id that no producer has.
     spare: Option<ProducerId>,
     orders: VecDeque<MarkerOrder>,
@@ -136,7 +136,7 @@ impl TransactionCoordinator {
             settings,
             partitions,
             offsets_partitions: config.offsets_topic_num_partitions().max(1) as usize,
-            gathers: SortedMap::new(),
+            partial_responses: SortedMap::new(),
             spare: None,
             orders: VecDeque::new(),
             ended_hosts: SortedSet::new(),

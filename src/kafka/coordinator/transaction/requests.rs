@@ -39,7 +39,7 @@ const END_WITH_EPOCH_VERSION: i16 = 5;
 const ONE_EPOCH: i16 = 0;
 
 /// The error in a response of `version`. `fenced_version`: the first one that has PRODUCER_FENCED.
-fn told(error: ErrorCode, version: i16, fenced_version: i16) -> i16 {
+fn error_code_for(error: ErrorCode, version: i16, fenced_version: i16) -> i16 {
     match error {
         ErrorCode::ProducerFenced if version < fenced_version => {
             ErrorCode::InvalidProducerEpoch.code()
@@ -146,7 +146,7 @@ impl TransactionCoordinator {
 
 fn refused(error: ErrorCode, version: i16) -> InitProducerIdResponse {
     InitProducerIdResponse::default()
-        .with_error_code(told(error, version, 4))
+        .with_error_code(error_code_for(error, version, 4))
         .with_producer_id(messages::ProducerId(-1))
         .with_producer_epoch(-1)
 }
@@ -159,7 +159,7 @@ impl Serve<EndTxnRequest, Call<'_>, ()> for TransactionCoordinator {
         let from = producer((request.producer_id, request.producer_epoch));
         let refuse = move |error| {
             EndTxnResponse::default()
-                .with_error_code(told(error, version, 2))
+                .with_error_code(error_code_for(error, version, 2))
                 .with_producer_id(messages::ProducerId(-1))
                 .with_producer_epoch(-1)
         };
@@ -287,8 +287,11 @@ impl Serve<AddOffsetsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
         }];
         let from = producer((request.producer_id, request.producer_epoch));
         let answer = move |result: Result<(), ErrorCode>| {
-            AddOffsetsToTxnResponse::default()
-                .with_error_code(result.err().map_or(0, |error| told(error, version, 2)))
+            AddOffsetsToTxnResponse::default().with_error_code(
+                result
+                    .err()
+                    .map_or(0, |error| error_code_for(error, version, 2)),
+            )
         };
         let asked = (request.transactional_id.as_str(), from, ONE_EPOCH);
         let added = self.add(&mut call.turn, asked, &partitions, move |turn, added| {
@@ -327,8 +330,8 @@ impl TransactionCoordinator {
         }
         let results = vec![None; transactions.len()];
         self.shared
-            .gathers
-            .insert(token, Gather { version, results });
+            .partial_responses
+            .insert(token, PartialResponse { version, results });
         for (slot, asked) in transactions.into_iter().enumerate() {
             let id = asked.transactional_id.to_string();
             let from = producer((asked.producer_id, asked.producer_epoch));
@@ -399,7 +402,7 @@ fn result(
                     errors
                         .next()
                         .flatten()
-                        .map_or(0, |error| told(error, version, 2)),
+                        .map_or(0, |error| error_code_for(error, version, 2)),
                 )
         });
         AddPartitionsToTxnTopicResult::default()
@@ -413,7 +416,7 @@ fn result(
 
 /// A response to AddPartitionsToTxn, to which several transactions contribute.
 #[derive(Debug, Clone)]
-pub(super) struct Gather {
+pub(super) struct PartialResponse {
     version: i16,
     results: Vec<Option<AddPartitionsToTxnResult>>,
 }
@@ -427,7 +430,7 @@ impl Shared {
         slot: usize,
         part: AddPartitionsToTxnResult,
     ) {
-        let Some(gather) = self.gathers.get_mut(&token) else {
+        let Some(gather) = self.partial_responses.get_mut(&token) else {
             return;
         };
         if let Some(place) = gather.results.get_mut(slot) {
@@ -436,7 +439,8 @@ impl Shared {
         if gather.results.iter().rev().any(Option::is_none) {
             return;
         }
-        let Some(Gather { version, results }) = self.gathers.remove(&token) else {
+        let Some(PartialResponse { version, results }) = self.partial_responses.remove(&token)
+        else {
             return;
         };
         let mut results: Vec<AddPartitionsToTxnResult> = results.into_iter().flatten().collect();

@@ -20,7 +20,7 @@ use tabmq_sim::storage::FaultyStorage;
 const HOP: Duration = Duration::from_millis(1);
 const STORAGE: Duration = Duration::from_millis(2);
 
-enum Happening {
+enum Event {
     Request {
         from: BrokerId,
         to: BrokerId,
@@ -52,7 +52,7 @@ pub struct Node {
     life: u64,
 }
 
-/// See the file's head.
+/// Quorum nodes with a simulated network, storage and clock.
 pub struct Nodes {
     pub now: Instant,
     pub nodes: BTreeMap<BrokerId, Node>,
@@ -75,7 +75,7 @@ pub struct Nodes {
     broken: BTreeSet<BrokerId>,
     waiting: BTreeMap<ReplyToken, (BrokerId, BrokerId, RequestId)>,
     outstanding: BTreeSet<(BrokerId, RequestId)>,
-    queue: BTreeMap<(Instant, u64), Happening>,
+    queue: BTreeMap<(Instant, u64), Event>,
     sequence: u64,
     lives: u64,
     /// How often a node still had work due at this time after a turn.
@@ -155,7 +155,7 @@ impl Nodes {
         for (_, (asker, at, request)) in of_it {
             self.push(
                 HOP,
-                Happening::Response {
+                Event::Response {
                     to: asker,
                     from: at,
                     id: request,
@@ -306,10 +306,9 @@ impl Nodes {
         self.nodes.iter().map(role).collect::<Vec<_>>().join(", ")
     }
 
-    fn push(&mut self, after: Duration, happening: Happening) {
+    fn push(&mut self, after: Duration, event: Event) {
         self.sequence += 1;
-        self.queue
-            .insert((self.now + after, self.sequence), happening);
+        self.queue.insert((self.now + after, self.sequence), event);
     }
 
     fn step(&mut self, until: Instant) -> bool {
@@ -321,12 +320,12 @@ impl Nodes {
             self.now = until;
             return false;
         };
-        let Some((_, happening)) = self.queue.pop_first() else {
+        let Some((_, event)) = self.queue.pop_first() else {
             return false;
         };
         self.now = self.now.max(at);
-        match happening {
-            Happening::Request { from, to, id, body } => {
+        match event {
+            Event::Request { from, to, id, body } => {
                 self.arrived.push((from, to, body.clone()));
                 self.sequence += 1;
                 let token = ReplyToken(self.sequence);
@@ -335,7 +334,7 @@ impl Nodes {
                     self.with(to, |quorum, turn| serve(quorum, turn, token, body));
                 }
             }
-            Happening::Response {
+            Event::Response {
                 to,
                 from,
                 id,
@@ -347,7 +346,7 @@ impl Nodes {
                     });
                 }
             }
-            Happening::Io { node, life, io, op } => {
+            Event::Io { node, life, io, op } => {
                 if self.nodes.get(&node).is_some_and(|node| node.life == life) {
                     if self.ending.get(&node) == Some(&0)
                         && let Some(rng) = &mut self.tearing
@@ -375,7 +374,7 @@ impl Nodes {
                     self.with(node, |quorum, turn| quorum.handle_io(turn, io, result));
                 }
             }
-            Happening::Wake { node, life } => {
+            Event::Wake { node, life } => {
                 if self.nodes.get(&node).is_some_and(|node| node.life == life) {
                     self.settle(node);
                 }
@@ -417,7 +416,7 @@ impl Nodes {
         for (io, _, op) in ios {
             self.push(
                 STORAGE,
-                Happening::Io {
+                Event::Io {
                     node: id,
                     life,
                     io,
@@ -429,7 +428,7 @@ impl Nodes {
             let to = request.to;
             let request_id = request.id;
             self.outstanding.insert((id, request_id));
-            let late = Happening::Response {
+            let late = Event::Response {
                 to: id,
                 from: to,
                 id: request_id,
@@ -440,7 +439,7 @@ impl Nodes {
                 let result = Err(PeerError::Disconnected);
                 self.push(
                     HOP,
-                    Happening::Response {
+                    Event::Response {
                         to: id,
                         from: to,
                         id: request_id,
@@ -451,7 +450,7 @@ impl Nodes {
                 let body = request.body;
                 self.push(
                     HOP,
-                    Happening::Request {
+                    Event::Request {
                         from: id,
                         to,
                         id: request_id,
@@ -475,7 +474,7 @@ impl Nodes {
             if !self.cut.contains(&(id, asker)) {
                 self.push(
                     HOP,
-                    Happening::Response {
+                    Event::Response {
                         to: asker,
                         from: at,
                         id: request,
@@ -497,7 +496,7 @@ impl Nodes {
                     "node {id} spins: the work that it wakes for stays due"
                 );
             }
-            self.push(at.since(now), Happening::Wake { node: id, life });
+            self.push(at.since(now), Event::Wake { node: id, life });
         }
     }
 }

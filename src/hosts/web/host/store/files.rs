@@ -36,7 +36,7 @@ extern "C" {
 impl Files for BrokerFiles {
     fn list(&mut self) -> Result<Vec<(FileId, u64)>, IoError> {
         let list = self.js_list().map_err(io_error)?;
-        let list = Vec::<(u32, f64)>::from_js(&list).map_err(|misfit| io_error(misfit.into()))?;
+        let list = Vec::<(u32, f64)>::from_js(&list).map_err(|error| io_error(error.into()))?;
         Ok(list
             .into_iter()
             .map(|(file, size)| (FileId(file), size as u64))
