@@ -21,6 +21,7 @@ use crate::types::{
     rename_all = "camelCase",
     rename_all_fields = "camelCase"
 )]
+/// Something that has happened in a broker, as the page and the tests learn of it.
 pub enum ClusterEvent {
     /// This node's role in the Raft quorum changed.
     QuorumRole {
@@ -438,11 +439,17 @@ pub struct HeldRecords {
     pub locked_until: i64,
 }
 
-/// Identifies the state that a frequent event reports: partition, type of the event, topic, and
-/// client, group or transaction.
+/// Identifies the state that a frequent event reports.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StateKey(PartitionIndex, StateKind, Option<TopicName>, String);
+pub struct StateKey {
+    partition: PartitionIndex,
+    kind: StateKind,
+    topic: Option<TopicName>,
+    /// The client, group or transaction.
+    owner: String,
+}
 
+/// The type of a frequent event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum StateKind {
     Progress,
@@ -503,20 +510,20 @@ impl ClusterEvent {
                 ..
             } => (StateKind::Shared, topic, partition, group.as_str()),
             ClusterEvent::TransactionState { id, .. } => {
-                return Some(StateKey(
-                    PartitionIndex(0),
-                    StateKind::Transaction,
-                    None,
-                    id.clone(),
-                ));
+                return Some(StateKey {
+                    partition: PartitionIndex(0),
+                    kind: StateKind::Transaction,
+                    topic: None,
+                    owner: id.clone(),
+                });
             }
             _ => return None,
         };
-        Some(StateKey(
-            *partition,
+        Some(StateKey {
+            partition: *partition,
             kind,
-            Some(topic.clone()),
-            client.to_owned(),
-        ))
+            topic: Some(topic.clone()),
+            owner: client.to_owned(),
+        })
     }
 }

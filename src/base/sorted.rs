@@ -52,13 +52,13 @@ impl Clone for Hint {
 
 /// The place of a key: its run, and its index there, or as an error the index at which to insert
 /// it.
-type Found = (usize, Result<usize, usize>);
+type SearchResult = (usize, Result<usize, usize>);
 
 /// The entry of a key in a map, which may be vacant.
 pub struct Entry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
-    found: Found,
+    found: SearchResult,
 }
 
 /// An ordered set.
@@ -110,7 +110,7 @@ fn locate(
     len: usize,
     runs: usize,
     probe: &dyn Fn(usize, usize) -> (usize, Ordering),
-) -> Found {
+) -> SearchResult {
     #[cfg(feature = "counters")]
     SEARCHES.set(SEARCHES.get() + 1);
     if len == 0 {
@@ -136,7 +136,7 @@ fn near(
     hint: usize,
     runs: usize,
     probe: &dyn Fn(usize, usize) -> (usize, Ordering),
-) -> Option<Found> {
+) -> Option<SearchResult> {
     let run = hint / RUN_MAX;
     let at = hint % RUN_MAX;
     if run > runs {
@@ -167,7 +167,7 @@ fn near(
 }
 
 #[inline(always)]
-fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
+fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> SearchResult {
     let (Ok(run) | Err(run)) = search(runs, |run| probe(run, usize::MAX).1);
     // It begins with the last entry, since most new keys belong at the end.
     let at = match probe(run, usize::MAX) {
@@ -348,7 +348,8 @@ impl<K, V> SortedMap<K, V> {
             let earlier = std::mem::replace(entries, later);
             self.runs.insert(run, earlier);
             if at > RUN_MAX / 2 {
-                (run, at) = (run + 1, at - RUN_MAX / 2);
+                run += 1;
+                at -= RUN_MAX / 2;
             }
         }
         self.len += 1;
@@ -368,7 +369,7 @@ impl<K, V> SortedMap<K, V> {
 }
 
 impl<K: Ord, V> SortedMap<K, V> {
-    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Found
+    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> SearchResult
     where
         K: Borrow<Q>,
     {

@@ -219,7 +219,8 @@ impl BrokerConfig {
         own: SortedMap<String, String>,
         shared: SortedMap<String, String>,
     ) {
-        (self.own, self.shared) = (own, shared);
+        self.own = own;
+        self.shared = shared;
         self.values = Values::of(self);
     }
 

@@ -249,7 +249,8 @@ impl Skewed for Effects {
     }
 
     fn set_skew(&mut self, skew: Skew) {
-        (self.skew, self.highest_skew) = (skew, skew.max(self.highest_skew));
+        self.skew = skew;
+        self.highest_skew = skew.max(self.highest_skew);
     }
 }
 

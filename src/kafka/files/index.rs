@@ -101,11 +101,11 @@ fn absolute(base: Offset, relative: [u8; 4]) -> Option<Offset> {
 }
 
 /// An entry's position in the file, and its bytes.
-type Placed<const N: usize> = (usize, [u8; N]);
+type PositionedEntry<const N: usize> = (usize, [u8; N]);
 
 /// The entries of `N` bytes with their positions, without the zeros at the end: a broker
 /// preallocates the index of its active segment.
-fn entries_of<const N: usize>(bytes: &[u8]) -> Result<Vec<Placed<N>>, (usize, Fault)> {
+fn entries_of<const N: usize>(bytes: &[u8]) -> Result<Vec<PositionedEntry<N>>, (usize, Fault)> {
     let (entries, rest) = bytes.as_chunks::<N>();
     if !rest.is_empty() {
         return Err((bytes.len() - rest.len(), Fault::EntryCut));

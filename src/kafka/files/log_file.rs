@@ -48,7 +48,8 @@ pub(super) fn headers(
             .checked_sub(at)
             .filter(|left| *left >= BATCH_HEADER_BYTES)?;
         if at - piece_at + BATCH_HEADER_BYTES > piece.len() {
-            (piece, piece_at) = (log.read(at..at + left.min(READ_BYTES)), at);
+            piece = log.read(at..at + left.min(READ_BYTES));
+            piece_at = at;
         }
         let header = BatchHeader::parse(&piece[at - piece_at..])
             .ok()

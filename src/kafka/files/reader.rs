@@ -58,7 +58,7 @@ pub struct TopicReader {
 #[derive(Debug, Default)]
 struct Files {
     first_path: String,
-    logs: SortedMap<Offset, (String, Vec<BatchPlace>)>,
+    logs: SortedMap<Offset, (String, Vec<BatchPosition>)>,
     offset_indexes: SortedMap<Offset, (String, Vec<OffsetEntry>)>,
     time_indexes: SortedMap<Offset, (String, Vec<TimeEntry>)>,
     epochs: Option<(String, Vec<EpochStart>)>,
@@ -67,7 +67,7 @@ struct Files {
 /// A batch. If the indexes are ignored, it may be consecutive batches of one epoch, outside
 /// transactions.
 #[derive(Debug, Clone, Copy)]
-struct BatchPlace {
+struct BatchPosition {
     at: usize,
     base: Offset,
     last: Offset,
@@ -208,7 +208,7 @@ fn read_log(
     base: Offset,
     from: usize,
     bytes: &Bytes,
-    places: &mut Vec<BatchPlace>,
+    places: &mut Vec<BatchPosition>,
     merges: bool,
 ) -> Result<usize, (usize, Fault)> {
     let mut at = 0;
@@ -269,7 +269,7 @@ fn read_log(
         {
             return Err((at, Fault::EpochWentBack(before.epoch)));
         }
-        let place = BatchPlace {
+        let place = BatchPosition {
             at: from + at,
             base: header.base_offset,
             last: header.last_offset(),
@@ -302,7 +302,7 @@ impl Files {
             end: None,
             left_out,
         };
-        let mut before: Option<BatchPlace> = None;
+        let mut before: Option<BatchPosition> = None;
         for (path, batches) in self.logs.values() {
             for batch in batches {
                 self.check_batch(path, before, batch)?;
@@ -364,8 +364,8 @@ impl Files {
     fn check_batch(
         &self,
         path: &str,
-        before: Option<BatchPlace>,
-        batch: &BatchPlace,
+        before: Option<BatchPosition>,
+        batch: &BatchPosition,
     ) -> Result<(), FileError> {
         let wrong = |fault| Err(FileError::new(path, batch.at, fault));
         if let Some(before) = before {
@@ -399,8 +399,8 @@ fn check_entries<E>(
     path: &str,
     entries: &[E],
     entry_bytes: usize,
-    log: Option<&(String, Vec<BatchPlace>)>,
-    fits: impl Fn(&E, &[BatchPlace]) -> bool,
+    log: Option<&(String, Vec<BatchPosition>)>,
+    fits: impl Fn(&E, &[BatchPosition]) -> bool,
 ) -> Result<(), FileError> {
     let Some((_, batches)) = log else {
         return Err(FileError::new(path, 0, Fault::IndexWithoutLog));

@@ -18,6 +18,7 @@ pub struct Renumbering<L> {
     batches: Vec<Batch>,
 }
 
+/// Where batches are in the files, with their offsets before and after the import.
 #[derive(Debug)]
 struct Batch {
     log: usize,
@@ -56,7 +57,8 @@ impl<L: LogFile> Renumbering<L> {
                     .filter(|run| run.offsets.end == batch.offsets.start)
                 {
                     Some(run) if !run.has_gaps() && !batch.has_gaps() => {
-                        (run.offsets.end, run.new_offsets.end) = (batch.offsets.end, next);
+                        run.offsets.end = batch.offsets.end;
+                        run.new_offsets.end = next;
                     }
                     _ => batches.push(batch),
                 }

@@ -34,6 +34,7 @@ pub struct PartitionWriter {
     transactions: TxnIndex,
 }
 
+/// The segment that is being written, with the entries of its indexes.
 #[derive(Debug)]
 struct Segment {
     base: Offset,

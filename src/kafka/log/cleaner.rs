@@ -671,6 +671,7 @@ impl PartitionLog {
     }
 }
 
+/// What a cleaning does next.
 enum Step {
     Read,
     Write(IoOp),

@@ -5,6 +5,7 @@ use std::ops::Range;
 use super::open_transactions::AbortedTxn;
 use tabmq_base::types::Offset;
 
+/// The damage that a log knows it has.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Damage {
     /// Ascending, and apart from each other.

@@ -41,7 +41,8 @@ pub(super) fn pieces(chunk: &Chunk, sparse: bool, sealed: bool) -> Vec<Piece> {
         if at < range.start {
             pieces.push(Err(at..range.start));
         }
-        (at, next) = (range.end, header.next_offset());
+        at = range.end;
+        next = header.next_offset();
         pieces.push(Ok((header, range)));
     }
     if at < bytes.len() || at == 0 || (lacks_batches && pieces.iter().all(Result::is_ok)) {

@@ -34,7 +34,8 @@ impl PartitionLog {
                 self.withhold_open();
             }
             self.damage.add_hole(self.log_end..end);
-            (self.log_end, self.durable_end) = (end, end);
+            self.log_end = end;
+            self.durable_end = end;
             self.empty_tail();
         }
     }

@@ -1,5 +1,5 @@
-//! The operations that logs submit to storage. They do not depend on Kafka's formats: a chunk is a
-//! run of bytes at an offset.
+//! The contract between logs and storage: the operations that logs submit, and their results. They
+//! do not depend on Kafka's formats. To a storage, a chunk is a run of bytes at an offset.
 //!
 //! A storage keeps these rules (`storage/conformance.rs` checks each one):
 //! - Operations of one log take effect, and complete, in the order they were submitted.
@@ -41,12 +41,12 @@ pub struct SegmentRow {
 /// reached (`storage::space`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub enum Claim {
-    /// Nothing: clients' records.
+    /// None of the reserve. This is the claim of clients' records.
     #[default]
     None,
-    /// The first half: groups and their offsets, so that consumers can go on.
+    /// Its first half. Groups and their offsets claim it, so that consumers can go on.
     Half,
-    /// All of it: metadata, and what frees space.
+    /// All of it. Metadata claims it, and so do operations that free space.
     Whole,
 }
 
@@ -99,7 +99,7 @@ pub enum IoOp {
         log: LogId,
         /// The first base that is replaced.
         from: Offset,
-        /// The first base above that stays.
+        /// The base at which the replaced range ends (exclusive).
         to: Offset,
         /// The new chunks.
         chunks: Vec<Chunk>,
@@ -162,11 +162,11 @@ impl IoOp {
         }
     }
 
-    /// What it may use of the reserve.
+    /// How much of the reserve this operation may use.
     pub fn claim(&self) -> Claim {
         match self {
             IoOp::Append { chunks, claim, .. } if !chunks.is_empty() => *claim,
-            // Compaction can wait; and what it frees is free only after it has written.
+            // Compaction can wait, and it has to write before it frees anything.
             IoOp::Rewrite { chunks, .. } if !chunks.is_empty() && !self.is_reclaiming() => {
                 Claim::None
             }
@@ -190,7 +190,7 @@ impl IoOp {
 /// The result of an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IoResult {
-    /// Committed.
+    /// The write is committed.
     Done,
     /// The chunks asked for.
     Read(Vec<Chunk>),
@@ -213,7 +213,7 @@ pub enum IoError {
 }
 
 impl IoError {
-    /// The code, the values and the sentence.
+    /// The error as a code with its values and its English sentence.
     pub fn coded(&self) -> Coded {
         match self {
             IoError::QuotaExceeded => coded!("quota", "the storage quota is used up"),

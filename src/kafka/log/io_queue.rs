@@ -24,6 +24,7 @@ pub const CHUNK_BYTES_MAX: usize = 60 * 1024;
 /// Appends are merged into one operation up to this size, so that transactions stay short.
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 
+/// A chunk to which more batches can be added.
 #[derive(Debug, Clone)]
 struct PendingChunk {
     base: Offset,
@@ -31,6 +32,7 @@ struct PendingChunk {
     pieces: Vec<Bytes>,
 }
 
+/// An operation that was not submitted yet.
 #[derive(Debug, Clone)]
 enum Pending {
     Append {
@@ -78,6 +80,7 @@ pub(super) enum Outstanding {
     Void,
 }
 
+/// The pending and the outstanding storage operations of one log.
 #[derive(Debug, Clone)]
 pub(super) struct IoQueue {
     log: LogId,

@@ -1,5 +1,15 @@
-//! The partition log: segments, epoch cache, producer state, recovery. Sans-IO; storage is asked
-//! through `io`.
+//! The partition log: an append-only sequence of record batches, divided into segments (Kafka's
+//! `UnifiedLog`). It backs partitions, internal topics and the Raft log.
+//!
+//! The log does no I/O itself. It describes storage operations, and its owner submits them and
+//! passes the results back.
+//!
+//! - `partition_log`: appends and reads. Start here.
+//! - `io`: the operations, and the rules that a storage must keep.
+//! - `segment`, `seal`: the stored formats.
+//! - `epoch_cache`, `producer_state`, `transactions`: the state that is derived from the batches.
+//! - `recovery`, `truncation`, `retention`, `cleaner`: opening a log, cutting its end, deleting its
+//!   beginning, and compacting it.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -18,7 +18,7 @@ use tabmq_base::types::{Offset, ProducerEpoch, ProducerId};
 use tabmq_protocol::batch::{BatchHeader, batches, set_base_offset, set_leader_epoch};
 use tabmq_protocol::marker::{FILLER_PRODUCER, TxnMarker};
 
-/// See the file's head.
+/// The view of a damaged log that lets clients read past its lost records.
 pub trait Losses {
     /// The withheld transactions. The `marker` of each is the start of its hole.
     fn withheld(&self) -> &[AbortedTxn];

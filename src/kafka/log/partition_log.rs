@@ -39,9 +39,9 @@ use tabmq_protocol::records::CheckedRecords;
 /// The result of an append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AppendInfo {
-    /// Offset of the first record; of the original's when `duplicate`.
+    /// The offset of the first record. For a duplicate, it is that of the original batch.
     pub first_offset: Offset,
-    /// Offset of the last record; of the original's when `duplicate`.
+    /// The offset of the last record. For a duplicate, it is that of the original batch.
     pub last_offset: Offset,
     /// The time written into the batches, ms; `None` if they keep their own timestamps
     /// (`CreateTime`).
@@ -51,8 +51,8 @@ pub struct AppendInfo {
     /// True if the batch is a duplicate of one of its producer's last five, and was not appended.
     /// The response is that of the original batch, and must wait until that one is durable.
     pub duplicate: bool,
-    /// The base offset of the segment that was opened for the append; of the last one, if a
-    /// follower opened several.
+    /// The base offset of the segment that was opened for the append. If a follower opened several,
+    /// it is that of the last one.
     pub rolled: Option<Offset>,
 }
 
@@ -132,7 +132,8 @@ pub enum IoOutcome {
     },
 }
 
-/// The log of one partition. The head of this file shows how to use it.
+/// The log of one partition, like Kafka's `UnifiedLog`. It changes in memory at once, and queues
+/// the storage operations that make the changes durable.
 #[derive(Debug, Clone)]
 pub struct PartitionLog {
     pub(super) id: LogId,
@@ -140,12 +141,13 @@ pub struct PartitionLog {
     pub(super) log_start: Offset,
     pub(super) log_end: Offset,
     pub(super) durable_end: Offset,
-    /// Ascending, never empty; the last is active.
+    /// The segments in ascending order. There is always at least one, and the last is active.
     pub(super) segments: Vec<Segment>,
     /// True if the active segment's row is in storage or submitted.
     pub(super) row_written: bool,
-    /// The checkpoint in that row, and the bytes between two.
+    /// The checkpoint in the active segment's row.
     pub(super) checkpoint: Option<Checkpoint>,
+    /// The number of appended bytes between two checkpoints.
     pub(super) checkpoint_bytes: Option<u64>,
     pub(super) epochs: EpochCache,
     pub(super) producers: ProducerState,
@@ -165,7 +167,7 @@ pub struct PartitionLog {
     /// How many aborted transactions the cleaner has removed from the index.
     pub(super) aborts_forgotten: u64,
     pub(super) cleaning: Option<Cleaning>,
-    /// What follows when the slice of a cleaning that is being written is done.
+    /// The changes to apply once storage has written the cleaner's current slice.
     pub(super) rewritten: Option<Rewritten>,
     pub(super) cleaned: Option<Cleaned>,
 }
@@ -256,8 +258,8 @@ impl PartitionLog {
         self.truncations
     }
 
-    /// Changes when chunks that a reader has kept become void: after a truncation, or when the log
-    /// no longer knows that their records were aborted.
+    /// A number that changes when the chunks that a reader has kept become invalid: after a
+    /// truncation, or when the log no longer knows that their records were aborted.
     pub fn edition(&self) -> u64 {
         self.truncations + self.aborts_forgotten
     }
@@ -309,37 +311,45 @@ impl PartitionLog {
         if let Some(latest) = self.epochs.latest().filter(|latest| *latest > epoch) {
             return Err(AppendError::EpochWentBack { latest, got: epoch });
         }
-        let valid = records.batches().map_err(AppendError::CorruptBatch)?;
+        let validated = records.batches().map_err(AppendError::CorruptBatch)?;
         let records = records.bytes();
+
+        // Offsets, the epoch and the append time are written into a copy, so the log is unchanged
+        // if a later check fails.
         let mut patched = BytesMut::from(records.as_ref());
         let log_append_time = self.config.log_append_time.then(|| now.as_timestamp());
-        let mut next = self.log_end;
-        let mut found = Vec::new();
-        for (header, range) in valid {
+        let mut next_offset = self.log_end;
+        let mut assigned = Vec::new();
+        for (header, range) in validated {
             let size = range.len();
             let max = self.config.max_message_bytes;
             if size > max {
                 return Err(AppendError::RecordTooLarge { size, max });
             }
+
             // The ranges are within the appended bytes, and `patched` is as long as those.
             let Some(copy) = patched.get_mut(range.clone()) else {
                 continue;
             };
-            batch::set_base_offset(copy, next);
+            batch::set_base_offset(copy, next_offset);
             batch::set_leader_epoch(copy, epoch);
             if let Some(time) = log_append_time {
                 batch::set_log_append_time(copy, time);
             }
+
             let max_timestamp = log_append_time.unwrap_or(header.max_timestamp);
             let facts = BatchFacts {
                 epoch: Some(epoch),
                 max_timestamp,
-                ..facts_of(&header, next, copy)
+                ..facts_of(&header, next_offset, copy)
             };
-            next = facts.next;
-            found.push((facts, range));
+            next_offset = facts.next;
+            assigned.push((facts, range));
         }
-        let duplicate = found
+
+        // A producer that has missed a response sends its batch again, and must get the original's
+        // offsets (KIP-98).
+        let duplicate = assigned
             .iter()
             .find_map(|(facts, _)| self.producers.duplicate_of(facts));
         if let Some(original) = duplicate.filter(|_| !mutated(Mutation::AcceptDuplicateSequence)) {
@@ -352,8 +362,10 @@ impl PartitionLog {
                 rolled: None,
             });
         }
+
         if !mutated(Mutation::AcceptDuplicateSequence) {
-            self.producers.check(found.iter().map(|(facts, _)| facts))?;
+            self.producers
+                .check(assigned.iter().map(|(facts, _)| facts))?;
         }
         if records.len() as u64 > self.config.segment_bytes {
             return Err(AppendError::RecordListTooLarge {
@@ -361,8 +373,9 @@ impl PartitionLog {
                 max: self.config.segment_bytes,
             });
         }
+
         let patched = patched.freeze();
-        let batches = found.into_iter().map(|(facts, range)| Batch {
+        let batches = assigned.into_iter().map(|(facts, range)| Batch {
             facts,
             bytes: patched.slice(range),
         });
@@ -377,15 +390,18 @@ impl PartitionLog {
         now: Instant,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
-        // Copied, so that the tail does not keep the whole fetch response in memory.
+
+        // The records are copied, so that the tail does not keep the whole fetch response in
+        // memory.
         let copy = Bytes::copy_from_slice(records);
         let mut expected = self.log_end;
         let mut latest = self.epochs.latest();
-        let mut found = Vec::new();
+        let mut fetched = Vec::new();
         for entry in batch::batches(&copy) {
             let (_, range) = entry.map_err(AppendError::CorruptBatch)?;
             let bytes = copy.slice(range);
             let header = batch::validate_stored(&bytes).map_err(AppendError::CorruptBatch)?;
+
             // Offsets are missing if the leader has compacted its log.
             if header.base_offset < expected {
                 return Err(AppendError::OffsetsNotContiguous {
@@ -399,16 +415,17 @@ impl PartitionLog {
             {
                 return Err(AppendError::EpochWentBack { latest, got });
             }
+
             expected = facts.next;
             latest = latest.max(facts.epoch);
-            found.push(Batch { facts, bytes });
+            fetched.push(Batch { facts, bytes });
         }
-        // One by one: batches that the leader appended one after another may together be larger
-        // than a segment.
-        let mut whole: Option<AppendInfo> = None;
-        for batch in found {
+
+        // The batches are appended one by one, because together they may be larger than a segment.
+        let mut combined: Option<AppendInfo> = None;
+        for batch in fetched {
             let info = self.append(vec![batch], None, now)?;
-            whole = Some(match whole {
+            combined = Some(match combined {
                 None => info,
                 Some(before) => AppendInfo {
                     first_offset: before.first_offset,
@@ -418,7 +435,7 @@ impl PartitionLog {
                 },
             });
         }
-        whole.ok_or(AppendError::NoBatches)
+        combined.ok_or(AppendError::NoBatches)
     }
 
     /// The operations to submit now, in order.
@@ -440,6 +457,7 @@ impl PartitionLog {
             "{}: a result came, but no operation is outstanding",
             self.id
         );
+
         match (outstanding, result) {
             (Some(Outstanding::Void) | None, _) => {}
             // The slice belongs to a cleaning that an earlier failure ended.
@@ -469,6 +487,7 @@ impl PartitionLog {
                 self.id
             ),
         }
+
         IoOutcome::Done {
             durable_end_offset: self.durable_end,
         }
@@ -491,6 +510,7 @@ impl PartitionLog {
         if from >= up_to || (bytes_max == 0 && !min_one) {
             return ReadOutcome::Batches(Bytes::new());
         }
+
         match self.tail.read(from, up_to, bytes_max, min_one) {
             Some(bytes) => ReadOutcome::Batches(bytes),
             None => ReadOutcome::NeedsIo(IoOp::Read {
@@ -528,9 +548,11 @@ impl PartitionLog {
             .map(|batch| batch.facts.max_timestamp)
             .max()
             .filter(|t| *t >= 0);
+
         let rolled = self
             .should_roll(size, max_timestamp, last_offset, now)
             .then(|| self.roll(now));
+
         let sparse = first_offset > self.log_end && !self.active().sparse;
         self.active_mut().sparse |= sparse;
         let mut begins_chunk = first_offset == self.log_end && self.take_checkpoint();
@@ -539,31 +561,35 @@ impl PartitionLog {
             self.queue.put_rows(vec![row], self.log_end);
             self.row_written = true;
         }
+
         batches
             .into_iter()
-            .for_each(|batch| self.take_in(batch, std::mem::take(&mut begins_chunk)));
+            .for_each(|batch| self.append_batch(batch, std::mem::take(&mut begins_chunk)));
         self.evict();
-        let duplicate = false;
+
         Ok(AppendInfo {
             first_offset,
             last_offset,
             log_append_time,
             max_timestamp,
-            duplicate,
+            duplicate: false,
             rolled,
         })
     }
 
-    fn take_in(&mut self, batch: Batch, begins_chunk: bool) {
+    /// Adds one batch to the indexes, to the queue of writes and to the tail.
+    fn append_batch(&mut self, batch: Batch, begins_chunk: bool) {
         let facts = batch.facts;
         let index_bytes = Segment::index_bytes(self.config.segment_bytes);
         if let Some(epoch) = facts.epoch {
             self.epochs.assign(epoch, facts.base);
         }
         self.note_producer(&facts);
+
         let active = self.active_mut();
         let starts_segment = active.facts.size_bytes == 0;
         active.note(&facts, index_bytes);
+
         let new_chunk = self.queue.append(
             facts.base,
             facts.next,
@@ -574,7 +600,8 @@ impl PartitionLog {
         self.log_end = facts.next;
     }
 
-    /// Kafka's `LogSegment.shouldRoll`.
+    /// True if an append of `size` bytes, up to the offset `last`, needs a new segment (Kafka's
+    /// `LogSegment.shouldRoll`).
     fn should_roll(
         &self,
         size: usize,
@@ -594,10 +621,12 @@ impl PartitionLog {
         if size_bytes == 0 {
             return false;
         }
+
         let waited_ms = match first_timestamp {
             Some(first) => max_timestamp.unwrap_or(-1).saturating_sub(first),
             None => now.since(active.created).as_millis() as i64,
         };
+        // Kafka's index files store an offset in 32 bits, relative to the segment's base.
         size_bytes + size as u64 > self.config.segment_bytes
             || waited_ms > i64::try_from(self.config.segment_ms.as_millis()).unwrap_or(i64::MAX)
             || last.0 - active.base.0 > i64::from(i32::MAX)
@@ -610,6 +639,7 @@ impl PartitionLog {
         self.checkpoint = None;
         self.segments
             .push(Segment::open(base, now, self.producers.encode()));
+
         let rows = self.end_rows();
         self.queue.put_rows(rows, self.log_end);
         self.row_written = true;
@@ -632,6 +662,7 @@ impl PartitionLog {
         rows
     }
 
+    /// The row of a closed segment that ends at `end`.
     pub(super) fn closed_row(&self, segment: &Segment, end: Offset) -> SegmentRow {
         segment.encode_with(
             true,
@@ -659,6 +690,7 @@ impl PartitionLog {
         }
     }
 
+    /// True if no truncation is under way, and no failed write has left storage in doubt.
     pub(super) fn is_settled(&self) -> bool {
         !self.failed && self.scan.is_none() && !self.queue.holds_cut()
     }
@@ -691,6 +723,7 @@ pub(super) fn facts_of(header: &BatchHeader, base: Offset, batch: &[u8]) -> Batc
             None => TxnRole::None,
         },
     });
+
     let epoch = header.partition_leader_epoch;
     BatchFacts {
         base,

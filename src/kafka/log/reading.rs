@@ -47,14 +47,14 @@ impl PartitionLog {
         }
         let up_to = up_to.min(self.stored_end());
         let chunks = &self.without_superseded(chunks);
-        let mut picked = Picked {
+        let mut selected = SelectedBatches {
             at: from,
             size: 0,
             pieces: Vec::new(),
         };
-        let limited = self.pick(&mut picked, chunks, up_to, bytes_max, min_one);
-        if limited || picked.size > 0 || from >= up_to || self.deleted {
-            Ok(join(picked.size, picked.pieces.iter()))
+        let limited = self.pick(&mut selected, chunks, up_to, bytes_max, min_one);
+        if limited || selected.size > 0 || from >= up_to || self.deleted {
+            Ok(join(selected.size, selected.pieces.iter()))
         } else {
             self.supply_despite_damage(chunks, from..up_to, bytes_max, min_one)
         }
@@ -115,7 +115,8 @@ impl PartitionLog {
             if is_hole || !fits || header.next_offset() > wanted.end {
                 return Ok(join(size, batches.iter()));
             }
-            (at, size) = (header.next_offset(), size + range.len());
+            at = header.next_offset();
+            size += range.len();
             batches.push(chunk.bytes.slice(range));
         }
         if size > 0 {
@@ -140,11 +141,11 @@ impl PartitionLog {
         )
     }
 
-    /// Adds batches to `picked`. True if a limit ended it, false if the next batch is missing or
+    /// Adds batches to `selected`. True if a limit ended it, false if the next batch is missing or
     /// damaged.
     fn pick(
         &self,
-        picked: &mut Picked,
+        selected: &mut SelectedBatches,
         chunks: &[Chunk],
         up_to: Offset,
         bytes_max: usize,
@@ -162,27 +163,28 @@ impl PartitionLog {
                     break;
                 };
                 // Chunks of two reads overlap if the log was compacted between them.
-                if header.next_offset() <= picked.at {
+                if header.next_offset() <= selected.at {
                     continue;
                 }
-                if !self.may_lack(picked.at, header.base_offset) {
+                if !self.may_lack(selected.at, header.base_offset) {
                     end = Some(false);
                     break;
                 }
-                let fits = picked.size + range.len() <= bytes_max || (picked.size == 0 && min_one);
+                let fits =
+                    selected.size + range.len() <= bytes_max || (selected.size == 0 && min_one);
                 if !fits || header.next_offset() > up_to {
                     // If the first batch is damaged, its length and end may be wrong: that is
                     // damage, not a limit. Otherwise the reader would try this batch again for
                     // ever.
-                    end = Some(picked.size > 0 || is_whole(chunk, range));
+                    end = Some(selected.size > 0 || is_whole(chunk, range));
                     break;
                 }
                 if !is_whole(chunk, range.clone()) {
                     end = Some(false);
                     break;
                 }
-                picked.size += range.len();
-                picked.at = header.next_offset();
+                selected.size += range.len();
+                selected.at = header.next_offset();
                 run = if run.is_empty() {
                     range
                 } else {
@@ -190,7 +192,7 @@ impl PartitionLog {
                 };
             }
             if !run.is_empty() {
-                picked.pieces.push(chunk.bytes.slice(run));
+                selected.pieces.push(chunk.bytes.slice(run));
             }
             if let Some(limited) = end {
                 return limited;
@@ -249,7 +251,8 @@ fn is_whole(chunk: &Chunk, range: Range<usize>) -> bool {
         .is_some_and(|bytes| batch::validate_stored(bytes).is_ok())
 }
 
-struct Picked {
+/// The batches that a read has collected so far.
+struct SelectedBatches {
     /// The next offset to read.
     at: Offset,
     size: usize,

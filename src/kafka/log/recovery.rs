@@ -307,7 +307,8 @@ impl Rescan for LogOpening {
         let lost = *log.lost_rows(&self.rows).first()?;
         let mut start = unknown_segment(lost, now);
         if let Some(before) = log.segments.iter().rfind(|segment| segment.base < lost) {
-            (start.base, start.producers_at_base) = (before.base, before.producers_at_base.clone());
+            start.base = before.base;
+            start.producers_at_base = before.producers_at_base.clone();
         }
         let rows = vec![start.encode(false, start.base, &[])];
         self.rescanned = Some(Box::new(LogOpening {
@@ -670,7 +671,8 @@ impl Rows {
             if let Some(missing) = end.take().filter(|end| *end < row.base) {
                 found.segments.push(unknown_segment(missing, now));
             }
-            (found.checkpoint, is_current) = (None, false);
+            found.checkpoint = None;
+            is_current = false;
             match decode_with_trailer(row) {
                 Some((
                     DecodedRow {

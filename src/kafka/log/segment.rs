@@ -1,5 +1,6 @@
-//! The data that the log keeps about a segment in addition to its chunks, and the row in which it
-//! is stored.
+//! Segments. A log is divided into segments, so that retention and compaction can work on its older
+//! parts. The records of a segment are stored as chunks. This file has what the log knows about a
+//! segment besides its chunks, and the format of the *row* that stores it.
 //!
 //! The row is written when the segment is opened and when it is closed, and also when the log start
 //! offset moves within the active segment, for a checkpoint, and after each slice of a cleaning.
@@ -54,7 +55,7 @@ const FLAG_CLOSED: u8 = 1;
 const FLAG_SPARSE: u8 = 2;
 const FLAG_SEALED: u8 = 4;
 
-/// Sums over a segment's batches.
+/// The size and the timestamps of a segment's batches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct SegmentFacts {
     /// Size of all batches, in bytes.
@@ -77,7 +78,8 @@ impl SegmentFacts {
     }
 }
 
-/// The state of a log at an offset in its active segment, as far as the segment does not have it.
+/// A checkpoint: the state of a log at an offset in its active segment, from which recovery can
+/// begin its scan. It has only what `Segment` lacks.
 #[derive(Debug, Clone)]
 pub(super) struct Checkpoint {
     pub at: Offset,
@@ -110,7 +112,7 @@ pub struct Segment {
     pub base: Offset,
     /// When it was opened.
     pub created: Instant,
-    /// Sums over its batches.
+    /// The size and the timestamps of its batches.
     pub facts: SegmentFacts,
     /// The sparse time index, ascending.
     pub time_index: Vec<TimeIndexEntry>,
@@ -173,17 +175,21 @@ impl Segment {
         {
             return None;
         }
+
         let facts = SegmentFacts {
             size_bytes,
             first_timestamp: self.facts.first_timestamp.or(next.facts.first_timestamp),
             max_timestamp: self.facts.max_timestamp.max(next.facts.max_timestamp),
         };
-        let between = self.facts.max_timestamp.map(|timestamp| TimeIndexEntry {
+
+        // An entry's timestamp covers all earlier batches of its segment, so the entries of `next`
+        // must also cover this segment.
+        let boundary = self.facts.max_timestamp.map(|timestamp| TimeIndexEntry {
             timestamp,
             offset: next.base,
         });
         let mut time_index = self.time_index.clone();
-        time_index.extend(between);
+        time_index.extend(boundary);
         for entry in &next.time_index {
             let timestamp = self
                 .facts
@@ -194,6 +200,7 @@ impl Segment {
                 ..*entry
             });
         }
+
         let sealed = self.sealed && next.sealed;
         let aborted = [&self.aborted[..], &next.aborted].concat();
         Some(Segment {
@@ -257,36 +264,45 @@ impl Segment {
         body.put_i64(log_start.0);
         body.put_u64(self.created.0);
         body.put_i64(self.cleaned_to.map_or(-1, |offset| offset.0));
+
+        // An open row leaves out whatever recovery finds again by scanning the chunks.
         let (facts, end) = match &trailer {
             Some(Trailer::Checkpoint(checkpoint)) => (checkpoint.facts, checkpoint.at),
             _ if closed => (self.facts, Offset(i64::MAX)),
             _ => (SegmentFacts::default(), Offset(i64::MIN)),
         };
-        let index = &self.time_index[..self
+        let index_count = self
             .time_index
             .iter()
             .take_while(|entry| entry.offset < end)
-            .count()];
-        let aborted = &self.aborted[..self
+            .count();
+        let index = &self.time_index[..index_count];
+        let aborted_count = self
             .aborted
             .iter()
             .take_while(|aborted| aborted.marker < end)
-            .count()];
+            .count();
+        let aborted = &self.aborted[..aborted_count];
+
         body.put_u64(facts.size_bytes);
         body.put_i64(facts.first_timestamp.unwrap_or(-1));
         body.put_i64(facts.max_timestamp.unwrap_or(-1));
+
         body.put_u32(epochs.len() as u32);
         for entry in epochs {
             body.put_i32(entry.epoch.0);
             body.put_i64(entry.start.0);
         }
+
         body.put_u32(index.len() as u32);
         for entry in index {
             body.put_i64(entry.timestamp);
             body.put_i64(entry.offset.0);
         }
+
         body.put_u32(self.producers_at_base.len() as u32);
         body.put_slice(&self.producers_at_base);
+
         body.put_u32(aborted.len() as u32);
         for aborted in aborted {
             body.put_i64(aborted.producer_id.0);
@@ -294,6 +310,7 @@ impl Segment {
             body.put_i64(aborted.marker.0);
             body.put_i64(aborted.stable.0);
         }
+
         let version = match trailer {
             Some(Trailer::Checkpoint(checkpoint)) => {
                 body.put_i64(checkpoint.at.0);
@@ -319,10 +336,11 @@ impl Segment {
     }
 }
 
-/// A decoded row.
+/// The contents of a segment's row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DecodedRow {
-    /// The segment; if it was open, with the sums and the time index below its checkpoint, or none.
+    /// The segment. If it was open, its sums and its time index cover only the batches below its
+    /// checkpoint, and are empty without one.
     pub segment: Segment,
     /// True if it was closed when the row was written.
     pub closed: bool,
@@ -353,11 +371,13 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     {
         return None;
     }
+
     let present = |value: i64| (value >= 0).then_some(value);
     let flags = reader.u8()?;
     let closed = flags & FLAG_CLOSED != 0;
     let sparse = flags & FLAG_SPARSE != 0;
     let sealed = flags & FLAG_SEALED != 0;
+
     let base = Offset(reader.i64()?);
     let log_start = Offset(reader.i64()?);
     let created = Instant(reader.u64()?);
@@ -371,6 +391,7 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
         first_timestamp: present(reader.i64()?),
         max_timestamp: present(reader.i64()?),
     };
+
     let mut epochs = Vec::new();
     for _ in 0..reader.u32()? {
         epochs.push(EpochEntry {
@@ -378,6 +399,7 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
             start: Offset(reader.i64()?),
         });
     }
+
     let mut time_index = Vec::new();
     for _ in 0..reader.u32()? {
         time_index.push(TimeIndexEntry {
@@ -385,11 +407,12 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
             offset: Offset(reader.i64()?),
         });
     }
+
     let size = reader.u32()? as usize;
     let mut producers_at_base = Bytes::copy_from_slice(reader.slice(size)?);
     let mut aborted = Vec::new();
     if version < ROW_VERSION {
-        // Empty: the snapshot was damaged before the row was written.
+        // If the snapshot was damaged before the row was written, it is left empty.
         let state = ProducerState::decode_without_txns(&producers_at_base);
         producers_at_base = state.map(|state| state.encode()).unwrap_or_default();
     } else {
@@ -402,6 +425,7 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
             });
         }
     }
+
     let mut trailer = None;
     if version == ROW_VERSION_WITH_CHECKPOINT {
         let at = Offset(reader.i64()?);
@@ -415,7 +439,8 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     } else if version == ROW_VERSION_WITH_END {
         trailer = Some(Trailer::End(Offset(reader.i64()?)));
     }
-    let whole = reader.0.is_empty() && base == row.base;
+
+    let is_valid = reader.0.is_empty() && base == row.base;
     let segment = Segment {
         base,
         created,
@@ -427,7 +452,7 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
         sealed,
         cleaned_to,
     };
-    whole.then_some((
+    is_valid.then_some((
         DecodedRow {
             segment,
             closed,

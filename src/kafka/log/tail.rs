@@ -73,7 +73,7 @@ impl StateBefore {
     }
 }
 
-/// The end of the log in memory; the head of this file describes it.
+/// The newest batches of a log, which are kept in memory.
 #[derive(Debug, Clone)]
 pub(super) struct Tail {
     start: Offset,

@@ -41,6 +41,7 @@ pub(super) struct Scan {
     state: StateBefore,
 }
 
+/// The result of scanning some chunks for the log's new end.
 enum ScanStep {
     More,
     /// The batches that stay of the chunk that contains the new end; empty if the new end is

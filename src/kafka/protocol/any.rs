@@ -131,7 +131,7 @@ pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
     ))
 }
 
-/// See the module's head.
+/// Wraps a response of the table `added` in an Envelope, so that it can travel as a [`Response`].
 pub fn enveloped(version: i16, mut body: added::Response) -> Response {
     // Encoding fails only for a text above 32 kB in a version that is not flexible, and those have
     // only fixed texts.

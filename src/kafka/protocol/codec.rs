@@ -63,7 +63,7 @@ pub trait Field {
     }
 }
 
-/// Reads or writes one message. See the module's head.
+/// Reads or writes one message by going through the list of its fields.
 #[derive(Debug)]
 pub struct Codec {
     version: i16,
@@ -88,6 +88,7 @@ pub struct Codec {
     tags: u32,
 }
 
+/// The direction of a codec, with its buffer.
 #[derive(Debug)]
 enum Io {
     Read(Bytes),

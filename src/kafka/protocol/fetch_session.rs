@@ -43,6 +43,7 @@ pub struct SessionRequest<K, V> {
     pub before: Vec<(K, V)>,
 }
 
+/// How far a session is established with the broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
     /// The next request opens a session, and closes the session with this id (0 for none).
@@ -55,7 +56,7 @@ enum State {
     Refused,
 }
 
-/// A fetch session; the head of this file describes it. `K` identifies a partition, and `V` has its
+/// The client's state of a fetch session. `K` identifies a partition, and `V` has its
 /// fetch position.
 #[derive(Debug, Clone)]
 pub struct FetchSession<K, V> {

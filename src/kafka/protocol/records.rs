@@ -205,6 +205,7 @@ struct RecordRef<'a> {
     value: Option<&'a [u8]>,
 }
 
+/// Reads the records of a batch from its uncompressed bytes.
 #[derive(Clone)]
 struct Reader<'a> {
     bytes: &'a [u8],

@@ -39,13 +39,13 @@ use super::reads::describe::{self, Space};
 use super::reads::fetch::Fetches;
 use super::reads::list_offsets::{self, Lookups};
 use super::reads::local::LocalReads;
-use super::state::partition::Concerns;
-use super::state::replicas::{Chore, IoFor, Replicas};
+use super::state::partition::AffectedRequests;
+use super::state::replicas::{IoPurpose, PeriodicTask, Replicas};
 use super::state::spec::{
     LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
 };
 use super::state::status::{Glance, ReplicaStatus};
-use super::writes::intake::{self, Intake};
+use super::writes::intake::{self, ProduceValidation};
 use super::writes::markers::{self, Markers};
 use super::writes::pacing::Pacing;
 use super::writes::produce::{self, Produces};
@@ -106,16 +106,17 @@ impl ReplicaManager {
             found.note_stored(manager.checkpoint.high_watermark(id));
             manager.stored.recover(replicas, turn, id, found);
         }
-        replicas
-            .chores
-            .set(Chore::CheckIsrs, turn.now + replicas.isr_check_interval());
-        replicas.chores.set(
-            Chore::Retention,
+        replicas.periodic_tasks.set(
+            PeriodicTask::CheckIsrs,
+            turn.now + replicas.isr_check_interval(),
+        );
+        replicas.periodic_tasks.set(
+            PeriodicTask::Retention,
             turn.now + config.log_retention_check_interval(),
         );
         replicas
-            .chores
-            .set(Chore::Clean, turn.now + config.log_cleaner_backoff());
+            .periodic_tasks
+            .set(PeriodicTask::Clean, turn.now + config.log_cleaner_backoff());
         manager
     }
 
@@ -339,14 +340,14 @@ impl ReplicaManager {
             let purpose = self.replicas.ios.ended(io);
             // A log's own reads follow each other without waiting for a client.
             let bytes = match (purpose, &result) {
-                (Some(IoFor::Log { .. } | IoFor::Lookup(_)), IoResult::Read(chunks)) => {
+                (Some(IoPurpose::Log { .. } | IoPurpose::Lookup(_)), IoResult::Read(chunks)) => {
                     chunks.iter().map(|chunk| chunk.bytes.len()).sum()
                 }
                 _ => 0,
             };
             let is_written = matches!(
                 (purpose, &result),
-                (Some(IoFor::Log { .. }), IoResult::Done)
+                (Some(IoPurpose::Log { .. }), IoResult::Done)
             );
             if std::mem::replace(&mut is_unfinished, is_written) && !is_written {
                 self.finish(turn);
@@ -363,30 +364,34 @@ impl ReplicaManager {
         }
     }
 
-    fn take_result(&mut self, turn: &mut Turn<'_>, purpose: Option<IoFor>, result: IoResult) {
+    fn take_result(&mut self, turn: &mut Turn<'_>, purpose: Option<IoPurpose>, result: IoResult) {
         let replicas = &mut self.replicas;
         match purpose {
             None => {}
-            Some(IoFor::Log { log, incarnation }) => {
+            Some(IoPurpose::Log { log, incarnation }) => {
                 let hosted = self
                     .stored
                     .log_io_ended(replicas, turn, (log, incarnation), &result);
                 if hosted {
                     self.tails.written(replicas, turn.now, log);
                     compaction::progressed(replicas, turn, log);
-                    self.followers.look_again();
+                    self.followers.schedule_send();
                 }
             }
-            Some(IoFor::Deletion(log)) => self.stored.deletion_ended(replicas, turn, log, &result),
-            Some(IoFor::Fetch { number, entry }) => {
+            Some(IoPurpose::Deletion(log)) => {
+                self.stored.deletion_ended(replicas, turn, log, &result)
+            }
+            Some(IoPurpose::Fetch { number, entry }) => {
                 self.fetches
                     .storage_read(replicas, turn, (number, entry), result);
             }
-            Some(IoFor::ReadAhead(id)) => self.fetches.read_ahead_ended(replicas, turn, id, result),
-            Some(IoFor::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
-            Some(IoFor::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
-            Some(IoFor::Repair(id)) => self.repairs.io_ended(replicas, turn.now, id, result),
-            Some(IoFor::Checkpoint) => self.checkpoint.write_ended(&result),
+            Some(IoPurpose::ReadAhead(id)) => {
+                self.fetches.read_ahead_ended(replicas, turn, id, result)
+            }
+            Some(IoPurpose::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
+            Some(IoPurpose::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
+            Some(IoPurpose::Repair(id)) => self.repairs.io_ended(replicas, turn.now, id, result),
+            Some(IoPurpose::Checkpoint) => self.checkpoint.write_ended(&result),
         }
     }
 
@@ -397,16 +402,16 @@ impl ReplicaManager {
         }
         self.followers.tick(turn.now);
         let replicas = &mut self.replicas;
-        while let Some(at) = replicas.chores.next()
-            && let Some(chore) = replicas.chores.pop_due(turn.now)
+        while let Some(at) = replicas.periodic_tasks.next()
+            && let Some(task) = replicas.periodic_tasks.pop_due(turn.now)
         {
-            match chore {
-                Chore::CheckIsrs => isr_checks::check(replicas, turn.now, at),
-                Chore::Checkpoint => self.checkpoint.write(replicas, turn),
-                Chore::RetryStorage => self.stored.retry(replicas, turn),
-                Chore::Retention => retention::retain(replicas, turn),
-                Chore::Reclaim => reclaim::check(replicas, turn),
-                Chore::Clean => compaction::clean_dirtiest(replicas, turn),
+            match task {
+                PeriodicTask::CheckIsrs => isr_checks::check(replicas, turn.now, at),
+                PeriodicTask::Checkpoint => self.checkpoint.write(replicas, turn),
+                PeriodicTask::RetryStorage => self.stored.retry(replicas, turn),
+                PeriodicTask::Retention => retention::retain(replicas, turn),
+                PeriodicTask::Reclaim => reclaim::check(replicas, turn),
+                PeriodicTask::Clean => compaction::clean_dirtiest(replicas, turn),
             }
         }
         self.finish(turn);
@@ -419,7 +424,7 @@ impl ReplicaManager {
     /// When `tick` has something to do.
     pub fn next_deadline(&self) -> Option<Instant> {
         [
-            self.replicas.chores.next(),
+            self.replicas.periodic_tasks.next(),
             self.replicas.isr_changes.next_deadline(),
             self.followers.next_deadline(),
             self.repairs.next_deadline(),
@@ -438,7 +443,7 @@ impl ReplicaManager {
     /// Serves a Produce. `verified`: the transaction coordinator's answers for the partitions of
     /// `to_verify`.
     pub fn produce(&mut self, mut call: Call<'_>, request: ProduceRequest, verified: &Verified) {
-        let intake = Intake::new(&self.replicas, &call, request, verified.clone());
+        let intake = ProduceValidation::new(&self.replicas, &call, request, verified.clone());
         if let Some(intake) = self.pacing.admit(&self.replicas, &call.turn, intake) {
             self.produces
                 .serve(&mut self.replicas, &mut call.turn, intake);
@@ -660,7 +665,7 @@ impl ReplicaManager {
                     .get(&log)
                     .is_none_or(|partition| partition.leading().is_none())
                 {
-                    self.followers.look_at(log);
+                    self.followers.mark_changed(log);
                 }
                 if let Some((partition, before)) = self.replicas.advance(turn, log) {
                     self.checkpoint
@@ -679,11 +684,12 @@ impl ReplicaManager {
                 }
                 match partitions
                     .get_mut(&log)
-                    .map_or(Concerns::All, |partition| partition.concerns(*suspended))
-                {
-                    Concerns::Nothing => continue,
-                    Concerns::Readers => {}
-                    Concerns::All => {
+                    .map_or(AffectedRequests::All, |partition| {
+                        partition.affected_requests(*suspended)
+                    }) {
+                    AffectedRequests::Nothing => continue,
+                    AffectedRequests::Readers => {}
+                    AffectedRequests::All => {
                         self.produces.wake(&self.replicas, turn, log);
                         self.markers.wake(&self.replicas, turn, log);
                     }

@@ -9,6 +9,7 @@ use tabmq_base::types::LogId;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct OperationId(u64);
 
+/// A waiting operation, with the logs that it watches.
 #[derive(Debug, Clone)]
 struct Parked<T> {
     operation: T,
@@ -93,7 +94,7 @@ impl<T> Purgatory<T> {
     }
 
     /// Moves an operation's deadline forward to `at` if it is later.
-    pub(super) fn hasten(&mut self, id: OperationId, at: Instant) {
+    pub(super) fn shorten_deadline(&mut self, id: OperationId, at: Instant) {
         if self
             .deadlines
             .deadline(&id)

@@ -34,6 +34,7 @@ pub struct Batch {
     pub follows: Offset,
 }
 
+/// What could be read of one or more chunks.
 #[derive(Debug, Default)]
 pub struct Contents {
     pub batches: Vec<Batch>,
@@ -86,7 +87,9 @@ impl Contents {
                 };
                 self.is_damaged |= at != read_to;
                 at += batch.len();
-                (read_to, next, previous_sum) = (at, offsets.end, sum.map(|sum| sum.at));
+                read_to = at;
+                next = offsets.end;
+                previous_sum = sum.map(|sum| sum.at);
                 self.batches.push(Batch {
                     header,
                     bytes: batch,
@@ -105,7 +108,8 @@ impl Contents {
         let rest = &bytes[read_to..];
         let is_bare = rest.is_empty() && read_to > 0 && !must_be_sealed;
         if !is_bare && !is_seal_of(&self.batches[first..], rest) {
-            (self.end_min, self.is_damaged) = (self.end_min.max(next.plus(1)), true);
+            self.end_min = self.end_min.max(next.plus(1));
+            self.is_damaged = true;
         }
     }
 }

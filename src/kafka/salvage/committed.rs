@@ -12,6 +12,7 @@ use crate::host::{Host, Stopped};
 use crate::merge::Merge;
 use crate::report::Gap;
 
+/// Why a transaction's records are left out.
 #[derive(Clone, Copy)]
 enum Uncommitted {
     AbortedOrOpen,
@@ -20,15 +21,16 @@ enum Uncommitted {
 }
 
 /// The transactions that are left out, by producer and first offset, each with its end.
-type LeftOut = BTreeMap<(ProducerId, Offset), (Offset, Uncommitted)>;
+type ExcludedTxns = BTreeMap<(ProducerId, Offset), (Offset, Uncommitted)>;
 
-/// See the file's head.
+/// Reads the merged replicas of a log, without markers and without transactions that are not
+/// committed.
 pub struct Committed<'a> {
     pub merge: Merge<'a>,
     /// The producers whose commit is decided, but may lack its markers.
     committing: BTreeSet<ProducerId>,
     /// Found when the first transaction comes, so that other logs are read only once.
-    left_out: Option<LeftOut>,
+    excluded: Option<ExcludedTxns>,
 }
 
 impl<'a> Committed<'a> {
@@ -36,7 +38,7 @@ impl<'a> Committed<'a> {
         Committed {
             merge,
             committing: committing.clone(),
-            left_out: None,
+            excluded: None,
         }
     }
 
@@ -50,14 +52,14 @@ impl<'a> Committed<'a> {
             let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) else {
                 return Ok(Some(batch));
             };
-            if self.left_out.is_none() {
-                self.left_out = Some(self.look_ahead(host, batch.clone()).await?);
+            if self.excluded.is_none() {
+                self.excluded = Some(self.look_ahead(host, batch.clone()).await?);
             }
             let own = (producer, Offset::ZERO)..=(producer, base);
             let latest = self
-                .left_out
+                .excluded
                 .as_ref()
-                .and_then(|left_out| left_out.range(own).next_back());
+                .and_then(|excluded| excluded.range(own).next_back());
             match latest
                 .map(|(_, found)| *found)
                 .filter(|(end, _)| base < *end)
@@ -101,19 +103,19 @@ impl<'a> Committed<'a> {
         });
     }
 
-    async fn look_ahead(&self, host: &impl Host, first: Batch) -> Result<LeftOut, Stopped> {
+    async fn look_ahead(&self, host: &impl Host, first: Batch) -> Result<ExcludedTxns, Stopped> {
         let mut merge = self.merge.clone();
         let mut next = Some(first);
-        let (mut open, mut left_out) =
-            (BTreeMap::<ProducerId, Range<Offset>>::new(), LeftOut::new());
-        let mut leave_out = |producer, offsets: Range<Offset>, why| {
-            left_out.insert((producer, offsets.start), (offsets.end, why));
+        let mut open = BTreeMap::<ProducerId, Range<Offset>>::new();
+        let mut excluded = ExcludedTxns::new();
+        let mut exclude = |producer, offsets: Range<Offset>, why| {
+            excluded.insert((producer, offsets.start), (offsets.end, why));
         };
         while let Some(Batch { header, bytes, .. }) = next {
             if let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) {
                 let mut own = open.remove(&producer);
                 if let Some(offsets) = own.take_if(|offsets| offsets.end < merge.markers_lost_to) {
-                    leave_out(producer, offsets, Uncommitted::InDoubt);
+                    exclude(producer, offsets, Uncommitted::InDoubt);
                 }
                 if !header.is_control() {
                     open.insert(
@@ -123,18 +125,18 @@ impl<'a> Committed<'a> {
                 } else if let Some(offsets) = own
                     && !TxnMarker::read(&header, &bytes).is_some_and(|marker| marker.commit)
                 {
-                    leave_out(producer, offsets, Uncommitted::AbortedOrOpen);
+                    exclude(producer, offsets, Uncommitted::AbortedOrOpen);
                 }
             }
             next = merge.next(host).await?;
         }
         for (producer, offsets) in open {
             if offsets.end < merge.markers_lost_to {
-                leave_out(producer, offsets, Uncommitted::InDoubt);
+                exclude(producer, offsets, Uncommitted::InDoubt);
             } else if !self.committing.contains(&producer) {
-                leave_out(producer, offsets, Uncommitted::AbortedOrOpen);
+                exclude(producer, offsets, Uncommitted::AbortedOrOpen);
             }
         }
-        Ok(left_out)
+        Ok(excluded)
     }
 }

@@ -11,7 +11,7 @@ use tabmq_storage::memory::MemoryStorage;
 use crate::chunk::{Contents, OFFSETS};
 use crate::folder::log_of;
 use crate::host::{Blob, Host, Stopped, WHOLE};
-use crate::survey::{Place, Span, Standing, Survey};
+use crate::survey::{IndexStatus, Location, Span, Survey};
 
 /// An opening numbers its entries from so far after the last row (`web/indexed_db/inline.rs`).
 const NUMBERS_SKIPPED: i64 = 1000;
@@ -53,8 +53,8 @@ impl Survey {
                 broker,
                 first: base,
                 last: base,
-                standing: Standing::Indexed,
-                place: Place::Row(row.blob),
+                status: IndexStatus::Indexed,
+                location: Location::Row(row.blob),
             };
             let value = host.read(row.blob, WHOLE);
             match (row.store.as_str(), row.name.parse::<LogId>()) {
@@ -108,7 +108,7 @@ impl Survey {
             let spans = unmoved
                 .chunks(log)
                 .into_iter()
-                .map(|chunk| Span::in_memory(broker, chunk, Standing::Indexed));
+                .map(|chunk| Span::in_memory(broker, chunk, IndexStatus::Indexed));
             self.log(log).spans.extend(spans);
         }
         damaged
@@ -156,7 +156,7 @@ impl Survey {
             listed_to += skipped.map_or(0, |skipped| skipped + LISTED_CHUNK_BYTES);
             previous = log;
             let bytes = entry.slice(start..entry.len().min(start + size));
-            let span = Span::in_memory(broker, Chunk { base, bytes }, Standing::Unindexed);
+            let span = Span::in_memory(broker, Chunk { base, bytes }, IndexStatus::Unindexed);
             match log.and_then(|log| self.logs.get_mut(&log)) {
                 Some(log) => log.spans.push(span),
                 None => self.orphans.push(vec![span]),

@@ -15,7 +15,7 @@ use tabmq_storage::memory::MemoryStorage;
 
 use crate::chunk::{Contents, HEAD_BYTES, chunks_in, head_of};
 use crate::host::{Blob, Host, Stopped, WHOLE};
-use crate::survey::{Place, Span, Standing, Survey};
+use crate::survey::{IndexStatus, Location, Span, Survey};
 
 const ENTRY_HEAD_BYTES: usize = 12;
 const CHANGES: u8 = 0;
@@ -36,6 +36,7 @@ pub struct File {
     pub blob: Blob,
 }
 
+/// What could be read of a folder's index.
 #[derive(Default)]
 struct Index {
     contents: MemoryStorage,
@@ -74,17 +75,17 @@ impl Survey {
                     continue;
                 };
                 live.entry(file).or_default().insert(range.start, range.end);
-                let place = blobs
+                let location = blobs
                     .get(&file)
-                    .map_or(Place::Memory(Bytes::new()), |blob| {
-                        Place::File(*blob, range)
+                    .map_or(Location::Memory(Bytes::new()), |blob| {
+                        Location::File(*blob, range)
                     });
                 self.log(log).spans.push(Span {
                     broker,
                     first: chunk.base,
                     last,
-                    standing: Standing::Indexed,
-                    place,
+                    status: IndexStatus::Indexed,
+                    location,
                 });
             }
         }
@@ -109,12 +110,13 @@ impl Survey {
                         .map(|range| (range.start, range.end))
                         .collect(),
                 ) {
-                    spans
-                        .extend(spans_in(host, broker, file.blob, range, Standing::Deleted).await?);
+                    spans.extend(
+                        spans_in(host, broker, file.blob, range, IndexStatus::Deleted).await?,
+                    );
                 }
                 for range in unnamed {
                     spans.extend(
-                        spans_in(host, broker, file.blob, range, Standing::Unindexed).await?,
+                        spans_in(host, broker, file.blob, range, IndexStatus::Unindexed).await?,
                     );
                 }
             }
@@ -223,7 +225,7 @@ async fn spans_in(
     broker: BrokerId,
     blob: Blob,
     range: Range<u32>,
-    standing: Standing,
+    status: IndexStatus,
 ) -> Result<Vec<Span>, Stopped> {
     let bytes = host.read(blob, range.clone()).await?;
     let mut spans: Vec<Span> = Vec::new();
@@ -242,7 +244,7 @@ async fn spans_in(
             _ if chunk.base < Offset::ZERO => {}
             Some(Span {
                 last,
-                place: Place::File(_, open),
+                location: Location::File(_, open),
                 ..
             }) if open.end - open.start < SPAN_BYTES && *last < chunk.base => {
                 (*last, open.end) = (chunk.base, at.end);
@@ -251,8 +253,8 @@ async fn spans_in(
                 broker,
                 first: chunk.base,
                 last: chunk.base,
-                standing,
-                place: Place::File(blob, at),
+                status,
+                location: Location::File(blob, at),
             }),
         }
     }

@@ -14,13 +14,19 @@ use tabmq_log::DecodedRow;
 use crate::chunk::Batch;
 use crate::host::{Host, Stopped};
 use crate::report::Gap;
-use crate::survey::{Log, Span, Standing};
+use crate::survey::{IndexStatus, Log, Span};
 
-/// The base offset, and then the best copy first: the latest epoch, sealed, indexed, with the most
-/// records.
-type Rank = (Offset, Reverse<(LeaderEpoch, bool)>, Standing, Reverse<i32>);
+/// Orders batches by their base offset, and the copies of a batch with the best one first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    base: Offset,
+    epoch: Reverse<LeaderEpoch>,
+    is_sealed: Reverse<bool>,
+    status: IndexStatus,
+    record_count: Reverse<i32>,
+}
 
-/// See the file's head.
+/// Reads the replicas of a log as one log, choosing the best copy of each batch.
 #[derive(Clone)]
 pub struct Merge<'a> {
     /// The unread spans, the last one first.
@@ -97,7 +103,7 @@ impl<'a> Merge<'a> {
         self.spans.extend(
             log.spans
                 .iter()
-                .filter(|span| span.standing == Standing::Deleted && span.first < start),
+                .filter(|span| span.status == IndexStatus::Deleted && span.first < start),
         );
         self.spans.sort_by_key(|span| Reverse(span.first));
         self
@@ -106,7 +112,7 @@ impl<'a> Merge<'a> {
     /// The next batch. The epoch in its header never falls, but that in its bytes may be damaged.
     pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
         loop {
-            let base = self.pending.first_key_value().map(|((base, ..), _)| *base);
+            let base = self.pending.first_key_value().map(|(rank, _)| rank.base);
             if let Some(span) = self
                 .spans
                 .pop_if(|span| base.is_none_or(|base| span.first <= base))
@@ -114,7 +120,7 @@ impl<'a> Merge<'a> {
                 self.load(host, span).await?;
                 continue;
             }
-            let Some(((base, _, standing, _), mut batch)) = self.pending.pop_first() else {
+            let Some((Rank { base, status, .. }, mut batch)) = self.pending.pop_first() else {
                 if let Some(gap) = self.lost(self.end..self.end_min).first() {
                     self.gaps.push(Gap {
                         from: gap.start,
@@ -160,8 +166,9 @@ impl<'a> Merge<'a> {
                 self.epoch = batch.header.partition_leader_epoch;
             }
             batch.header.partition_leader_epoch = self.epoch;
-            (self.end, self.has_begun) = (batch.header.next_offset(), true);
-            self.has_unindexed |= standing == Standing::Unindexed;
+            self.end = batch.header.next_offset();
+            self.has_begun = true;
+            self.has_unindexed |= status == IndexStatus::Unindexed;
             return Ok(Some(batch));
         }
     }
@@ -179,15 +186,18 @@ impl<'a> Merge<'a> {
             let header = &batch.header;
             let base = batch.header.base_offset;
             let is_outdated = self.cleanest.is_some_and(|(to, broker)| {
-                let is_own = broker == span.broker && span.standing == Standing::Indexed;
+                let is_own = broker == span.broker && span.status == IndexStatus::Indexed;
                 !is_own && base < to && sparse_end(&self.sparse[&broker], base).is_some()
             });
             if !is_outdated {
-                let epoch = Reverse((header.partition_leader_epoch, batch.is_sealed));
-                self.pending.insert(
-                    (base, epoch, span.standing, Reverse(header.record_count)),
-                    batch,
-                );
+                let rank = Rank {
+                    base,
+                    epoch: Reverse(header.partition_leader_epoch),
+                    is_sealed: Reverse(batch.is_sealed),
+                    status: span.status,
+                    record_count: Reverse(header.record_count),
+                };
+                self.pending.insert(rank, batch);
             }
         }
         Ok(())
@@ -211,7 +221,7 @@ impl<'a> Merge<'a> {
         let below = &self.spans[self.spans.partition_point(|span| span.first >= offsets.end)..];
         for span in below
             .iter()
-            .filter(|span| span.broker == broker && span.standing == Standing::Indexed)
+            .filter(|span| span.broker == broker && span.status == IndexStatus::Indexed)
         {
             let contents = span.read(host, segment.sealed).await?;
             is_damaged |= contents.is_damaged;

@@ -17,6 +17,7 @@ use crate::merge::Merge;
 use crate::report::{Configs, Gap};
 use crate::survey::{Log, Survey};
 
+/// The topics, partitions and configs that could be read from the metadata log.
 #[derive(Default)]
 pub struct Metadata {
     pub ids: BTreeMap<TopicName, TopicId>,
@@ -168,7 +169,8 @@ fn snapshots_in(bytes: &Bytes) -> Vec<Snapshot> {
         let read = batch_at(bytes, at)
             .and_then(|(header, batch)| Some((header, decode_records(&batch).ok()?, batch)));
         let Some((header, records, batch)) = read else {
-            (at, is_unbroken) = (at + 1, false);
+            at += 1;
+            is_unbroken = false;
             continue;
         };
         at += batch.len();

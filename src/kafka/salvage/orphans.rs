@@ -18,7 +18,7 @@ use crate::chunk::{Batch, batch_at};
 use crate::host::{Host, Stopped};
 use crate::metadata::begins_snapshot;
 use crate::queues::{QUEUES_TOPIC, are_of_queues};
-use crate::survey::{Place, Span, Survey};
+use crate::survey::{Location, Span, Survey};
 
 /// The number of records by which a log is recognized.
 const SAMPLE_RECORDS: usize = 100;
@@ -152,7 +152,7 @@ impl Survey {
             let own = &spans[0];
             // Two partitions may begin with equal batches. Only the write-ahead log repeats a
             // broker's chunks.
-            let is_taken = !matches!(own.place, Place::Memory(_))
+            let is_taken = !matches!(own.location, Location::Memory(_))
                 && known.iter().any(|span| {
                     span.broker == own.broker && (span.first..=span.last).contains(&own.first)
                 });
@@ -166,19 +166,19 @@ impl Survey {
 
 /// False if the spans have different batches at one offset of one epoch.
 async fn agree(host: &impl Host, spans: &[Span], known: &[Span]) -> Result<bool, Stopped> {
-    let place = |header: &BatchHeader| (header.base_offset, header.partition_leader_epoch);
+    let location = |header: &BatchHeader| (header.base_offset, header.partition_leader_epoch);
     for span in spans {
         let own = span.read(host, false).await?.batches;
         let own: BTreeMap<(Offset, LeaderEpoch), u32> = own
             .iter()
-            .map(|it| (place(&it.header), it.header.crc))
+            .map(|it| (location(&it.header), it.header.crc))
             .collect();
         for other in known
             .iter()
             .filter(|other| other.first <= span.last && span.first <= other.last)
         {
             let differs = |it: &Batch| {
-                own.get(&place(&it.header))
+                own.get(&location(&it.header))
                     .is_some_and(|crc| *crc != it.header.crc)
             };
             if other.read(host, false).await?.batches.iter().any(differs) {

@@ -29,6 +29,7 @@ pub fn are_of_queues(records: &[Record]) -> bool {
             .all(|one| is_telling(one) || is_definition(one))
 }
 
+/// A summary of the records in `__queues`.
 #[derive(Default)]
 pub struct Queues {
     /// How far a queue has taken a partition, by the record's key.

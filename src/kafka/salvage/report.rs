@@ -21,6 +21,7 @@ pub struct Report {
     pub(crate) warnings: Vec<Coded>,
 }
 
+/// A topic in the manifest.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TopicEntry {
@@ -30,6 +31,7 @@ pub struct TopicEntry {
     pub partitions: Vec<PartitionEntry>,
 }
 
+/// A partition in the manifest.
 #[derive(Debug, Default, Serialize)]
 pub struct PartitionEntry {
     pub start: Offset,
@@ -38,6 +40,7 @@ pub struct PartitionEntry {
     pub bytes: u64,
 }
 
+/// A group in the manifest, with its committed offsets.
 #[derive(Debug, Default, Serialize)]
 pub struct GroupEntry {
     pub group: String,
@@ -47,6 +50,7 @@ pub struct GroupEntry {
     pub metadata: ByPartition<String>,
 }
 
+/// How far a queue has read a partition.
 #[derive(Debug, Serialize)]
 pub struct Position {
     pub queue: u64,
@@ -55,6 +59,7 @@ pub struct Position {
     pub offset: Offset,
 }
 
+/// Offsets of a partition that the snapshot lacks.
 #[derive(Debug, Serialize)]
 pub struct Missing {
     pub topic: String,

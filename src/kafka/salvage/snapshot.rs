@@ -79,6 +79,7 @@ pub async fn salvage(host: &impl Host, mut survey: Survey) -> Result<Report, Sto
     Ok(salvage.finish())
 }
 
+/// A salvage in progress.
 #[derive(Default)]
 struct Salvage {
     metadata: Metadata,

@@ -13,7 +13,7 @@ use tabmq_storage::formats::unbundle;
 use crate::chunk::{Contents, OFFSETS, chunks_in};
 use crate::host::{Blob, Host, Stopped, WHOLE};
 
-/// See the file's head.
+/// The logs that were found in the storage of all brokers.
 #[derive(Debug, Default)]
 pub struct Survey {
     pub(crate) logs: BTreeMap<LogId, Log>,
@@ -41,20 +41,21 @@ pub struct Span {
     pub first: Offset,
     /// The base of the last chunk, if it is known; else `first`.
     pub last: Offset,
-    pub standing: Standing,
-    pub place: Place,
+    pub status: IndexStatus,
+    pub location: Location,
 }
 
 /// What the broker's index says about a span. Among copies of a batch, the least one counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Standing {
+pub enum IndexStatus {
     Indexed,
     Unindexed,
     Deleted,
 }
 
+/// Where the bytes of a span are.
 #[derive(Debug, Clone)]
-pub enum Place {
+pub enum Location {
     File(Blob, Range<u32>),
     Row(Blob),
     Memory(Bytes),
@@ -129,24 +130,24 @@ impl Log {
     pub fn live_spans(&self) -> impl Iterator<Item = &Span> {
         self.spans
             .iter()
-            .filter(|span| span.standing != Standing::Deleted)
+            .filter(|span| span.status != IndexStatus::Deleted)
     }
 }
 
 impl Span {
-    pub fn in_memory(broker: BrokerId, Chunk { base, bytes }: Chunk, standing: Standing) -> Span {
+    pub fn in_memory(broker: BrokerId, Chunk { base, bytes }: Chunk, status: IndexStatus) -> Span {
         Span {
             broker,
             first: base,
             last: base,
-            standing,
-            place: Place::Memory(bytes),
+            status,
+            location: Location::Memory(bytes),
         }
     }
 
     pub async fn chunks(&self, host: &impl Host) -> Result<Vec<Chunk>, Stopped> {
-        Ok(match &self.place {
-            Place::File(blob, range) => {
+        Ok(match &self.location {
+            Location::File(blob, range) => {
                 let mut bytes = Vec::from(host.read(*blob, range.clone()).await?);
                 // The chunk in which a short file ends keeps its size, which tells if it had more
                 // batches.
@@ -156,11 +157,11 @@ impl Span {
                     .map(|(chunk, _)| chunk)
                     .collect()
             }
-            Place::Row(blob) => unbundle(&[Chunk {
+            Location::Row(blob) => unbundle(&[Chunk {
                 base: self.first,
                 bytes: host.read(*blob, WHOLE).await?,
             }]),
-            Place::Memory(bytes) => vec![Chunk {
+            Location::Memory(bytes) => vec![Chunk {
                 base: self.first,
                 bytes: bytes.clone(),
             }],

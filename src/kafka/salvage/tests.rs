@@ -18,7 +18,7 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
 use crate::committed::Committed;
 use crate::merge::Merge;
-use crate::survey::{Log, Span, Standing};
+use crate::survey::{IndexStatus, Log, Span};
 use crate::{Blob, Host, Stopped};
 
 const PRODUCER: ProducerId = ProducerId(7);
@@ -120,7 +120,7 @@ fn log_of(replicas: &[&[Chunk]]) -> Log {
         log.spans.extend(
             chunks
                 .iter()
-                .map(|chunk| Span::in_memory(broker, chunk.clone(), Standing::Indexed)),
+                .map(|chunk| Span::in_memory(broker, chunk.clone(), IndexStatus::Indexed)),
         );
     }
     log

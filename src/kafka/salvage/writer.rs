@@ -13,6 +13,7 @@ const DISTANCE_MAX: i64 = 1 << 30;
 /// A `leader-epoch-checkpoint` of version 0, without entries.
 const NO_EPOCHS: &[u8] = b"0\n0\n";
 
+/// Writes the batches of one partition into .log files.
 pub struct Writer<'a> {
     topic: &'a str,
     partition: PartitionIndex,
@@ -47,7 +48,8 @@ impl<'a> Writer<'a> {
     ) -> Result<(), Stopped> {
         let mut base = header.base_offset.max(self.entry.end);
         if self.entry.bytes == 0 {
-            (self.base, self.entry.start) = (base, base.max(self.log_start));
+            self.base = base;
+            self.entry.start = base.max(self.log_start);
         } else if self.file.len() >= FILE_BYTES || base.0 - self.base.0 > DISTANCE_MAX {
             self.write_log(host).await?;
             self.file.clear();

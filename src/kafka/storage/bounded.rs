@@ -14,7 +14,7 @@ const CHUNK_OVERHEAD_BYTES: usize = 96;
 /// The least that groups may use beyond the limit.
 const RESERVE_BYTES_MIN: u64 = 8 * 1024 * 1024;
 
-/// See the file's head.
+/// A storage in memory that refuses clients' records once it has reached its limit.
 #[derive(Debug, Default)]
 pub struct BoundedMemory {
     /// The limit, in bytes of chunks.

@@ -64,7 +64,8 @@ pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
             .is_none_or(|next| size + next.bytes.len() > CHUNK_BYTES_MAX)
         {
             rows.push(bundle(&chunks[first..=at]));
-            (first, size) = (at + 1, 0);
+            first = at + 1;
+            size = 0;
         }
     }
     rows

@@ -11,7 +11,7 @@ pub const ALL: Range<Offset> = Offset(i64::MIN)..Offset(i64::MAX);
 /// An empty range.
 pub const NONE: Range<Offset> = Offset::ZERO..Offset::ZERO;
 
-/// See the file's head.
+/// A write to one log: it deletes ranges of chunks and rows, and then puts new ones.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     /// The log.

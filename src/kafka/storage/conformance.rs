@@ -474,6 +474,7 @@ fn deletions(s: &mut Suite) {
 /// Base and content of several chunks or rows.
 type Contents<'a> = &'a [(i64, &'static str)];
 
+/// Builds the list of steps.
 struct Suite(Vec<Step>);
 
 impl Suite {

@@ -1,5 +1,5 @@
-//! What the journal needs of a database: atomic commits, and reads. A database does not know
-//! bundles or entries of the journal. To it they are chunks.
+//! What the write-ahead log needs of a database: atomic commits, and reads. A database treats
+//! bundles and the entries of the write-ahead log like any other chunks.
 
 use bytes::Bytes;
 
@@ -31,7 +31,7 @@ pub struct Read {
     pub bytes_max: usize,
 }
 
-/// See the file's head.
+/// A transactional store of rows, such as IndexedDB, under the write-ahead log.
 #[expect(async_fn_in_trait, reason = "hosts have one thread")]
 pub trait Database {
     /// Writes all or nothing. After an error it is not certain which.

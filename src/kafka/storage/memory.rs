@@ -17,7 +17,7 @@ struct StoredLog {
     rows: Vec<Chunk>,
 }
 
-/// See the file's head.
+/// A storage that keeps all logs and small values in memory.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryStorage {
     meta: SortedMap<String, Bytes>,

@@ -91,7 +91,7 @@ pub enum Step {
     Done,
 }
 
-/// See the file's head.
+/// A comparison of a partition with its copy, in progress.
 #[derive(Debug)]
 pub struct Comparison {
     goal: Goal,
@@ -113,6 +113,7 @@ pub struct Comparison {
     outcome: Outcome,
 }
 
+/// A record, reduced to what the comparison needs.
 #[derive(Debug, Clone, Copy)]
 struct Candidate {
     offset: Offset,

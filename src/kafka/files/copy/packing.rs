@@ -80,6 +80,7 @@ impl Packing {
     }
 }
 
+/// Collects records into batches, and the batches into one `Chunk`.
 struct Packer {
     packing: Packing,
     bytes: Vec<u8>,
@@ -89,6 +90,7 @@ struct Packer {
     open: Option<OpenBatch>,
 }
 
+/// The batch that is being filled.
 struct OpenBatch {
     builder: BatchBuilder,
     codec: Compression,

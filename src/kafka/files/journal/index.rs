@@ -29,7 +29,7 @@ pub struct Difference {
     pub extra: Vec<Vec<u8>>,
 }
 
-/// See the file's head.
+/// The latest value of each key in a journal, reduced to what a comparison of two journals needs.
 #[derive(Debug, Clone, Default)]
 pub struct Index {
     /// The offset to read next.

@@ -15,7 +15,7 @@ pub const FENCE_KEY: &[u8] = b"\xfffence";
 const PREFIX: &[u8] = b"\xffmove";
 const VERSION: u8 = 1;
 
-/// See the file's head.
+/// The record that keeps queue servers away from a journal while a migration writes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Marker {

@@ -31,6 +31,7 @@ pub struct Attempt {
     pub validate_only: bool,
 }
 
+/// The stage that a negotiation has reached.
 #[derive(Debug, Clone, Copy)]
 enum Step {
     Wanted,
@@ -39,7 +40,7 @@ enum Step {
     Agreed,
 }
 
-/// See the file's head.
+/// A search for the configs and the replication factor with which a cluster will create a topic.
 #[derive(Debug, Clone)]
 pub struct Negotiation {
     /// Replication factors with essential configs, best first.

@@ -18,8 +18,8 @@
 //! | settling (a state of the log, not stored here) | its writes are durable |
 //! | backing off | the pause is over, or the partition's metadata changed |
 //!
-//! Everything that may change a partition's state marks it (`look_at`). A turn looks only at marked
-//! partitions.
+//! Everything that may change a partition's state marks it (`mark_changed`), and a turn examines
+//! only the marked partitions.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Timers, earliest};
@@ -39,9 +39,9 @@ const IN_FLIGHT_MAX: usize = 2;
 const BACKOFF_MIN: Duration = Duration::from_millis(5);
 /// The longest pause (Kafka's `replica.fetch.backoff.ms`).
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
-/// See the file's head. The records that such a request might bring could not be written before
-/// these writes end. A write of many partitions takes longer, so the wait is a millisecond for
-/// each, within these limits.
+/// How long a request that would only remove settling partitions waits for their writes, at least
+/// and at most. The records that it might bring could not be written before these writes end. A
+/// write of many partitions takes longer, so the wait is a millisecond for each.
 const SETTLING_WAIT_MS: (u64, u64) = (12, 100);
 
 /// The configs that a follower's fetches use.
@@ -91,7 +91,7 @@ impl Backoff {
         *self = Self::default();
     }
 
-    fn holds(&self, now: Instant) -> bool {
+    fn is_active(&self, now: Instant) -> bool {
         self.until.is_some_and(|until| until > now)
     }
 }
@@ -108,7 +108,7 @@ struct InFlight {
 
 /// A request that has ended; it gives the positions that the response refers to.
 #[derive(Debug)]
-pub(crate) struct Asked(InFlight);
+pub(crate) struct FinishedRequest(InFlight);
 
 /// All fetches from one leader.
 #[derive(Debug, Clone)]
@@ -117,7 +117,7 @@ pub(crate) struct Fetcher {
     partitions: SortedMap<LogId, Backoff>,
     /// The ends of partitions' pauses.
     pauses: Timers<LogId>,
-    /// Partitions to look at before the next request.
+    /// The partitions to examine before the next request.
     marked: SortedSet<LogId>,
     session: FetchSession<LogId, Position>,
     /// Number of the current session.
@@ -125,7 +125,8 @@ pub(crate) struct Fetcher {
     in_flight: SortedMap<RequestId, InFlight>,
     /// The pause after the leader could not be reached.
     backoff: Backoff,
-    /// Until then the next request waits for news, because a partition of the session is settling.
+    /// Until this time, only a change sends the next request, because a partition of the session is
+    /// settling.
     waits_until: Option<Instant>,
 }
 
@@ -162,7 +163,7 @@ impl Fetcher {
 
     /// Marks a partition whose position or readiness may have changed. True if it is fetched from
     /// this leader.
-    pub(crate) fn look_at(&mut self, log: LogId) -> bool {
+    pub(crate) fn mark_changed(&mut self, log: LogId) -> bool {
         let ours = self.partitions.contains_key(&log);
         if ours {
             self.marked.insert(log);
@@ -193,21 +194,22 @@ impl Fetcher {
             self.marked.insert(log);
         }
         if self.in_flight.len() >= IN_FLIGHT_MAX
-            || self.backoff.holds(now)
+            || self.backoff.is_active(now)
             || !self.session.may_request()
         {
             return None;
         }
+
         let mut settling = 0;
         for log in std::mem::take(&mut self.marked) {
-            let pauses = self
+            let is_paused = self
                 .partitions
                 .get(&log)
-                .is_none_or(|backoff| backoff.holds(now));
-            match position(log).filter(|_| !pauses) {
+                .is_none_or(|backoff| backoff.is_active(now));
+            match position(log).filter(|_| !is_paused) {
                 Some(position) => self.session.set(log, position),
                 None => {
-                    settling += u64::from(!pauses && self.session.sent(&log).is_some());
+                    settling += u64::from(!is_paused && self.session.sent(&log).is_some());
                     self.session.remove(&log);
                 }
             }
@@ -217,11 +219,13 @@ impl Fetcher {
             self.waits_until
                 .get_or_insert(now + Duration::from_millis(settling.clamp(least, most)));
         }
+
         let is_wanted =
             self.in_flight.is_empty() && self.waits_until.is_none_or(|until| until <= now);
         if self.session.is_empty() || !(is_wanted || self.session.has_news()) {
             return None;
         }
+
         self.waits_until = None;
         let opens = self.session.opens();
         if opens {
@@ -237,6 +241,7 @@ impl Fetcher {
                 earlier.before.entry(*log).or_insert(*position);
             }
         }
+
         // A second request needs the session's id, so the request that opens the session must not
         // wait.
         let wait_max = if opens {
@@ -250,6 +255,7 @@ impl Fetcher {
         let id = turn
             .fx
             .request(Asker::Followers, self.leader, lane, body.into(), timeout);
+
         let sent = InFlight {
             session: self.sessions,
             opens,
@@ -260,16 +266,16 @@ impl Fetcher {
     }
 
     /// A request has ended, with or without a response.
-    pub(crate) fn finished(&mut self, id: RequestId) -> Option<Asked> {
-        self.in_flight.remove(&id).map(Asked)
+    pub(crate) fn finished(&mut self, id: RequestId) -> Option<FinishedRequest> {
+        self.in_flight.remove(&id).map(FinishedRequest)
     }
 
     /// The position of a partition in a request. `None` if the request did not have the partition
     /// or belongs to an earlier session, or if the partition is no longer fetched.
-    pub(crate) fn position(&self, asked: &Asked, log: LogId) -> Option<Position> {
-        let Asked(request) = asked;
-        let counts = request.session == self.sessions && self.partitions.contains_key(&log);
-        counts
+    pub(crate) fn position(&self, finished: &FinishedRequest, log: LogId) -> Option<Position> {
+        let FinishedRequest(request) = finished;
+        let is_current = request.session == self.sessions && self.partitions.contains_key(&log);
+        is_current
             .then(|| {
                 request
                     .before
@@ -281,26 +287,26 @@ impl Fetcher {
     }
 
     /// The leader could not be reached.
-    pub(crate) fn leader_failed(&mut self, now: Instant, asked: &Asked) {
+    pub(crate) fn leader_failed(&mut self, now: Instant, finished: &FinishedRequest) {
         self.backoff.failed(now);
-        self.lost(asked, None);
+        self.lost(finished, None);
     }
 
     /// The leader has responded.
-    pub(crate) fn leader_answered(&mut self, asked: &Asked, session_id: i32) {
+    pub(crate) fn leader_answered(&mut self, finished: &FinishedRequest, session_id: i32) {
         self.backoff.succeeded();
-        if asked.0.session == self.sessions && (asked.0.opens || session_id == 0) {
+        if finished.0.session == self.sessions && (finished.0.opens || session_id == 0) {
             self.session.answered(session_id);
         }
     }
 
     /// The leader refused the session: the next request opens another.
-    pub(crate) fn session_lost(&mut self, asked: &Asked, error: ErrorCode) {
-        self.lost(asked, Some(error));
+    pub(crate) fn session_lost(&mut self, finished: &FinishedRequest, error: ErrorCode) {
+        self.lost(finished, Some(error));
     }
 
-    fn lost(&mut self, asked: &Asked, error: Option<ErrorCode>) {
-        if asked.0.session == self.sessions {
+    fn lost(&mut self, finished: &FinishedRequest, error: Option<ErrorCode>) {
+        if finished.0.session == self.sessions {
             self.session.failed(error);
             // Requests still under way belong to the old session.
             self.sessions += 1;
@@ -330,7 +336,7 @@ impl Fetcher {
         if self.in_flight.len() >= IN_FLIGHT_MAX || !self.session.may_request() {
             return None;
         }
-        if self.backoff.holds(now) {
+        if self.backoff.is_active(now) {
             return self.backoff.until;
         }
         earliest(
@@ -346,6 +352,7 @@ impl Fetcher {
     }
 }
 
+/// Builds the Fetch request for a session's changes.
 fn wire_request(
     settings: &FetchSettings,
     wait_max: Duration,
@@ -369,6 +376,7 @@ fn wire_request(
             ),
         }
     }
+
     let mut forgotten: SortedMap<TopicId, Vec<i32>> = SortedMap::new();
     for log in request.forgotten {
         forgotten
@@ -381,6 +389,7 @@ fn wire_request(
             .with_topic_id(id.0)
             .with_partitions(partitions)
     });
+
     let follower = ReplicaState::default()
         .with_replica_id(messages::BrokerId(settings.node_id.0))
         .with_replica_epoch(settings.broker_epoch.map_or(-1, |epoch| epoch.0));
@@ -480,9 +489,9 @@ mod tests {
         let first = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
         assert_eq!(said(&fx), (0, 0, vec![0], vec![]), "it does not wait");
         assert!(send(&mut fetcher, 0, at_zero, &mut fx).is_none());
-        let asked = fetcher.finished(first).unwrap();
-        assert_eq!(fetcher.position(&asked, log(0)), at(0));
-        fetcher.leader_answered(&asked, 7);
+        let finished = fetcher.finished(first).unwrap();
+        assert_eq!(fetcher.position(&finished, log(0)), at(0));
+        fetcher.leader_answered(&finished, 7);
         (fetcher, fx)
     }
 
@@ -512,7 +521,7 @@ mod tests {
     fn a_settling_partition_leaves_the_session_and_responses_refer_to_their_own_request() {
         let (mut fetcher, mut fx) = opened();
         let first = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
-        fetcher.look_at(log(0));
+        fetcher.mark_changed(log(0));
         fetcher.add(log(1));
         let settling = |id: LogId| at(0).filter(|_| id != log(0));
         let second = send(&mut fetcher, 0, settling, &mut fx).unwrap();
@@ -521,7 +530,7 @@ mod tests {
         let second = fetcher.finished(second).unwrap();
         assert_eq!(fetcher.position(&first, log(0)), at(0));
         assert_eq!(fetcher.position(&second, log(0)), None);
-        fetcher.look_at(log(0));
+        fetcher.mark_changed(log(0));
         send(&mut fetcher, 0, |_| at(5), &mut fx).unwrap();
         assert_eq!(said(&fx), (3, 500, vec![0], vec![]));
     }
@@ -535,10 +544,10 @@ mod tests {
             fetcher.add(log(1));
             let brought_records = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
             fetcher.finished(brought_records).unwrap();
-            fetcher.look_at(log(0));
+            fetcher.mark_changed(log(0));
             assert!(send(&mut fetcher, 10, settling, &mut fx).is_none());
             assert_eq!(fetcher.next_deadline(Instant(10)), Some(Instant(22)));
-            fetcher.look_at(log(0));
+            fetcher.mark_changed(log(0));
             if is_slow {
                 assert!(send(&mut fetcher, 21, settling, &mut fx).is_none());
                 send(&mut fetcher, 22, settling, &mut fx).unwrap();
@@ -558,7 +567,7 @@ mod tests {
             (1..=count).for_each(|at| fetcher.add(log(at)));
             let brought_records = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
             fetcher.finished(brought_records).unwrap();
-            (1..=count).for_each(|at| assert!(fetcher.look_at(log(at))));
+            (1..=count).for_each(|at| assert!(fetcher.mark_changed(log(at))));
             assert!(send(&mut fetcher, 0, |_| None, &mut fx).is_none());
             assert_eq!(fetcher.next_deadline(Instant(0)), Some(Instant(wait)));
         }

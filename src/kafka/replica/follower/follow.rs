@@ -1,4 +1,6 @@
-//! The follower's side: applies a leader's fetch responses to the logs here.
+//! Replication on the follower's side (Kafka's `ReplicaFetcherThread`). It keeps a `Fetcher` for
+//! each leader, and applies their responses to the logs on this broker: it appends records,
+//! truncates a log that diverges, and adopts the leader's high watermark and log start offset.
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
@@ -17,7 +19,7 @@ use crate::state::replicas::Replicas;
 use crate::state::shortage::FULL_FETCH_BYTES;
 
 /// How much longer than `wait_max` the leader's response may take.
-const ANSWER_TIME: Duration = Duration::from_millis(500);
+const RESPONSE_GRACE: Duration = Duration::from_millis(500);
 
 /// The partitions that follow a leader, and their fetchers.
 #[derive(Debug, Clone, Default)]
@@ -47,14 +49,14 @@ impl Followers {
     }
 
     /// Marks a partition whose position or readiness may have changed.
-    pub(crate) fn look_at(&mut self, log: LogId) {
+    pub(crate) fn mark_changed(&mut self, log: LogId) {
         for fetcher in self.fetchers.values_mut() {
-            self.due |= fetcher.look_at(log);
+            self.due |= fetcher.mark_changed(log);
         }
     }
 
     /// Lets the next `send` look for fetches that are due.
-    pub(crate) fn look_again(&mut self) {
+    pub(crate) fn schedule_send(&mut self) {
         self.due = true;
     }
 
@@ -80,6 +82,7 @@ impl Followers {
         if !std::mem::take(&mut self.due) {
             return;
         }
+
         let config = &replicas.config;
         let wait_max = config.replica_fetch_wait_max();
         let settings = FetchSettings {
@@ -95,8 +98,9 @@ impl Followers {
             },
             partition_bytes_max: i32::try_from(config.replica_fetch_max_bytes())
                 .unwrap_or(i32::MAX),
-            timeout: (wait_max + ANSWER_TIME).max(config.replica_lag_time_max() / 2),
+            timeout: (wait_max + RESPONSE_GRACE).max(config.replica_lag_time_max() / 2),
         };
+
         self.deadline = None;
         for fetcher in self.fetchers.values_mut() {
             fetcher.send(turn, &settings, |log| {
@@ -106,7 +110,7 @@ impl Followers {
         }
     }
 
-    /// Takes a leader's response.
+    /// Handles a leader's response, or the failure of a request.
     pub(crate) fn answered(
         &mut self,
         replicas: &mut Replicas,
@@ -117,23 +121,25 @@ impl Followers {
         let Some(fetcher) = self.fetchers.get_mut(&from) else {
             return;
         };
-        let Some(asked) = fetcher.finished(id) else {
+        let Some(request) = fetcher.finished(id) else {
             return;
         };
         self.due = true;
+
         let response = match result {
             Ok(Response::Fetch(response)) => response,
-            _ => return fetcher.leader_failed(turn.now, &asked),
+            _ => return fetcher.leader_failed(turn.now, &request),
         };
         match ErrorCode::try_from_code(response.error_code) {
-            None => fetcher.leader_answered(&asked, response.session_id),
+            None => fetcher.leader_answered(&request, response.session_id),
             Some(
                 error @ (ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch),
             ) => {
-                return fetcher.session_lost(&asked, error);
+                return fetcher.session_lost(&request, error);
             }
-            Some(_) => return fetcher.leader_failed(turn.now, &asked),
+            Some(_) => return fetcher.leader_failed(turn.now, &request),
         }
+
         for topic in response.responses {
             for data in topic.partitions {
                 let partition = PartitionIndex(data.partition_index);
@@ -141,46 +147,50 @@ impl Followers {
                     topic_id: TopicId(topic.topic_id),
                     partition,
                 };
-                let Some(asked) = fetcher.position(&asked, log) else {
+                let Some(requested) = fetcher.position(&request, log) else {
                     continue;
                 };
-                match take_fetched(replicas, turn, log, asked, data) {
-                    Outcome::Taken => fetcher.succeeded(log),
-                    Outcome::Failed => fetcher.failed(turn.now, log),
-                    Outcome::Overtaken => {}
+                match apply_fetched(replicas, turn, log, requested, data) {
+                    FetchOutcome::Applied => fetcher.succeeded(log),
+                    FetchOutcome::Failed => fetcher.failed(turn.now, log),
+                    FetchOutcome::Stale => {}
                 }
             }
         }
     }
 }
 
-fn take_fetched(
+/// Applies one partition's part of a response. `requested` is the position that the request had.
+fn apply_fetched(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
     log: LogId,
-    asked: Position,
+    requested: Position,
     data: PartitionData,
-) -> Outcome {
+) -> FetchOutcome {
     let Some(partition) = replicas.partitions.get_mut(&log) else {
-        return Outcome::Overtaken;
+        return FetchOutcome::Stale;
     };
-    if partition.leader_epoch != asked.leader_epoch
+    if partition.leader_epoch != requested.leader_epoch
         || !matches!(partition.role, Role::Follower { .. })
     {
-        return Outcome::Overtaken;
+        return FetchOutcome::Stale;
     }
+
     let error = ErrorCode::try_from_code(data.error_code);
     let diverges = data.diverging_epoch.end_offset >= 0;
     // After one truncation the rest of the log may still diverge, so the leader's high watermark
     // does not apply to it yet.
     if error.is_none() && !diverges {
-        partition.heard_high_watermark(Offset(data.high_watermark));
+        partition.set_leader_high_watermark(Offset(data.high_watermark));
         replicas.touched.insert(log);
     }
+
     // The response to an earlier fetch has moved the log end since.
-    if position(partition) != Some(asked) {
-        return Outcome::Overtaken;
+    if position(partition) != Some(requested) {
+        return FetchOutcome::Stale;
     }
+
     let is_taken = |records| follower_takes(partition, records, Offset(data.high_watermark));
     let refused = replicas.storage_full
         && partition.gives_way()
@@ -191,9 +201,9 @@ fn take_fetched(
         }
         Some(ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) if !refused => {
             partition.append_kept(turn.date());
-            Outcome::Failed
+            FetchOutcome::Failed
         }
-        Some(_) => Outcome::Failed,
+        Some(_) => FetchOutcome::Failed,
         None if diverges => {
             let epoch = LeaderEpoch(data.diverging_epoch.epoch);
             partition.diverged(epoch, Offset(data.diverging_epoch.end_offset), turn.fx)
@@ -206,17 +216,18 @@ fn take_fetched(
         {
             let admit = |records| tail::admit(partition, records, &mut replicas.tail_bytes);
             if let Some(tail) = data.records.as_ref().and_then(admit) {
-                let outcome = partition.take_data(turn, data.with_records(Some(tail)));
+                let outcome = partition.append_fetched(turn, data.with_records(Some(tail)));
                 replicas.ios.submit_tail(turn, partition);
                 replicas.touched.insert(log);
                 return outcome;
             }
             // Deleting what the leader has deleted may be the only way to get room.
             partition.adopt_log_start(Offset(data.log_start_offset), turn);
-            Outcome::Failed
+            FetchOutcome::Failed
         }
-        None => partition.take_data(turn, data),
+        None => partition.append_fetched(turn, data),
     };
+
     replicas.ios.submit_log(turn, partition);
     replicas.touched.insert(log);
     outcome
@@ -224,12 +235,12 @@ fn take_fetched(
 
 /// The result of one partition's part of a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    Taken,
-    /// Failed: try again after a pause.
+pub(crate) enum FetchOutcome {
+    Applied,
+    /// The partition is fetched again after a pause.
     Failed,
-    /// The log end has moved since the request.
-    Overtaken,
+    /// The response no longer applies, because the log end, the role or the epoch has changed.
+    Stale,
 }
 
 /// Where a partition's next fetch begins. `None` while it can't be fetched.
@@ -247,25 +258,26 @@ fn position(partition: &Partition) -> Option<Position> {
 }
 
 impl Partition {
-    fn heard_high_watermark(&mut self, of_leader: Offset) {
+    fn set_leader_high_watermark(&mut self, high_watermark: Offset) {
         if let Role::Follower {
             leader_high_watermark,
         } = &mut self.role
         {
-            *leader_high_watermark = of_leader;
+            *leader_high_watermark = high_watermark;
         }
     }
 
     /// Appends the leader's records.
-    fn take_data(&mut self, turn: &mut Turn<'_>, data: PartitionData) -> Outcome {
+    fn append_fetched(&mut self, turn: &mut Turn<'_>, data: PartitionData) -> FetchOutcome {
         let end = self.log.log_end_offset();
-        // With its records the leader has deleted their epochs, so it can't tell whether this log's
-        // last ones diverge.
+        // When the leader deletes records it also forgets their epochs, so it can't tell whether
+        // the last records of this log diverge.
         let is_unchecked =
             self.high_watermark < end && self.log.latest_epoch() != Some(self.leader_epoch);
         if is_unchecked && data.log_start_offset >= end.0 {
             self.start_at(end);
         }
+
         if let Some(records) = data.records.filter(|records| !records.is_empty()) {
             // DeleteRecords may leave the leader's log start within a batch, which comes whole
             // (KAFKA-6975).
@@ -278,8 +290,9 @@ impl Partition {
             {
                 self.start_at(base);
             }
+
             match self.log.append_as_follower(&records, turn.date()) {
-                Err(_) => return Outcome::Failed,
+                Err(_) => return FetchOutcome::Failed,
                 Ok(info) => {
                     if let Some(base) = info.rolled {
                         let topic = self.tp.topic.clone();
@@ -294,17 +307,19 @@ impl Partition {
             }
             self.append_kept(turn.date());
         }
+
         self.adopt_log_start(Offset(data.log_start_offset), turn);
-        Outcome::Taken
+        FetchOutcome::Applied
     }
 
-    /// Appends the records that a repair has kept for this place in the log.
+    /// Appends the records that a repair has kept, if they continue the log.
     fn append_kept(&mut self, date: Instant) {
         while let Some(batches) = self.damage.kept.after(&self.log)
             && self.log.append_as_follower(&batches, date).is_ok()
         {}
     }
 
+    /// Deletes the records that the leader has deleted, as far as they are committed.
     fn adopt_log_start(&mut self, leader_start: Offset, turn: &Turn<'_>) {
         // The high watermark of the same response takes effect only later in the turn, and the
         // leader names each log start once.
@@ -332,7 +347,7 @@ impl Partition {
         epoch: LeaderEpoch,
         leader_end: Offset,
         fx: &mut Effects,
-    ) -> Outcome {
+    ) -> FetchOutcome {
         let to = match self.log.end_offset_for_epoch(epoch) {
             Some((ours, our_end)) if ours == epoch => our_end.min(leader_end),
             Some((_, our_end)) => our_end,
@@ -340,8 +355,9 @@ impl Partition {
         };
         let from = self.log.log_end_offset();
         if to >= from {
-            return Outcome::Failed;
+            return FetchOutcome::Failed;
         }
+
         let to = self.log.truncate_to(to);
         self.log_cut();
         let topic = self.tp.topic.clone();
@@ -352,17 +368,18 @@ impl Partition {
             from,
             to,
         });
-        Outcome::Taken
+        FetchOutcome::Applied
     }
 
     /// This log's end is outside the leader's log. If it is below the leader's log start, this log
     /// is emptied and begins there. Otherwise the leader's log is shorter for the moment, because
     /// one of its writes failed.
-    fn out_of_range(&mut self, leader_start: Offset, fx: &mut Effects) -> Outcome {
+    fn out_of_range(&mut self, leader_start: Offset, fx: &mut Effects) -> FetchOutcome {
         let from = self.log.log_end_offset();
         if leader_start <= from {
-            return Outcome::Failed;
+            return FetchOutcome::Failed;
         }
+
         self.start_at(leader_start);
         let topic = self.tp.topic.clone();
         let partition = self.tp.partition;
@@ -372,9 +389,10 @@ impl Partition {
             from,
             to: leader_start,
         });
-        Outcome::Taken
+        FetchOutcome::Applied
     }
 
+    /// Empties the log, and lets it begin at `offset`.
     fn start_at(&mut self, offset: Offset) {
         self.log.truncate_fully_and_start_at(offset);
         self.high_watermark = offset;

@@ -26,7 +26,7 @@ use crate::state::directory::epoch_of;
 use crate::state::kept::KeptBatches;
 use crate::state::partition::Partition;
 use crate::state::partitions::Partitions;
-use crate::state::replicas::{IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, Replicas};
 
 const FETCH_BYTES: i32 = 1 << 20;
 /// The bytes of one read of the follower's own log, and the most that it keeps for a partition.
@@ -45,6 +45,7 @@ pub(crate) struct Repairs {
     stored: SortedMap<LogId, KeptBatches>,
 }
 
+/// One follower's check that it would lose no record by truncating at its damage.
 #[derive(Debug, Clone)]
 struct Check {
     /// Each record between the damage and this offset is in the leader's log or in `kept`.
@@ -58,6 +59,7 @@ struct Check {
     step: Step,
 }
 
+/// The stage that a check has reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
     Due(Instant),
@@ -91,7 +93,8 @@ impl Repairs {
             return;
         };
         if let Some(kept) = self.stored.remove(&log) {
-            (partition.damage.kept, partition.damage.has_lost_end) = (kept, true);
+            partition.damage.kept = kept;
+            partition.damage.has_lost_end = true;
         }
         if !partition.damage.awaits_repair {
             self.checks.remove(&log);
@@ -115,9 +118,11 @@ impl Repairs {
             .or(open)
             .is_some_and(|kept| kept.bytes() > 0)
         {
-            replicas
-                .ios
-                .submit(turn, IoFor::Repair(None), KeptBatches::default().write(log));
+            replicas.ios.submit(
+                turn,
+                IoPurpose::Repair(None),
+                KeptBatches::default().write(log),
+            );
         }
     }
 
@@ -135,10 +140,11 @@ impl Repairs {
                     return true;
                 }
                 Step::Passed if check.kept.bytes() > 0 => {
-                    (check.step, partition.damage.kept) = (Step::Storing, check.kept.clone());
+                    check.step = Step::Storing;
+                    partition.damage.kept = check.kept.clone();
                     replicas.ios.submit(
                         turn,
-                        IoFor::Repair(check.last_fetch),
+                        IoPurpose::Repair(check.last_fetch),
                         check.kept.write(*log),
                     );
                     return true;
@@ -192,7 +198,7 @@ impl Repairs {
             ReadOutcome::OutOfRange => check.step = Step::Passed,
             ReadOutcome::NeedsIo(op) => {
                 check.step = Step::Reading;
-                replicas.ios.submit(turn, IoFor::Repair(Some(id)), op);
+                replicas.ios.submit(turn, IoPurpose::Repair(Some(id)), op);
             }
         }
     }

@@ -23,7 +23,7 @@ use tabmq_log::PartitionLog;
 use tabmq_log::io::{IoOp, IoResult};
 use tabmq_protocol::checksum::crc32c;
 
-use crate::state::replicas::{Chore, IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, PeriodicTask, Replicas};
 
 /// The meta key.
 pub const HIGH_WATERMARK_CHECKPOINT_KEY: &str = "replication-offset-checkpoint";
@@ -85,15 +85,20 @@ impl Checkpoint {
         if std::mem::take(&mut self.is_urgent) {
             self.write(replicas, turn);
         } else if std::mem::take(&mut self.is_old)
-            && replicas.chores.deadline(&Chore::Checkpoint).is_none()
+            && replicas
+                .periodic_tasks
+                .deadline(&PeriodicTask::Checkpoint)
+                .is_none()
         {
-            replicas.chores.set(Chore::Checkpoint, turn.now + INTERVAL);
+            replicas
+                .periodic_tasks
+                .set(PeriodicTask::Checkpoint, turn.now + INTERVAL);
         }
     }
 
     /// Writes the checkpoint.
     pub(crate) fn write(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
-        replicas.chores.cancel(&Chore::Checkpoint);
+        replicas.periodic_tasks.cancel(&PeriodicTask::Checkpoint);
         self.is_old = false;
         for partition in replicas.partitions.values() {
             // A restarted broker takes a log that ends below this offset for damaged.
@@ -108,7 +113,7 @@ impl Checkpoint {
         let value = encode(&self.written);
         replicas.ios.submit(
             turn,
-            IoFor::Checkpoint,
+            IoPurpose::Checkpoint,
             IoOp::WriteMeta {
                 key,
                 value,

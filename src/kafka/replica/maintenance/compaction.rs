@@ -7,12 +7,12 @@ use tabmq_effects::Turn;
 
 use super::reclaim::lacks_space;
 use crate::state::cleaning::{is_worth, keys_budget};
-use crate::state::replicas::{Chore, Replicas};
+use crate::state::replicas::{PeriodicTask, Replicas};
 
 /// Begins the most urgent cleaning, unless one is under way.
 pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
-    replicas.chores.set(
-        Chore::Clean,
+    replicas.periodic_tasks.set(
+        PeriodicTask::Clean,
         turn.now + replicas.config.log_cleaner_backoff(),
     );
     let busy = replicas

@@ -5,7 +5,7 @@ use tabmq_base::types::{BrokerId, LogId};
 use tabmq_effects::{PeerResult, RequestId, Turn};
 
 use crate::state::isr::{IsrDecision, IsrProposal};
-use crate::state::replicas::{Chore, Replicas};
+use crate::state::replicas::{PeriodicTask, Replicas};
 
 /// Proposes that a follower joins the ISR, if it has caught up and is eligible.
 pub(crate) fn maybe_expand(replicas: &mut Replicas, log: LogId, follower: BrokerId) {
@@ -51,7 +51,9 @@ pub(crate) fn maybe_expand_by_any(replicas: &mut Replicas, now: Instant, log: Lo
 /// again.
 pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
     let interval = replicas.isr_check_interval();
-    replicas.chores.set(Chore::CheckIsrs, now + interval);
+    replicas
+        .periodic_tasks
+        .set(PeriodicTask::CheckIsrs, now + interval);
     if now.since(due) > interval {
         return;
     }

@@ -14,7 +14,7 @@ use tabmq_protocol::records::decode_records;
 
 use crate::state::cleaning::keys_budget;
 use crate::state::partition::Partition;
-use crate::state::replicas::{Chore, Replicas};
+use crate::state::replicas::{PeriodicTask, Replicas};
 use crate::state::shortage::{JOURNAL_TOPIC, PAUSE, Round, Shortage, is_journal};
 
 /// How much tombstones may make the log grow before the first cleaning. Cleaning needs the rest of
@@ -86,7 +86,9 @@ pub(crate) fn watch(replicas: &mut Replicas, now: Instant) {
             next_at: now + PAUSE,
             seen_at: now,
         });
-        replicas.chores.set(Chore::Reclaim, now + CHECK_INTERVAL);
+        replicas
+            .periodic_tasks
+            .set(PeriodicTask::Reclaim, now + CHECK_INTERVAL);
     }
 }
 
@@ -142,6 +144,6 @@ pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     replicas.ios.submit_log(turn, partition);
     replicas.reclaim.shortage = Some(shortage);
     replicas
-        .chores
-        .set(Chore::Reclaim, turn.now + CHECK_INTERVAL);
+        .periodic_tasks
+        .set(PeriodicTask::Reclaim, turn.now + CHECK_INTERVAL);
 }

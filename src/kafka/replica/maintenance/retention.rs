@@ -19,7 +19,7 @@ use crate::purgatory::Purgatory;
 use crate::state::directory::is_internal;
 use crate::state::leader::FollowerProgress;
 use crate::state::partition::Partition;
-use crate::state::replicas::{Chore, Replicas};
+use crate::state::replicas::{PeriodicTask, Replicas};
 
 /// The offset in a request that stands for the high watermark.
 const TO_HIGH_WATERMARK: i64 = -1;
@@ -32,6 +32,7 @@ pub(crate) struct DelayedDeletion {
     pending: Vec<PendingDeletion>,
 }
 
+/// One partition of a DeleteRecords that waits for followers.
 #[derive(Debug, Clone, Copy)]
 struct PendingDeletion {
     /// Its place in the response.
@@ -45,8 +46,8 @@ struct PendingDeletion {
 /// In all logs: deletes the segments that retention no longer keeps, and the state of producers
 /// that have expired.
 pub(crate) fn retain(replicas: &mut Replicas, turn: &mut Turn<'_>) {
-    replicas.chores.set(
-        Chore::Retention,
+    replicas.periodic_tasks.set(
+        PeriodicTask::Retention,
         turn.now + replicas.config.log_retention_check_interval(),
     );
     for partition in replicas.partitions.values_mut() {

@@ -13,7 +13,7 @@ use super::loss::Missing;
 use crate::state::directory::is_internal;
 use crate::state::log_config::log_config;
 use crate::state::partition::Partition;
-use crate::state::replicas::{Chore, IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, PeriodicTask, Replicas};
 use crate::state::spec::{PartitionSpec, RoleChange};
 
 /// Time between two attempts after a storage failure.
@@ -58,7 +58,7 @@ impl StoredLogs {
         for op in ops {
             replicas.ios.submit(
                 turn,
-                IoFor::Log {
+                IoPurpose::Log {
                     log: id,
                     incarnation,
                 },
@@ -208,7 +208,9 @@ impl StoredLogs {
                     .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
                         reason,
                     });
-                replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+                replicas
+                    .periodic_tasks
+                    .set(PeriodicTask::RetryStorage, turn.now + RETRY);
             }
             return false;
         }
@@ -240,8 +242,14 @@ impl StoredLogs {
                         reason,
                     });
             }
-            if replicas.chores.deadline(&Chore::RetryStorage).is_none() {
-                replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+            if replicas
+                .periodic_tasks
+                .deadline(&PeriodicTask::RetryStorage)
+                .is_none()
+            {
+                replicas
+                    .periodic_tasks
+                    .set(PeriodicTask::RetryStorage, turn.now + RETRY);
             }
         }
         replicas.ios.submit_log(turn, partition);
@@ -278,7 +286,9 @@ impl StoredLogs {
                 self.undeleted.insert(log);
             }
         }
-        replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+        replicas
+            .periodic_tasks
+            .set(PeriodicTask::RetryStorage, turn.now + RETRY);
     }
 
     /// Repeats the operations that failed.
@@ -286,7 +296,7 @@ impl StoredLogs {
         for log in std::mem::take(&mut self.undeleted) {
             replicas
                 .ios
-                .submit(turn, IoFor::Deletion(log), IoOp::DeleteLog { log });
+                .submit(turn, IoPurpose::Deletion(log), IoOp::DeleteLog { log });
         }
         let mut failed = false;
         for stray in self
@@ -310,7 +320,9 @@ impl StoredLogs {
             replicas.ios.submit_log(turn, partition);
         }
         if failed {
-            replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
+            replicas
+                .periodic_tasks
+                .set(PeriodicTask::RetryStorage, turn.now + RETRY);
         }
     }
 }
@@ -318,6 +330,6 @@ impl StoredLogs {
 pub(crate) fn delete(replicas: &mut Replicas, turn: &mut Turn<'_>, mut log: PartitionLog) {
     log.delete_all();
     for op in log.take_io() {
-        replicas.ios.submit(turn, IoFor::Deletion(log.id()), op);
+        replicas.ios.submit(turn, IoPurpose::Deletion(log.id()), op);
     }
 }

@@ -21,8 +21,8 @@ const SCANNED_BYTES: usize = 4 * 1024 * 1024;
 /// with this much for each log at least, and at most.
 const CHECKPOINT_BYTES: (usize, usize) = (32 * 1024, 1024 * 1024);
 /// If a commit has more operations than this, a log that it adds less than `SHARED_BYTES` to writes
-/// a checkpoint after that many bytes. In a journal that costs no row, and opening then needs
-/// nothing but the journal.
+/// a checkpoint after that many bytes. In the write-ahead log that costs no row, and opening then
+/// needs nothing but the write-ahead log.
 const SHARED_OPS: usize = 8;
 const SHARED_BYTES: usize = 4 * 1024;
 

@@ -1,4 +1,6 @@
-//! Fetch (key 1), versions 4-18: for consumers and for followers.
+//! Serves Fetch (key 1, versions 4-18), with which consumers and followers read the partitions that
+//! this broker leads. `Fetches::accept` turns a request into a `DelayedFetch`, and `Fetches::serve`
+//! answers it, reads storage for it, or parks it until records arrive.
 //!
 //! - Consumers read below the high watermark, from the leader only; with `read_committed`, below
 //!   the last stable offset. Then the response names the aborted transactions, and the consumer
@@ -6,7 +8,7 @@
 //! - Followers read up to the leader's in-memory log end. A follower fetches from its durable log
 //!   end, so its fetch offset moves the high watermark and the ISR. From v12 on the response says
 //!   where the logs diverge (KIP-595).
-//! - A fetch waits until `min_bytes` are available, there is other news of a partition, or
+//! - A fetch waits until `min_bytes` are available, a partition has another update, or
 //!   `max_wait_ms` is over. A follower's waiting fetch is answered at once when the same follower
 //!   sends another.
 //! - Responses have whole batches, but `min_bytes` counts as in Kafka, which fills a response up to
@@ -42,12 +44,13 @@ use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::fetch_entry::{DEBUGGING_REPLICA, FetchEntry, Reader, Requester, StorageRead, end_of};
-use super::read_ahead::{Ahead, ReadAhead};
-use super::session::{FetchSessions, News, SessionUse};
+use super::read_ahead::{Prefetched, ReadAhead};
+use super::session::{FetchSessions, SessionUse, Wakeup};
+use super::session_partitions::PartitionKey;
 use crate::maintenance::isr_checks;
 use crate::purgatory::{OperationId, Purgatory};
 use crate::state::leader::FollowerFetch;
-use crate::state::replicas::{IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, Replicas};
 
 /// The first version in which consumers can read a topic with `compression.type=zstd`.
 const ZSTD_VERSION: i16 = 10;
@@ -72,8 +75,9 @@ pub(crate) struct DelayedFetch {
     token: ReplyToken,
     version: i16,
     pub(crate) requester: Requester,
-    /// This broker has sent it to itself.
+    /// True if this broker has sent the fetch to itself, for a share group.
     is_own: bool,
+    /// True if a damaged follower reads this leader's log (`follower::repair`).
     is_for_repair: bool,
     min_bytes: usize,
     bytes_max: usize,
@@ -97,7 +101,7 @@ struct ReadingFetch {
 #[derive(Debug, Clone)]
 pub(crate) struct Fetches {
     parked: Purgatory<DelayedFetch>,
-    /// The parked fetches that have news.
+    /// The parked fetches that must be served again, because a partition has changed.
     woken: SortedSet<OperationId>,
     /// The fetch of each follower that was parked last.
     of_followers: SortedMap<BrokerId, OperationId>,
@@ -151,19 +155,20 @@ impl Fetches {
     ) -> Result<DelayedFetch, ErrorCode> {
         let now = call.turn.now;
         let version = call.version;
-        let by_state = version >= REPLICA_STATE_VERSION;
-        let replica = if by_state {
+        let has_replica_state = version >= REPLICA_STATE_VERSION;
+        let replica = if has_replica_state {
             request.replica_state.replica_id
         } else {
             request.replica_id
         };
         let follower = (!from_client && replica.0 >= 0).then_some(BrokerId(replica.0));
-        let broker_epoch = (by_state && request.replica_state.replica_epoch >= 0)
+        let broker_epoch = (has_replica_state && request.replica_state.replica_epoch >= 0)
             .then_some(BrokerEpoch(request.replica_state.replica_epoch));
         if follower.is_some_and(|follower| replicas.directory.is_stale(follower, broker_epoch)) {
             // The follower sent this before its broker registered again (KIP-903).
             return Err(ErrorCode::StaleBrokerEpoch);
         }
+
         let by_id = version >= TOPIC_ID_VERSION;
         let mut named = Vec::new();
         for topic in &request.topics {
@@ -171,9 +176,14 @@ impl Fetches {
             named.extend(topic.partitions.iter().map(entry));
         }
         let forgotten = request.forgotten_topics_data.into_iter().flat_map(|topic| {
-            let name = move |index| (index, topic.topic_id, topic.topic.clone());
-            topic.partitions.into_iter().map(name)
+            let key = move |index| PartitionKey {
+                index,
+                topic_id: topic.topic_id,
+                topic: topic.topic.clone(),
+            };
+            topic.partitions.into_iter().map(key)
         });
+
         let resolve = |entry: &mut FetchEntry| {
             let log = replicas
                 .directory
@@ -183,6 +193,7 @@ impl Fetches {
                 entry.check_replica(replicas, BrokerId(replica.0));
             }
         };
+
         let read_committed = request.isolation_level == READ_COMMITTED;
         let requester = Requester {
             follower,
@@ -197,14 +208,16 @@ impl Fetches {
             (named, forgotten),
             resolve,
         )?;
-        let own_max = if follower.is_some() {
+
+        let broker_max = if follower.is_some() {
             i64::MAX
         } else {
             replicas.config.fetch_max_bytes()
         };
         let bytes_max = (request.max_bytes.max(0) as usize)
-            .min(own_max.max(0) as usize)
+            .min(broker_max.max(0) as usize)
             .min(RESPONSE_BYTES_MAX);
+
         let is_for_repair = !from_client && replica.0 == DEBUGGING_REPLICA;
         Ok(DelayedFetch {
             token: call.token,
@@ -258,20 +271,23 @@ impl Fetches {
         if let Some(busy) = self.sessions.busy(replicas, fetch.session) {
             fetch.entries = busy;
         }
+
         let mut data = Vec::with_capacity(fetch.entries.len());
         let mut waiting = Vec::new();
         let mut bytes = 0;
         let mut urgent = false;
-        let mut left = fetch.bytes_max;
+        let mut bytes_left = fetch.bytes_max;
+        // The first partition with records returns a batch even above the limits, so that the
+        // reader makes progress (KIP-74).
         let mut min_one = true;
         for (at, entry) in fetch.entries.iter().enumerate() {
-            let read = entry.read(replicas, fetch.reader(), left, min_one);
+            let read = entry.read(replicas, fetch.reader(), bytes_left, min_one);
             let taken = read
                 .storage
                 .as_ref()
                 .map_or(read.bytes, |(_, storage)| storage.bytes_max.max(1));
             min_one &= taken == 0;
-            left = left.saturating_sub(taken);
+            bytes_left = bytes_left.saturating_sub(taken);
             bytes += read.bytes;
             urgent |= read.urgent;
             data.push(read.data);
@@ -279,6 +295,7 @@ impl Fetches {
                 waiting.push((at, op, storage));
             }
         }
+
         let is_enough = || {
             let each = fetch.entries.iter().zip(&data);
             let filled =
@@ -295,6 +312,7 @@ impl Fetches {
         }
     }
 
+    /// Puts a fetch into the purgatory until a partition changes or its deadline passes.
     fn park(&mut self, now: Instant, mut fetch: DelayedFetch, data: &[PartitionData]) {
         let session = fetch.session;
         let follower = fetch.requester.follower;
@@ -308,17 +326,19 @@ impl Fetches {
                 .entries
                 .iter()
                 .zip(data)
-                .any(|(entry, data)| data.high_watermark > entry.told.high_watermark)
+                .any(|(entry, data)| data.high_watermark > entry.sent.high_watermark)
         {
             deadline = deadline.min(now + self.sessions.delay(session));
         }
+
         let logs = fetch.by_log.keys().copied().collect();
         let id = self.parked.park(fetch, logs, deadline);
-        self.sessions.parks(session, id);
+        self.sessions.set_parked(session, id);
         self.of_followers
             .extend(follower.map(|follower| (follower, id)));
     }
 
+    /// Starts the storage reads of a fetch, except those that the read-ahead has done or begun.
     fn read_from_storage(
         &mut self,
         replicas: &mut Replicas,
@@ -329,13 +349,14 @@ impl Fetches {
     ) {
         self.next_reading += 1;
         let number = self.next_reading;
+
         let mut waiting = SortedMap::new();
         let mut ready = Vec::new();
         for (entry, op, mut read) in reads {
             let ahead = match &op {
                 _ if fetch.is_own => {
                     read.bytes_max = RESPONSE_BYTES_MAX;
-                    Ahead::Nothing
+                    Prefetched::Nothing
                 }
                 IoOp::Read {
                     log,
@@ -345,17 +366,20 @@ impl Fetches {
                     self.read_ahead
                         .claim(*log, read.edition, (*from, *bytes_max), (number, entry))
                 }
-                _ => Ahead::Nothing,
+                _ => Prefetched::Nothing,
             };
             match ahead {
-                Ahead::Ready(chunks) => ready.push((entry, chunks)),
-                Ahead::Underway => {}
-                Ahead::Nothing => replicas
-                    .ios
-                    .submit(turn, IoFor::Fetch { number, entry }, op),
+                Prefetched::Ready(chunks) => ready.push((entry, chunks)),
+                Prefetched::Underway => {}
+                Prefetched::Nothing => {
+                    replicas
+                        .ios
+                        .submit(turn, IoPurpose::Fetch { number, entry }, op)
+                }
             }
             waiting.insert(entry, read);
         }
+
         self.reading.insert(
             number,
             ReadingFetch {
@@ -396,6 +420,7 @@ impl Fetches {
         let Some(read) = reading.waiting.remove(&entry) else {
             return;
         };
+
         let mut read_on = None;
         if let (Some(wanted), Some(data)) = (
             reading.fetch.entries.get(entry),
@@ -403,7 +428,7 @@ impl Fetches {
         ) && let Ok(log) = wanted.log
         {
             match wanted.fill(replicas, turn, data, &read, result) {
-                // A repair takes an empty response for the end of the log.
+                // A repair would mistake an empty response for the end of the log.
                 Ok(None) if reading.fetch.is_for_repair && data.error_code == 0 => {
                     *data = wanted.failed(ErrorCode::KafkaStorageError);
                 }
@@ -421,17 +446,19 @@ impl Fetches {
                 Err(error) => *data = wanted.failed(error),
             }
         }
+
         if reading.waiting.is_empty()
             && let Some(ReadingFetch { fetch, data, .. }) = self.reading.remove(&number)
         {
             self.answer(replicas, turn, fetch, data);
         }
-        if let Some((way, chunks)) = read_on {
+        if let Some((progress, chunks)) = read_on {
             self.read_ahead
-                .read_on(replicas, turn, way, chunks, read.bytes_max);
+                .read_on(replicas, turn, progress, chunks, read.bytes_max);
         }
     }
 
+    /// Builds the response to a fetch, and sends it.
     fn answer(
         &mut self,
         replicas: &mut Replicas,
@@ -442,6 +469,7 @@ impl Fetches {
         if let Some(follower) = fetch.requester.follower {
             note_served(replicas, follower, &fetch.entries, &data);
         }
+
         let session_id = match fetch.session {
             SessionUse::None => 0,
             SessionUse::Opens => {
@@ -453,6 +481,7 @@ impl Fetches {
             }
             SessionUse::Continues { id, .. } => id.0,
         };
+
         let mut responses: Vec<FetchableTopicResponse> = Vec::new();
         let mut endpoints: Vec<NodeEndpoint> = Vec::new();
         let mut order: Vec<usize> = (0..data.len()).collect();
@@ -460,14 +489,16 @@ impl Fetches {
             let log = |at: &usize| fetch.entries[*at].log.ok();
             sort_short(&mut order, |one, other| log(one) < log(other));
         }
+
         for at in order {
             let entry = &fetch.entries[at];
             let mut data = std::mem::take(&mut data[at]);
             if let SessionUse::Continues { id, round } = fetch.session
-                && !self.sessions.says(id, round, entry, &data)
+                && !self.sessions.should_include(id, round, entry, &data)
             {
                 continue;
             }
+
             let leader = BrokerId(data.current_leader.leader_id.0);
             if fetch.version < CURRENT_LEADER_VERSION {
                 data.current_leader = LeaderIdAndEpoch::default();
@@ -482,6 +513,7 @@ impl Fetches {
                         .with_rack(endpoint.rack.clone().map(StrBytes::from_string)),
                 );
             }
+
             match responses.last_mut() {
                 Some(topic) if topic.topic_id == entry.topic_id && topic.topic == entry.topic => {
                     topic.partitions.push(data);
@@ -494,6 +526,7 @@ impl Fetches {
                 ),
             }
         }
+
         let response = FetchResponse::default()
             .with_session_id(session_id)
             .with_responses(responses)
@@ -501,13 +534,14 @@ impl Fetches {
         turn.fx.reply(fetch.token, response);
     }
 
-    /// Notes the waiting fetches for which this partition has news.
+    /// Marks the parked fetches that a change of this partition affects, for `serve_woken`.
     pub(crate) fn wake(&mut self, replicas: &Replicas, now: Instant, log: LogId) {
         let partition = replicas.partitions.get(&log);
         self.sessions.wake(log, partition, |id, news| match news {
-            News::Now => drop(self.woken.insert(id)),
-            News::Within(delay) => self.parked.hasten(id, now + delay),
+            Wakeup::Now => drop(self.woken.insert(id)),
+            Wakeup::Within(delay) => self.parked.shorten_deadline(id, now + delay),
         });
+
         for id in self.parked.watchers(log) {
             let Some(fetch) = self.parked.operation(id) else {
                 continue;
@@ -515,14 +549,15 @@ impl Fetches {
             let entry = fetch.by_log.get(&log).and_then(|at| fetch.entries.get(*at));
             if entry
                 .zip(partition)
-                .is_none_or(|(entry, partition)| entry.has_news(partition, fetch.reader()))
+                .is_none_or(|(entry, partition)| entry.has_update(partition, fetch.reader()))
             {
                 self.woken.insert(id);
             }
         }
     }
 
-    /// Serves these fetches again, each once for all the partitions that have changed.
+    /// Serves the fetches that `wake` has marked, each once for all the partitions that have
+    /// changed.
     pub(crate) fn serve_woken(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         for id in std::mem::take(&mut self.woken) {
             if let Some(fetch) = self.parked.remove(id) {
@@ -534,7 +569,7 @@ impl Fetches {
     /// Answers the fetches whose `max_wait_ms` is over.
     pub(crate) fn expire(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         while let Some(mut fetch) = self.parked.pop_due(turn.now) {
-            // `hasten` may have made it due before its own deadline.
+            // `shorten_deadline` may have made it due before its own deadline.
             fetch.deadline = turn.now;
             self.serve(replicas, turn, fetch);
         }
@@ -560,6 +595,7 @@ impl DelayedFetch {
             {
                 continue;
             }
+
             let broker_epoch = self.requester.broker_epoch;
             let offset = entry.offset;
             let log_start = entry.log_start;
@@ -601,14 +637,14 @@ fn readable_in(
     follower: Option<BrokerId>,
     log: LogId,
 ) -> Result<LogId, ErrorCode> {
-    let old = version < ZSTD_VERSION && follower.is_none();
+    let is_old_consumer = version < ZSTD_VERSION && follower.is_none();
     let codec = || {
         replicas
             .partitions
             .get(&log)
             .and_then(|partition| partition.config.compression)
     };
-    if old && codec() == Some(Compression::Zstd) {
+    if is_old_consumer && codec() == Some(Compression::Zstd) {
         return Err(ErrorCode::UnsupportedCompressionType);
     }
     Ok(log)

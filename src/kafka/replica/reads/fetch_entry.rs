@@ -1,4 +1,5 @@
-//! One partition of a fetch request, and reading its log.
+//! Serves one partition of a fetch: checks the leader epoch, finds out how far the requester may
+//! read, and reads the log from memory or from storage.
 
 use bytes::Bytes;
 
@@ -14,6 +15,7 @@ use tabmq_protocol::messages::fetch_response::{
 };
 use tabmq_protocol::messages::{self, fetch_request::FetchPartition};
 
+use super::session_partitions::PartitionKey;
 use crate::maintenance::{damage, loss};
 use crate::state::directory::epoch_of;
 use crate::state::partition::Partition;
@@ -38,36 +40,36 @@ pub(crate) struct FetchEntry {
     pub(crate) log_start: Option<Offset>,
     last_fetched_epoch: Option<LeaderEpoch>,
     bytes_max: usize,
-    /// What the session's responses have said about the partition so far.
-    pub(crate) told: Told,
+    /// The offsets that the session's responses have sent for this partition so far.
+    pub(crate) sent: SentOffsets,
 }
 
 /// The offsets that a session's last response had for a partition; -1 if there was none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Told {
+pub(crate) struct SentOffsets {
     pub(crate) high_watermark: i64,
     log_start: i64,
 }
 
-impl Told {
+impl SentOffsets {
     /// Before the first response.
-    pub(crate) const NOTHING: Told = Told {
+    pub(crate) const NOTHING: SentOffsets = SentOffsets {
         high_watermark: -1,
         log_start: -1,
     };
 
     /// The offsets in `data`. After an error or a divergence the high watermark is sent again.
-    pub(crate) fn by(data: &PartitionData) -> Told {
-        let counts = data.error_code == 0 && data.diverging_epoch.end_offset < 0;
-        let high_watermark = if counts { data.high_watermark } else { -1 };
-        Told {
+    pub(crate) fn of(data: &PartitionData) -> SentOffsets {
+        let is_valid = data.error_code == 0 && data.diverging_epoch.end_offset < 0;
+        let high_watermark = if is_valid { data.high_watermark } else { -1 };
+        SentOffsets {
             high_watermark,
             log_start: data.log_start_offset,
         }
     }
 
     /// True if `data` has something that the fetcher does not know.
-    pub(crate) fn is_news(self, data: &PartitionData) -> bool {
+    pub(crate) fn is_outdated_by(self, data: &PartitionData) -> bool {
         let records = data
             .records
             .as_ref()
@@ -79,7 +81,7 @@ impl Told {
     }
 }
 
-/// Who sends a fetch.
+/// The sender of a fetch: a follower or a consumer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Requester {
     pub(crate) follower: Option<BrokerId>,
@@ -99,7 +101,7 @@ impl Requester {
     }
 }
 
-/// Who reads.
+/// The kind of reader, which decides how far a log may be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reader {
     Follower,
@@ -130,18 +132,20 @@ impl Reader {
         {
             return;
         }
+
         let end = data.records.as_ref().and_then(end_of);
         let mut aborted = end
             .map(|end| partition.log.aborted_between(from, end))
             .unwrap_or_default();
         // These have no marker, so the consumer would also drop their producers' later records.
         aborted.retain(|txn| !partition.log.withheld().contains(txn));
-        let wire = |aborted: AbortedTxn| {
+
+        let to_wire = |aborted: AbortedTxn| {
             AbortedTransaction::default()
                 .with_producer_id(messages::ProducerId(aborted.producer_id.0))
                 .with_first_offset(aborted.first.0)
         };
-        data.aborted_transactions = Some(aborted.into_iter().map(wire).collect());
+        data.aborted_transactions = Some(aborted.into_iter().map(to_wire).collect());
     }
 }
 
@@ -195,13 +199,17 @@ impl FetchEntry {
             log_start: (wanted.log_start_offset >= 0).then_some(Offset(wanted.log_start_offset)),
             last_fetched_epoch: epoch_of(wanted.last_fetched_epoch),
             bytes_max: wanted.partition_max_bytes.max(0) as usize,
-            told: Told::NOTHING,
+            sent: SentOffsets::NOTHING,
         }
     }
 
     /// The name of the partition in a session.
-    pub(crate) fn name(&self) -> (i32, Uuid, messages::TopicName) {
-        (self.index, self.topic_id, self.topic.clone())
+    pub(crate) fn name(&self) -> PartitionKey {
+        PartitionKey {
+            index: self.index,
+            topic_id: self.topic_id,
+            topic: self.topic.clone(),
+        }
     }
 
     /// Refuses a client that claims to be a follower which the partition does not have.
@@ -241,8 +249,8 @@ impl FetchEntry {
             .with_aborted_transactions(is_unknown.then(Vec::new))
     }
 
-    /// The size that the records in `data` would have if a part of the next batch filled them up to
-    /// the partition's limit.
+    /// The size that the records in `data` would have in Kafka, which fills a response up to the
+    /// partition's limit with a part of the next batch.
     pub(crate) fn filled_bytes(
         &self,
         replicas: &Replicas,
@@ -262,14 +270,14 @@ impl FetchEntry {
         }
     }
 
-    /// Reads at most `left` bytes from memory; if the records are not in memory, returns the
+    /// Reads at most `bytes_left` bytes from memory; if the records are not in memory, returns the
     /// storage operation that reads them. With `min_one` it reads at least one batch, however
     /// large.
     pub(crate) fn read(
         &self,
         replicas: &Replicas,
         reader: Reader,
-        left: usize,
+        bytes_left: usize,
         min_one: bool,
     ) -> EntryRead {
         let follower = reader == Reader::Follower;
@@ -288,6 +296,7 @@ impl FetchEntry {
                 return EntryRead::urgent(self.with_leader(replicas, self.failed(error)));
             }
         };
+
         let mut data = self
             .empty()
             .with_high_watermark(partition.high_watermark.0)
@@ -299,13 +308,15 @@ impl FetchEntry {
                 .with_end_offset(end.0);
             return EntryRead::urgent(data);
         }
+
         let from = self.offset_in(partition, reader);
         let up_to = reader.limit(partition);
-        let bytes_max = self.bytes_max.min(left);
+        let bytes_max = self.bytes_max.min(bytes_left);
         let read = match !follower && self.has_unknown_epoch(partition) {
             true => ReadOutcome::OutOfRange,
             false => partition.log.read(from, up_to, bytes_max, min_one),
         };
+
         match read {
             ReadOutcome::OutOfRange => {
                 // A follower needs the log start offset if its own log ends below it.
@@ -383,9 +394,10 @@ impl FetchEntry {
             .is_some_and(|epoch| partition.end_offset_for_epoch(epoch).is_none())
     }
 
-    /// True if another fetch would tell neither side anything, until the partition changes.
+    /// True if neither the fetcher nor the leader would learn anything from another fetch, until
+    /// the partition changes.
     pub(crate) fn is_idle(&self, partition: &Partition, requester: Requester) -> bool {
-        let offsets = Told {
+        let offsets = SentOffsets {
             high_watermark: partition.high_watermark.0,
             log_start: partition.log.log_start_offset().0,
         };
@@ -401,15 +413,16 @@ impl FetchEntry {
                             == (Some(self.offset), self.log_start, requester.broker_epoch)
                     })
         };
-        self.told == offsets
-            && !self.has_news(partition, requester.reader())
+
+        self.sent == offsets
+            && !self.has_update(partition, requester.reader())
             && self.diverging(partition).is_none()
             && !self.has_unknown_epoch(partition)
             && requester.follower.is_none_or(is_noted)
     }
 
     /// True if reading the partition again would find something new.
-    pub(crate) fn has_news(&self, partition: &Partition, reader: Reader) -> bool {
+    pub(crate) fn has_update(&self, partition: &Partition, reader: Reader) -> bool {
         let from = self.offset_in(partition, reader);
         partition.leading_in(self.leader_epoch).is_err()
             || reader.limit(partition) > from
@@ -430,7 +443,7 @@ impl FetchEntry {
     /// waits for that.
     fn has_old_log_start(&self, partition: &Partition, reader: Reader) -> bool {
         reader == Reader::Follower
-            && (0..partition.log.log_start_offset().0).contains(&self.told.log_start)
+            && (0..partition.log.log_start_offset().0).contains(&self.sent.log_start)
     }
 
     /// Puts the records that storage read into the response, and returns their chunks. `None` if
@@ -445,12 +458,14 @@ impl FetchEntry {
     ) -> Result<Option<Vec<Chunk>>, ErrorCode> {
         let log = self.log?;
         let partition = replicas.partitions.get(&log);
-        let leads =
-            partition.filter(|p| p.leading().is_some() && p.leader_epoch == read.leader_epoch);
+        let leads = partition.filter(|partition| {
+            partition.leading().is_some() && partition.leader_epoch == read.leader_epoch
+        });
         let Some(partition) = leads else {
             *data = self.failed(ErrorCode::NotLeaderOrFollower);
             return Ok(None);
         };
+
         let chunks: Vec<Chunk> = match result {
             IoResult::Read(chunks) => chunks,
             IoResult::Done | IoResult::Failed(_) => {
@@ -458,6 +473,7 @@ impl FetchEntry {
                 return Ok(None);
             }
         };
+
         // The log has lost these records meanwhile, and no longer knows which were aborted. The
         // empty response makes the reader fetch again.
         if partition.log.truncations() != read.truncations
@@ -466,18 +482,20 @@ impl FetchEntry {
             read.reader.add_aborted(partition, read.from, data);
             return Ok(None);
         }
+
         let found = partition
             .log
             .supply(&chunks, read.from, read.up_to, read.bytes_max, true);
         data.records = Some(if read.reader == Reader::Follower {
             found.map_err(|damaged| damage::found(replicas, turn, log, damaged))?
         } else {
-            // The queue server does not wait for the second of two replicas, so the loss must be
-            // reported.
+            // The queue server does not wait for the second of two replicas, so a loss in its
+            // journal must be reported instead of waiting for a repair.
             let waits = !is_journal(partition) || partition.replicas.len() > 2;
             let found = found.map_err(|damaged| loss::hole(damaged, &chunks, read.up_to));
             loss::served(replicas, turn, log, read.from, found, waits)?
         });
+
         if let Some(partition) = replicas.partitions.get(&log) {
             read.reader.add_aborted(partition, read.from, data);
         }

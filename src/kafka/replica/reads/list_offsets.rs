@@ -32,7 +32,7 @@ use tabmq_protocol::messages::{
 use super::fetch::READ_COMMITTED;
 use crate::state::directory::epoch_of;
 use crate::state::partition::Partition;
-use crate::state::replicas::{IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, Replicas};
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
@@ -69,8 +69,8 @@ struct Lookup {
 }
 
 /// The result of one step of a look-up.
-enum Found {
-    Answer(Result<Option<TimestampOffset>, ErrorCode>),
+enum LookupStep {
+    Done(Result<Option<TimestampOffset>, ErrorCode>),
     NeedsStorage(IoOp, Lookup),
 }
 
@@ -161,9 +161,9 @@ impl Lookups {
                             partition.readable_end(request.isolation_level == READ_COMMITTED);
                         find_offset(replicas, partition, up_to, wanted.timestamp, place)
                     }) {
-                    Ok(Found::Answer(found)) => fill(&mut response, version, found),
+                    Ok(LookupStep::Done(found)) => fill(&mut response, version, found),
                     Err(error) => fill(&mut response, version, Err(error)),
-                    Ok(Found::NeedsStorage(op, lookup)) => {
+                    Ok(LookupStep::NeedsStorage(op, lookup)) => {
                         delayed.waiting += 1;
                         self.read(replicas, &mut call.turn, op, lookup);
                     }
@@ -187,7 +187,7 @@ impl Lookups {
     fn read(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, op: IoOp, lookup: Lookup) {
         let id = self.number();
         self.reading.insert(id, lookup);
-        replicas.ios.submit(turn, IoFor::Lookup(id), op);
+        replicas.ios.submit(turn, IoPurpose::Lookup(id), op);
     }
 
     /// Storage has completed a read for a look-up.
@@ -202,8 +202,8 @@ impl Lookups {
             return;
         };
         let found = match lookup.go_on(replicas, result) {
-            Found::NeedsStorage(op, lookup) => return self.read(replicas, turn, op, lookup),
-            Found::Answer(found) => found,
+            LookupStep::NeedsStorage(op, lookup) => return self.read(replicas, turn, op, lookup),
+            LookupStep::Done(found) => found,
         };
         let Some(delayed) = self.requests.get_mut(&lookup.number) else {
             return;
@@ -223,12 +223,12 @@ impl Lookups {
 
 impl Lookup {
     /// Continues a look-up with the records that storage has read.
-    fn go_on(self, replicas: &Replicas, result: IoResult) -> Found {
+    fn go_on(self, replicas: &Replicas, result: IoResult) -> LookupStep {
         let partition = replicas.partitions.get(&self.log);
         let partition =
             partition.filter(|p| p.leading().is_some() && p.leader_epoch == self.leader_epoch);
         match (partition, result) {
-            (None, _) => Found::Answer(Err(ErrorCode::NotLeaderOrFollower)),
+            (None, _) => LookupStep::Done(Err(ErrorCode::NotLeaderOrFollower)),
             (Some(partition), IoResult::Read(chunks)) => {
                 let Lookup {
                     timestamp,
@@ -246,7 +246,7 @@ impl Lookup {
                 take_step(partition, self, step)
             }
             (Some(_), IoResult::Done | IoResult::Failed(_)) => {
-                Found::Answer(Err(ErrorCode::KafkaStorageError))
+                LookupStep::Done(Err(ErrorCode::KafkaStorageError))
             }
         }
     }
@@ -258,12 +258,12 @@ fn find_offset(
     up_to: Offset,
     timestamp: i64,
     (number, topic, place): (u64, usize, usize),
-) -> Result<Found, ErrorCode> {
+) -> Result<LookupStep, ErrorCode> {
     if replicas.suspended {
         return Err(ErrorCode::NotLeaderOrFollower);
     }
     let plain = |offset: Offset, leader_epoch| {
-        Found::Answer(Ok(Some(TimestampOffset {
+        LookupStep::Done(Ok(Some(TimestampOffset {
             timestamp: -1,
             offset,
             leader_epoch,
@@ -287,10 +287,10 @@ fn find_offset(
             };
             return Ok(plain(start, epoch));
         }
-        LATEST_TIERED | EARLIEST_PENDING_UPLOAD => return Ok(Found::Answer(Ok(None))),
+        LATEST_TIERED | EARLIEST_PENDING_UPLOAD => return Ok(LookupStep::Done(Ok(None))),
         MAX_TIMESTAMP => match partition.log.max_timestamp() {
             Some(timestamp) => timestamp,
-            None => return Ok(Found::Answer(Ok(None))),
+            None => return Ok(LookupStep::Done(Ok(None))),
         },
         timestamp if timestamp < 0 => return Err(ErrorCode::UnsupportedVersion),
         timestamp => timestamp,
@@ -347,16 +347,16 @@ fn high_watermark_may_be_low(partition: &Partition) -> bool {
         .is_some_and(|leader| leader.epoch_start > partition.high_watermark)
 }
 
-fn take_step(partition: &Partition, lookup: Lookup, step: TimestampLookup) -> Found {
+fn take_step(partition: &Partition, lookup: Lookup, step: TimestampLookup) -> LookupStep {
     match step {
-        TimestampLookup::Found(found) => Found::Answer(Ok(Some(found))),
+        TimestampLookup::Found(found) => LookupStep::Done(Ok(Some(found))),
         TimestampLookup::NotFound if high_watermark_may_be_low(partition) => {
-            Found::Answer(Err(ErrorCode::OffsetNotAvailable))
+            LookupStep::Done(Err(ErrorCode::OffsetNotAvailable))
         }
-        TimestampLookup::NotFound => Found::Answer(Ok(None)),
+        TimestampLookup::NotFound => LookupStep::Done(Ok(None)),
         TimestampLookup::NeedsIo { op, at } => {
             let truncations = partition.log.truncations();
-            Found::NeedsStorage(
+            LookupStep::NeedsStorage(
                 op,
                 Lookup {
                     at,

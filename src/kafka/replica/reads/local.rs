@@ -10,19 +10,20 @@ use tabmq_log::io::IoResult;
 use tabmq_protocol::ErrorCode;
 
 use crate::maintenance::loss;
-use crate::state::replicas::{IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, Replicas};
 use crate::state::spec::{LocalRead, LocalReadId};
 
 /// Reads that wait for storage, and completed ones.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct LocalReads {
     next: u64,
-    waiting: SortedMap<LocalReadId, Waiting>,
+    waiting: SortedMap<LocalReadId, PendingRead>,
     done: Vec<(LocalReadId, Result<Bytes, ErrorCode>)>,
 }
 
+/// A coordinator's read that waits for storage.
 #[derive(Debug, Clone)]
-struct Waiting {
+struct PendingRead {
     log: LogId,
     from: Offset,
     bytes_max: usize,
@@ -52,7 +53,7 @@ impl LocalReads {
             ReadOutcome::Batches(bytes) => Ok(LocalRead::Batches(bytes)),
             ReadOutcome::OutOfRange => Err(ErrorCode::OffsetOutOfRange),
             ReadOutcome::NeedsIo(op) => {
-                let waiting = Waiting {
+                let waiting = PendingRead {
                     log,
                     from,
                     bytes_max,
@@ -61,7 +62,7 @@ impl LocalReads {
                 self.next += 1;
                 let id = LocalReadId(self.next);
                 self.waiting.insert(id, waiting);
-                replicas.ios.submit(turn, IoFor::Local(id), op);
+                replicas.ios.submit(turn, IoPurpose::Local(id), op);
                 Ok(LocalRead::Pending(id))
             }
         }

@@ -14,7 +14,7 @@ use tabmq_log::io::{Chunk, IoOp, IoResult};
 use tabmq_log::{PartitionLog, ReadOutcome, stored_batches, without_superseded};
 use tabmq_protocol::batch::BatchHeader;
 
-use crate::state::replicas::{IoFor, Replicas};
+use crate::state::replicas::{IoPurpose, Replicas};
 
 /// Maximum bytes of all streams together. A single stream may exceed it while it is the only one.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -46,8 +46,8 @@ struct Stream {
     waiter: Option<(u64, usize)>,
 }
 
-/// What is available for a fetch.
-pub(crate) enum Ahead {
+/// What the read-ahead has for a fetch.
+pub(crate) enum Prefetched {
     /// These chunks.
     Ready(Vec<Chunk>),
     /// The records are being read. `ended` will name the fetch.
@@ -64,7 +64,7 @@ impl ReadAhead {
         edition: u64,
         (from, bytes_max): (Offset, usize),
         waiter: (u64, usize),
-    ) -> Ahead {
+    ) -> Prefetched {
         let fits =
             |stream: &Stream| stream.log == log && stream.next == from && stream.edition == edition;
         let free = |stream: &Stream| !stream.lent && stream.waiter.is_none();
@@ -73,19 +73,19 @@ impl ReadAhead {
             .iter()
             .position(|stream| fits(stream) && free(stream));
         let Some(mut stream) = found.and_then(|at| self.streams.remove(at)) else {
-            return Ahead::Nothing;
+            return Prefetched::Nothing;
         };
         if !stream.reading {
-            return Ahead::Ready(stream.chunks);
+            return Prefetched::Ready(stream.chunks);
         }
         let here: usize = stream.chunks.iter().map(|chunk| chunk.bytes.len()).sum();
         let ahead = if here < (bytes_max / 2).max(1) {
             // Too little for a response: wait for the read under way.
             stream.waiter = Some(waiter);
-            Ahead::Underway
+            Prefetched::Underway
         } else {
             stream.lent = true;
-            Ahead::Ready(std::mem::take(&mut stream.chunks))
+            Prefetched::Ready(std::mem::take(&mut stream.chunks))
         };
         self.streams.push_back(stream);
         ahead
@@ -114,7 +114,9 @@ impl ReadAhead {
         chunks = without_superseded(&partition.log, &chunks);
         chunks.retain(|chunk| end_of(chunk) > next);
         if let Some(stream) = self.lender(log, from) {
-            (stream.next, stream.chunks, stream.lent) = (next, chunks, false);
+            stream.next = next;
+            stream.chunks = chunks;
+            stream.lent = false;
             return;
         }
         let end = chunks.last().map_or(next, end_of);
@@ -142,7 +144,7 @@ impl ReadAhead {
             waiter: None,
         });
         if let Some(op) = more {
-            replicas.ios.submit(turn, IoFor::ReadAhead(id), op);
+            replicas.ios.submit(turn, IoPurpose::ReadAhead(id), op);
         }
     }
 

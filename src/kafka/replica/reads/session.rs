@@ -32,8 +32,8 @@ use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
 use tabmq_protocol::messages::fetch_response::PartitionData;
 
-use super::fetch_entry::{FetchEntry, Requester, Told};
-use super::session_partitions::{Cached, Name, SessionPartitions, Slot};
+use super::fetch_entry::{FetchEntry, Requester, SentOffsets};
+use super::session_partitions::{CachedPartition, PartitionKey, SessionPartitions, Slot};
 use crate::purgatory::OperationId;
 use crate::state::partition::Partition;
 use crate::state::replicas::Replicas;
@@ -42,13 +42,14 @@ use crate::state::replicas::Replicas;
 /// it is older than this (Kafka's `MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
 const EVICTION: Duration = Duration::from_secs(120);
 
-/// How long a higher high watermark waits to travel to a follower together with other news, and the
-/// number of a session's partitions for which it waits that long again. A response for many
-/// partitions costs much, and their producers take longer.
+/// How long a new high watermark is held back, so that it may reach a follower together with
+/// records.
 const HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(20);
+/// The delay is added once more for each this many partitions of a session. A response for many
+/// partitions is expensive, and their producers take longer.
 const PARTITIONS_EACH_DELAY: usize = 32;
 
-/// Never 0.
+/// Identifies a fetch session. It is never 0, which means "no session" in the protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SessionId(pub(crate) i32);
 
@@ -63,15 +64,16 @@ pub(crate) enum SessionUse {
     Continues { id: SessionId, round: u64 },
 }
 
-/// What a change of a partition means for a session's fetch that waits.
+/// How soon a session's parked fetch must be served after a partition has changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum News {
-    /// Reading it again would find records or an error.
+pub(crate) enum Wakeup {
+    /// At once, because reading the partition again would find records or an error.
     Now,
-    /// Its follower has not heard of the high watermark, and should within this time.
+    /// Within this time, because the follower does not know the new high watermark yet.
     Within(Duration),
 }
 
+/// One fetch session.
 #[derive(Debug, Clone)]
 struct Session {
     /// Who has sent the latest fetch.
@@ -92,8 +94,15 @@ struct Session {
     size: usize,
 }
 
-/// Follower's session, number of partitions, id. The smallest is evicted first.
-type Importance = (bool, usize, SessionId);
+/// How important a session is. The session with the smallest key is evicted first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct EvictionKey {
+    /// True for a follower's session.
+    privileged: bool,
+    /// The number of its partitions.
+    size: usize,
+    id: SessionId,
+}
 
 type ByLog = SortedMap<(LogId, SessionId), Slot>;
 
@@ -107,9 +116,9 @@ pub(crate) struct FetchSessions {
     by_log: ByLog,
     by_use: SortedSet<(Instant, SessionId)>,
     /// Sessions that a consumer's new session may replace, if it is more important.
-    evictable: SortedSet<Importance>,
+    evictable: SortedSet<EvictionKey>,
     /// Sessions that a follower's new session may replace, if it is more important.
-    evictable_by_privileged: SortedSet<Importance>,
+    evictable_by_privileged: SortedSet<EvictionKey>,
 }
 
 impl FetchSessions {
@@ -133,7 +142,7 @@ impl FetchSessions {
         now: Instant,
         (id, epoch): (i32, i32),
         (requester, by_id): (Requester, bool),
-        (mut named, forgotten): (Vec<FetchEntry>, impl Iterator<Item = Name>),
+        (mut named, forgotten): (Vec<FetchEntry>, impl Iterator<Item = PartitionKey>),
         resolve: impl Fn(&mut FetchEntry),
     ) -> Result<(SessionUse, Vec<FetchEntry>), ErrorCode> {
         let id = SessionId(id);
@@ -147,6 +156,7 @@ impl FetchSessions {
             };
             return Ok((session, named));
         }
+
         let session = self
             .sessions
             .get_mut(&id)
@@ -157,12 +167,14 @@ impl FetchSessions {
         if session.by_id != by_id {
             return Err(ErrorCode::FetchSessionTopicIdError);
         }
+
         session.epoch = next_epoch(epoch);
         session.round += 1;
         session.parked = None;
         if std::mem::replace(&mut session.requester, requester) != requester {
             session.partitions.wake_all();
         }
+
         for entry in named {
             session.partitions.put(entry, session.round);
         }
@@ -171,6 +183,7 @@ impl FetchSessions {
                 unwatch(&mut self.by_log, id, entry.log);
             }
         }
+
         let mut entries = Vec::new();
         session.partitions.retain_busy(&mut |slot, entry| {
             let before = entry.log;
@@ -182,6 +195,7 @@ impl FetchSessions {
             entries.push(entry.clone());
             true
         });
+
         let round = session.round;
         if session.partitions.is_empty() {
             self.close(id);
@@ -213,7 +227,7 @@ impl FetchSessions {
         Some(entries)
     }
 
-    /// How long a higher high watermark may wait for other news in a follower's fetch.
+    /// How long a new high watermark may be held back from a follower's fetch.
     pub(crate) fn delay(&self, used: SessionUse) -> Duration {
         let SessionUse::Continues { id, .. } = used else {
             return HIGH_WATERMARK_DELAY;
@@ -224,7 +238,7 @@ impl FetchSessions {
     }
 
     /// Notes that a fetch waits.
-    pub(crate) fn parks(&mut self, used: SessionUse, operation: OperationId) {
+    pub(crate) fn set_parked(&mut self, used: SessionUse, operation: OperationId) {
         if let Some(session) = self.latest(used) {
             session.parked = Some(operation);
         }
@@ -239,13 +253,13 @@ impl FetchSessions {
             .filter(|session| session.round == round)
     }
 
-    /// A partition may have changed, or is gone. `tell` gets the fetches that have waited, and have
-    /// news of it.
+    /// Handles a partition that may have changed or is gone. Calls `notify` for each parked fetch
+    /// that must learn of it.
     pub(crate) fn wake(
         &mut self,
         log: LogId,
         partition: Option<&Partition>,
-        mut tell: impl FnMut(OperationId, News),
+        mut notify: impl FnMut(OperationId, Wakeup),
     ) {
         for (&(of, id), &slot) in self.by_log.range((log, SessionId(0))..) {
             if of != log {
@@ -254,25 +268,26 @@ impl FetchSessions {
             let Some(session) = self.sessions.get_mut(&id) else {
                 continue;
             };
-            let Some(Cached { entry, is_busy, .. }) = session.partitions.get(slot) else {
+            let Some(CachedPartition { entry, is_busy, .. }) = session.partitions.get(slot) else {
                 continue;
             };
             if *is_busy && session.parked.is_none() {
                 continue;
             }
+
             let requester = session.requester;
-            let news = match partition {
+            let wakeup = match partition {
                 Some(partition) if entry.is_idle(partition, requester) => continue,
-                Some(partition) if !entry.has_news(partition, requester.reader()) => {
-                    let is_behind = partition.high_watermark.0 > entry.told.high_watermark;
+                Some(partition) if !entry.has_update(partition, requester.reader()) => {
+                    let is_behind = partition.high_watermark.0 > entry.sent.high_watermark;
                     (is_behind && requester.follower.is_some())
-                        .then(|| News::Within(session.delay()))
+                        .then(|| Wakeup::Within(session.delay()))
                 }
-                _ => Some(News::Now),
+                _ => Some(Wakeup::Now),
             };
             session.partitions.wake(slot);
-            if let (Some(operation), Some(news)) = (session.parked, news) {
-                tell(operation, news);
+            if let (Some(operation), Some(wakeup)) = (session.parked, wakeup) {
+                notify(operation, wakeup);
             }
         }
     }
@@ -306,10 +321,12 @@ impl FetchSessions {
         if self.sessions.len() >= self.slots && !self.evict_for(now, privileged, entries.len()) {
             return None;
         }
+
         let mut id = SessionId(0);
         while id.0 == 0 || self.sessions.contains_key(&id) {
             id = SessionId(self.rng.below(i32::MAX as u64) as i32);
         }
+
         let mut session = Session {
             requester,
             parked: None,
@@ -325,17 +342,19 @@ impl FetchSessions {
         for (entry, data) in entries.iter().zip(data) {
             let slot = session.partitions.put(entry.clone(), 0);
             if let Some(cached) = session.partitions.get_mut(slot) {
-                cached.entry.told = Told::by(data);
+                cached.entry.sent = SentOffsets::of(data);
                 watch(&mut self.by_log, id, cached.entry.log, slot);
             }
         }
+
         self.sessions.insert(id, session);
         self.touch(now, id);
         Some(id)
     }
 
-    /// True if a session's response must contain this partition. Then also notes that it does.
-    pub(crate) fn says(
+    /// True if a session's response must contain this partition. Also records the offsets in `data`
+    /// as sent.
+    pub(crate) fn should_include(
         &mut self,
         id: SessionId,
         round: u64,
@@ -343,11 +362,11 @@ impl FetchSessions {
         data: &PartitionData,
     ) -> bool {
         let Some(session) = self.sessions.get_mut(&id) else {
-            return entry.told.is_news(data);
+            return entry.sent.is_outdated_by(data);
         };
         let partitions = &mut session.partitions;
         let Some(slot) = partitions.slot_of(&entry.name()) else {
-            return entry.told.is_news(data);
+            return entry.sent.is_outdated_by(data);
         };
         // If a later fetch has named or removed the partition, the state at the time of this fetch
         // counts.
@@ -355,10 +374,11 @@ impl FetchSessions {
             .get_mut(slot)
             .filter(|cached| cached.round <= round)
         else {
-            return entry.told.is_news(data);
+            return entry.sent.is_outdated_by(data);
         };
-        let news = cached.entry.told.is_news(data);
-        cached.entry.told = Told::by(data);
+
+        let is_changed = cached.entry.sent.is_outdated_by(data);
+        cached.entry.sent = SentOffsets::of(data);
         if data
             .records
             .as_ref()
@@ -368,7 +388,7 @@ impl FetchSessions {
         }
         // The response may be older than what a later fetch has found.
         partitions.wake(slot);
-        news
+        is_changed
     }
 
     fn close(&mut self, id: SessionId) {
@@ -380,9 +400,13 @@ impl FetchSessions {
             .iter()
             .for_each(|cached| unwatch(&mut self.by_log, id, cached.entry.log));
         self.by_use.remove(&(session.last_used, id));
-        let importance = (session.privileged, session.size, id);
-        self.evictable.remove(&importance);
-        self.evictable_by_privileged.remove(&importance);
+        let key = EvictionKey {
+            privileged: session.privileged,
+            size: session.size,
+            id,
+        };
+        self.evictable.remove(&key);
+        self.evictable_by_privileged.remove(&key);
     }
 
     fn touch(&mut self, now: Instant, id: SessionId) {
@@ -392,17 +416,27 @@ impl FetchSessions {
         self.by_use.remove(&(session.last_used, id));
         session.last_used = now;
         self.by_use.insert((now, id));
-        let before = (session.privileged, session.size, id);
+
+        let before = EvictionKey {
+            privileged: session.privileged,
+            size: session.size,
+            id,
+        };
         self.evictable.remove(&before);
         self.evictable_by_privileged.remove(&before);
+
         session.size = session.partitions.len();
-        let importance = (session.privileged, session.size, id);
+        let key = EvictionKey {
+            privileged: session.privileged,
+            size: session.size,
+            id,
+        };
         let old = now.since(session.created) > EVICTION;
         if old {
-            self.evictable.insert(importance);
+            self.evictable.insert(key);
         }
         if old || !session.privileged {
-            self.evictable_by_privileged.insert(importance);
+            self.evictable_by_privileged.insert(key);
         }
     }
 
@@ -414,14 +448,20 @@ impl FetchSessions {
             self.close(id);
             return true;
         }
+
         let evictable = if privileged {
             &self.evictable_by_privileged
         } else {
             &self.evictable
         };
+        let newcomer = EvictionKey {
+            privileged,
+            size,
+            id: SessionId(0),
+        };
         match evictable.first().copied() {
-            Some(least) if least <= (privileged, size, SessionId(0)) => {
-                self.close(least.2);
+            Some(least) if least <= newcomer => {
+                self.close(least.id);
                 true
             }
             _ => false,

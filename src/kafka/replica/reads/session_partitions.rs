@@ -4,34 +4,41 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::Uuid;
 use tabmq_protocol::messages;
 
-use super::fetch_entry::{FetchEntry, Told};
+use super::fetch_entry::{FetchEntry, SentOffsets};
 
 /// How a partition is named in a session. The index comes first, because it is compared fastest.
-pub(crate) type Name = (i32, Uuid, messages::TopicName);
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct PartitionKey {
+    pub(crate) index: i32,
+    pub(crate) topic_id: Uuid,
+    pub(crate) topic: messages::TopicName,
+}
 
 /// Finds a partition without a search, until it is removed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Slot(usize);
 
+/// A partition as a session remembers it between fetches.
 #[derive(Debug, Clone)]
-pub(crate) struct Cached {
+pub(crate) struct CachedPartition {
     pub(crate) entry: FetchEntry,
     /// The round of the fetch that named the partition last. Responses to earlier fetches don't
     /// update its state.
     pub(crate) round: u64,
     pub(crate) is_busy: bool,
     /// Its place in the order in which partitions are served.
-    place: u64,
+    order: u64,
 }
 
+/// The partitions of one session, which can be found by key or by slot.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SessionPartitions {
-    slots: Vec<Option<Cached>>,
+    slots: Vec<Option<CachedPartition>>,
     free: Vec<Slot>,
-    by_name: SortedMap<Name, Slot>,
-    /// By place.
+    by_name: SortedMap<PartitionKey, Slot>,
+    /// The busy partitions, in the order in which they are served.
     busy: SortedMap<u64, Slot>,
-    last_place: u64,
+    last_order: u64,
 }
 
 impl SessionPartitions {
@@ -43,19 +50,19 @@ impl SessionPartitions {
         self.by_name.is_empty()
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Cached> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &CachedPartition> {
         self.slots.iter().flatten()
     }
 
-    pub(crate) fn slot_of(&self, name: &Name) -> Option<Slot> {
+    pub(crate) fn slot_of(&self, name: &PartitionKey) -> Option<Slot> {
         self.by_name.get(name).copied()
     }
 
-    pub(crate) fn get(&self, slot: Slot) -> Option<&Cached> {
+    pub(crate) fn get(&self, slot: Slot) -> Option<&CachedPartition> {
         self.slots.get(slot.0)?.as_ref()
     }
 
-    pub(crate) fn get_mut(&mut self, slot: Slot) -> Option<&mut Cached> {
+    pub(crate) fn get_mut(&mut self, slot: Slot) -> Option<&mut CachedPartition> {
         self.slots.get_mut(slot.0)?.as_mut()
     }
 
@@ -70,10 +77,10 @@ impl SessionPartitions {
             cached.entry.log = old.log;
             // After a change of the leader epoch the fetcher may have lost what it knew.
             let same = old.leader_epoch == cached.entry.leader_epoch;
-            (cached.entry.told, cached.round) = if same {
-                (old.told, cached.round)
+            (cached.entry.sent, cached.round) = if same {
+                (old.sent, cached.round)
             } else {
-                (Told::NOTHING, round)
+                (SentOffsets::NOTHING, round)
             };
             self.wake(slot);
             return slot;
@@ -82,22 +89,22 @@ impl SessionPartitions {
             self.slots.push(None);
             Slot(self.slots.len() - 1)
         });
-        self.last_place += 1;
-        self.slots[slot.0] = Some(Cached {
+        self.last_order += 1;
+        self.slots[slot.0] = Some(CachedPartition {
             entry,
             round,
             is_busy: false,
-            place: self.last_place,
+            order: self.last_order,
         });
         self.by_name.insert(name, slot);
         self.wake(slot);
         slot
     }
 
-    pub(crate) fn remove(&mut self, name: &Name) -> Option<FetchEntry> {
+    pub(crate) fn remove(&mut self, name: &PartitionKey) -> Option<FetchEntry> {
         let slot = self.by_name.remove(name)?;
         let cached = self.slots[slot.0].take()?;
-        self.busy.remove(&cached.place);
+        self.busy.remove(&cached.order);
         self.free.push(slot);
         Some(cached.entry)
     }
@@ -107,7 +114,7 @@ impl SessionPartitions {
         if let Some(Some(cached)) = self.slots.get_mut(slot.0)
             && !std::mem::replace(&mut cached.is_busy, true)
         {
-            self.busy.insert(cached.place, slot);
+            self.busy.insert(cached.order, slot);
         }
     }
 
@@ -120,9 +127,10 @@ impl SessionPartitions {
     /// Gives a partition the last place. It is idle then.
     pub(crate) fn move_to_back(&mut self, slot: Slot) {
         if let Some(Some(cached)) = self.slots.get_mut(slot.0) {
-            self.busy.remove(&cached.place);
-            self.last_place += 1;
-            (cached.place, cached.is_busy) = (self.last_place, false);
+            self.busy.remove(&cached.order);
+            self.last_order += 1;
+            cached.order = self.last_order;
+            cached.is_busy = false;
         }
     }
 

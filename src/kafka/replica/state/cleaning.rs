@@ -8,7 +8,7 @@ use tabmq_effects::Effects;
 use tabmq_log::{Dirt, PartitionLog};
 
 /// An event is emitted each time the cleaning advances by this much, in thousandths.
-const TOLD_EACH: u32 = 50;
+const REPORT_STEP_PERMILLE: u32 = 50;
 /// Settings made for Kafka ask for more, which a broker's memory should not have to give.
 const KEYS_BYTES_MAX: i64 = 64 << 20;
 
@@ -22,14 +22,15 @@ pub(crate) fn keys_budget(config: &BrokerConfig) -> usize {
 
 /// The cleaning of a log, from its start until the event about its end; `None` otherwise.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Cleaning(Option<UnderWay>);
+pub(crate) struct Cleaning(Option<CleaningState>);
 
+/// A cleaning in progress.
 #[derive(Debug, Clone, Copy)]
-struct UnderWay {
+struct CleaningState {
     /// How dirty the log was at the start.
     dirt: Dirt,
     /// The progress in the last event, in thousandths.
-    told: Option<u32>,
+    reported: Option<u32>,
 }
 
 /// True if a log with this much dirt should be cleaned.
@@ -48,7 +49,10 @@ impl Cleaning {
         dirt: Dirt,
     ) {
         log.begin_cleaning(date, high_watermark, budget);
-        self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
+        self.0 = log.is_cleaning().then_some(CleaningState {
+            dirt,
+            reported: None,
+        });
     }
 
     /// Follows a cleaning that was begun for lack of space, however clean the log is.
@@ -57,7 +61,10 @@ impl Cleaning {
             permille: 1000,
             overdue: true,
         };
-        self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
+        self.0 = log.is_cleaning().then_some(CleaningState {
+            dirt,
+            reported: None,
+        });
     }
 
     /// Aborts the cleaning if the topic's new configs don't call for it, as Kafka does when
@@ -69,7 +76,7 @@ impl Cleaning {
         config: &TopicConfig,
         fx: &mut Effects,
     ) {
-        let Some(UnderWay { mut dirt, .. }) = self.0 else {
+        let Some(CleaningState { mut dirt, .. }) = self.0 else {
             return;
         };
         dirt.overdue &= log
@@ -95,10 +102,10 @@ impl Cleaning {
         let TopicPartition { topic, partition } = tp.clone();
         if let Some(progress) = log.cleaning_progress() {
             if cleaning
-                .told
-                .is_none_or(|told| progress.permille >= told + TOLD_EACH)
+                .reported
+                .is_none_or(|reported| progress.permille >= reported + REPORT_STEP_PERMILLE)
             {
-                cleaning.told = Some(progress.permille);
+                cleaning.reported = Some(progress.permille);
                 let permille = progress.permille;
                 let to = progress.to;
                 fx.event(ClusterEvent::LogCompacting {

@@ -14,14 +14,14 @@ use super::spec::{LiveBroker, PartitionSpec};
 
 /// A partition, hosted here or not.
 #[derive(Debug, Clone)]
-pub(crate) struct Known {
+pub(crate) struct KnownPartition {
     pub(crate) tp: TopicPartition,
     leader: Option<BrokerId>,
     leader_epoch: LeaderEpoch,
     partition_epoch: PartitionEpoch,
 }
 
-impl Known {
+impl KnownPartition {
     /// The leader and its epoch.
     pub(crate) fn leader(&self) -> Option<(BrokerId, LeaderEpoch)> {
         Some((self.leader?, self.leader_epoch))
@@ -31,7 +31,7 @@ impl Known {
 /// All partitions of the cluster, and the brokers that are alive.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Directory {
-    partitions: SortedMap<LogId, Known>,
+    partitions: SortedMap<LogId, KnownPartition>,
     topics: SortedMap<TopicName, TopicId>,
     /// `None` before the first `set_live`; until then every broker counts as alive.
     live: Option<SortedMap<BrokerId, LiveBroker>>,
@@ -40,7 +40,7 @@ pub(crate) struct Directory {
 impl Directory {
     /// Stores the state of a partition, unless a later one is known.
     pub(crate) fn learn(&mut self, spec: &PartitionSpec) {
-        let known = Known {
+        let known = KnownPartition {
             tp: spec.tp.clone(),
             leader: spec.leader,
             leader_epoch: spec.leader_epoch,
@@ -59,7 +59,7 @@ impl Directory {
 
     /// The partition was deleted.
     pub(crate) fn forget(&mut self, log: LogId) {
-        let Some(Known { tp, .. }) = self.partitions.remove(&log) else {
+        let Some(KnownPartition { tp, .. }) = self.partitions.remove(&log) else {
             return;
         };
         // A later topic may have the same name.
@@ -96,7 +96,7 @@ impl Directory {
         name: &messages::TopicName,
         topic_id: Uuid,
         partition: i32,
-    ) -> Result<(LogId, &Known), ErrorCode> {
+    ) -> Result<(LogId, &KnownPartition), ErrorCode> {
         let partition = PartitionIndex(partition);
         let topic_id = if by_id {
             TopicId(topic_id)

@@ -22,6 +22,7 @@ use super::directory::epoch_of;
 
 const KEY_PREFIX: &str = "repair/";
 
+/// The batches that a repair keeps, to append them again after its truncation.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct KeptBatches(SortedMap<Offset, (Option<LeaderEpoch>, Bytes)>);
 

@@ -8,6 +8,7 @@ use tabmq_log::{Losses, PartitionLog};
 
 use super::kept::KeptBatches;
 
+/// The damage that a replica has found in its log, and the state of its repair.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct KnownDamage {
     /// The offset from which the replica must fetch the log again.

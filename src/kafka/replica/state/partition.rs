@@ -49,9 +49,9 @@ pub(crate) struct RoleTransition {
     pub(crate) follows: Option<BrokerId>,
 }
 
-/// Which waiting requests a change of a replica may concern.
+/// The waiting requests that a change of a replica may affect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Concerns {
+pub(crate) enum AffectedRequests {
     /// None: requests wait only for a leader, and they were answered when this replica ceased to be
     /// one.
     Nothing,
@@ -82,10 +82,11 @@ pub(crate) struct Partition {
     pub(crate) cleaning: Cleaning,
     progress_told: Option<(Offset, Offset, Offset, Offset)>,
     /// The result of `led` at the last `led_changed`.
-    led_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
-    /// What decides appends, at the last `concerns`: the leader epoch, the high watermark and the
-    /// durable end. `Some(None)` unless this broker led.
-    acks_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
+    last_led: Option<Option<(LeaderEpoch, Offset, Offset)>>,
+    /// The leader epoch, the high watermark and the durable end at the last call of
+    /// `affected_requests`. They decide whether appends are acknowledged. `Some(None)` if this
+    /// broker did not lead.
+    last_ack_state: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed
     /// ones.
     segments_told: Option<(Offset, usize, u64)>,
@@ -119,8 +120,8 @@ impl Partition {
             reset_at: Offset::ZERO,
             cleaning: Cleaning::default(),
             progress_told: None,
-            led_told: None,
-            acks_told: None,
+            last_led: None,
+            last_ack_state: None,
             segments_told: None,
             damage,
         }
@@ -269,16 +270,16 @@ impl Partition {
     /// True at the first call, and if the result of `led` has changed since the last call.
     pub(crate) fn led_changed(&mut self) -> bool {
         let led = self.led();
-        self.led_told.replace(led) != Some(led)
+        self.last_led.replace(led) != Some(led)
     }
 
-    /// Which requests the changes since the last call may concern.
-    pub(crate) fn concerns(&mut self, is_suspended: bool) -> Concerns {
+    /// The requests that the changes since the last call may affect.
+    pub(crate) fn affected_requests(&mut self, is_suspended: bool) -> AffectedRequests {
         if is_suspended {
-            // Its broker acknowledges nothing now, so the first call after that concerns all,
-            // whatever it finds.
-            self.acks_told = None;
-            return Concerns::All;
+            // A suspended broker acknowledges nothing, so the first call after the suspension must
+            // report all requests, whatever has changed.
+            self.last_ack_state = None;
+            return AffectedRequests::All;
         }
         let acks = self.leading().map(|_| {
             (
@@ -287,10 +288,10 @@ impl Partition {
                 self.log.durable_end_offset(),
             )
         });
-        match self.acks_told.replace(acks) == Some(acks) {
-            true if acks.is_none() => Concerns::Nothing,
-            true => Concerns::Readers,
-            false => Concerns::All,
+        match self.last_ack_state.replace(acks) == Some(acks) {
+            true if acks.is_none() => AffectedRequests::Nothing,
+            true => AffectedRequests::Readers,
+            false => AffectedRequests::All,
         }
     }
 
@@ -579,7 +580,7 @@ impl Partition {
     /// The log has become shorter by a truncation or a failed write.
     pub(crate) fn log_cut(&mut self) {
         let end = self.log.log_end_offset();
-        self.acks_told = None;
+        self.last_ack_state = None;
         self.high_watermark = self
             .high_watermark
             .min(end)

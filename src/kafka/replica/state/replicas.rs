@@ -25,7 +25,7 @@ use super::spec::{LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 
 /// Periodic work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Chore {
+pub(crate) enum PeriodicTask {
     /// Look for followers that lag. Twice per `replica.lag.time.max.ms`, as in Kafka.
     CheckIsrs,
     /// Write the high watermark checkpoint.
@@ -42,7 +42,7 @@ pub(crate) enum Chore {
 
 /// The purpose of a storage operation. It determines which handler gets the result.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum IoFor {
+pub(crate) enum IoPurpose {
     /// An operation of a log itself. The log takes the results in the order of the operations.
     Log { log: LogId, incarnation: u64 },
     /// The deletion of a log whose replica is removed.
@@ -64,22 +64,22 @@ pub(crate) enum IoFor {
 
 /// Storage operations under way.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Ios {
-    under_way: SortedMap<IoId, IoFor>,
+pub(crate) struct PendingIo {
+    under_way: SortedMap<IoId, IoPurpose>,
     /// True while the queue server's journal writes into the storage's reserve.
     pub(crate) journal_claims_reserve: bool,
 }
 
-impl Ios {
+impl PendingIo {
     /// Submits an operation.
-    pub(crate) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoFor, op: IoOp) {
+    pub(crate) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoPurpose, op: IoOp) {
         self.under_way
             .insert(turn.fx.submit(StorageUser::Replicas, op), io_for);
     }
 
     /// Submits the operations that a partition's log has queued.
     pub(crate) fn submit_log(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        let io_for = IoFor::Log {
+        let io_for = IoPurpose::Log {
             log: partition.id,
             incarnation: partition.incarnation,
         };
@@ -93,7 +93,7 @@ impl Ios {
 
     /// As `submit_log`, but appends may use the storage's reserve.
     pub(crate) fn submit_tail(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        let io_for = IoFor::Log {
+        let io_for = IoPurpose::Log {
             log: partition.id,
             incarnation: partition.incarnation,
         };
@@ -112,7 +112,7 @@ impl Ios {
         log: &mut PartitionLog,
         incarnation: u64,
     ) {
-        let io_for = IoFor::Log {
+        let io_for = IoPurpose::Log {
             log: log.id(),
             incarnation,
         };
@@ -122,11 +122,12 @@ impl Ios {
     }
 
     /// Removes an operation that has ended, and returns its purpose.
-    pub(crate) fn ended(&mut self, io: IoId) -> Option<IoFor> {
+    pub(crate) fn ended(&mut self, io: IoId) -> Option<IoPurpose> {
         self.under_way.remove(&io)
     }
 }
 
+/// The replicas on this broker, with the state that all handlers share.
 #[derive(Debug, Clone)]
 pub(crate) struct Replicas {
     pub(crate) node_id: BrokerId,
@@ -137,9 +138,9 @@ pub(crate) struct Replicas {
     pub(crate) partitions: Partitions,
     /// When each follower has last fetched from this broker.
     pub(crate) fetched_at: SortedMap<BrokerId, Instant>,
-    pub(crate) ios: Ios,
+    pub(crate) ios: PendingIo,
     pub(crate) isr_changes: IsrChanges,
-    pub(crate) chores: Timers<Chore>,
+    pub(crate) periodic_tasks: Timers<PeriodicTask>,
     /// Partitions changed in this turn.
     pub(crate) touched: SortedSet<LogId>,
     /// The partitions led here that the next check of ISRs visits: those that have changed, or have
@@ -172,9 +173,9 @@ impl Replicas {
             directory: Directory::default(),
             partitions: Partitions::default(),
             fetched_at: SortedMap::new(),
-            ios: Ios::default(),
+            ios: PendingIo::default(),
             isr_changes: IsrChanges::default(),
-            chores: Timers::default(),
+            periodic_tasks: Timers::default(),
             touched: SortedSet::new(),
             to_check: SortedSet::new(),
             role_changes: Vec::new(),

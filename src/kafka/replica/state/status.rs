@@ -27,7 +27,8 @@ pub struct ReplicaStatus {
     pub log_end: Offset,
 }
 
-/// A value that differs whenever the replica's state has changed; cheap to compute and to compare.
+/// A fingerprint of a replica's state. It changes whenever the state does, and is cheap to compute
+/// and to compare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Glance {
     leads: bool,

@@ -1,5 +1,6 @@
-//! Responses that wait until appended batches are acknowledged: with acks=all by the high
-//! watermark, otherwise by the leader's storage.
+//! Holds back the response to a write until its batches are acknowledged. With acks=all that is
+//! when the high watermark has passed them, and otherwise when the leader has stored them. Kafka's
+//! counterpart is `DelayedProduce`.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
@@ -10,22 +11,22 @@ use tabmq_protocol::ErrorCode;
 use crate::purgatory::Purgatory;
 use crate::state::replicas::Replicas;
 
-/// A response with a place for the outcome of each append.
-pub(crate) trait Answer {
-    /// Identifies the place of an append.
-    type Place: Clone + std::fmt::Debug;
+/// A response that is not sent yet, with a slot for the outcome of each append.
+pub(crate) trait PendingResponse {
+    /// The position of an append's outcome in the response.
+    type Slot: Clone + std::fmt::Debug;
 
     /// Sets the error of an append.
-    fn fail(&mut self, place: &Self::Place, error: ErrorCode);
+    fn fail(&mut self, slot: &Self::Slot, error: ErrorCode);
 
     /// Sends the response.
     fn send(self, replicas: &Replicas, turn: &mut Turn<'_>);
 }
 
-/// A batch that was appended now, or earlier if it is a duplicate.
+/// An append that waits for its acknowledgement. For a duplicate, it is that of the original batch.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct PendingAppend<Place> {
-    pub(crate) place: Place,
+pub(crate) struct PendingAppend<Slot> {
+    pub(crate) slot: Slot,
     pub(crate) log: LogId,
     /// The offset after its last record.
     pub(crate) required: Offset,
@@ -34,27 +35,28 @@ pub(crate) struct PendingAppend<Place> {
 
 /// A request whose appends are not all acknowledged yet.
 #[derive(Debug, Clone)]
-pub(crate) struct Awaited<A: Answer> {
+pub(crate) struct AwaitingAcks<A: PendingResponse> {
     pub(crate) answer: A,
     pub(crate) acks_all: bool,
-    pub(crate) pending: Vec<PendingAppend<A::Place>>,
+    pub(crate) pending: Vec<PendingAppend<A::Slot>>,
 }
 
-/// A request that waits. A change of a partition concerns only the appends to that partition.
+/// A request in the purgatory. Its appends are grouped by log, because a change of a partition
+/// affects only the appends to that partition.
 #[derive(Debug, Clone)]
-struct Parked<A: Answer> {
+struct ParkedRequest<A: PendingResponse> {
     answer: A,
     acks_all: bool,
-    pending: SortedMap<LogId, Vec<PendingAppend<A::Place>>>,
+    pending: SortedMap<LogId, Vec<PendingAppend<A::Slot>>>,
 }
 
 /// The requests that wait for acknowledgements.
 #[derive(Debug, Clone)]
-pub(crate) struct Acks<A: Answer> {
-    parked: Purgatory<Parked<A>>,
+pub(crate) struct Acks<A: PendingResponse> {
+    parked: Purgatory<ParkedRequest<A>>,
 }
 
-impl<A: Answer> Default for Acks<A> {
+impl<A: PendingResponse> Default for Acks<A> {
     fn default() -> Self {
         Self {
             parked: Purgatory::default(),
@@ -62,36 +64,37 @@ impl<A: Answer> Default for Acks<A> {
     }
 }
 
-impl<A: Answer> Acks<A> {
+impl<A: PendingResponse> Acks<A> {
     /// Answers a request if its appends are decided. Otherwise it waits, until `deadline` at the
     /// latest.
     pub(crate) fn complete_or_park(
         &mut self,
         replicas: &Replicas,
         turn: &mut Turn<'_>,
-        Awaited {
+        AwaitingAcks {
             answer,
             acks_all,
             pending,
-        }: Awaited<A>,
+        }: AwaitingAcks<A>,
         deadline: Instant,
     ) {
         // While this broker is suspended it appends nothing, so nothing is pending.
-        let mut awaited = Parked {
+        let mut request = ParkedRequest {
             answer,
             acks_all,
             pending: SortedMap::new(),
         };
         for append in pending {
-            if append.waits(replicas, acks_all, &mut awaited.answer) {
-                awaited.pending.entry(append.log).or_default().push(append);
+            if append.waits(replicas, acks_all, &mut request.answer) {
+                request.pending.entry(append.log).or_default().push(append);
             }
         }
-        if awaited.pending.is_empty() {
-            awaited.answer.send(replicas, turn);
+
+        if request.pending.is_empty() {
+            request.answer.send(replicas, turn);
         } else {
-            let logs = awaited.pending.keys().copied().collect();
-            self.parked.park(awaited, logs, deadline);
+            let logs = request.pending.keys().copied().collect();
+            self.parked.park(request, logs, deadline);
         }
     }
 
@@ -100,21 +103,23 @@ impl<A: Answer> Acks<A> {
         if replicas.suspended {
             return;
         }
+
         for id in self.parked.watchers(log) {
-            let Some(awaited) = self.parked.operation_mut(id) else {
+            let Some(request) = self.parked.operation_mut(id) else {
                 continue;
             };
-            let Some(appends) = awaited.pending.get_mut(&log) else {
+            let Some(appends) = request.pending.get_mut(&log) else {
                 continue;
             };
-            appends.retain(|append| append.waits(replicas, awaited.acks_all, &mut awaited.answer));
+
+            appends.retain(|append| append.waits(replicas, request.acks_all, &mut request.answer));
             if appends.is_empty() {
-                awaited.pending.remove(&log);
+                request.pending.remove(&log);
             }
-            if awaited.pending.is_empty()
-                && let Some(awaited) = self.parked.remove(id)
+            if request.pending.is_empty()
+                && let Some(request) = self.parked.remove(id)
             {
-                awaited.answer.send(replicas, turn);
+                request.answer.send(replicas, turn);
             }
         }
     }
@@ -126,14 +131,14 @@ impl<A: Answer> Acks<A> {
 
     /// Answers the requests whose timeout is over.
     pub(crate) fn expire(&mut self, replicas: &Replicas, turn: &mut Turn<'_>) {
-        while let Some(Parked {
+        while let Some(ParkedRequest {
             mut answer,
             pending,
             ..
         }) = self.parked.pop_due(turn.now)
         {
             for append in pending.into_values().flatten() {
-                answer.fail(&append.place, ErrorCode::RequestTimedOut);
+                answer.fail(&append.slot, ErrorCode::RequestTimedOut);
             }
             answer.send(replicas, turn);
         }
@@ -145,20 +150,21 @@ impl<A: Answer> Acks<A> {
     }
 }
 
-impl<Place> PendingAppend<Place> {
-    /// True until the append is decided. If it has failed, the answer gets its error.
+impl<Slot> PendingAppend<Slot> {
+    /// True until the append is acknowledged or has failed. If it has failed, its error is written
+    /// into the response.
     fn waits(
         &self,
         replicas: &Replicas,
         acks_all: bool,
-        answer: &mut impl Answer<Place = Place>,
+        answer: &mut impl PendingResponse<Slot = Slot>,
     ) -> bool {
         let outcome = match replicas.partitions.get(&self.log) {
             Some(partition) => partition.acknowledgement(self.required, self.epoch, acks_all),
             None => Some(Err(ErrorCode::NotLeaderOrFollower)),
         };
         if let Some(Err(error)) = outcome {
-            answer.fail(&self.place, error);
+            answer.fail(&self.slot, error);
         }
         outcome.is_none()
     }

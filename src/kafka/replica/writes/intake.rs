@@ -1,6 +1,6 @@
-//! Checks the batches of a Produce and gives them their topics' codecs. This changes no log, so it
-//! may take several turns (`pacing`). `produce` then appends all batches of the request in one
-//! turn.
+//! Validates the batches of a Produce (Kafka's `LogValidator`), and recompresses them if their
+//! topics ask for another codec. This changes no log, so it may take several turns (`pacing`).
+//! `produce` then appends all batches of the request in one turn.
 
 use bytes::Bytes;
 
@@ -28,9 +28,9 @@ const STORED_BYTES_MAX: usize = 2 * BATCH_BYTES_MAX;
 /// After this many invalid records, a response lists only the first one of each batch.
 const RECORD_ERRORS_MAX: usize = 10_000;
 
-/// A batch that may be appended.
+/// A batch that has passed validation, and may be appended.
 #[derive(Debug, Clone)]
-pub(crate) struct Checked {
+pub(crate) struct CheckedBatch {
     pub(crate) log: LogId,
     pub(crate) records: CheckedRecords,
     /// The batch to store, if it differs from the received one.
@@ -39,20 +39,20 @@ pub(crate) struct Checked {
 
 /// A Produce whose batches are being checked.
 #[derive(Debug, Clone)]
-pub(crate) struct Intake {
+pub(crate) struct ProduceValidation {
     pub(crate) token: ReplyToken,
     pub(crate) version: i16,
     pub(crate) request: ProduceRequest,
     pub(crate) verified: Verified,
     /// The results so far, in the order of the request.
-    pub(crate) batches: Vec<Result<Checked, Refusal>>,
+    pub(crate) batches: Vec<Result<CheckedBatch, Refusal>>,
     /// The partition and the records of each batch of the request.
     received: Vec<Result<(LogId, Bytes), ErrorCode>>,
     stored_bytes: usize,
     record_errors: usize,
 }
 
-impl Intake {
+impl ProduceValidation {
     pub(crate) fn new(
         replicas: &Replicas,
         call: &Call<'_>,
@@ -60,6 +60,7 @@ impl Intake {
         verified: Verified,
     ) -> Self {
         let &Call { token, version, .. } = call;
+
         let mut received = Vec::new();
         for topic in &mut request.topic_data {
             for data in &mut topic.partition_data {
@@ -75,6 +76,7 @@ impl Intake {
                 received.push(found.map(|(log, _)| (log, data.records.take().unwrap_or_default())));
             }
         }
+
         Self {
             token,
             version,
@@ -103,11 +105,13 @@ impl Intake {
             if *budget == 0 {
                 return false;
             }
+
             let meter = Meter::start();
             let bytes = received.as_ref().map_or(0, |(_, records)| records.len());
             let batch = received
                 .map_err(Refusal::from)
                 .and_then(|(log, records)| self.check_one(replicas, turn, log, records));
+
             self.record_errors += batch
                 .as_ref()
                 .err()
@@ -118,19 +122,22 @@ impl Intake {
         true
     }
 
+    /// Validates the batch for one partition.
     fn check_one(
         &mut self,
         replicas: &Replicas,
         turn: &Turn<'_>,
         log: LogId,
         records: Bytes,
-    ) -> Result<Checked, Refusal> {
+    ) -> Result<CheckedBatch, Refusal> {
         let partition = replicas.partitions.get(&log);
         let log_start = partition.map(|partition| partition.log.log_start_offset());
         let refused = |refusal: Refusal| refusal.with_log_start(log_start);
+
         let records = with_create_time(partition, records);
         let header = only_batch(&records, self.version)?;
         let records = check_records(&header, &records, self.version).map_err(refused)?;
+
         if replicas.directory.topic_of(log).is_some_and(is_internal) {
             let message = "Cannot append to an internal topic.".to_owned();
             return Err(Refusal::new(ErrorCode::InvalidTopicException, message));
@@ -138,8 +145,9 @@ impl Intake {
         let partition = partition.ok_or(ErrorCode::NotLeaderOrFollower)?;
         let listed_max = RECORD_ERRORS_MAX.saturating_sub(self.record_errors);
         record_errors::check(&records, partition, turn, listed_max).map_err(refused)?;
-        let stored =
-            as_stored(&partition.config, &records).map_err(|error| refused(broken(error)))?;
+
+        let stored = as_stored(&partition.config, &records)
+            .map_err(|error| refused(batch_refusal(error)))?;
         if let Some(size) = stored.as_ref().map(Bytes::len) {
             if size > partition.config.max_message_bytes {
                 return Err(too_large(size, partition.config.max_message_bytes));
@@ -152,7 +160,8 @@ impl Intake {
             }
             self.stored_bytes += size;
         }
-        Ok(Checked {
+
+        Ok(CheckedBatch {
             log,
             records,
             stored,
@@ -182,15 +191,18 @@ pub(crate) fn too_large(size: usize, max: usize) -> Refusal {
 /// an error only if the topic uses log append time, or if the records have no timestamps.
 fn with_create_time(partition: Option<&Partition>, records: Bytes) -> Bytes {
     let keeps_time = partition.is_some_and(|found| !found.config.log_append_time);
-    let lies = |header: &BatchHeader| header.is_log_append_time() && header.max_timestamp >= 0;
-    if !keeps_time || !BatchHeader::parse(&records).is_ok_and(|header| lies(&header)) {
+    let claims_append_time =
+        |header: &BatchHeader| header.is_log_append_time() && header.max_timestamp >= 0;
+    if !keeps_time || !BatchHeader::parse(&records).is_ok_and(|header| claims_append_time(&header))
+    {
         return records;
     }
+
     match batch::validate_stored(&records) {
         Ok(_) => {
-            let mut own = records.to_vec();
-            batch::set_create_time(&mut own);
-            own.into()
+            let mut copy = records.to_vec();
+            batch::set_create_time(&mut copy);
+            copy.into()
         }
         // The later checks refuse the batch and name the error.
         Err(_) => records,
@@ -212,6 +224,7 @@ fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<By
         }
         _ => None,
     };
+
     if header.max_timestamp == checked.max_timestamp {
         return Ok(recompressed);
     }
@@ -220,31 +233,34 @@ fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<By
     Ok(Some(corrected.into()))
 }
 
-/// The one batch, of magic 2, that a request must have for each partition. (`ProduceRequest`.)
+/// The header of the one batch, of magic 2, that a request must have for each partition, as Kafka's
+/// `ProduceRequest` demands.
 fn only_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Refusal> {
-    let one = || {
+    let not_one_batch = || {
         let message =
             format!("Produce requests with version {version} must have exactly one record batch.");
         Refusal::new(ErrorCode::InvalidRecord, message)
     };
     if records.is_empty() {
-        return Err(one());
+        return Err(not_one_batch());
     }
+
     let mut batches = batch::batches(records);
     let header: BatchHeader = match batches.next() {
         Some(Ok((header, _))) => header,
         // Kafka does not count a batch that claims more bytes than there are.
-        Some(Err(BatchError::CutShort)) if is_incomplete(records) => return Err(one()),
+        Some(Err(BatchError::CutShort)) if is_incomplete(records) => return Err(not_one_batch()),
         Some(Err(error @ BatchError::Magic(magic))) => {
             let message = format!("Produce requests take record batches of magic 2, not {magic}.");
             return Err(Refusal::new(error.code(), message));
         }
         Some(Err(error)) => return Err(error.code().into()),
-        None => return Err(one()),
+        None => return Err(not_one_batch()),
     };
+
     match batches.next() {
         None => Ok(header),
-        Some(Ok(_)) => Err(one()),
+        Some(Ok(_)) => Err(not_one_batch()),
         Some(Err(error)) => Err(error.code().into()),
     }
 }
@@ -278,10 +294,11 @@ fn check_records(
             format!("zstd needs Produce {ZSTD_VERSION} or later, this is version {version}."),
         ));
     }
-    check_batch_records(records).map_err(broken)
+
+    check_batch_records(records).map_err(batch_refusal)
 }
 
-fn broken(error: BatchError) -> Refusal {
+fn batch_refusal(error: BatchError) -> Refusal {
     match error {
         BatchError::Records(_) => Refusal::new(ErrorCode::InvalidRecord, format!("{error}.")),
         // An error in the batch as a whole is found again by the log, which names it.
@@ -291,6 +308,7 @@ fn broken(error: BatchError) -> Refusal {
 
 /// True if the batch claims more bytes than there are.
 fn is_incomplete(records: &[u8]) -> bool {
+    // A batch begins with its base offset (8 bytes) and the length of the rest (4 bytes).
     let length = records
         .get(8..12)
         .and_then(|bytes| bytes.try_into().ok())

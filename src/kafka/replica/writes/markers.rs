@@ -12,7 +12,7 @@ use tabmq_protocol::messages::write_txn_markers_response::{
 };
 use tabmq_protocol::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
-use super::acks::{Acks, Answer, Awaited, PendingAppend};
+use super::acks::{Acks, AwaitingAcks, PendingAppend, PendingResponse};
 use super::produce::append;
 use super::transactions::{Unverified, check_marker};
 use crate::state::directory::is_internal;
@@ -25,23 +25,38 @@ const EPOCH_PER_TRANSACTION: i8 = 2;
 
 /// The response to WriteTxnMarkers.
 #[derive(Debug, Clone)]
-pub(crate) struct MarkersAnswer {
+pub(crate) struct PendingMarkersResponse {
     token: ReplyToken,
     response: WriteTxnMarkersResponse,
 }
 
+/// The position of a partition in a WriteTxnMarkers response.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct MarkerSlot {
+    marker: usize,
+    topic: usize,
+    partition: usize,
+}
+
 /// The WriteTxnMarkers that wait for the high watermark.
-pub(crate) type Markers = Acks<MarkersAnswer>;
+pub(crate) type Markers = Acks<PendingMarkersResponse>;
 
-impl Answer for MarkersAnswer {
-    /// Indexes of the marker, the topic and the partition.
-    type Place = (usize, usize, usize);
+impl PendingResponse for PendingMarkersResponse {
+    type Slot = MarkerSlot;
 
-    fn fail(&mut self, &(marker, topic, partition): &Self::Place, error: ErrorCode) {
+    fn fail(
+        &mut self,
+        &MarkerSlot {
+            marker,
+            topic,
+            partition,
+        }: &Self::Slot,
+        error: ErrorCode,
+    ) {
         let marker = self.response.markers.get_mut(marker);
         let topic = marker.and_then(|marker| marker.topics.get_mut(topic));
-        if let Some(place) = topic.and_then(|topic| topic.partitions.get_mut(partition)) {
-            place.error_code = error.code();
+        if let Some(entry) = topic.and_then(|topic| topic.partitions.get_mut(partition)) {
+            entry.error_code = error.code();
         }
     }
 
@@ -86,9 +101,13 @@ impl Markers {
                             ),
                     );
                     pending.extend(written.map(|(log, required, epoch)| {
-                        let place = (marker_at, topic_at, partition_at);
+                        let slot = MarkerSlot {
+                            marker: marker_at,
+                            topic: topic_at,
+                            partition: partition_at,
+                        };
                         PendingAppend {
-                            place,
+                            slot,
                             log,
                             required,
                             epoch,
@@ -100,15 +119,16 @@ impl Markers {
             }
             response.markers.push(result);
         }
+
         let deadline = turn.now + replicas.config.request_timeout();
-        let answer = MarkersAnswer {
+        let answer = PendingMarkersResponse {
             token: call.token,
             response,
         };
         self.complete_or_park(
             replicas,
             turn,
-            Awaited {
+            AwaitingAcks {
                 answer,
                 acks_all: true,
                 pending,

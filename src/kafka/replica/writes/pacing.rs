@@ -16,7 +16,7 @@ use tabmq_effects::Turn;
 use tabmq_log::STEP_BYTES;
 use tabmq_log::io::{IoId, IoResult};
 
-use super::intake::Intake;
+use super::intake::ProduceValidation;
 use crate::state::replicas::Replicas;
 
 /// The time between two steps.
@@ -28,7 +28,7 @@ pub(crate) struct Pacing {
     new_budget: usize,
     waiting_budget: usize,
     storage_budget: usize,
-    produces: VecDeque<Intake>,
+    produces: VecDeque<ProduceValidation>,
     /// The number of waiting batches of each partition. Later batches must not overtake them.
     batches: SortedMap<LogId, usize>,
     /// In the order in which storage has completed them.
@@ -60,8 +60,8 @@ impl Pacing {
         &mut self,
         replicas: &Replicas,
         turn: &Turn<'_>,
-        mut intake: Intake,
-    ) -> Option<Intake> {
+        mut intake: ProduceValidation,
+    ) -> Option<ProduceValidation> {
         let is_behind = intake.logs().any(|log| self.batches.contains_key(&log));
         if !is_behind && intake.check(replicas, turn, &mut self.new_budget) {
             return Some(intake);
@@ -75,7 +75,11 @@ impl Pacing {
     }
 
     /// The oldest waiting Produce, if this step can check the rest of it.
-    pub(crate) fn next_produce(&mut self, replicas: &Replicas, turn: &Turn<'_>) -> Option<Intake> {
+    pub(crate) fn next_produce(
+        &mut self,
+        replicas: &Replicas,
+        turn: &Turn<'_>,
+    ) -> Option<ProduceValidation> {
         if !self
             .produces
             .front_mut()?

@@ -1,4 +1,6 @@
-//! Produce (key 0), versions 3-13.
+//! Serves Produce (key 0, versions 3-13): appends a producer's batches to the partitions that this
+//! broker leads. `intake` has checked the batches before, and `acks` holds the response back until
+//! they are acknowledged.
 //!
 //! - Each partition takes exactly one batch, of magic 2. The broker checks it, sets its offsets and
 //!   leader epoch, and stores it as received, or recompressed if the topic's `compression.type` is
@@ -29,8 +31,8 @@ use tabmq_protocol::messages::produce_response::{
 use tabmq_protocol::messages::{self, ProduceResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::acks::{Acks, Answer, Awaited, PendingAppend};
-use super::intake::{Checked, Intake, by_id, too_large};
+use super::acks::{Acks, AwaitingAcks, PendingAppend, PendingResponse};
+use super::intake::{CheckedBatch, ProduceValidation, by_id, too_large};
 use super::record_errors::Refusal;
 use super::transactions::{self, Verified};
 use crate::maintenance::reclaim::leader_refuses;
@@ -41,16 +43,23 @@ use crate::state::replicas::Replicas;
 /// The first version that names the current leader beside an error.
 const CURRENT_LEADER_VERSION: i16 = 10;
 
-/// The response to a Produce.
+/// The response to a Produce, while its appends wait for their acknowledgement.
 #[derive(Debug, Clone)]
-pub(crate) struct ProduceAnswer {
+pub(crate) struct PendingProduceResponse {
     token: ReplyToken,
     version: i16,
     response: ProduceResponse,
 }
 
+/// The position of a partition in a Produce response.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PartitionSlot {
+    topic: usize,
+    partition: usize,
+}
+
 /// The produce requests that wait for the high watermark or for the leader's storage.
-pub(crate) type Produces = Acks<ProduceAnswer>;
+pub(crate) type Produces = Acks<PendingProduceResponse>;
 
 /// A batch that was appended now, or earlier if it is a duplicate.
 pub(crate) struct Appended {
@@ -62,8 +71,13 @@ pub(crate) struct Appended {
 
 impl Produces {
     /// Appends the batches of a Produce, all of which are checked.
-    pub(crate) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, intake: Intake) {
-        let Intake {
+    pub(crate) fn serve(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        intake: ProduceValidation,
+    ) {
+        let ProduceValidation {
             token,
             version,
             request,
@@ -72,12 +86,13 @@ impl Produces {
             ..
         } = intake;
         let acks_all = request.acks == -1;
+
         let mut batches = batches.into_iter();
         let mut pending = Vec::new();
         let mut responses = Vec::new();
-        for (topic_at, topic) in request.topic_data.into_iter().enumerate() {
+        for (topic_index, topic) in request.topic_data.into_iter().enumerate() {
             let mut partitions = Vec::new();
-            for (partition_at, (data, batch)) in topic
+            for (partition_index, (data, batch)) in topic
                 .partition_data
                 .into_iter()
                 .zip(&mut batches)
@@ -94,9 +109,12 @@ impl Produces {
                         info,
                     }) => {
                         let required = info.last_offset.plus(1);
-                        let place = (topic_at, partition_at);
+                        let slot = PartitionSlot {
+                            topic: topic_index,
+                            partition: partition_index,
+                        };
                         pending.push(PendingAppend {
-                            place,
+                            slot,
                             log,
                             required,
                             epoch,
@@ -123,6 +141,7 @@ impl Produces {
                     .with_partition_responses(partitions),
             );
         }
+
         let response = ProduceResponse::default().with_responses(responses);
         if request.acks == 0 {
             turn.fx
@@ -130,7 +149,7 @@ impl Produces {
                 .push_back((token, unacknowledged(&response)));
         } else {
             let deadline = turn.now + Duration::from_millis(request.timeout_ms.max(0) as u64);
-            let answer = ProduceAnswer {
+            let answer = PendingProduceResponse {
                 token,
                 version,
                 response,
@@ -138,7 +157,7 @@ impl Produces {
             self.complete_or_park(
                 replicas,
                 turn,
-                Awaited {
+                AwaitingAcks {
                     answer,
                     acks_all,
                     pending,
@@ -170,11 +189,11 @@ pub(crate) fn append_as_leader(
 fn append_checked(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
-    Checked {
+    CheckedBatch {
         log,
         records: checked,
         stored,
-    }: Checked,
+    }: CheckedBatch,
     verified: &Verified,
     acks_all: bool,
 ) -> Result<Appended, Refusal> {
@@ -183,6 +202,7 @@ fn append_checked(
         .get(&log)
         .ok_or(ErrorCode::NotLeaderOrFollower)?;
     let log_start = Some(partition.log.log_start_offset());
+
     let header = &checked.header;
     if let Some(id) = header.producer_id.filter(|_| header.is_transactional()) {
         transactions::check(
@@ -193,11 +213,13 @@ fn append_checked(
         )
         .map_err(|error| Refusal::from(error).with_log_start(log_start))?;
     }
+
     let records = stored
         .as_ref()
         .map_or(NewRecords::Checked(&checked), NewRecords::Unchecked);
     let appended = append(replicas, turn, log, records, acks_all)
         .map_err(|refusal| refusal.with_log_start(log_start))?;
+
     if !appended.info.duplicate {
         turn.fx.counts.messages_in += u64::from(header.record_count.unsigned_abs());
         turn.fx.counts.bytes_in += stored.as_ref().map_or(checked.batch().len(), Bytes::len) as u64;
@@ -205,6 +227,7 @@ fn append_checked(
     Ok(appended)
 }
 
+/// Appends records to a partition that this broker leads, and submits the write to storage.
 pub(crate) fn append(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
@@ -226,6 +249,7 @@ pub(crate) fn append(
             ..ErrorCode::KafkaStorageError.into()
         });
     }
+
     let partition = replicas
         .partitions
         .get_mut(&log)
@@ -233,6 +257,7 @@ pub(crate) fn append(
     let info = partition
         .append_as_leader(turn.date(), records, acks_all)
         .map_err(refusal)?;
+
     if let Some(base) = info.rolled {
         let topic = partition.tp.topic.clone();
         let partition = partition.tp.partition;
@@ -242,8 +267,10 @@ pub(crate) fn append(
             base,
         });
     }
+
     replicas.ios.submit_log(turn, partition);
     replicas.touched.insert(log);
+
     let epoch = partition.leader_epoch;
     let log_start = partition.log.log_start_offset();
     Ok(Appended {
@@ -255,7 +282,7 @@ pub(crate) fn append(
 }
 
 /// Adds the current leader to each NOT_LEADER_OR_FOLLOWER (KIP-951).
-fn name_leaders(directory: &Directory, version: i16, response: &mut ProduceResponse) {
+fn add_current_leaders(directory: &Directory, version: i16, response: &mut ProduceResponse) {
     for topic in &mut response.responses {
         for partition in &mut topic.partition_responses {
             if partition.error_code != ErrorCode::NotLeaderOrFollower.code() {
@@ -266,6 +293,7 @@ fn name_leaders(directory: &Directory, version: i16, response: &mut ProduceRespo
             let Some((leader, epoch)) = found.ok().and_then(|(_, known)| known.leader()) else {
                 continue;
             };
+
             partition.current_leader = LeaderIdAndEpoch::default()
                 .with_leader_id(messages::BrokerId(leader.0))
                 .with_leader_epoch(epoch.0);
@@ -287,33 +315,32 @@ fn name_leaders(directory: &Directory, version: i16, response: &mut ProduceRespo
     }
 }
 
-impl Answer for ProduceAnswer {
-    /// Indexes of the topic and the partition.
-    type Place = (usize, usize);
+impl PendingResponse for PendingProduceResponse {
+    type Slot = PartitionSlot;
 
-    fn fail(&mut self, &(topic, partition): &Self::Place, error: ErrorCode) {
+    fn fail(&mut self, &PartitionSlot { topic, partition }: &Self::Slot, error: ErrorCode) {
         let topic = self.response.responses.get_mut(topic);
-        if let Some(place) = topic.and_then(|topic| topic.partition_responses.get_mut(partition)) {
-            place.error_code = error.code();
+        if let Some(entry) = topic.and_then(|topic| topic.partition_responses.get_mut(partition)) {
+            entry.error_code = error.code();
         }
     }
 
     fn send(mut self, replicas: &Replicas, turn: &mut Turn<'_>) {
         if self.version >= CURRENT_LEADER_VERSION {
-            name_leaders(&replicas.directory, self.version, &mut self.response);
+            add_current_leaders(&replicas.directory, self.version, &mut self.response);
         }
         turn.fx.reply(self.token, self.response);
     }
 }
 
-/// The reply for acks=0: none, or on an error the end of the connection.
+/// The reply for acks=0. Nothing is sent, but an error closes the connection.
 fn unacknowledged(response: &ProduceResponse) -> Reply {
     let partitions = response
         .responses
         .iter()
         .flat_map(|topic| &topic.partition_responses);
     match partitions
-        .map(|p| p.error_code)
+        .map(|partition| partition.error_code)
         .find_map(ErrorCode::try_from_code)
     {
         Some(error) => Reply::Close(error),
@@ -321,11 +348,13 @@ fn unacknowledged(response: &ProduceResponse) -> Reply {
     }
 }
 
+/// Translates the reason for a refused append into Kafka's error code and message.
 fn refusal(refusal: AppendRefusal) -> Refusal {
     let error = match refusal {
         AppendRefusal::Code(code) => return code.into(),
         AppendRefusal::Log(error) => error,
     };
+
     let (code, message) = match error {
         AppendError::NoBatches => (ErrorCode::InvalidRecord, None),
         AppendError::CorruptBatch(error) => (error.code(), None),

@@ -40,6 +40,7 @@ pub const HEAD_BYTES: u32 = 16;
 pub const LABEL_BYTES: u32 = HEAD_BYTES + 24;
 const LABEL_BASE: Offset = Offset(-1);
 
+/// Consecutive chunks of a log in a data file, with their range of bytes there.
 #[derive(Debug, Clone, Copy)]
 pub struct Extent {
     pub first: Offset,
@@ -50,7 +51,7 @@ pub struct Extent {
 }
 
 /// A chunk with its position in the file.
-pub struct Placed {
+pub struct PositionedChunk {
     pub chunk: Chunk,
     pub start: u32,
     pub end: u32,
@@ -86,7 +87,7 @@ impl Extent {
 
     /// The bytes from a damaged head to the next whole one are taken for one chunk, which its log
     /// then checks.
-    pub fn read(self, files: &mut dyn Files) -> Result<Vec<Placed>, IoError> {
+    pub fn read(self, files: &mut dyn Files) -> Result<Vec<PositionedChunk>, IoError> {
         let mut bytes = vec![0; (self.end - self.start) as usize];
         files.read(self.file, self.start.into(), &mut bytes)?;
         let mut rest = Bytes::from(bytes);
@@ -98,12 +99,13 @@ impl Extent {
             let (base, size) = head.unwrap_or_else(|| self.guess_head(&rest, least));
             let bytes = rest.split_to(size).slice(size.min(HEAD_BYTES as usize)..);
             let end = self.end - rest.len() as u32;
-            found.push(Placed {
+            found.push(PositionedChunk {
                 chunk: Chunk { base, bytes },
                 start,
                 end,
             });
-            (start, least) = (end, base.plus(1));
+            start = end;
+            least = base.plus(1);
         }
         Ok(found)
     }
@@ -134,7 +136,7 @@ impl Extent {
     }
 
     /// The part that has these chunks of it, if there are any.
-    pub fn part(self, chunks: &[Placed]) -> Option<Extent> {
+    pub fn part(self, chunks: &[PositionedChunk]) -> Option<Extent> {
         let first = chunks.first()?;
         let last = chunks.last()?;
         let start = first.start;

@@ -36,6 +36,7 @@ const SMALL_VALUE: u8 = 1;
 /// The file is written anew when it has this many bytes more than twice its contents.
 const SLACK_BYTES: u64 = if cfg!(test) { 512 } else { 1024 * 1024 };
 
+/// A folder's index in memory, with the size of its file.
 #[derive(Default)]
 pub struct Index {
     pub contents: MemoryStorage,

@@ -40,7 +40,7 @@ const FILE_BYTES_MAX: u32 = if cfg!(test) { 400 } else { 32 * 1024 * 1024 };
 /// The broker's last small value. It confirms all writes before it, so they must be on the disk.
 const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 
-/// See the file's head. In a `RefCell` it is a `Storage`.
+/// A broker's storage in a folder of data files and an index. In a `RefCell` it is a `Storage`.
 pub struct Folder {
     files: Box<dyn Files>,
     index: Index,
@@ -70,6 +70,7 @@ pub struct Cut {
     pub bytes: u64,
 }
 
+/// The state of a file that holds chunks of one log.
 struct DataFile {
     log: LogId,
     size: u32,

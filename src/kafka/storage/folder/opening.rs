@@ -36,6 +36,7 @@ struct Unlisted {
     is_restored: bool,
 }
 
+/// The result of comparing the index with the data files.
 #[derive(Default)]
 pub(super) struct Findings {
     sizes: SortedMap<FileId, u64>,

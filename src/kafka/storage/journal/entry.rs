@@ -1,4 +1,5 @@
-//! An entry of the journal: the changes of one commit, or some of them.
+//! The stored format of an entry of the write-ahead log. An entry has some or all of the changes of
+//! one commit.
 //!
 //! ```text
 //! 4   size of the list
@@ -53,6 +54,7 @@ pub fn split(changes: Vec<Change>, bytes_max: usize) -> Vec<Vec<Change>> {
     entries
 }
 
+/// Encodes changes as one entry.
 pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
     let mut entry = vec![0; HEAD_BYTES];
     let mut contents = Vec::new();
@@ -67,6 +69,7 @@ pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
                 entry.put_i64(range.end.0);
             }
         }
+
         let mut list = |entry: &mut Vec<u8>, base: Offset, bytes: &'a [u8]| {
             entry.put_i64(base.0);
             entry.put_u32(bytes.len() as u32);
@@ -82,9 +85,11 @@ pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
             list(&mut entry, row.base, &row.bytes);
         }
     }
+
     let (mut head, list) = entry.split_at_mut(HEAD_BYTES);
     head.put_u32(list.len() as u32);
     head.put_u32(crc32c(list));
+
     entry.reserve_exact(size);
     for bytes in contents {
         entry.put_slice(bytes);
@@ -92,8 +97,8 @@ pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
     entry.into()
 }
 
-/// No changes if more than one bit of the list is damaged. Their logs then find a gap, as after the
-/// loss of any row.
+/// Decodes an entry. Returns no changes if more than one bit of the list is damaged. Their logs
+/// then find a gap, as after the loss of any row.
 pub fn decode(entry: &Bytes) -> Vec<Change> {
     let changes =
         |list: Cow<'_, [u8]>| changes_of(&mut &list[..], entry.slice(HEAD_BYTES + list.len()..));
@@ -102,22 +107,23 @@ pub fn decode(entry: &Bytes) -> Vec<Change> {
 
 /// True if the list needs no correction.
 pub fn is_intact(mut entry: &[u8]) -> bool {
-    let (Ok(size), Ok(sum)) = (entry.try_get_u32(), entry.try_get_u32()) else {
+    let (Ok(size), Ok(checksum)) = (entry.try_get_u32(), entry.try_get_u32()) else {
         return false;
     };
     entry
         .get(..size as usize)
-        .is_some_and(|list| crc32c(list) == sum)
+        .is_some_and(|list| crc32c(list) == checksum)
 }
 
+/// The entry's list of changes. One flipped bit in the list or in its size is corrected.
 fn list_of(mut entry: &[u8]) -> Option<Cow<'_, [u8]>> {
     let size = entry.try_get_u32().ok()?;
-    let sum = entry.try_get_u32().ok()?;
+    let checksum = entry.try_get_u32().ok()?;
     let mut lists = with_flips(size).filter_map(|size| entry.get(..size as usize));
-    let intact = lists.find(|list| crc32c(list) == sum);
+    let intact = lists.find(|list| crc32c(list) == checksum);
     intact
         .map(Cow::Borrowed)
-        .or_else(|| corrected(entry.get(..size as usize)?, sum))
+        .or_else(|| corrected(entry.get(..size as usize)?, checksum))
 }
 
 fn changes_of(list: &mut &[u8], mut contents: Bytes) -> Option<Vec<Change>> {
@@ -129,11 +135,13 @@ fn changes_of(list: &mut &[u8], mut contents: Bytes) -> Option<Vec<Change>> {
             partition: PartitionIndex(list.try_get_i32().ok()?),
         };
         let mut change = Change::deletion(log, NONE, NONE);
+
         if list.try_get_u8().ok()? == 1 {
             for range in [&mut change.chunks_gone, &mut change.rows_gone] {
                 *range = Offset(list.try_get_i64().ok()?)..Offset(list.try_get_i64().ok()?);
             }
         }
+
         for are_rows in [false, true] {
             for _ in 0..list.try_get_u32().ok()? {
                 let base = Offset(list.try_get_i64().ok()?);

@@ -1,5 +1,6 @@
-//! Merges the rows of closed segments into large ones, which IndexedDB reads twice as fast. That
-//! changes no chunk. Segments that are not merged when their broker ends stay as they are.
+//! Merges the rows of closed segments into large ones, which IndexedDB reads twice as fast. The
+//! chunks in the rows do not change. Segments that are not merged when their broker stops stay as
+//! they are.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -11,17 +12,18 @@ use crate::database::{Commit, Database, Read};
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{IoError, IoOp};
 
-/// The most segments that wait.
+/// The maximum number of segments that wait to be merged.
 const WAITING_MAX: usize = 4096;
 /// Fewer rows than this are not worth writing again.
 const ROWS_MIN: usize = 4;
 
-/// The closed segments that wait, each from its first base that is not merged.
+/// The closed segments that wait to be merged, each with the range of bases that is still to do.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Closed(VecDeque<(LogId, Range<Offset>)>);
+pub(super) struct ClosedSegments(VecDeque<(LogId, Range<Offset>)>);
 
-impl Closed {
-    /// An append that closes a segment has its row, and then that of the next one.
+impl ClosedSegments {
+    /// Queues the segment that `op` closes, if its chunks are small. An append that closes a
+    /// segment has that segment's row, followed by the row of the next one.
     pub fn note(&mut self, op: &IoOp, row_bytes: usize) {
         if let IoOp::Append {
             log, chunks, rows, ..
@@ -47,6 +49,7 @@ impl Journal {
         let Some((log, segment)) = self.state.borrow_mut().closed.0.pop_front() else {
             return Ok(());
         };
+
         let read = Read {
             log,
             from: segment.start,
@@ -57,6 +60,7 @@ impl Journal {
         let (Some(first), Some(last)) = (rows.first(), rows.last()) else {
             return Ok(());
         };
+
         let from = first.base;
         let to = last.base.plus(1);
         if rows.len() >= ROWS_MIN {
@@ -71,6 +75,7 @@ impl Journal {
             })
             .await?;
         }
+
         self.state
             .borrow_mut()
             .closed

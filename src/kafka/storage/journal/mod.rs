@@ -1,18 +1,22 @@
-//! Executes a storage's operations in a `Database`, with few rows. A commit that appends a little
-//! to many logs is one *entry* of the journal. What the entries put is *unmoved*: it is kept in
-//! memory, and read from there, until a *move* puts it into its log as bundles (`bundle`).
+//! The write-ahead log, which executes a storage's operations in a `Database` with few rows. A
+//! commit that appends a little to many logs would need a row for each log. Instead it becomes one
+//! *entry* of the write-ahead log. The data in the entries is *unflushed*: it is kept in memory,
+//! and read from there, until a flush moves it into the rows of its own log, as bundles (`bundle`).
 //!
 //! Each commit keeps three rules, so a crash between any two loses nothing:
 //!
-//! - A log is its rows in the database, followed by what is unmoved of it.
-//! - Replaying the stored entries gives what is unmoved. A move is recorded in an entry too, as a
-//!   deletion.
-//! - While a log has unmoved data, all its changes are in entries. Its deletions also go to the
-//!   database at once: they free space, and need none for a move.
+//! - A log consists of its rows in the database, followed by its unflushed data.
+//! - Replaying the stored entries restores the unflushed data. When a log's data moves to its rows,
+//!   an entry records that as a deletion.
+//! - While a log has unflushed data, all its changes are in entries. Its deletions also go to the
+//!   database at once, because they free space, whereas moving the log would need space.
 //!
-//! A *round* moves all logs that are unmoved when it begins, some in each step. Its last step
-//! deletes the earlier entries. A busy log soon replaces its checkpoint, so a step *carries* that
-//! row over into its own entry instead of moving it.
+//! A *flush* moves all logs that have unflushed data when it begins, a few in each step. Its last
+//! step deletes the earlier entries. A busy log soon replaces the segment row that holds its
+//! checkpoint, so a step copies that row into its own entry instead of moving it.
+//!
+//! The flag `Commit::flush` is a different matter: it asks the database to sync a commit to the
+//! disk.
 
 pub(crate) mod entry;
 mod merging;
@@ -26,14 +30,14 @@ use super::bundle::{ends_of, in_rows};
 use super::change::{ALL, Change, NONE, size_of};
 use super::database::{Commit, Database, Read};
 use super::memory::MemoryStorage;
-use merging::Closed;
+use merging::ClosedSegments;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId};
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp};
 use tabmq_protocol::checksum::crc32c;
 
-/// Not a partition: the id under which the entries are stored, each as a chunk whose base is its
-/// number.
+/// The id under which the entries are stored, each as a chunk whose base is its number. No
+/// partition has this id.
 pub const ENTRIES: LogId = LogId {
     topic_id: TopicId::METADATA,
     partition: PartitionIndex(2),
@@ -42,25 +46,27 @@ pub const ENTRIES: LogId = LogId {
 /// The number of rows that are read at once to find bundles.
 const ENDS_AT_ONCE: usize = 16;
 
-/// After this many commits in a row that append less than `SERIES_BYTES`, such a commit is an
-/// entry, which a database may store faster. Not sooner, because a large append to the same log
-/// must then move it.
-const SERIES: usize = 8;
-const SERIES_BYTES: usize = 2 << 10;
+/// After this many commits in a row that append less than `SMALL_COMMIT_BYTES`, the next such
+/// commit becomes an entry, which a database may store faster. A lower number would not pay,
+/// because a large append to the same log must first move the log's unflushed data.
+const SMALL_COMMITS: usize = 8;
+const SMALL_COMMIT_BYTES: usize = 2 << 10;
 
-/// When the journal is used and emptied. Tests and the simulator make these small.
+/// The limits that decide when the write-ahead log is used and flushed. Tests and the simulator
+/// make them small.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
     /// A commit is an entry if it has more small appends than this.
     pub appends: usize,
     /// An append is small below this size.
     pub small_bytes: usize,
-    /// A round begins when the entries have this many bytes for each unmoved log, or for 32 logs if
-    /// there are fewer,
+    /// A flush begins when the entries have this many bytes for each log with unflushed data. At
+    /// least 32 logs are counted.
     pub bytes_each: usize,
-    /// or this many bytes in all,
+    /// A flush also begins when the entries have this many bytes in all. At twice as many, writes
+    /// wait for it.
     pub bytes: usize,
-    /// or when there are this many. At twice the last two limits, writes wait for the round.
+    /// A flush also begins when there are this many entries. At twice as many, writes wait for it.
     pub entries: i64,
     /// The most logs that one step moves.
     pub step_logs: usize,
@@ -86,7 +92,7 @@ impl Default for Limits {
     }
 }
 
-/// How soon the next step of a round is needed.
+/// How soon the next step of a flush is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Due {
     /// There is nothing worth moving.
@@ -99,8 +105,10 @@ pub enum Due {
     Now,
 }
 
-/// See the file's head. Writes and steps must follow each other. Reads may overlap with each other
-/// and with moves, and with the writes of other logs.
+/// A storage's write-ahead log, with its unflushed data in memory.
+///
+/// Writes and the steps of a flush must run one after another. Reads may overlap with each other,
+/// with a flush, and with the writes of other logs.
 #[derive(Debug, Clone, Default)]
 pub struct Journal {
     limits: Limits,
@@ -108,12 +116,12 @@ pub struct Journal {
     state: RefCell<State>,
     /// The reads of logs that are under way in the database.
     reads: Cell<usize>,
-    /// The commits in a row that have appended little.
-    series: Cell<usize>,
+    /// The number of commits in a row that have appended little.
+    small_commits: Cell<usize>,
 }
 
-/// A journal that splits the changes of a commit into entries of at most this size, unless a single
-/// one is larger.
+/// A write-ahead log that splits the changes of a commit into entries of at most this size, unless
+/// a single change is larger.
 pub fn with_entries_of(bytes_max: usize) -> Journal {
     Journal {
         entry_bytes_max: Some(bytes_max),
@@ -121,11 +129,12 @@ pub fn with_entries_of(bytes_max: usize) -> Journal {
     }
 }
 
+/// What is known of the stored entries. A replay rebuilds it from the database.
 #[derive(Debug, Clone, Default)]
 struct State {
     /// False until the entries are replayed, and after a failed commit, which may have stored one.
     is_replayed: bool,
-    unmoved: MemoryStorage,
+    unflushed: MemoryStorage,
     /// No stored entry has a lower number.
     first: Offset,
     /// The number of the next entry.
@@ -133,30 +142,32 @@ struct State {
     /// The size of each stored entry, oldest first, and their sum.
     sizes: VecDeque<usize>,
     bytes: usize,
-    /// The entries below this number may have records that were deleted since, or rows that were
-    /// carried.
+    /// The entries below this number may hold records that were deleted since, or rows that a flush
+    /// has copied into later entries.
     stale_until: Offset,
     /// The number and the size of each stored entry that could not be read.
     damaged: Vec<(Offset, usize)>,
-    /// True until a round has deleted them.
+    /// True until a flush has deleted the damaged entries.
     has_damaged: bool,
-    /// Their bytes, which that round keeps as small values.
+    /// The bytes of the damaged entries, which that flush keeps as small values.
     unreadable: Vec<bytes::Bytes>,
-    round: Option<Round>,
-    closed: Closed,
+    flush: Option<Flush>,
+    closed: ClosedSegments,
 }
 
+/// A flush in progress.
 #[derive(Debug, Clone)]
-struct Round {
+struct Flush {
     /// The logs that are still to be moved.
     logs: Vec<LogId>,
-    /// The number of entries that were stored when it began, and of the next one.
+    /// The number of entries that were stored when the flush began.
     entries: usize,
+    /// The number of the first entry that the flush does not delete.
     until: Offset,
 }
 
 impl Journal {
-    /// A journal with other limits than the default.
+    /// A write-ahead log with other limits than the default.
     pub fn new(limits: Limits) -> Journal {
         Journal {
             limits,
@@ -167,21 +178,22 @@ impl Journal {
     /// Executes writes in one transaction.
     pub async fn write(&self, db: &impl Database, ops: &[&IoOp]) -> Result<(), IoError> {
         self.replay(db).await?;
-        // A write to a log's rows would wait for the reads, also for those of other logs. An entry
-        // does not.
-        let appends = if self.continues_series(ops) || self.reads.get() > 0 {
+
+        // A write to a log's rows would wait for the reads under way, even for those of other logs.
+        // An entry does not wait, so it is preferred during reads.
+        let appends = if self.count_small_commit(ops) || self.reads.get() > 0 {
             0
         } else {
             self.limits.appends
         };
-        let (commit, entry) = self.state.borrow().plan(
-            &Limits {
-                appends,
-                ..self.limits
-            },
-            ops,
-        );
+
+        let limits = Limits {
+            appends,
+            ..self.limits
+        };
+        let (commit, entry) = self.state.borrow().plan(&limits, ops);
         self.commit(db, commit, entry).await?;
+
         let state = &mut *self.state.borrow_mut();
         for op in ops {
             if matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. }) {
@@ -192,13 +204,13 @@ impl Journal {
         Ok(())
     }
 
-    /// Counts a commit. True if it belongs to a `SERIES` that is long enough.
-    fn continues_series(&self, ops: &[&IoOp]) -> bool {
+    /// Counts a commit. True if it is small, and follows at least `SMALL_COMMITS` small ones.
+    fn count_small_commit(&self, ops: &[&IoOp]) -> bool {
         let mut bytes = 0;
         for op in ops {
             match op {
-                // A damaged entry would cut this log unnoticed, and a single voter would forget
-                // topics.
+                // A damaged entry would cut the metadata log unnoticed, and a single voter would
+                // then forget topics.
                 IoOp::Append {
                     log: LogId::METADATA,
                     ..
@@ -207,14 +219,15 @@ impl Journal {
                 _ => {}
             }
         }
-        self.series.update(|series| {
-            if bytes < SERIES_BYTES {
-                SERIES.min(series) + 1
+
+        self.small_commits.update(|small_commits| {
+            if bytes < SMALL_COMMIT_BYTES {
+                SMALL_COMMITS.min(small_commits) + 1
             } else {
                 0
             }
         });
-        self.series.get() > SERIES
+        self.small_commits.get() > SMALL_COMMITS
     }
 
     /// How soon `step` is needed.
@@ -222,7 +235,8 @@ impl Journal {
         self.due_within(usize::MAX)
     }
 
-    /// As `due`, for a storage that can hold only about so many bytes twice, as a round does.
+    /// Like `due`, for a storage that has only about `bytes` to spare. During a flush, the data is
+    /// stored twice.
     pub fn due_within(&self, bytes: usize) -> Due {
         let state = self.state.borrow();
         let limits = Limits {
@@ -232,11 +246,12 @@ impl Journal {
         let entries = state.sizes.len() as i64;
         let bytes_max = limits
             .bytes
-            .min(limits.bytes_each * state.unmoved.log_count().max(32));
+            .min(limits.bytes_each * state.unflushed.log_count().max(32));
+
         match () {
             () if state.has_damaged => Due::Now,
             () if state.bytes >= 2 * limits.bytes || entries >= 2 * limits.entries => Due::Now,
-            () if state.round.is_some()
+            () if state.flush.is_some()
                 || state.bytes >= bytes_max
                 || entries >= limits.entries =>
             {
@@ -251,47 +266,52 @@ impl Journal {
         }
     }
 
-    /// True until a round has deleted the entries that could not be read.
+    /// True until a flush has deleted the entries that could not be read.
     #[doc(hidden)]
     pub fn has_damaged(&self) -> bool {
         self.state.borrow().has_damaged
     }
 
-    /// True if a round would free at least twice the space that it needs.
+    /// True if a flush would free at least twice the space that it needs.
     pub fn frees_space(&self) -> bool {
         let state = self.state.borrow();
-        state.bytes > 0 && 2 * state.unmoved.size_bytes() <= state.bytes
+        state.bytes > 0 && 2 * state.unflushed.size_bytes() <= state.bytes
     }
 
-    /// Does the next step of a round, in one transaction. True if it was the last.
+    /// Does the next step of a flush, in one transaction. True if it was the last.
     pub async fn step(&self, db: &impl Database) -> Result<bool, IoError> {
         self.replay(db).await?;
-        let mut round = self.state.borrow_mut().round();
+        let mut flush = self.state.borrow_mut().take_flush();
+
         let mut commit = Commit::default();
         let mut entry = Vec::new();
         let mut size = 0;
         while entry.len() < self.limits.step_logs
             && size < self.limits.row_bytes
-            && let Some(log) = round.logs.pop()
+            && let Some(log) = flush.logs.pop()
         {
             size += self.state.borrow().plan_move(log, &mut commit, &mut entry);
         }
-        let mut carries = false;
-        for (moved, noted) in commit.changes.iter_mut().zip(&mut entry) {
-            // Not the first row of a segment: a damaged entry must not take that from chunks that
-            // were moved.
+
+        let mut keeps_rows = false;
+        for (moved, in_entry) in commit.changes.iter_mut().zip(&mut entry) {
+            // A row that only updates a checkpoint stays in the write-ahead log. The first row of a
+            // segment must move, or a damaged entry could leave moved chunks without their row.
             if matches!((&moved.rows[..], &moved.chunks[..]), ([row], [first, ..]) if row.base < first.base)
             {
-                std::mem::swap(&mut moved.rows, &mut noted.rows);
-                carries = true;
+                std::mem::swap(&mut moved.rows, &mut in_entry.rows);
+                keeps_rows = true;
             }
         }
-        let is_last = round.logs.is_empty();
-        // Without unmoved data no entry is needed, not even one for this move.
-        let empties = is_last && !carries && entry.len() == self.state.borrow().unmoved.log_count();
+
+        let is_last = flush.logs.is_empty();
+        // If no unflushed data remains, no entry is needed, not even one that records this move.
+        let flushes_all =
+            is_last && !keeps_rows && entry.len() == self.state.borrow().unflushed.log_count();
         if is_last {
-            let until = if empties { ALL.end } else { round.until };
-            // Not from the start: LevelDB would walk over all the entries that it has deleted.
+            let until = if flushes_all { ALL.end } else { flush.until };
+            // The range begins at the first stored entry, because LevelDB would otherwise walk over
+            // all the entries that it has already deleted.
             commit.changes.push(Change::deletion(
                 ENTRIES,
                 self.state.borrow().first..until,
@@ -303,12 +323,14 @@ impl Journal {
                     .push((format!("set-aside/{:08x}", crc32c(bytes)), bytes.clone()));
             }
         }
+
         let committed = self
-            .commit(db, commit, if empties { Vec::new() } else { entry })
+            .commit(db, commit, if flushes_all { Vec::new() } else { entry })
             .await;
         let state = &mut *self.state.borrow_mut();
-        if empties {
-            // Also after a failure: a replay finds the entries if they are still there.
+        if flushes_all {
+            // The state is reset even after a failure, because a replay finds the entries if they
+            // are still there.
             *state = State {
                 is_replayed: committed.is_ok(),
                 closed: state.closed.clone(),
@@ -316,25 +338,29 @@ impl Journal {
             };
         }
         committed?;
-        if carries {
+
+        if keeps_rows {
             state.stale_until = state.next;
         }
-        if is_last && !empties {
-            (state.first, state.has_damaged) = (round.until, false);
+        if is_last && !flushes_all {
+            state.first = flush.until;
+            state.has_damaged = false;
             state.unreadable.clear();
-            state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
+            state.bytes -= state.sizes.drain(..flush.entries).sum::<usize>();
         }
-        state.round = (!is_last).then_some(round);
+        state.flush = (!is_last).then_some(flush);
         Ok(is_last)
     }
 
-    /// Commits changes of chunks as changes of rows, together with an entry.
+    /// Commits `commit` and `entry` in one transaction. The changes in `commit` refer to chunks,
+    /// and are first translated into changes of rows.
     async fn commit(
         &self,
         db: &impl Database,
         mut commit: Commit,
         entry: Vec<Change>,
     ) -> Result<(), IoError> {
+        // A change may begin or end within a bundle, so the rows at its ends are needed.
         let mut ends = Vec::new();
         for change in commit.changes.iter().filter(|change| change.log != ENTRIES) {
             for end in ends_of(change) {
@@ -355,12 +381,14 @@ impl Journal {
                 });
             }
         }
+
         for change in &mut commit.changes {
             in_rows(change, &rows);
             if !ends.is_empty() {
                 rows.apply(change.clone());
             }
         }
+
         let entries = entry::split(entry, self.entry_bytes_max.unwrap_or(usize::MAX));
         let numbered = entries.iter().zip(self.state.borrow().next.0..);
         let stored: Vec<Chunk> = numbered
@@ -375,6 +403,7 @@ impl Journal {
                 ..Change::deletion(ENTRIES, NONE, NONE)
             });
         }
+
         let committed = db.commit(&commit).await;
         let state = &mut *self.state.borrow_mut();
         state.is_replayed &= committed.is_ok();
@@ -382,14 +411,16 @@ impl Journal {
             stored
                 .iter()
                 .zip(entries)
-                .for_each(|(stored, entry)| state.take_in(stored, entry));
+                .for_each(|(stored, entry)| state.apply_entry(stored, entry));
         }
         committed
     }
 }
 
 impl State {
-    fn take_in(&mut self, stored: &Chunk, changes: Vec<Change>) {
+    /// Applies a stored entry to the unflushed data, unless it was applied before. An entry without
+    /// changes is damaged.
+    fn apply_entry(&mut self, stored: &Chunk, changes: Vec<Change>) {
         if stored.base >= self.next {
             self.next = stored.base.plus(1);
             self.sizes.push_back(stored.bytes.len());
@@ -400,20 +431,24 @@ impl State {
                 self.unreadable
                     .extend(Some(stored.bytes.clone()).filter(|bytes| !bytes.is_empty()));
             }
+
             for change in changes {
-                self.unmoved.apply(change);
+                self.unflushed.apply(change);
             }
         }
     }
 
-    /// What of these operations goes to the logs in the database, and what into an entry.
+    /// Divides the operations into the changes that go straight to their logs' rows, and those that
+    /// go into an entry.
     fn plan(&self, limits: &Limits, ops: &[&IoOp]) -> (Commit, Vec<Change>) {
         let mut commit = Commit::default();
         let mut entry = Vec::new();
-        // Logs with other operations than small appends, and logs that are moved first.
-        let mut bulky = SortedSet::new();
+
+        // A log is bulky if it has any operation other than a small append. Its unflushed data may
+        // have to move first.
+        let mut bulky_logs = SortedSet::new();
         let mut moved = SortedSet::new();
-        let mut small = 0;
+        let mut small_appends = 0;
         for op in ops {
             commit.flush |= op.flushes();
             match (op, op.log()) {
@@ -421,13 +456,13 @@ impl State {
                     commit.meta.push((key.clone(), value.clone()))
                 }
                 (IoOp::Append { chunks, .. }, _) if size_of(chunks) < limits.small_bytes => {
-                    small += 1
+                    small_appends += 1
                 }
                 (_, Some(log)) => {
-                    bulky.insert(log);
-                    // A move needs space, so it is not for an operation that a full storage takes.
-                    // But the chunks of a rewrite lie before rows of the database, so they can't be
-                    // unmoved.
+                    bulky_logs.insert(log);
+                    // A move needs space, so an operation that a full storage still accepts does
+                    // not cause one. A rewrite is the exception: its chunks lie before rows of the
+                    // database, whereas unflushed data must follow them.
                     let rewrites = matches!(op, IoOp::Rewrite { chunks, .. } if !chunks.is_empty());
                     if (rewrites || op.claim() == Claim::None) && moved.insert(log) {
                         self.plan_move(log, &mut commit, &mut entry);
@@ -436,13 +471,15 @@ impl State {
                 (_, None) => {}
             }
         }
+
         for op in ops {
             Change::each_of(IoOp::clone(op), &mut |change| {
                 let log = change.log;
-                let begins = small > limits.appends && !bulky.contains(&log);
-                if !begins && (moved.contains(&log) || !self.unmoved.has_log(log)) {
+                let starts_in_entry = small_appends > limits.appends && !bulky_logs.contains(&log);
+                if !starts_in_entry && (moved.contains(&log) || !self.unflushed.has_log(log)) {
                     return commit.changes.push(change);
                 }
+
                 if change.deletes() {
                     let chunks_gone = change.chunks_gone.clone();
                     let rows_gone = change.rows_gone.clone();
@@ -456,23 +493,23 @@ impl State {
         (commit, entry)
     }
 
-    /// Adds the move of a log, if it has unmoved data. Returns the size of its chunks.
+    /// Adds the move of a log, if it has unflushed data. Returns the size of its chunks.
     fn plan_move(&self, log: LogId, commit: &mut Commit, entry: &mut Vec<Change>) -> usize {
-        let contents = self.unmoved.contents(log);
+        let contents = self.unflushed.contents(log);
         let size = size_of(&contents.chunks);
-        if self.unmoved.has_log(log) {
+        if self.unflushed.has_log(log) {
             commit.changes.push(contents);
             entry.push(Change::deletion(log, ALL, ALL));
         }
         size
     }
 
-    /// The current round, or else a new one. After a step that fails, the next one begins anew.
-    fn round(&mut self) -> Round {
+    /// The current flush, or else a new one. After a step that fails, the next one begins anew.
+    fn take_flush(&mut self) -> Flush {
         let entries = self.sizes.len();
         let until = self.next;
-        self.round.take().unwrap_or_else(|| Round {
-            logs: self.unmoved.log_ids(),
+        self.flush.take().unwrap_or_else(|| Flush {
+            logs: self.unflushed.log_ids(),
             entries,
             until,
         })

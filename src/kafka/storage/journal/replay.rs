@@ -1,8 +1,8 @@
-//! Replays the stored entries, and keeps the journal's rules if one of them is damaged.
+//! Replays the entries of the write-ahead log, and keeps its rules if an entry is damaged.
 //!
-//! Besides its records, a damaged or missing entry may have had the note of a move. Without the
-//! note, chunks that were moved would hide the later rows of their log, so their copies are
-//! dropped. A round sets the entry aside before the next write.
+//! A damaged or missing entry may have recorded that a log was moved to its rows. Without that
+//! record, the moved chunks would count as unflushed and hide the later rows of their log, so their
+//! copies in memory are dropped. A flush sets the entry aside before the next write.
 
 use std::slice;
 
@@ -21,7 +21,7 @@ use tabmq_log::io::{Chunk, IoError};
 const GAP_MAX: i64 = 500;
 
 impl Journal {
-    /// Adds the unmoved segment rows to those of the database.
+    /// Adds the unflushed segment rows to those of the database.
     pub async fn complete(
         &self,
         db: &impl Database,
@@ -29,10 +29,10 @@ impl Journal {
     ) -> Result<(), IoError> {
         self.replay(db).await?;
         let state = self.state.borrow();
-        for log in state.unmoved.log_ids() {
-            // Also if the log has lost its only row.
+        for log in state.unflushed.log_ids() {
+            // A log is listed even if it has lost its only row.
             let rows = inventory.rows.entry(log).or_default();
-            for row in state.unmoved.contents(log).rows {
+            for row in state.unflushed.contents(log).rows {
                 rows.retain(|stored| stored.base != row.base);
                 rows.insert(rows.partition_point(|stored| stored.base < row.base), row);
             }
@@ -46,7 +46,7 @@ impl Journal {
         std::mem::take(&mut self.state.borrow_mut().damaged)
     }
 
-    /// Takes in the stored entries that are not known yet.
+    /// Applies the stored entries that are not known yet.
     pub(super) async fn replay(&self, db: &impl Database) -> Result<(), IoError> {
         while !self.state.borrow().is_replayed {
             let read = Read {
@@ -55,11 +55,13 @@ impl Journal {
                 bytes_max: self.limits.bytes,
             };
             let found = db.read(&[read]).await?.pop().unwrap_or_default();
+
             for stored in entries_in(&found) {
                 // Another call may have been faster.
                 if self.state.borrow().is_replayed {
                     return Ok(());
                 }
+
                 let changes = entry::decode(&stored.bytes);
                 if changes.is_empty() {
                     self.drop_moved(db, stored.base).await?;
@@ -72,20 +74,21 @@ impl Journal {
                     state.has_damaged = true;
                     state.damaged.push((stored.base, 0));
                 }
-                state.take_in(&stored, changes);
+                state.apply_entry(&stored, changes);
             }
+
             self.state.borrow_mut().is_replayed |=
                 size_of(&found) < read.bytes_max || found.iter().all(|row| row.base < read.from);
         }
         Ok(())
     }
 
-    /// Drops what is unmoved of the logs whose rows reach that far, unless the entry `number` is
-    /// taken in already.
+    /// Drops the unflushed data of each log whose rows in the database already reach that data.
+    /// Does nothing if the entry `number` was applied already.
     async fn drop_moved(&self, db: &impl Database, number: Offset) -> Result<(), IoError> {
         let mut firsts = Vec::new();
-        for log in self.state.borrow().unmoved.log_ids() {
-            if let Some(first) = self.state.borrow().unmoved.within(log, &ALL).first() {
+        for log in self.state.borrow().unflushed.log_ids() {
+            if let Some(first) = self.state.borrow().unflushed.within(log, &ALL).first() {
                 firsts.push(Read {
                     log,
                     from: first.base,
@@ -93,11 +96,12 @@ impl Journal {
                 });
             }
         }
+
         for reads in firsts.chunks(ENDS_AT_ONCE) {
             for (read, rows) in reads.iter().zip(db.read(reads).await?) {
                 let state = &mut *self.state.borrow_mut();
                 if state.next <= number && rows.last().is_some_and(|row| row.base >= read.from) {
-                    state.unmoved.apply(Change::deletion(read.log, ALL, ALL));
+                    state.unflushed.apply(Change::deletion(read.log, ALL, ALL));
                 }
             }
         }
@@ -105,8 +109,8 @@ impl Journal {
     }
 }
 
-/// The entries in these rows. An empty one stands for those of a missing row, or that a bundle has
-/// lost with its end.
+/// The entries in these rows. An empty entry stands for the entries of a missing row, or for those
+/// that a bundle has lost with its end.
 fn entries_in(rows: &[Chunk]) -> Vec<Chunk> {
     let mut entries: Vec<Chunk> = Vec::new();
     for row in rows {
@@ -120,6 +124,7 @@ fn entries_in(rows: &[Chunk]) -> Vec<Chunk> {
                 bytes: Bytes::new(),
             });
         }
+
         let mut found = unbundle(slice::from_ref(row));
         if found.len() < count_of(row) {
             found.push(Chunk {
