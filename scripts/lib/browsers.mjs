@@ -177,7 +177,7 @@ async function downloadDriver({ name, systems, latest, archive }, major) {
 }
 
 /**
- * @typedef {object} Drivable
+ * @typedef {object} BrowserWithDriver
  * @property {string} browser its path
  * @property {string} driver its path
  * @property {string} variable that names this kind of driver for wasm-bindgen's test runner
@@ -186,7 +186,7 @@ async function downloadDriver({ name, systems, latest, archive }, major) {
 
 /**
  * The user's Chromium, Chrome or Edge, and a driver of its version.
- * @returns {Promise<Drivable>}
+ * @returns {Promise<BrowserWithDriver>}
  */
 export async function chromium() {
   checkNamed('CHROMIUM', 'HEADLESS_SHELL')
@@ -217,7 +217,7 @@ export async function chromium() {
   )
 }
 
-/** @returns {Promise<Drivable>} */
+/** @returns {Promise<BrowserWithDriver>} */
 export async function firefox() {
   checkNamed('FIREFOX', 'GECKODRIVER')
   await systemPackages(PACKAGES.firefox)

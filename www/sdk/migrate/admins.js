@@ -21,7 +21,8 @@ export async function withAdmin(kafka, signal, work) {
 }
 
 /**
- * Maps the items, some at a time. After a failure, nothing is still running.
+ * Maps the items in batches, each with new admin clients for the source and the target. It rejects only when the whole
+ * batch has settled, so that nothing is still running after a failure.
  * @template Item, Result
  * @param {{ source: import('./step.js').Source, target: import('./step.js').Kafka, signal: AbortSignal }} context
  * @param {Item[]} items
@@ -33,9 +34,9 @@ export async function mapWithAdmins({ source: { kafka }, target: other, signal }
   for (let first = 0; first < items.length; first += AT_ONCE)
     await withAdmin(kafka, signal, (source) =>
       withAdmin(other, signal, async (target) => {
-        const some = items.slice(first, first + AT_ONCE).map((item) => work(item, { source, target }))
-        await Promise.allSettled(some)
-        results.push(...(await Promise.all(some)))
+        const batch = items.slice(first, first + AT_ONCE).map((item) => work(item, { source, target }))
+        await Promise.allSettled(batch)
+        results.push(...(await Promise.all(batch)))
       }),
     )
   return results

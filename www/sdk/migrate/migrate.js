@@ -24,31 +24,33 @@ const REASONS_SHOWN = 5
 export async function migrate(given) {
   const options = optionsOf(given)
   options.signal?.throwIfAborted()
-  // Not with the signal: the steps must have ended, and the source must be closed, before this call rejects.
+
+  // `asking` does not get the signal, because the steps must end and the source must close before this call rejects.
   return asking(() => new Migration(options).run()).catch((error) => {
     options.signal?.throwIfAborted()
     throw error
   })
 }
 
+/** One call of `migrate`. It owns the source and the steps, and closes them however the run ends. */
 class Migration {
   #options
-  #ending = closingForMany()
+  #abortController = closingForMany()
   #isRunning = false
   #needsAnotherRun = false
 
   /**
-   * In the order in which they run.
+   * The steps, in the order in which they run.
    * @type {Map<'topics' | 'queues' | 'groups', Step>}
    */
   #steps = new Map()
 
-  /** What belongs to no step. */
-  #own = noFindings()
+  /** The findings that belong to no step. */
+  #findings = noFindings()
   /** @type {import('../kafka/common/logger.js').Logger} */
   #log = {
     warn: (message) => {
-      this.#own.warnings.push(message)
+      this.#findings.warnings.push(message)
       if (this.#isRunning) this.#options.onWarning?.(message)
     },
     error: (message) => this.#log.warn(message),
@@ -65,9 +67,10 @@ class Migration {
 
   async run() {
     const { from, signal: given, allowLoss, onProgress } = this.#options
-    const { signal } = this.#ending
-    const end = () => this.#ending.abort(given?.reason)
+    const { signal } = this.#abortController
+    const end = () => this.#abortController.abort(given?.reason)
     given?.addEventListener('abort', end)
+
     /** @type {Source | undefined} */
     let source
     try {
@@ -77,11 +80,11 @@ class Migration {
         onProgress: ({ text }) => onProgress?.({ phase: 'opening', step: 'source', name: text, done: 0, of: 0 }),
       })
       const { failed } = source
-      failed.addEventListener('abort', () => this.#ending.abort(failed.reason))
+      failed.addEventListener('abort', () => this.#abortController.abort(failed.reason))
       return await this.#move(source)
     } catch (error) {
-      this.#ending.abort(error)
-      // A source that has failed is the cause of whatever a step has noticed.
+      this.#abortController.abort(error)
+      // If the source has failed, its error is thrown instead, because it is the cause of the step's error.
       if (!given?.aborted) await source?.check()
       throw error
     } finally {
@@ -92,6 +95,7 @@ class Migration {
   }
 
   /**
+   * Makes the plan, and runs it unless this is a dry run.
    * @param {Source} source
    * @returns {Promise<import('../index.js').MigrationReport>}
    */
@@ -100,74 +104,89 @@ class Migration {
     this.#options.onProgress?.({ phase: 'opening', step: 'source', name: 'making the plan', done: 0, of: 0 })
     const replicationFactor = await this.#plan(source)
     await source.check()
-    /** @returns {Plan} */
-    const current = () => {
+
+    /**
+     * Steps add findings while they run, so the plan is put together anew each time.
+     * @returns {Plan}
+     */
+    const currentPlan = () => {
       const found = joined([
         { ...noFindings(), warnings: source.warnings, leftOut: this.#damageOf(source) },
         ...this.#steps.values(),
-        this.#own,
+        this.#findings,
       ])
       const canRun = reasonsAgainst(found, allowLoss).length === 0
       return { source: source.description, replicationFactor, ...found, canRun }
     }
-    const plan = current()
+
+    const plan = currentPlan()
     const reasons = reasonsAgainst(plan, allowLoss)
     await onPlan?.(plan)
-    if (!dryRun && reasons.length > 0) throw refusal(reasons, plan)
-    const written = dryRun ? [] : await this.#runSteps(current)
+    if (!dryRun && reasons.length > 0) throw cannotRunError(reasons, plan)
+
+    const written = dryRun ? [] : await this.#runSteps(currentPlan)
     await source.check()
-    this.#ending.signal.throwIfAborted()
+    this.#abortController.signal.throwIfAborted()
+
     const total = (/** @type {keyof import('../index.js').MigrationCounts} */ name) =>
       written.reduce((sum, counts) => sum + (counts[name] ?? 0), 0)
     const copied = { records: total('records'), messages: total('messages'), groups: total('groups') }
-    return { ...current(), copied, needsAnotherRun: this.#needsAnotherRun }
+    return { ...currentPlan(), copied, needsAnotherRun: this.#needsAnotherRun }
   }
 
   /**
-   * Resolves with what each step has written.
-   * @param {() => Plan} current
+   * Runs and verifies the steps one after the other. Resolves with what each has written.
+   * @param {() => Plan} currentPlan
    */
-  async #runSteps(current) {
+  async #runSteps(currentPlan) {
     const { onProgress, allowLoss } = this.#options
-    const { signal } = this.#ending
+    const { signal } = this.#abortController
     const written = []
     this.#isRunning = true
     signal.throwIfAborted()
     for (const step of this.#steps.values()) await step.begin?.()
+
     for (const [name, step] of this.#steps) {
       /**
        * @param {'copying' | 'verifying'} phase
-       * @returns {import('./step.js').Watching}
+       * @returns {import('./step.js').StepHooks}
        */
-      const watching = (phase) => ({ onProgress: (progress) => onProgress?.({ phase, step: name, ...progress }) })
+      const hooks = (phase) => ({ onProgress: (progress) => onProgress?.({ phase, step: name, ...progress }) })
       signal.throwIfAborted()
-      written.push((await step.run(watching('copying'))) ?? {})
-      await step.verify(watching('verifying'))
-      const [late] = reasonsAgainst(current(), allowLoss)
-      if (late) throw new KafkaJSNonRetriableError(`Not everything can move, which needs --allow-loss: ${late}`)
+      written.push((await step.run(hooks('copying'))) ?? {})
+      await step.verify(hooks('verifying'))
+
+      // A step may find a loss only while it reads the records, such as damage in the source.
+      const [newReason] = reasonsAgainst(currentPlan(), allowLoss)
+      if (newReason)
+        throw new KafkaJSNonRetriableError(`Not everything can move, which needs --allow-loss: ${newReason}`)
     }
+
     for (const step of this.#steps.values()) await step.finish?.()
     return written
   }
 
   /**
-   * Resolves with the replication factor of new topics.
+   * Plans the steps for topics, queues and groups. Resolves with the replication factor of new topics.
    * @param {Source} source
    */
   async #plan(source) {
     const options = this.#options
     const { kafka: target } = options
-    const { signal } = this.#ending
+    const { signal } = this.#abortController
     if (options.sourceManagementUrl && !source.isLive)
       throw new TabmqOptionError('sourceManagementUrl', 'works only with a running source')
+
     const { names, others, hasJournal, isRestoring } = await selectTopics(source, options.topics, signal)
     if (isRestoring)
       this.#log.warn('A restore into the source is under way or was interrupted, so its topics may be incomplete')
+
     const needsAnotherRun = (/** @type {string} */ warning) => {
       this.#needsAnotherRun = true
       this.#log.warn(warning)
     }
     const context = { source, options, signal, log: this.#log, needsAnotherRun }
+
     /** @type {import('./step.js').MovedTopics} */
     let topics = {
       names: new Set(),
@@ -208,7 +227,8 @@ class Migration {
       )
     else if (options.queues && target) this.#steps.set('queues', await planJournal({ ...context, target, topics }))
     else if (hasJournal) this.#leaveOut('journal', JOURNAL_TOPIC, 'the queues are not selected, and stay behind')
-    // Last, so that no consumer finds its offsets while their records are missing.
+
+    // The groups move last, so that no consumer finds its offsets while their records are missing.
     if (groups) this.#steps.set('groups', groups)
     if (target)
       this.#leaveOut(
@@ -220,7 +240,7 @@ class Migration {
   }
 
   /**
-   * One loss for each selected partition with holes.
+   * Returns a loss for each selected partition in which damage has destroyed records.
    * @param {Source} source
    */
   #damageOf({ holes }) {
@@ -233,9 +253,10 @@ class Migration {
       const key = `${topic} ${partition}`
       if ((topic === JOURNAL_TOPIC ? queues : moves) && !byPartition.get(key)?.push(hole)) byPartition.set(key, [hole])
     }
-    return [...byPartition.values()].map((some) => {
-      const [{ topic, partition }] = some
-      const starts = [...new Set(some.flatMap(({ from }) => from ?? []))].sort((a, b) => a - b)
+
+    return [...byPartition.values()].map((partitionHoles) => {
+      const [{ topic, partition }] = partitionHoles
+      const starts = [...new Set(partitionHoles.flatMap(({ from }) => from ?? []))].sort((a, b) => a - b)
       const more = starts.length > 1 ? ` (the first of ${starts.length} known places)` : ''
       return {
         kind: topic === JOURNAL_TOPIC ? 'journal' : 'topic',
@@ -252,28 +273,29 @@ class Migration {
    * @param {string} text
    */
   #leaveOut(kind, name, text, losesMessages = false) {
-    this.#own.leftOut.push({ kind, name, text, losesMessages })
+    this.#findings.leftOut.push({ kind, name, text, losesMessages })
   }
 }
 
 /**
- * Two clusters may have been given the same id, so the addresses count, too.
+ * Rejects if the target is the source. Two clusters may have been given the same id, so it compares the addresses too.
  * @param {Source} source
  * @param {import('./step.js').Kafka} target
  * @param {AbortSignal} signal
  */
 async function checkAnotherCluster(source, target, signal) {
   if (!source.isLive) return
-  const [one, other] = await Promise.all(
+  const [sourceIdentity, targetIdentity] = await Promise.all(
     [source.kafka, target].map(async (kafka) => {
       const { clusterId, brokers } = await withAdmin(kafka, signal, (admin) => admin.describeCluster())
       return String([clusterId, brokers.map(({ host, port }) => `${host}:${port}`).sort()])
     }),
   )
-  if (one === other) throw new TabmqOptionError('to', 'must be another cluster than the source')
+  if (sourceIdentity === targetIdentity) throw new TabmqOptionError('to', 'must be another cluster than the source')
 }
 
 /**
+ * Returns the reasons why a plan with these findings can't run.
  * @param {import('./findings.js').Findings} findings
  * @param {boolean} allowLoss
  */
@@ -290,7 +312,7 @@ const reasonsAgainst = ({ conflicts, missingPermissions, leftOut }, allowLoss) =
  * @param {string[]} reasons
  * @param {Plan} plan
  */
-function refusal(reasons, plan) {
+function cannotRunError(reasons, plan) {
   const more =
     reasons.length > REASONS_SHOWN ? [`and ${reasons.length - REASONS_SHOWN} more, see the error's plan`] : []
   const lines = ["The migration can't run, and nothing was written:", ...reasons.slice(0, REASONS_SHOWN), ...more]

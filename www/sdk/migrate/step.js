@@ -1,26 +1,36 @@
-// The shape that all steps of a migration have. migrate.js makes every plan before the first step runs.
+// The types that the steps of a migration share. A step moves the topics, the queues or the groups.
+// migrate.js makes every plan before the first step runs.
 
 /**
  * @typedef {import('../index.js').MigrationItem} Item
  * @typedef {import('../index.js').MigrationConflict} Conflict
  * @typedef {import('../index.js').MissingPermission} MissingPermission
  * @typedef {import('../index.js').MigrationOmission} Omission
- * @typedef {object} Hole
- * @property {string} topic
- * @property {number} partition
- * @property {number} [from]
- *
- * @typedef {{ id: string, isOwn: boolean, topics: string[] }} EarlierRun `id`: its `progressId`. `isOwn`: it had this
- *   source
  * @typedef {import('../kafka/kafka.js').Kafka} Kafka
  */
 
 /**
- * What `openSource` resolves with.
+ * A place in a partition of the source where damage has destroyed records.
+ * @typedef {object} Hole
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} [from] the first lost offset, if it is known
+ */
+
+/**
+ * An earlier migration, whose progress the target still has.
+ * @typedef {object} EarlierRun
+ * @property {string} id its `progressId`
+ * @property {boolean} isOwn whether it had the same source as this one
+ * @property {string[]} topics
+ */
+
+/**
+ * The cluster that a migration reads: a running one, or a temporary one that serves a data folder or a snapshot.
  * @typedef {Object} Source
  * @property {Kafka} kafka
  * @property {string} id the same in each run on the same data
- * @property {(topic: string) => string | Promise<string>} topicId likewise
+ * @property {(topic: string) => string | Promise<string>} topicId the same in each run on the same data
  * @property {boolean} isLive
  * @property {import('../index.js').Cluster} [cluster] only if it is private and temporary, and may be written to
  * @property {string} description
@@ -42,7 +52,7 @@
  */
 
 /**
- * What a `plan…` function takes. It only reads.
+ * The argument of the functions that plan a step, such as `planTopics`. They write nothing.
  * @template Target the `Kafka`, or the URL of RabbitMQ
  * @typedef {Object} Context
  * @property {Source} source
@@ -55,11 +65,13 @@
  */
 
 /**
+ * The callbacks of a running step.
  * `done` and `of` count the work of the whole step in this run, in the step's unit: records, messages or groups.
- * @typedef {{ onProgress: (progress: { name?: string, done: number, of: number }) => void }} Watching
+ * @typedef {{ onProgress: (progress: { name?: string, done: number, of: number }) => void }} StepHooks
  */
 
 /**
+ * A planned part of a migration: what its plan has found, and the functions that carry it out.
  * @typedef {Object} Step
  * @property {Item[]} items
  * @property {Conflict[]} conflicts
@@ -67,9 +79,9 @@
  * @property {Omission[]} leftOut a loss that is added after the plan fails the run, unless it is allowed
  * @property {string[]} warnings
  * @property {() => Promise<void>} [begin] called before any step runs
- * @property {(watching: Watching) => Promise<Partial<import('../index.js').MigrationCounts> | void>} run resolves with
+ * @property {(hooks: StepHooks) => Promise<Partial<import('../index.js').MigrationCounts> | void>} run resolves with
  *   what this run has written
- * @property {(watching: Watching) => Promise<void>} verify rejects with the difference that it has found
+ * @property {(hooks: StepHooks) => Promise<void>} verify rejects with the difference that it has found
  * @property {() => Promise<void>} [finish] called when all steps are verified
  * @property {() => Promise<void>} [close] always called, also after a dry run or a failure
  */

@@ -9,20 +9,20 @@ const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
 
 /**
  * Something that a file asks of a port, and that tabmq can't enforce.
- * @typedef {Object} Unmet
+ * @typedef {Object} UnmetRequirement
  * @property {keyof typeof NEEDS} need
  * @property {string} cause follows "because", as in "its JAAS file /etc/jaas.conf is not mounted"
  * @property {string} [flag] that supplies it, such as "--user"
  */
 /**
- * @typedef {Object} Asked
+ * @typedef {Object} PortRequirements
  * @property {string} name for messages, such as "listener EXTERNAL"
  * @property {boolean} [login]
  * @property {boolean} [tls]
  * @property {string[]} [addresses] at which the file offers the port, with '' for all. Empty if it doesn't publish it
- * @property {Unmet[]} [unmet]
+ * @property {UnmetRequirement[]} [unmet]
  */
-/** @typedef {{ host: string, insecure?: boolean }} Reach of `--host` and `--insecure-ports` */
+/** @typedef {{ host: string, insecure?: boolean }} Exposure of `--host` and `--insecure-ports` */
 /**
  * @typedef {Object} Access
  * @property {boolean} isOpen
@@ -33,8 +33,8 @@ const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
  */
 
 /**
- * @param {Asked} asked
- * @param {Reach} reach
+ * @param {PortRequirements} asked
+ * @param {Exposure} reach
  * @returns {Access}
  */
 export function accessTo({ name, login = false, tls = false, addresses = [''], unmet = [] }, { host, insecure }) {
@@ -42,7 +42,7 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
   const isOffered = addresses.some((address) => ['', host, ...EVERYWHERE].includes(address))
   if (unmet.length === 0) return { isOpen: true, host: isOffered ? host : local, login, tls }
 
-  const lacks = (/** @type {Unmet['need']} */ what) => unmet.some(({ need }) => need === what)
+  const lacks = (/** @type {UnmetRequirement['need']} */ what) => unmet.some(({ need }) => need === what)
   const missing = [...new Set(unmet.map(({ need }) => NEEDS[need]))].join(' and ')
   const causes = [...new Set(unmet.map(({ cause }) => cause))].join(', and ')
   if (insecure) {
@@ -74,7 +74,7 @@ export const keepsGuestLocal = (definitions, { host, users }) =>
 /** @typedef {import('./config/plan.js').Plan} Plan */
 /** @typedef {import('./config/services/queue-service.js').QueueService} QueueService */
 /** @typedef {import('./ports/queues/queue-ports.js').Service} Ports */
-/** @typedef {Reach & Pick<Ports, 'users' | 'tls'>} Flags */
+/** @typedef {Exposure & Pick<Ports, 'users' | 'tls'>} Flags */
 /**
  * Those who may reach some data.
  * @typedef {Object} Realm
@@ -123,7 +123,7 @@ export function queueAccess(plan, flags, isJmsShared = false) {
 
   /**
    * @param {QueueService} service
-   * @returns {Unmet[]}
+   * @returns {UnmetRequirement[]}
    */
   function unmetOf({ isJms, login, doubts }) {
     if (isJms && hasOpenJms && !isJmsShared) return []
@@ -187,7 +187,7 @@ export function registryAccess(plan, flags, kafka) {
   const asked = [...(service?.unmet ?? [])]
   if (usesKafkaUsers && !kafka.check)
     asked.push({ need: 'login', cause: 'it needs a Kafka login, and tabmq finds no users', flag: '--user' })
-  const lacks = (/** @type {Unmet['need']} */ what) => asked.some(({ need }) => need === what)
+  const lacks = (/** @type {UnmetRequirement['need']} */ what) => asked.some(({ need }) => need === what)
   const users = !isPublished || plan?.queuesTakeUsers || usesKafkaUsers || lacks('login') ? flags.users : undefined
   const tls = !isPublished || isAllTls(plan) || service?.tls || lacks('tls') ? (flags.tls ?? service?.tls) : undefined
   /** @type {Omit<Realm, 'name'> | undefined} */

@@ -1,7 +1,7 @@
 // `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process
 // (tabs/websocket-join.js).
 import { recordTraffic } from '../base/index.js'
-import { Entrance } from './ports/page/entrance.js'
+import { PageEndpoint } from './ports/page/endpoint.js'
 import { servePage } from './ports/page/pages.js'
 import { lastRun, noteRun, tellAddress } from './ports/page/restarts.js'
 import { site } from './ports/page/site.js'
@@ -16,26 +16,26 @@ import { site } from './ports/page/site.js'
 export async function serveUi(admit, closed, { host, port, command, compatibility }) {
   /**
    * @param {number} port
-   * @param {Pick<ConstructorParameters<typeof Entrance>[0], 'onPage' | 'answer'>} handlers
+   * @param {Pick<ConstructorParameters<typeof PageEndpoint>[0], 'onPage' | 'answer'>} handlers
    */
   async function listen(port, handlers) {
-    const entrance = new Entrance({ command: 'ui', host, origins: [], onRefused: () => {}, ...handlers })
-    await entrance.open(port)
-    if (closed.aborted) entrance.close()
+    const endpoint = new PageEndpoint({ command: 'ui', host, origins: [], onRefused: () => {}, ...handlers })
+    await endpoint.open(port)
+    if (closed.aborted) endpoint.close()
     closed.throwIfAborted()
-    closed.addEventListener('abort', () => entrance.close())
-    return entrance
+    closed.addEventListener('abort', () => endpoint.close())
+    return endpoint
   }
   let address = ''
   let key = ''
-  const entrance = await listen(port, {
+  const endpoint = await listen(port, {
     onPage(socket) {
       if (command) key ||= noteRun(command, Number(new URL(address).port))
       servePage(socket, admit, { restartKey: key, compatibility })
     },
     answer: (request, response) => tellAddress(request, response, key, address) || site(request, response),
   })
-  address = entrance.pageUrl('join')
+  address = endpoint.pageUrl('join')
   // The page may be opened after the app has run.
   recordTraffic(closed)
   const last = command && (await lastRun(command).catch(() => null))

@@ -37,7 +37,7 @@ const FOR_OLD_RECORDS = {
 /**
  * @typedef {import('../kafka/admin/admin.js').Admin} Admin
  * @typedef {import('./topic-policy.js').Configs} Configs
- * @typedef {object} Effective
+ * @typedef {object} EffectiveConfigs
  * @property {Configs} all
  * @property {Configs} copied
  * @property {string[]} set
@@ -56,11 +56,11 @@ const FOR_OLD_RECORDS = {
  * `set`. `own` has those that are set on the topic itself.
  * @param {Admin} admin
  * @param {string} name
- * @returns {Promise<Effective>}
+ * @returns {Promise<EffectiveConfigs>}
  */
 export async function effectiveConfigs(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
-  /** @type {Effective} */
+  /** @type {EffectiveConfigs} */
   const found = { all: {}, copied: {}, set: [], own: [] }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     if (configValue === null) continue
@@ -98,7 +98,7 @@ export async function createCopy(copy) {
 
 /**
  * @param {Copy} copy
- * @param {import('./topic-policy.js').Accepted} accepted
+ * @param {import('./topic-policy.js').AcceptedTopic} accepted
  */
 async function createAccepted({ target, topic, log }, { spec, refused }) {
   for (const { name, value, reason } of refused) {

@@ -41,11 +41,11 @@ const LEAVE_MS = 5000
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
 
 /**
- * @typedef {object} Read
+ * @typedef {object} PartitionChunk
  * @property {number} partition
  * @property {import('./copier/chunks.js').Chunk} chunk
  *
- * @typedef {Object} Parts
+ * @typedef {Object} MirroredTopicOptions
  * @property {Kafka} source
  * @property {Kafka} target
  * @property {string} topic
@@ -62,7 +62,7 @@ export class MirroredTopic {
   #reader
   #writer
   #log
-  /** @type {import('./copier/chunks.js').Packing} */
+  /** @type {import('./copier/chunks.js').BatchOptions} */
   #packing = { batchBytesMax: 0 }
   #topicIds = { source: '', target: '' }
 
@@ -85,7 +85,7 @@ export class MirroredTopic {
   /** The last transaction. */
   #committing = Promise.resolve()
 
-  /** @param {Parts} parts */
+  /** @param {MirroredTopicOptions} parts */
   constructor(parts) {
     const { source, target, id, signal } = parts
     this.#parts = parts
@@ -256,7 +256,7 @@ export class MirroredTopic {
   /**
    * @param {number} partition
    * @param {number} end
-   * @returns {Promise<Read>}
+   * @returns {Promise<PartitionChunk>}
    */
   async #readChunk(partition, end) {
     const place = { topic: this.#parts.topic, partition }
@@ -266,7 +266,7 @@ export class MirroredTopic {
 
   /**
    * Writes chunks and the offsets after them.
-   * @param {Read[]} reads
+   * @param {PartitionChunk[]} reads
    */
   async #commit(reads) {
     const { topic } = this.#parts

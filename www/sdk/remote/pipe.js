@@ -6,7 +6,7 @@ import { clientPort, dial } from '../net/index.js'
 /** The pause before another attempt to reach the command, in ms. */
 const RETRY_MS = 1000
 
-/** @typedef {Awaited<ReturnType<typeof dial>>} Dialed */
+/** @typedef {Awaited<ReturnType<typeof dial>>} PipeConnection */
 
 export class Pipe {
   #url
@@ -14,7 +14,7 @@ export class Pipe {
 
   /**
    * Null while there is no WebSocket. The next connection opens one.
-   * @type {Promise<Dialed> | null}
+   * @type {Promise<PipeConnection> | null}
    */
   #dialed = null
 

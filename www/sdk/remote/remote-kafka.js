@@ -15,7 +15,7 @@ import { asking, closingForMany, openModule, tcp } from '../platform/index.js'
 import { credentialsOf, loggingIn } from '../sasl/index.js'
 import { BatchReader, Handlers, Kafka, lend } from '../kafka/index.js'
 import { exportTopic, importTopic } from '../files/index.js'
-import { FirstContact, USE_SASL, askMechanisms } from './connection-probe.js'
+import { ConnectionProbe, USE_SASL, askMechanisms } from './connection-probe.js'
 import { Pipe } from './pipe.js'
 
 /** The time in which a broker must answer for the first time, in ms, unless `requestTimeout` is set higher. */
@@ -124,7 +124,7 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
   }
   const kafka = new Kafka(end, options)
   if (!mustAnswer) return { kafka, end }
-  const contact = new FirstContact()
+  const contact = new ConnectionProbe()
   /** @type {(() => void) | undefined} */
   let stopAsking
   /** @type {string[] | undefined} */

@@ -13,14 +13,14 @@ export const REFUSALS = ['INVALID_CONFIG', 'POLICY_VIOLATION', 'INVALID_REQUEST'
  * @property {number} replicationFactor
  * @property {Configs} configs
  *
- * @typedef {object} Refusal
+ * @typedef {object} RefusedConfig
  * @property {string} name
  * @property {string} value
  * @property {string} reason
  *
- * @typedef {object} Accepted
+ * @typedef {object} AcceptedTopic
  * @property {Spec} spec
- * @property {Refusal[]} refused
+ * @property {RefusedConfig[]} refused
  */
 
 /** @param {Configs} configs */
@@ -52,7 +52,7 @@ export function refusalOf(admin, spec) {
  * @param {Admin} admin
  * @param {Spec} wanted
  * @param {{ keepsReplicas?: boolean }} [options] keepsReplicas: no other replication factor will do
- * @returns {Promise<Accepted>}
+ * @returns {Promise<AcceptedTopic>}
  */
 export async function acceptedForm(admin, wanted, { keepsReplicas = false } = {}) {
   const { brokers } = await admin.describeCluster()

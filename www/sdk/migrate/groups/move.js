@@ -25,41 +25,53 @@ const METADATA_LENGTH = 4096
 const OR_LEAVE_OUT = 'or leave the group out with --group'
 
 /**
- * @typedef {'group' | 'share group'} Kind
+ * @typedef {'group' | 'share group'} Kind as the plan names a consumer group and a share group
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../topics/move.js').Admins} Admins
+ */
+
+/**
+ * A group's committed offset in one partition.
  * @typedef {object} Commit
  * @property {string} topic
  * @property {number} partition
  * @property {number} offset
  * @property {string | null} metadata
- *
+ */
+
+/**
+ * A commit of the progress group: its offset, and the fields of its JSON metadata.
  * @typedef {object} Progress
  * @property {number} offset
  * @property {unknown} [from]
  * @property {unknown} [replaces]
- *
- * @typedef {Object} Position of the group in one partition
+ */
+
+/**
+ * The group's offset in one partition, in the source and on the target.
+ * @typedef {Object} Position
  * @property {string} topic
  * @property {number} partition
  * @property {number} from the source's offset
  * @property {string | null} metadata
  * @property {number} to its translation, or -1 until the records are copied
  * @property {number} replaces the group's offset on the target, or -1
- * @property {boolean} isCurrent the target has it. Until `to` is known, the progress group tells
+ * @property {boolean} isCurrent whether the target already has this offset. Until `to` is known, the progress group
+ *   decides that
  */
 
 /** @param {{ topic: string, partition: number }} place */
 const keyOf = ({ topic, partition }) => `${topic}-${partition}`
 
+/** The migration of one consumer group or share group. */
 export class GroupMove {
-  #shared
+  #context
   #kind
   #progressGroup
   #hasBegun = false
 
   /**
-   * Those that the target lacks.
+   * The source's group configs that the target lacks.
    * @type {import('../topics/configs.js').Configs}
    */
   #configs = {}
@@ -69,15 +81,15 @@ export class GroupMove {
 
   /**
    * @param {{ isLive: boolean, topics: import('../step.js').MovedTopics, onTarget: Map<string, Kind>,
-   *   needsAnotherRun: (warning: string) => void }} shared
+   *   needsAnotherRun: (warning: string) => void }} context
    * @param {string} name
    * @param {Kind | undefined} kind undefined if the group has only configs
    */
-  constructor(shared, name, kind) {
-    this.#shared = shared
+  constructor(context, name, kind) {
+    this.#context = context
     this.name = name
     this.#kind = kind
-    this.#progressGroup = `${shared.topics.progressId}.${name}`
+    this.#progressGroup = `${context.topics.progressId}.${name}`
   }
 
   get #toSet() {
@@ -92,21 +104,25 @@ export class GroupMove {
     return `an offset.metadata.max.bytes of at least ${this.#metadataLength}`
   }
 
-  /** A broker accepts commits for names that other requests, or the progress group, can't have. */
+  /**
+   * Returns the reason if the group can't move because of its name. A broker accepts commits under names that other
+   * requests refuse, or that are too long for the prefix of the progress group.
+   */
   #whyUnusable() {
     if (!this.name) return "the group with the empty name stays behind, because Kafka's consumers can't use it"
     if (new TextEncoder().encode(this.#progressGroup).length > NAME_BYTES_MAX) return 'its name is too long'
   }
 
   /**
-   * Only reads.
+   * Compares the group with the target, and resolves with the findings. It writes nothing.
    * @param {Admins} admins
    * @param {boolean} takesAny true if the group moves even without offsets
    */
   async plan({ source, target }, takesAny) {
-    const { isLive, onTarget, needsAnotherRun } = this.#shared
+    const { isLive, onTarget, needsAnotherRun } = this.#context
     const found = noFindings()
     const subject = { kind: this.#kind ?? 'group', name: this.name }
+
     const commits = await this.#movedCommits(source, this.#kind)
     const unusable = commits.length > 0 && this.#whyUnusable()
     if (unusable) return { ...found, leftOut: [{ ...subject, text: unusable, losesMessages: true }] }
@@ -118,8 +134,10 @@ export class GroupMove {
       isCurrent: false,
     }))
     const configs =
-      commits.length > 0 || takesAny ? await ownConfigs(source, GROUP, this.name).catch(unlessLacking({})) : {}
+      commits.length > 0 || takesAny ? await ownConfigs(source, GROUP, this.name).catch(ifUnsupported({})) : {}
     const hasConfigs = Object.keys(configs).length > 0
+
+    // An offset that only the target has would make the group skip records there.
     const keys = new Set(commits.map(keyOf))
     const onTargetToo = await this.#movedCommits(target, onTarget.get(this.name)).catch((error) =>
       error.type === 'GROUP_AUTHORIZATION_FAILED' ? [] : Promise.reject(error),
@@ -129,6 +147,7 @@ export class GroupMove {
       const text = `it has an offset in ${keyOf(extra)} on the target, and none in the source. Delete the group there, ${OR_LEAVE_OUT}`
       found.conflicts.push({ ...subject, text })
     }
+
     if (commits.length === 0 && !hasConfigs) return found
     if (isLive && commits.length > 0 && (await hasMembers(source, this.name)))
       needsAnotherRun(
@@ -152,16 +171,19 @@ export class GroupMove {
       const conflict = !isHidden && (await this.#compare(target, onTarget))
       if (conflict) found.conflicts.push({ ...subject, text: conflict })
     }
+
     if (hasConfigs) {
       const missing = access.missing(['DescribeConfigs', 'AlterConfigs'])
       found.missingPermissions.push(...missing)
       const omissions = missing.length === 0 ? await this.#planConfigs(target, configs) : []
       found.leftOut.push(...omissions.map((text) => ({ ...subject, text, losesMessages: true })))
     }
+
     if (this.#metadataLength > METADATA_LENGTH)
       found.warnings.push(
         `Group '${this.name}' has commit metadata that Kafka refuses by default. The target needs ${this.#metadataConfig}`,
       )
+
     const offsets = this.#toSet.length
     const changed = Object.keys(this.#configs).length
     const counts = { offsets, ...(changed > 0 && { configs: changed }) }
@@ -172,18 +194,22 @@ export class GroupMove {
   }
 
   /**
-   * Resolves with true if it has set offsets.
+   * Sets the group's configs and offsets on the target. Resolves with true if it has set offsets.
    * @param {Admins} admins
    */
   async run({ target }) {
     const groupId = this.name
     if (Object.keys(this.#configs).length > 0) await this.#alter(target, this.#configs)
     if (this.positions.length === 0) return false
-    // Applications may have started on the target while the records were copied.
+
+    // The offsets are compared again, because applications may have started on the target during the copy.
     const conflict = await this.#compare(target)
     if (conflict) throw new KafkaJSNonRetriableError(`Group '${groupId}': ${conflict}`)
+
+    // The progress is saved first, so that after an interruption the next run recognizes both the old and the new
+    // offset.
     const toSet = this.#toSet
-    await this.#record(target, toSet, true)
+    await this.#saveProgress(target, toSet, true)
     for (const [topic, partitions] of byTopic(toSet, ({ metadata }) => metadata))
       await (
         this.#kind === 'share group'
@@ -195,8 +221,9 @@ export class GroupMove {
           error.message = `The target refuses the offsets of group '${groupId}': ${error.message}${error.type === 'OFFSET_METADATA_TOO_LARGE' ? advice : ''}`
         throw error
       })
-    // All of them, because the target forgets offsets that are not committed again.
-    await this.#record(target, this.positions, false)
+
+    // All positions are saved, because the target expires offsets that are not committed again.
+    await this.#saveProgress(target, this.positions, false)
     return toSet.length > 0
   }
 
@@ -211,6 +238,7 @@ export class GroupMove {
       throw new KafkaJSNonRetriableError(
         `Group '${this.name}' lacks offset ${wrong.to} in ${keyOf(wrong)} on the target. Delete the group there, ${OR_LEAVE_OUT}`,
       )
+
     const names = Object.keys(this.#configs)
     const areSet = async () => {
       const own = await ownConfigs(target, GROUP, this.name)
@@ -221,16 +249,16 @@ export class GroupMove {
   }
 
   /**
-   * Looks for changes in a running source.
+   * Asks for another run if the group has committed in a running source since the plan was made.
    * @param {Admins} admins
-   * @param {Kind | undefined} kind the group's, by now
+   * @param {Kind | undefined} kind the kind that the group has in the source at this time
    */
   async checkSource({ source }, kind) {
     if (this.#whyUnusable()) return
     const planned = new Map(this.positions.map((position) => [keyOf(position), position.from]))
     const commits = await this.#movedCommits(source, kind)
     if (commits.length !== planned.size || commits.some((commit) => planned.get(keyOf(commit)) !== commit.offset))
-      this.#shared.needsAnotherRun(
+      this.#context.needsAnotherRun(
         `Group '${this.name}' has committed in the source during the migration. Stop it, and migrate again`,
       )
   }
@@ -242,7 +270,7 @@ export class GroupMove {
    */
   async #movedCommits(admin, kind) {
     const commits = [...(await commitsOf(admin, this.name, kind)).values()]
-    return commits.filter(({ topic }) => this.#shared.topics.names.has(topic))
+    return commits.filter(({ topic }) => this.#context.topics.names.has(topic))
   }
 
   /**
@@ -254,6 +282,7 @@ export class GroupMove {
     const kind = onTarget ? onTarget.get(this.name) : this.#kind
     if (kind && kind !== this.#kind)
       return `the target has a ${kind === 'group' ? 'consumer group' : kind} of this name. Delete it, ${OR_LEAVE_OUT}`
+
     const hasProgress = onTarget?.has(this.#progressGroup) ?? true
     let recorded
     let others
@@ -264,8 +293,9 @@ export class GroupMove {
       if (error instanceof NewerStateError) return error.message
       throw error
     }
+
     const commits = await commitsOf(target, this.name, kind)
-    const { topics } = this.#shared
+    const { topics } = this.#context
     /** @type {string | undefined} */
     let conflict
     for (const position of this.positions) {
@@ -275,31 +305,35 @@ export class GroupMove {
       const commit = commits.get(key)
       this.#hasBegun ||= record !== undefined
       position.replaces = commit?.offset ?? -1
-      const isOwn = explains(record, position.replaces)
+
+      const isOwn = mayHaveSet(record, position.replaces)
       if (commit && !isOwn && position.to < 0 && topics.hasCopied(topic, partition, from))
         position.to = (await topics.translate(topic, partition, [from]))[0]
       const expected = position.to >= 0 ? position.to : record?.from === from ? record?.offset : undefined
       position.isCurrent = commit !== undefined && commit.offset === expected && commit.metadata === position.metadata
       if (!commit || position.isCurrent || isOwn) continue
-      // Nothing tells which of two snapshots is the later one, so offsets only advance from one to another.
+
+      // The offset may come from the migration of another snapshot. It is unknown which snapshot is the later one, so
+      // such an offset may only be advanced.
       const all = [record, ...others.map((progress) => progress.get(key))]
       const highest = Math.max(...all.map((one) => one?.offset ?? -1))
-      if (!all.some((one) => one?.offset === highest && explains(one, commit.offset)))
+      if (!all.some((one) => one?.offset === highest && mayHaveSet(one, commit.offset)))
         conflict ??= `it has its own offset on the target (${commit.offset} in ${key})`
       else if (position.to >= 0 && position.to < commit.offset)
         conflict ??= `a migration from another source or snapshot has set a later offset (${commit.offset} in ${key})`
     }
+
     if (conflict) return `${conflict}, which is not overwritten. Delete the group there, ${OR_LEAVE_OUT}`
     if (kind && this.#toSet.length > 0 && (await hasMembers(target, this.name)))
       return `it has members on the target. Stop them, ${OR_LEAVE_OUT}`
   }
 
   /**
-   * A cluster and each of its snapshots have their own progress groups.
+   * Reads the progress of runs from other sources. A cluster and each of its snapshots have their own progress groups.
    * @param {Admin} target
    */
   async #progressOfOthers(target) {
-    const { topics, onTarget } = this.#shared
+    const { topics, onTarget } = this.#context
     const ids = topics.earlier.map(({ id }) => `${id}.${this.name}`).filter((id) => id !== this.#progressGroup)
     const found = []
     for (const id of ids)
@@ -312,11 +346,12 @@ export class GroupMove {
   }
 
   /**
+   * Commits positions to the progress group.
    * @param {Admin} target
    * @param {Position[]} positions
-   * @param {boolean} isPending
+   * @param {boolean} isPending true until the group itself has these offsets
    */
-  async #record(target, positions, isPending) {
+  async #saveProgress(target, positions, isPending) {
     const metadataOf = (/** @type {Position} */ { from, replaces }) =>
       JSON.stringify({ version: VERSION, from, ...(isPending && { replaces }) })
     for (const [topic, partitions] of byTopic(positions, metadataOf))
@@ -329,8 +364,9 @@ export class GroupMove {
    * @param {import('../topics/configs.js').Configs} wanted
    */
   async #planConfigs(target, wanted) {
-    const own = await ownConfigs(target, GROUP, this.name).catch(unlessLacking(undefined))
+    const own = await ownConfigs(target, GROUP, this.name).catch(ifUnsupported(undefined))
     if (!own) return [`the target has no group configs, such as ${listed(wanted)}`]
+
     const different = differing(own, wanted)
     const texts =
       different.length > 0
@@ -360,11 +396,11 @@ export class GroupMove {
 }
 
 /**
- * For a call that an older Kafka refuses.
+ * Makes an error handler that returns `otherwise` if an older Kafka refuses the call.
  * @template T
  * @param {T} otherwise
  */
-const unlessLacking = (otherwise) => (/** @type {{ retriable?: boolean }} */ error) => {
+const ifUnsupported = (otherwise) => (/** @type {{ retriable?: boolean }} */ error) => {
   if (error.retriable !== false) throw error
   return otherwise
 }
@@ -398,6 +434,7 @@ async function commitsOf(admin, groupId, kind) {
         if (error.type !== 'GROUP_ID_NOT_FOUND') throw error
         return []
       }))
+
   for (const { topic, partitions } of found)
     for (const { partition, offset, metadata = null } of partitions)
       if (Number(offset) >= 0)
@@ -419,11 +456,11 @@ async function progressIn(admin, groupId, kind) {
 }
 
 /**
- * True if that run may have left the group at this offset.
+ * True if the run that saved this progress may have left the group at this offset.
  * @param {Progress | undefined} progress
  * @param {number} offset
  */
-const explains = (progress, offset) => progress?.offset === offset || progress?.replaces === offset
+const mayHaveSet = (progress, offset) => progress?.offset === offset || progress?.replaces === offset
 
 /**
  * @param {Admin} admin

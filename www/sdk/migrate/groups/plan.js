@@ -21,19 +21,23 @@ const PROGRESS_GROUP = /^tabmq-migrate\.|^mirror\..+\.[\da-f]{8}(-[\da-f]{4}){3}
 export async function planGroups(context) {
   const { source, target, topics, options, signal } = context
   const own = noFindings()
+
   const inSource = options.groups?.length === 0 ? new Map() : await sourceGroups(context)
   if (source.isLive && options.groups?.length !== 0) await findHoles(context)
   const unknown = options.groups?.find((name) => !inSource.has(name))
   if (unknown) throw new TabmqOptionError('groups', `the source has no group '${unknown}'`)
   const onTarget = options.groups?.length === 0 ? new Map() : await withAdmin(target, signal, groupKinds)
-  // The source may have deleted a group since an earlier run.
-  const [moved, others] = [true, false].map((isOwn) =>
+
+  // An earlier run may have moved groups that the source lacks: it has deleted them, or they came from another source.
+  const earlierGroupsOf = (/** @type {boolean} */ isOwn) =>
     [...onTarget.keys()].filter(
       (name) =>
         !inSource.has(name) && topics.earlier.some((run) => run.isOwn === isOwn && onTarget.has(`${run.id}.${name}`)),
-    ),
-  )
+    )
+  const moved = earlierGroupsOf(true)
+  const others = earlierGroupsOf(false)
   if (!options.groups && !options.topics) own.warnings.push(...warningsOfOthers('group', others.sort()))
+
   const selected = (/** @type {string[]} */ known) =>
     [...new Set(options.groups ?? known.filter((name) => !PROGRESS_GROUP.test(name)))].sort()
   const names = selected([...inSource.keys(), ...moved])
@@ -42,6 +46,7 @@ export async function planGroups(context) {
   // A group without offsets belongs to no topic, so a choice of topics leaves it out.
   const takesAny = options.groups !== undefined || options.topics === undefined
   const found = await mapWithAdmins(context, all, (move, admins) => move.plan(admins, takesAny))
+
   const moves = all.filter((_, at) => found[at].items.length > 0)
   for (const [at, name] of (options.groups ? names : []).entries())
     if (found[at].items.length + found[at].leftOut.length === 0)
@@ -49,7 +54,7 @@ export async function planGroups(context) {
 
   /**
    * @template T
-   * @param {import('../step.js').Watching} watching
+   * @param {import('../step.js').StepHooks} hooks
    * @param {(move: GroupMove, admins: import('../topics/move.js').Admins) => Promise<T>} work
    */
   const forEach = ({ onProgress }, work) => {
@@ -62,15 +67,15 @@ export async function planGroups(context) {
   }
   return {
     ...joined([...found, own]),
-    async run(watching) {
+    async run(hooks) {
       await translate(
         topics,
         moves.flatMap(({ positions }) => positions),
       )
-      const areSet = await forEach(watching, (move, admins) => move.run(admins))
+      const areSet = await forEach(hooks, (move, admins) => move.run(admins))
       return { groups: areSet.filter(Boolean).length }
     },
-    verify: async (watching) => void (await forEach(watching, (move, admins) => move.verify(admins))),
+    verify: async (hooks) => void (await forEach(hooks, (move, admins) => move.verify(admins))),
     async finish() {
       if (!source.isLive || options.groups?.length === 0) return
       const kinds = await withAdmin(source.kafka, signal, groupKinds)
@@ -94,7 +99,7 @@ async function groupKinds(admin) {
 }
 
 /**
- * No request tells of lost commits, so this reads their topics.
+ * Finds commits that damage has destroyed. No request reports them, so this reads the topics that store them.
  * @param {import('../step.js').Context<unknown>} context
  */
 function findHoles({ source, signal }) {
@@ -109,7 +114,7 @@ function findHoles({ source, signal }) {
 }
 
 /**
- * A group that has only configs has no kind.
+ * Resolves with the source's groups and their kinds. The kind is undefined for a group that has only configs.
  * @param {import('../step.js').Context<unknown>} context
  */
 function sourceGroups({ source, signal }) {
@@ -120,6 +125,7 @@ function sourceGroups({ source, signal }) {
       return []
     }
     await markersWritten(admin, signal).catch(optional)
+
     const configured = await admin.listConfigResources({ type: ConfigResourceTypes.GROUP }).catch(optional)
     /** @type {Map<string, import('./move.js').Kind | undefined>} */
     const groups = new Map(configured.map((name) => [name, undefined]))
@@ -140,12 +146,13 @@ async function translate(topics, positions) {
     const key = `${position.topic} ${position.partition}`
     if (!byPartition.get(key)?.push(position)) byPartition.set(key, [position])
   }
-  for (const some of byPartition.values()) {
+
+  for (const ofPartition of byPartition.values()) {
     const offsets = await topics.translate(
-      some[0].topic,
-      some[0].partition,
-      some.map(({ from }) => from),
+      ofPartition[0].topic,
+      ofPartition[0].partition,
+      ofPartition.map(({ from }) => from),
     )
-    some.forEach((position, at) => (position.to = offsets[at]))
+    ofPartition.forEach((position, at) => (position.to = offsets[at]))
   }
 }

@@ -13,7 +13,7 @@ const UNKNOWN =
   'and stay behind. Pass --source-management-url to check that there are none, or --no-queues to move the queues later'
 
 /**
- * @typedef {object} Listed
+ * @typedef {object} ListedQueue
  * @property {string} vhost
  * @property {string} name
  * @property {string} type
@@ -66,10 +66,10 @@ export async function onlyInMemory(context, journal) {
  * @param {import('./queues.js').Context} context
  */
 async function servedQueues({ source, options: { sourceManagementUrl: url, ca }, signal }) {
-  if (url) return /** @type {Listed[]} */ (await listSourceQueues(url, ca, signal))
+  if (url) return /** @type {ListedQueue[]} */ (await listSourceQueues(url, ca, signal))
   const { queues } = /** @type {import('../source/open.js').OpenSource} */ (source)
   const answer = await queues?.api('GET', '/api/queues').catch(() => undefined)
-  if (answer?.status === 200) return /** @type {Listed[]} */ (answer.body)
+  if (answer?.status === 200) return /** @type {ListedQueue[]} */ (answer.body)
   return (await mayBeServed({ source, signal })) ? undefined : []
 }
 

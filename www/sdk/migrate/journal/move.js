@@ -1,4 +1,5 @@
-// Gives the target's journal the state of the source's.
+// Moves the queues to a Kafka target. Their state is in the journal, the topic in which the queue server stores its
+// definitions and messages. The target's journal is given the state of the source's in four steps:
 //
 // 1. A marker keeps queue servers away (src/kafka/files/journal/marker.rs). Each run has its own, and deletes those of
 //    earlier runs, so a run that was only suspended notices its successor. The leader refuses its writes, too.
@@ -10,11 +11,11 @@ import { journalBatch, journalFence, journalMarker, queuePositionRecord } from '
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../base/index.js'
 import { askAllUntil, topicIdOf } from '../../kafka/index.js'
 import { mapWithAdmins, withAdmin } from '../admins.js'
-import { readingsOf } from './queues.js'
+import { topicBackedQueuesOf } from './queues.js'
 import { tooBusy } from './reader.js'
 import { checkTopic } from './topic.js'
 
-/** The most states of a live source that are tried. */
+/** How often the copy takes a newer state of a running source before it gives up. */
 const ROUNDS_MAX = 20
 /** The size of a batch of tombstones and positions, and what a record needs besides its key. */
 const BATCH_BYTES = 1 << 16
@@ -24,10 +25,14 @@ const AGAIN = `Unless applications already use the target's queues, delete the t
 /**
  * @typedef {import('./reader.js').JournalReader} JournalReader
  * @typedef {Required<import('./reader.js').Position>} Position
- * @typedef {Object} Parts
+ */
+
+/**
+ * What the plan passes on to the move.
+ * @typedef {Object} JournalMoveOptions
  * @property {import('./queues.js').Context} context
- * @property {JournalReader} from has the state to move
- * @property {JournalReader} to has what the plan has seen of the target
+ * @property {JournalReader} from reads the source, and has the state to move
+ * @property {JournalReader} to reads the target, and has what the plan has seen of it
  * @property {Awaited<ReturnType<import('../../remote/index.js').RecordCopier['inspectShared']>>} copy
  * @property {string} prefix begins the names of this source's markers
  * @property {import('../../index.js').TopicSpec | undefined} spec if the target lacks the topic
@@ -35,8 +40,9 @@ const AGAIN = `Unless applications already use the target's queues, delete the t
  * @property {boolean} isServed true if a queue server has started on the target, so that nothing may be written
  */
 
+/** Writes the source's journal to the target, as plan.js has decided. */
 export class JournalMove {
-  #parts
+  #options
 
   /**
    * The name of this run's marker, once it is written.
@@ -45,62 +51,68 @@ export class JournalMove {
   #marker
 
   /**
-   * What the target must have.
+   * The translated positions in topics that the target's queues must have.
    * @type {Position[]}
    */
   #positions = []
 
-  /** @param {Parts} parts */
-  constructor(parts) {
-    this.#parts = parts
+  /** @param {JournalMoveOptions} options */
+  constructor(options) {
+    this.#options = options
   }
 
   async begin() {
-    if (this.#parts.differs) await this.#mark()
+    if (this.#options.differs) await this.#mark()
   }
 
-  /** @param {import('../step.js').Watching} watching */
+  /** @param {import('../step.js').StepHooks} hooks */
   async run({ onProgress }) {
-    const { from, to, differs, isServed } = this.#parts
+    const { from, to, differs, isServed } = this.#options
     await this.begin()
     if (differs) await this.#copy(onProgress)
+
     this.#positions = await this.#translatedPositions()
     const positions = this.#wrongPositions().map(({ queue, partition, topicId, offset }) =>
       queuePositionRecord(queue, partition, topicId, offset),
     )
     if (isServed || (!differs && positions.length === 0)) return
+
     await this.#mark()
     await this.#readTarget()
     await this.#send([...to.difference(from).extra.map((key) => ({ key, value: null })), ...positions])
   }
 
-  /** The target's index was built from what its brokers have returned. */
+  /** Reads the target's journal back from its brokers, and rejects if its state differs from the source's. */
   async verify() {
-    const { from, to } = this.#parts
+    const { from, to } = this.#options
     await this.#readTarget()
     const { missing, extra } = to.difference(from)
     const count = missing + extra.length + this.#wrongPositions().length
     if (count > 0) throw differing(count)
   }
 
+  /** Deletes the marker, so that a queue server may use the journal. */
   async finish() {
     if (!this.#marker) return
     await this.#readTarget()
     await this.#send([journalMarker(this.#marker)])
   }
 
+  /** Writes this run's marker, once. It rejects if someone else has written to the journal since the plan was made. */
   async #mark() {
     if (this.#marker) return
-    const { context, to, copy, prefix, spec } = this.#parts
+    const { context, to, copy, prefix, spec } = this.#options
     const planned = to.end
     if (spec) await withAdmin(context.target, context.signal, (admin) => create(admin, spec))
     await copy.open()
     await to.read()
+
     const earlier = to.status().markers.filter(({ name }) => name.startsWith(prefix))
     await this.#withdraw(earlier.filter(({ isValid }) => !isValid))
     if (earlier.length === 0 && to.end !== planned) throw inUse()
+
     const name = prefix + crypto.getRandomValues(new Uint32Array(2)).join('-')
-    // What an earlier run is still writing is no server's work.
+    // An earlier run may still be writing, and its records must not be taken for those of a queue server.
     const checkedTo = earlier.length > 0 ? Number.MAX_SAFE_INTEGER : to.end
     await this.#send([journalFence(), journalMarker(name, checkedTo), ...earlier.map((one) => journalMarker(one.name))])
     await to.read()
@@ -109,7 +121,7 @@ export class JournalMove {
   }
 
   /**
-   * Gives the journal back to a server that has written just before these markers.
+   * Deletes these markers and rejects, if there are any. A server has written just before them, and keeps the journal.
    * @param {{ name: string }[]} markers
    */
   async #withdraw(markers) {
@@ -119,15 +131,16 @@ export class JournalMove {
     throw inUse()
   }
 
+  /** Reads the target's new records, and rejects if another run has deleted this run's marker. */
   async #readTarget() {
-    const { to } = this.#parts
+    const { to } = this.#options
     await to.read()
     if (this.#marker && !to.status().markers.some(({ name }) => name === this.#marker)) throw takenOver()
   }
 
-  /** @param {import('../step.js').Watching['onProgress']} onProgress */
+  /** @param {import('../step.js').StepHooks['onProgress']} onProgress */
   async #copy(onProgress) {
-    const { from, to, copy } = this.#parts
+    const { from, to, copy } = this.#options
     const first = Math.max(copy.next ?? 0, from.start)
     /** @param {{ left: number }} progress */
     const afterChunk = ({ left }) => {
@@ -136,6 +149,7 @@ export class JournalMove {
       return this.#readTarget()
     }
     await afterChunk({ left: Infinity })
+
     for (let round = 1; ; round++) {
       await copy.run({ until: from.end, onProgress: afterChunk }).catch(explainFencing)
       const { missing } = to.difference(from)
@@ -149,10 +163,11 @@ export class JournalMove {
 
   /** @returns {Promise<Position[]>} */
   async #translatedPositions() {
-    const { context, from } = this.#parts
-    const moved = (await readingsOf(context, from)).filter(
+    const { context, from } = this.#options
+    const moved = (await topicBackedQueuesOf(context, from)).filter(
       ({ topic, positions }) => positions.length > 0 && context.topics.names.has(topic),
     )
+
     const ids = await mapWithAdmins(context, moved, ({ topic }, { target }) => topicIdOf(target, topic))
     /** @type {Position[]} */
     const translated = []
@@ -168,7 +183,7 @@ export class JournalMove {
     // A cluster without topic ids gives the nil id, which the index leaves out.
     const text = (/** @type {import('./reader.js').Position} */ { queue, partition, offset, topicId = '' }) =>
       `${queue} ${partition} ${offset} ${/^[0-]*$/.test(topicId) ? '' : topicId}`
-    const found = new Set(this.#parts.to.positions().map(text))
+    const found = new Set(this.#options.to.positions().map(text))
     return this.#positions.filter((position) => !found.has(text(position)))
   }
 
@@ -177,21 +192,23 @@ export class JournalMove {
     for (let first = 0, end = 0; first < records.length; first = end) {
       for (let bytes = 0; end < records.length && bytes < BATCH_BYTES;)
         bytes += RECORD_BYTES + records[end++].key.length
-      await this.#parts.copy.append(journalBatch(records.slice(first, end), Date.now())).catch(explainFencing)
+      await this.#options.copy.append(journalBatch(records.slice(first, end), Date.now())).catch(explainFencing)
     }
   }
 }
 
 /**
- * A policy may have left the topic with defaults that a server refuses.
+ * Creates the journal's topic and checks it, because a policy may have given it defaults that a queue server refuses.
  * @param {import('../admins.js').Admin} admin
  * @param {import('../../index.js').TopicSpec} spec
  */
 async function create(admin, spec) {
   await admin.createTopics({ topics: [spec] })
-  // A broker may not know it yet, or still have a deleted topic of this name.
+
+  // A broker may not know the topic yet, or still have a deleted topic of this name.
   const idOn = (/** @type {import('../admins.js').Admin} */ broker) => topicIdOf(broker, JOURNAL_TOPIC)
   await askAllUntil(admin, idOn, (ids) => ids.every((id) => id && id === ids[0]))
+
   const { error } = await checkTopic(admin, 1)
   if (error) throw new KafkaJSNonRetriableError(error)
 }

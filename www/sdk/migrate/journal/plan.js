@@ -11,7 +11,7 @@ import { withAdmin } from '../admins.js'
 import { missingOn, permission } from '../permissions.js'
 import { QUEUES_CHANGED, onlyInMemory } from './memory.js'
 import { JournalMove } from './move.js'
-import { differenceOf, itemsOf, offsetWarnings, readingsOf, withoutFiles, withoutTopics } from './queues.js'
+import { differenceOf, itemsOf, offsetWarnings, topicBackedQueuesOf, withoutFiles, withoutTopics } from './queues.js'
 import { JournalReader } from './reader.js'
 import { checkTopic, configsOf, hasServer, negotiateTopic, partitionsOf } from './topic.js'
 
@@ -38,7 +38,10 @@ export async function planJournal(context) {
   }
 }
 
-/** @implements {Step} */
+/**
+ * The step that moves the queues to a Kafka target. It decides what to do, and `JournalMove` does it.
+ * @implements {Step}
+ */
 class JournalStep {
   /** @type {Step['items']} */
   items = []
@@ -51,8 +54,13 @@ class JournalStep {
   /** @type {string[]} */
   warnings = []
   #context
-  /** @type {{ close: () => unknown }[]} */
-  #open = []
+
+  /**
+   * The readers and the copier, which `close` closes.
+   * @type {{ close: () => unknown }[]}
+   */
+  #resources = []
+
   /** @type {JournalReader | undefined} */
   #source
   /** @type {{ move: JournalMove, from: JournalReader, to: JournalReader, action: Action } | undefined} */
@@ -67,17 +75,22 @@ class JournalStep {
     const { source, target, signal, log } = this.#context
     const from = await this.#openSource()
     if (!from) return
-    const copier = this.#keep(new RecordCopier({ source: source.kafka, target, sourceId: source.id, signal, log }))
+
+    const copier = this.#closeLater(
+      new RecordCopier({ source: source.kafka, target, sourceId: source.id, signal, log }),
+    )
     const needed = {
       topics: { [JOURNAL_TOPIC]: ['Read', 'Write', 'DescribeConfigs'] },
       groups: { [copier.id]: ['Read'] },
     }
     const missing = await missingOn(target, 'kafka', needed, signal)
+
     const sourceTopicId = await source.topicId(JOURNAL_TOPIC)
     const copy = missing.length > 0 ? undefined : await copier.inspectShared({ topic: JOURNAL_TOPIC, sourceTopicId })
     const partitions = copy ? await withAdmin(target, signal, partitionsOf) : 0
-    const to = this.#keep(new JournalReader(target, 'target', signal))
+    const to = this.#closeLater(new JournalReader(target, 'target', signal))
     if (partitions > 0) await to.read()
+
     const prefix = `${source.id}.${sourceTopicId} `
     const { markers, isUnused } = to.status()
     const isMarked = markers.some(({ name }) => name.startsWith(prefix))
@@ -89,19 +102,21 @@ class JournalStep {
     if (hasHoles) source.holes.push({ topic: JOURNAL_TOPIC, partition: 0 })
     this.#source = from
     if (hasOnlyDefaults && own.length === 0 && !hasBegun) return
+
     this.missingPermissions = missing
     this.items = itemsOf(from.queues(), partitions > 0 ? 'reuse' : 'create')
     if (isNewer) return this.#conflict('a newer tabmq has written it. Migrate with that version')
     if (own.length > 0)
       return this.#conflict('the source has only a part of it, because a migration to there has not finished')
 
-    const readings = await readingsOf(this.#context, from)
-    this.leftOut = [...this.leftOut, ...(await withoutTopics(this.#context, readings)), ...withoutFiles(from)]
-    this.warnings = offsetWarnings(from, readings)
+    const topicBacked = await topicBackedQueuesOf(this.#context, from)
+    this.leftOut = [...this.leftOut, ...(await withoutTopics(this.#context, topicBacked)), ...withoutFiles(from)]
+    this.warnings = offsetWarnings(from, topicBacked)
     const spec = await this.#planTopic(partitions, missing.length > 0)
     if (!copy) return
     if (partitions > 0) await this.#checkTarget(to, hasBegun)
     if ((copy.next ?? 0) > from.end) this.#conflict(`the source has fewer records than were copied. ${OR_DELETE}`)
+
     const difference = to.difference(from)
     const differs = !hasBegun || isMarked || difference.missing + difference.extra.length > 0
     const isServed = hasBegun && !isMarked && !isUnused
@@ -110,6 +125,7 @@ class JournalStep {
         `a queue server has started on the target since the queues moved, and ${differenceOf(from, to)}. ` +
           'If applications already use the queues there, pass --no-queues. To start over, stop that server and delete this topic on the target',
       )
+
     const action = !differs ? 'none' : hasBegun ? 'resume' : this.items[0].action
     this.items = itemsOf(from.queues(), action)
     this.#work = {
@@ -124,15 +140,15 @@ class JournalStep {
     await this.#work?.move.begin()
   }
 
-  /** @param {import('../step.js').Watching} watching */
-  async run(watching) {
+  /** @param {import('../step.js').StepHooks} hooks */
+  async run(hooks) {
     if (!this.#work) return
     const { move, from, action } = this.#work
-    await move.run(watching)
+    await move.run(hooks)
     this.items = itemsOf(from.queues(), action)
   }
 
-  /** @param {import('../step.js').Watching} watching */
+  /** @param {import('../step.js').StepHooks} hooks */
   async verify({ onProgress }) {
     if (!this.#work) return
     const { move } = this.#work
@@ -152,6 +168,7 @@ class JournalStep {
     const summary = () => JSON.stringify([from.status().lastId, from.positions()])
     const moved = summary()
     await from.read()
+
     const difference = this.#work?.to.difference(from)
     const differs = difference ? difference.missing + difference.extra.length > 0 : !from.status().hasOnlyDefaults
     if (differs || summary() !== moved) return true
@@ -161,7 +178,7 @@ class JournalStep {
   }
 
   async close() {
-    await Promise.allSettled(this.#open.splice(0).map(async (one) => one.close()))
+    await Promise.allSettled(this.#resources.splice(0).map(async (one) => one.close()))
   }
 
   /** Resolves with undefined if the source has no journal. */
@@ -170,14 +187,14 @@ class JournalStep {
     return withAdmin(source.kafka, signal, async (admin) => {
       if (!(await admin.describeTopics()).topics.some(({ name }) => name === JOURNAL_TOPIC)) return undefined
       const kept = source.isLive ? Number((await configsOf(admin)).get('delete.retention.ms') ?? 0) : Infinity
-      return this.#keep(new JournalReader(source.kafka, 'source', signal, kept))
+      return this.#closeLater(new JournalReader(source.kafka, 'source', signal, kept))
     })
   }
 
   /**
    * Resolves with the topic to create, if any.
    * @param {number} partitions on the target
-   * @param {boolean} isHidden it may exist
+   * @param {boolean} isHidden true if permissions are missing, so that the topic may exist although `partitions` is 0
    */
   #planTopic(partitions, isHidden) {
     const { target, signal } = this.#context
@@ -207,6 +224,7 @@ class JournalStep {
   }
 
   /**
+   * Reports a conflict if the target's journal has something that the move must not overwrite.
    * @param {JournalReader} to
    * @param {boolean} hasBegun
    */
@@ -217,7 +235,8 @@ class JournalStep {
     if (hasBegun || to.end === 0) return
     if (markers.length > 0)
       return this.#conflict(`a migration from another source or snapshot has not finished. ${OR_DELETE}`)
-    // This source may be the older one, which would bring back acknowledged messages.
+
+    // Even unused queues are not replaced: this source may be the older one, and bring back acknowledged messages.
     if (!hasOnlyDefaults && isUnused)
       return this.#conflict(
         'the target has the queues of another source or snapshot, and no queue server has used them. ' +
@@ -225,6 +244,7 @@ class JournalStep {
       )
     if (!hasOnlyDefaults)
       return this.#conflict(`the target has queues, users or other definitions of its own. ${OR_DELETE}`)
+
     const isRunning = await withAdmin(target, signal, hasServer)
     if (isRunning) this.#conflict('a queue server is running on the target. Stop it first')
     else if (isRunning === undefined)
@@ -242,8 +262,8 @@ class JournalStep {
    * @template {{ close: () => unknown }} T
    * @param {T} one
    */
-  #keep(one) {
-    this.#open.push(one)
+  #closeLater(one) {
+    this.#resources.push(one)
     return one
   }
 }

@@ -1,4 +1,4 @@
-// What the plan says of the source's queues, and which of them depend on topics.
+// Describes the source's queues for the plan, and finds those that take their messages from a topic.
 import { JOURNAL_TOPIC } from '../../base/index.js'
 import { topicIdOf } from '../../kafka/index.js'
 import { mapWithAdmins } from '../admins.js'
@@ -8,7 +8,11 @@ import { mapWithAdmins } from '../admins.js'
  * @typedef {import('./reader.js').Queue} Queue
  * @typedef {import('../step.js').Context<import('../step.js').Kafka>} Context
  * @typedef {import('../step.js').Omission} Omission
- * @typedef {Object} Reading a stream or a queue with `x-kafka-topic`, whose topic exists in the source
+ */
+
+/**
+ * A stream, or a queue with `x-kafka-topic`, whose topic exists in the source.
+ * @typedef {Object} TopicBackedQueue
  * @property {Queue} queue
  * @property {string} topic
  * @property {import('./reader.js').Position[]} positions without those in an earlier topic of this name
@@ -52,13 +56,14 @@ export function itemsOf(queues, action) {
 /**
  * @param {Context} context
  * @param {JournalReader} journal
- * @returns {Promise<Reading[]>}
+ * @returns {Promise<TopicBackedQueue[]>}
  */
-export async function readingsOf(context, journal) {
+export async function topicBackedQueuesOf(context, journal) {
   /** @type {Map<number, import('./reader.js').Position[]>} */
   const byQueue = new Map()
   for (const position of journal.positions())
     byQueue.get(position.queue)?.push(position) ?? byQueue.set(position.queue, [position])
+
   const queues = journal.queues().flatMap((queue) => (queue.topic ? [{ queue, topic: queue.topic }] : []))
   const found = await mapWithAdmins(context, queues, async ({ queue, topic }, { source }) => {
     const id = await topicIdOf(source, topic).catch(unlessUnknown)
@@ -67,6 +72,7 @@ export async function readingsOf(context, journal) {
     const positions = (byQueue.get(queue.id) ?? []).filter(
       ({ topicId = id, partition }) => topicId === id && partition < offsets.length,
     )
+
     const next = new Map(positions.map(({ partition, offset }) => [partition, offset]))
     let unread = 0
     for (const { partition, low, high } of offsets)
@@ -77,17 +83,18 @@ export async function readingsOf(context, journal) {
 }
 
 /**
- * The queues whose topics stay behind.
+ * Returns an omission for each queue whose topic stays behind.
  * @param {Context} context
- * @param {Reading[]} readings
+ * @param {TopicBackedQueue[]} topicBacked
  * @returns {Promise<Omission[]>}
  */
-export function withoutTopics(context, readings) {
-  const left = readings.filter(({ topic }) => !context.topics.names.has(topic))
+export function withoutTopics(context, topicBacked) {
+  const left = topicBacked.filter(({ topic }) => !context.topics.names.has(topic))
   return mapWithAdmins(context, left, async ({ queue, topic, positions, unread }, { target }) => {
     // A topic that the user may not see can exist, too.
     const isHidden = (/** @type {{ type?: string }} */ error) => error.type !== 'UNKNOWN_TOPIC_OR_PARTITION'
     const repeats = positions.length > 0 && (await topicIdOf(target, topic).then(Boolean, isHidden))
+
     const lost = unread > 0 ? `, so up to ${counted(unread, 'waiting message')} would stay behind` : ''
     const again = repeats
       ? ". The queue would read the target's topic from its start, and may repeat acknowledged work"
@@ -98,7 +105,7 @@ export function withoutTopics(context, readings) {
 }
 
 /**
- * A browser keeps the files of jobs outside the journal.
+ * Returns an omission if jobs have files. A browser keeps those outside the journal, so they would not move.
  * @param {JournalReader} journal
  * @returns {Omission[]}
  */
@@ -109,12 +116,12 @@ export function withoutFiles(journal) {
 }
 
 /**
- * Nothing in the journal but positions names an offset, unless a user has put one there.
+ * Warns of offsets that users have chosen or stored. The move translates only the queues' own positions in topics.
  * @param {JournalReader} journal
- * @param {Reading[]} readings
+ * @param {TopicBackedQueue[]} topicBacked
  */
-export function offsetWarnings(journal, readings) {
-  const streams = readings.filter(({ queue, startsLate }) => queue.kind === 'stream' && startsLate)
+export function offsetWarnings(journal, topicBacked) {
+  const streams = topicBacked.filter(({ queue, startsLate }) => queue.kind === 'stream' && startsLate)
   return [
     ...streams.map(
       ({ queue }) =>
@@ -142,9 +149,11 @@ export const lengthsOf = (journal) =>
  * @param {JournalReader} to
  */
 export function differenceOf(from, to) {
-  const [source, target] = [from, to].map(lengthsOf)
+  const source = lengthsOf(from)
+  const target = lengthsOf(to)
   const name = [...source.keys(), ...target.keys()].find((one) => source.get(one) !== target.get(one))
   if (name === undefined) return "their messages or definitions differ from the source's"
+
   const [here, there] = [source.get(name), target.get(name)].map((length) =>
     length === undefined ? 'is missing' : `has ${counted(length, 'message')}`,
   )

@@ -15,14 +15,27 @@ const PASSES_MAX = 10
 const FOLLOW_MS = 60_000
 
 /**
- * @typedef {{ id: number, vhost: string, name: string, kind: 'queue' | 'stream' | 'exchange', topic?: string,
- *   messages: number }} Queue `topic`: that of a stream, or `x-kafka-topic`
+ * A queue, a stream, or an exchange that holds delayed messages.
+ * @typedef {object} Queue
+ * @property {number} id
+ * @property {string} vhost
+ * @property {string} name
+ * @property {'queue' | 'stream' | 'exchange'} kind
+ * @property {string} [topic] the topic of a stream, or the argument `x-kafka-topic`
+ * @property {number} messages
+ */
+
+/**
+ * How far a queue has read one partition of its topic.
  * @typedef {object} Position
  * @property {number} queue
  * @property {number} partition
  * @property {number} offset
  * @property {string} [topicId]
- *
+ */
+
+/**
+ * What the index knows about the journal as a whole.
  * @typedef {object} Status
  * @property {number} lastId
  * @property {boolean} isUnused
@@ -40,6 +53,7 @@ export const tooBusy = (end) =>
       'Stop its publishers and consumers, and run the migration again.',
   )
 
+/** Keeps an index of one journal, which each `read` brings up to date. */
 export class JournalReader {
   #batches
   #side
@@ -95,7 +109,7 @@ export class JournalReader {
   }
 
   /**
-   * The values of positions don't count.
+   * Compares this journal with the source's. The values of positions are ignored, because the move translates them.
    * @param {JournalReader} source
    * @returns {{ missing: number, extra: Uint8Array[] }}
    */
@@ -103,7 +117,7 @@ export class JournalReader {
     return this.#index.difference(source.#index)
   }
 
-  /** Reads what the journal has gained. */
+  /** Reads the journal's new records. It starts over until the index holds a state that the journal really had. */
   async read() {
     /** @type {string | undefined} */
     let lastSlowPass
@@ -112,6 +126,7 @@ export class JournalReader {
       const since = this.#readAt
       const gaps = this.#index.gaps()
       const isWhole = await this.#follow()
+
       const isCompacted = this.#index.gaps() > (since === undefined ? 0 : gaps)
       // Brokers remove tombstones by the wall clock, which may also have been set back.
       const isSlow = isCompacted && Math.abs(Date.now() - (since ?? began)) >= this.#tombstonesMs
@@ -131,6 +146,7 @@ export class JournalReader {
       this.#index.free()
       this.#index = new JournalIndex((this.start = fetched.offset))
     }
+
     const firstEnd = fetched?.highWatermark ?? 0
     const gaps = this.#index.gaps()
     for (let deadline = Infinity; fetched; fetched = await this.#fetch(this.end)) {

@@ -14,7 +14,7 @@ const OUTSIDER_TIMEOUT_MS = 1000
 /**
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../../index.js').TopicSpec} TopicSpec
- * @typedef {object} Verdict
+ * @typedef {object} ConfigCheck
  * @property {string} [error]
  * @property {string[]} [warnings]
  */
@@ -61,7 +61,7 @@ export async function configsOf(admin) {
  * What a queue server would say of the topic.
  * @param {Admin} admin
  * @param {number} partitions
- * @returns {Promise<Verdict>}
+ * @returns {Promise<ConfigCheck>}
  */
 export async function checkTopic(admin, partitions) {
   const configs = await configsOf(admin)
@@ -72,7 +72,7 @@ export async function checkTopic(admin, partitions) {
  * Finds the form in which a queue server would create the topic. Only validates.
  * If the cluster refuses only tuning, that is in `refused`, and there are no warnings.
  * @param {Admin} admin
- * @returns {Promise<Verdict & { spec?: TopicSpec, refused?: string[] }>}
+ * @returns {Promise<ConfigCheck & { spec?: TopicSpec, refused?: string[] }>}
  */
 export async function negotiateTopic(admin) {
   const negotiation = TopicNegotiation.forJournal((await admin.describeCluster()).brokers.length)

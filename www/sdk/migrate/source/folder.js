@@ -9,7 +9,7 @@ const WATCH_MS = 500
 
 /**
  * @param {import('../../node/migrate/source-folder.js').SourceFolder} source
- * @param {import('./open.js').Opening} opening
+ * @param {import('./open.js').OpenOptions} opening
  * @returns {Promise<import('./open.js').StoredSource>}
  */
 export async function openFolderSource(source, { signal, tell, allowLoss = false }) {

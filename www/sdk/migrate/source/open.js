@@ -6,18 +6,25 @@ import { openFolderSource } from './folder.js'
 import { openSnapshotSource } from './snapshot.js'
 
 /**
+ * A source with what only migrate.js and the queue steps need.
  * @typedef {import('../step.js').Source & { failed: AbortSignal, check: () => Promise<void>, queues?:
  *   Pick<import('../../amqp.js').Queues<string>, 'api' | 'state'>, isOnlyHere: boolean }} OpenSource `queues`: the open
  *   queue server of a live cluster. `isOnlyHere`: no other process or tab can have opened its queues. `failed` is
  *   aborted, with the error, when the source can't be read any more. `check` rejects with that error, or if the source
  *   has changed. `warnings` can grow until the source is closed.
- * @typedef {object} Opening
+ */
+
+/**
+ * The options for opening a data folder or a snapshot.
+ * @typedef {object} OpenOptions
  * @property {AbortSignal | undefined} [signal]
- * @property {(text: string) => void} tell
+ * @property {(text: string) => void} tell reports the progress
  * @property {boolean} [allowLoss]
  */
+
 /**
- * A folder or a snapshot. Without `id` and `topicId`, those of its cluster are the same in each run.
+ * A data folder or a snapshot, served by a temporary cluster. It leaves out `id` and `topicId` if that cluster's own
+ * ids are the same in each run.
  * @typedef {Pick<OpenSource, 'description' | 'warnings' | 'failed' | 'check' | 'close'> & Partial<Pick<OpenSource,
  *   'id' | 'topicId' | 'holes'>> & { cluster: import('../../index.js').Cluster }} StoredSource
  */
@@ -33,6 +40,7 @@ const CLIENT = { clientId: 'tabmq-migrate' }
 export async function openSource(from, { signal, allowLoss = false, onProgress } = {}) {
   signal?.throwIfAborted()
   const stored = await openStored(from, { signal, allowLoss, tell: (text) => onProgress?.({ phase: 'opening', text }) })
+
   try {
     const kafka = kafkaOf(stored?.cluster ?? from)
     /**
@@ -44,10 +52,12 @@ export async function openSource(from, { signal, allowLoss = false, onProgress }
       return call(admin).finally(() => admin.disconnect())
     }
     const { clusterId } = await ask((admin) => admin.describeCluster())
+
     // A cluster also remembers the holes that its logs have been trimmed past.
     const holes = stored?.holes ?? []
     const cluster = /** @type {Partial<import('../../index.js').Cluster>} */ (stored?.cluster ?? from)
     holes.push(...(cluster.losses?.() ?? []))
+
     return {
       kafka,
       id: clusterId,
@@ -70,13 +80,14 @@ export async function openSource(from, { signal, allowLoss = false, onProgress }
 }
 
 /**
- * Undefined unless it is a folder or a snapshot.
+ * Opens a data folder or a snapshot. Resolves with undefined if `from` is neither.
  * @param {unknown} from
- * @param {Opening} opening
+ * @param {OpenOptions} opening
  */
 async function openStored(from, opening) {
   const bytes = asBytes(from)
   if (bytes) return openSnapshotSource(bytes, opening)
+
   const url = tagOf(from) === 'URL' ? /** @type {URL} */ (from) : undefined
   const path = typeof from === 'string' && !from.includes('\0') ? from : url?.protocol === 'file:' && url
   if (!openPath || !path) return undefined

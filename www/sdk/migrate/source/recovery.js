@@ -21,7 +21,7 @@ export class Recovery {
 
   /**
    * @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster
-   * @param {import('./open.js').Opening} opening
+   * @param {import('./open.js').OpenOptions} opening
    */
   constructor(cluster, opening) {
     this.#cluster = cluster

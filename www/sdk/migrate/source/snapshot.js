@@ -12,7 +12,7 @@ const PRIME = (1n << 88n) + 0x13bn
 
 /**
  * @param {Uint8Array | import('../../node/migrate/snapshot-file.js').SnapshotFile} snapshot
- * @param {import('./open.js').Opening} opening
+ * @param {import('./open.js').OpenOptions} opening
  * @returns {Promise<import('./open.js').StoredSource>}
  */
 export async function openSnapshotSource(snapshot, { signal, tell }) {

@@ -67,7 +67,7 @@ export class ConfigChange {
   /**
    * Only reads.
    * @param {Admin} admin
-   * @param {import('../../remote/mirrored-configs.js').Effective} source
+   * @param {import('../../remote/mirrored-configs.js').EffectiveConfigs} source
    * @param {{ canReadProgress: boolean, canAlter: boolean }} access
    */
   async plan(admin, source, { canReadProgress, canAlter }) {

@@ -58,7 +58,7 @@ export const cleansBy = (configs, policy) => configs['cleanup.policy']?.includes
 /**
  * tabmq's default segments are small, and a large topic with them would use up a Kafka broker's open files. A
  * `retention.bytes` needs them, because it deletes whole segments.
- * @param {import('../../remote/mirrored-configs.js').Effective} configs
+ * @param {import('../../remote/mirrored-configs.js').EffectiveConfigs} configs
  */
 export function withoutDefaultSegments(configs) {
   if (configs.set.includes('segment.bytes') || retentionOf(configs.all, 'retention.bytes') < Infinity) return configs
@@ -138,7 +138,7 @@ export async function forTimestamps(configs, records) {
  * Whether another value of a config than the source's needs consent. It doesn't if the target merely has its own
  * default for tuning, or for something that nobody has set.
  * @param {string} name
- * @param {import('../../remote/mirrored-configs.js').Effective} source
+ * @param {import('../../remote/mirrored-configs.js').EffectiveConfigs} source
  * @param {string[]} own the configs that are set on the target's topic
  */
 export function matters(name, { all, set }, own) {

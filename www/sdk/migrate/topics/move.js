@@ -32,12 +32,20 @@ const OTHER_SCHEMAS =
 
 /**
  * @typedef {import('./configs.js').Configs} Configs
+ */
+
+/**
+ * An admin client for each of the two clusters.
  * @typedef {object} Admins
  * @property {import('../admins.js').Admin} source
  * @property {import('../admins.js').Admin} target
  *
  * @typedef {import('../../remote/index.js').RecordCopier} RecordCopier
- * @typedef {Object} Shared by all topics
+ */
+
+/**
+ * What the moves of all topics share.
+ * @typedef {Object} TopicMoveContext
  * @property {import('../step.js').Source} source
  * @property {import('./target.js').TargetTopics} target
  * @property {RecordCopier} copier
@@ -49,14 +57,15 @@ const OTHER_SCHEMAS =
  * @property {(warning: string) => void} needsAnotherRun
  */
 
+/** The migration of one topic. topics/plan.js calls `plan` and `prepare`, runs the `copy`, and calls `finish`. */
 export class TopicMove {
-  #shared
-  #found = noFindings()
-  /** @type {import('../../remote/mirrored-configs.js').Effective} */
+  #context
+  #findings = noFindings()
+  /** @type {import('../../remote/mirrored-configs.js').EffectiveConfigs} */
   #sourceConfigs
 
   /**
-   * The source's, from before `#copy` was inspected.
+   * The source's first and end offsets, which are read before `#copy` is inspected.
    * @type {{ partition: number, low: string, high: string }[]}
    */
   #offsets = []
@@ -68,20 +77,20 @@ export class TopicMove {
   #canAlter = false
 
   /**
-   * Once the target has the topic.
+   * The planned change of the topic's configs. Undefined until the target has the topic.
    * @type {ConfigChange | undefined}
    */
   #configs
 
   /**
-   * The target's.
+   * The topic's id on the target.
    * @type {string | undefined}
    */
   #topicId
 
   /** @type {Promise<boolean> | undefined} */
   #hasKeyless
-  /** False if it would replace the timestamps of records that the source gets after `prepare`. */
+  /** False if a copy would replace the timestamps of records that the source gets after `prepare`. */
   mayCopy = true
 
   /**
@@ -91,11 +100,11 @@ export class TopicMove {
   spec
 
   /**
-   * @param {Shared} shared
+   * @param {TopicMoveContext} context
    * @param {string} name
    */
-  constructor(shared, name) {
-    this.#shared = shared
+  constructor(context, name) {
+    this.#context = context
     this.name = name
   }
 
@@ -110,35 +119,38 @@ export class TopicMove {
   }
 
   /**
-   * Only reads.
+   * Compares the topic with the target, and resolves with the findings. It writes nothing.
    * @param {Admins} admins
    */
   async plan(admins) {
-    const { source, target } = this.#shared
+    const { source, target } = this.#context
     const topic = this.name
-    const found = this.#found
+    const findings = this.#findings
+
     const access = await accessTo(admins.target, 'kafka', 'topic', topic)
     const missing = access.missing(['Read', 'Write', 'DescribeConfigs'])
-    found.missingPermissions.push(...missing)
+    findings.missingPermissions.push(...missing)
     this.#canAlter = access.allows('AlterConfigs')
     const unreadable = source.isLive
       ? (await accessTo(admins.source, 'source', 'topic', topic)).missing(['Read', 'DescribeConfigs'])
       : []
-    found.missingPermissions.push(...unreadable)
-    if (unreadable.length > 0) return found
+    findings.missingPermissions.push(...unreadable)
+    if (unreadable.length > 0) return findings
 
     this.#sourceConfigs = withoutDefaultSegments(await effectiveConfigs(admins.source, topic))
     await this.#readSource(admins)
     const exists = !(await this.#planCreation(admins, access.allows('Describe')))
-    // What the target has can be checked only as far as it may be read.
+
+    // An existing topic can be checked only as far as the permissions allow.
     const isVisible = exists && access.allows('Describe')
     if (isVisible) await this.#checkPartitions(admins)
-    if (isVisible && access.allows('Read') && this.#shared.canReadProgress) await this.#inspect()
+    if (isVisible && access.allows('Read') && this.#context.canReadProgress) await this.#inspect()
     else if (isVisible && (await admins.target.fetchTopicOffsets(topic)).some(({ high }) => high !== '0'))
       this.#conflict(
         "it has records on the target. Without the missing permissions, it can't be told whether they are from this source",
       )
     if (isVisible && access.allows('DescribeConfigs')) await this.#checkConfigs(admins)
+
     const deleted = await this.#deletions()
     if (deleted)
       this.#loss(
@@ -146,15 +158,16 @@ export class TopicMove {
       )
     const final = this.#configs?.final ?? this.#sourceConfigs.all
     if (this.left > 0 && (await this.#records.oldest()) < Date.now() - retentionOf(final, 'retention.ms'))
-      found.warnings.push(
+      findings.warnings.push(
         `Topic '${topic}' has records that are older than its retention.ms, so the target will soon delete them. ` +
           'To keep them, first create the topic there with a longer retention, and pass --allow-loss',
       )
+
     const configs = this.#configs?.updated.length ?? 0
-    const isIdle = this.left + configs + found.conflicts.length === 0
+    const isIdle = this.left + configs + findings.conflicts.length === 0
     const hasBegun = ['resumable', 'complete'].includes(this.#copy?.state ?? '') || configs > 0
     const replicas = this.spec?.replicationFactor ?? -1
-    found.items.push({
+    findings.items.push({
       kind: 'topic',
       name: topic,
       action: !exists ? 'create' : isIdle ? 'none' : hasBegun ? 'resume' : 'reuse',
@@ -165,7 +178,7 @@ export class TopicMove {
         ...(configs > 0 && { configs }),
       },
     })
-    return found
+    return findings
   }
 
   /**
@@ -174,22 +187,24 @@ export class TopicMove {
    */
   async prepare(admins) {
     const isCheckedAgain = this.#copy !== undefined
-    const found = (this.#found = noFindings())
+    const findings = (this.#findings = noFindings())
     await this.#readSource(admins)
     await this.#checkPartitions(admins)
     await this.#inspect()
     const configs = await this.#checkConfigs(admins, { readsAll: false })
+
     const [reason] = [
-      ...found.conflicts.map(({ text }) => text),
-      ...found.missingPermissions.map(
+      ...findings.conflicts.map(({ text }) => text),
+      ...findings.missingPermissions.map(
         () => 'it needs other configs during the copy, and the permission to AlterConfigs is missing',
       ),
     ]
     if (reason) throw new KafkaJSNonRetriableError(`Topic '${this.name}': ${reason}`)
+
     // Some services accept a config, and then apply another value.
     const ignored = isCheckedAgain ? [] : differing(configs.actual, this.spec?.configs ?? {})
     if (ignored.length > 0)
-      this.#shared.log.warn(
+      this.#context.log.warn(
         `Topic '${this.name}' did not get the requested values, and has ${listed(picked(configs.actual, ignored))}`,
       )
     await configs.begin(admins.target)
@@ -210,7 +225,7 @@ export class TopicMove {
    * @param {number} offset
    */
   hasCopied(partition, offset) {
-    if (!this.#copy || this.#found.conflicts.length > 0 || this.mayEndBefore(partition, [offset])) return false
+    if (!this.#copy || this.#findings.conflicts.length > 0 || this.mayEndBefore(partition, [offset])) return false
     return this.left === 0 || offset <= this.#copy.endOf(partition)
   }
 
@@ -219,10 +234,11 @@ export class TopicMove {
    * @param {Admins} admins
    */
   async finish(admins) {
-    const { source, allowLoss, needsAnotherRun } = this.#shared
+    const { source, allowLoss, needsAnotherRun } = this.#context
     const topic = this.name
     await this.#configs?.finish(admins.target)
     if (!source.isLive) return
+
     const ends = await admins.source.listOffsets({ topic })
     if (ends.some(({ partition, offset }) => this.mayEndBefore(partition, [Number(offset)])))
       needsAnotherRun(
@@ -236,6 +252,7 @@ export class TopicMove {
       needsAnotherRun(`Topic '${topic}' has changed in the source during the migration`)
   }
 
+  /** Describes the records that the source has deleted and the target still has. The text is empty if there are none. */
   async #deletions() {
     const places = (await this.#copy?.deletions()) ?? []
     return places.map(({ partition, offset }) => `below offset ${offset} of partition ${partition}`).join(', ')
@@ -243,13 +260,13 @@ export class TopicMove {
 
   /** @param {Admins} admins */
   async #readSource({ source: admin }) {
-    const { reader, signal } = this.#shared
+    const { reader, signal } = this.#context
     this.#offsets = await admin.fetchTopicOffsets(this.name)
     this.#records = new SourceRecords({ admin, reader, topic: this.name, offsets: this.#offsets, signal })
   }
 
   async #inspect() {
-    const { copier, source } = this.#shared
+    const { copier, source } = this.#context
     try {
       this.#copy = await copier.inspect({ topic: this.name, sourceTopicId: await source.topicId(this.name) })
       const [first, ...more] = this.#copy.conflicts
@@ -267,18 +284,19 @@ export class TopicMove {
   }
 
   /**
-   * Resolves with false if the target has the topic.
+   * Finds configs with which the target would create the topic. Resolves with false if the target already has it.
    * @param {Admins} admins
    * @param {boolean} isVisible
    */
   async #planCreation({ target: admin }, isVisible) {
-    const { target } = this.#shared
+    const { target } = this.#context
     const topic = this.name
     const { all, copied, set } = this.#sourceConfigs
+
     // Some services can't change a cleanup policy, so a topic begins with its final configs.
     const timestamps = this.#canAlter ? {} : await forTimestamps(all, this.#records)
     const { replicationFactor } = target
-    // With 1, the target's default is at least as safe.
+    // A min.insync.replicas of 1 is not copied, because the target's default is at least as safe.
     const keepsMinIsr = Number(all[MIN_ISR]) > 1 && Number(all[MIN_ISR]) <= replicationFactor
     const configs = { ...copied, ...(keepsMinIsr && picked(all, [MIN_ISR])), ...timestamps }
     try {
@@ -289,6 +307,7 @@ export class TopicMove {
         configs,
       })
       if (!accepted) return false
+
       const refused = accepted.refused.filter(({ name }) => set.includes(name) || !TUNING.includes(name))
       // `prepare` checks the target's values of these before the topic gets a record.
       const usual = refused.filter(({ name, value }) => value === KAFKA_DEFAULTS[name])
@@ -298,6 +317,7 @@ export class TopicMove {
         this.#leaveOut(
           `the target uses its own defaults for ${usual.map(({ name }) => name).join(', ')} (${usual[0].reason})`,
         )
+
       this.spec = accepted.spec
       if (Object.keys(timestamps).length > 0)
         this.#loss(
@@ -309,14 +329,14 @@ export class TopicMove {
       // Using a topic needs no permission to create it.
       if (isVisible && (await admin.describeTopics({ topics: [topic] }).catch(() => false))) return false
       if (DENIED.includes(error.type))
-        this.#found.missingPermissions.push(permission('kafka', 'Create', 'topic', topic))
+        this.#findings.missingPermissions.push(permission('kafka', 'Create', 'topic', topic))
       else this.#conflict(`the target refuses to create it: ${error.message}`)
     }
     return true
   }
 
   /**
-   * @param {import('../../remote/topic-policy.js').Refusal} refusal
+   * @param {import('../../remote/topic-policy.js').RefusedConfig} refusal
    * @param {Configs} accepted
    */
   async #reportRefusal({ name, value, reason }, accepted) {
@@ -332,6 +352,7 @@ export class TopicMove {
     const topic = this.name
     const [{ partitions, topicId }] = (await admin.describeTopics({ topics: [topic] })).topics
     this.#topicId = topicId
+
     const counts = `${partitions.length} partitions on the target, and ${this.#offsets.length} in the source`
     if (partitions.length < this.#offsets.length) this.#conflict(`it has ${counts}. Add partitions, or delete it there`)
     if (partitions.length <= this.#offsets.length) return
@@ -352,7 +373,7 @@ export class TopicMove {
   async #checkConfigs({ target: admin }, { readsAll = true } = {}) {
     const { all } = this.#sourceConfigs
     const configs = (this.#configs = new ConfigChange({ topic: this.name, topicId: this.#topicId }))
-    const access = { canReadProgress: this.#shared.canReadProgress, canAlter: this.#canAlter }
+    const access = { canReadProgress: this.#context.canReadProgress, canAlter: this.#canAlter }
     await configs.plan(admin, this.#sourceConfigs, access).catch((error) => this.#refuseNewer(error))
     const { final, kept } = configs
     this.#reportKept(configs)
@@ -362,7 +383,8 @@ export class TopicMove {
     const timestamps = await forTimestamps(final, this.#records)
     const keys = (await this.#refusesKeys(final)) ? picked(KEEP_ALL, differing(final, KEEP_ALL)) : {}
     configs.temporary = { ...timestamps, ...keys }
-    // After the copy they get the source's values, which must therefore be the topic's own.
+
+    // A temporary config gets the source's value after the copy, so it can't be one whose value the target keeps.
     if (kept.some((name) => name in timestamps))
       this.#conflict(
         `with ${listed(picked(final, Object.keys(timestamps)))}, the target would not keep the records' timestamps. Set ${listed(timestamps)} there`,
@@ -376,7 +398,10 @@ export class TopicMove {
     return configs
   }
 
-  /** @param {ConfigChange} configs */
+  /**
+   * Reports the configs for which the target keeps another value than the source's.
+   * @param {ConfigChange} configs
+   */
   #reportKept({ final, kept, own }) {
     const { all } = this.#sourceConfigs
     // Some services report their defaults as a new topic's own configs.
@@ -385,6 +410,7 @@ export class TopicMove {
     const others = kept.filter((name) => !lossy.includes(name))
     const serious = others.filter((name) => matters(name, this.#sourceConfigs, chosen))
     const harmless = others.filter((name) => !serious.includes(name))
+
     const textOf = (/** @type {string[]} */ names) =>
       `the target keeps ${listed(picked(final, names))} instead of ${listed(picked(all, names))}`
     if (lossy.length > 0)
@@ -397,7 +423,8 @@ export class TopicMove {
   }
 
   /**
-   * The source may have got records without a key before it became compacted.
+   * True if these configs compact the topic, and a record that is to be copied has no key. The source may have got such
+   * records before its topic became compacted.
    * @param {Configs} configs
    */
   async #refusesKeys(configs) {
@@ -406,7 +433,7 @@ export class TopicMove {
   }
 
   #lacksAlterConfigs() {
-    this.#found.missingPermissions.push(permission('kafka', 'AlterConfigs', 'topic', this.name))
+    this.#findings.missingPermissions.push(permission('kafka', 'AlterConfigs', 'topic', this.name))
   }
 
   /** @param {Configs} configs */
@@ -418,17 +445,20 @@ export class TopicMove {
 
   /** @param {string} text */
   #conflict(text) {
-    this.#found.conflicts.push({ kind: 'topic', name: this.name, text })
+    this.#findings.conflicts.push({ kind: 'topic', name: this.name, text })
   }
 
   /** @param {string} text */
   #leaveOut(text, losesMessages = false) {
-    this.#found.leftOut.push({ kind: 'topic', name: this.name, text, losesMessages })
+    this.#findings.leftOut.push({ kind: 'topic', name: this.name, text, losesMessages })
   }
 
-  /** @param {string} text */
+  /**
+   * Reports a loss, which is a conflict unless the user has allowed losses.
+   * @param {string} text
+   */
   #loss(text) {
-    if (this.#shared.allowLoss) this.#leaveOut(text, true)
+    if (this.#context.allowLoss) this.#leaveOut(text, true)
     else this.#conflict(`${text}, or accept the loss with --allow-loss`)
   }
 }

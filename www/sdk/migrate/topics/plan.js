@@ -16,7 +16,7 @@ import { TopicMove } from './move.js'
 const TOPICS_AT_ONCE = 16
 
 /**
- * The source's topics that move, and the `others`. Internal ones are in neither list.
+ * Divides the source's topics into those that move (`names`) and the `others`. Internal topics are in neither list.
  * @param {import('../step.js').Source} source
  * @param {string[] | undefined} wanted
  * @param {AbortSignal} signal
@@ -24,6 +24,7 @@ const TOPICS_AT_ONCE = 16
 export async function selectTopics(source, wanted, signal) {
   const { topics } = await withAdmin(source.kafka, signal, (admin) => admin.describeTopics())
   const all = new Set(topics.flatMap(({ name, internal }) => (internal || name === RESTORE_TOPIC ? [] : [name])).sort())
+
   const unknown = wanted?.find((name) => !all.has(name))
   if (unknown) {
     const isInternal = topics.some(({ name }) => name === unknown)
@@ -32,6 +33,7 @@ export async function selectTopics(source, wanted, signal) {
       isInternal ? `'${unknown}' is an internal topic` : `the source has no topic '${unknown}'`,
     )
   }
+
   const names = new Set(wanted?.slice().sort() ?? all)
   return {
     names: [...names],
@@ -42,6 +44,7 @@ export async function selectTopics(source, wanted, signal) {
 }
 
 /**
+ * Plans each topic, and resolves with the step that copies them.
  * @param {Omit<import('../step.js').Context<import('../step.js').Kafka>, 'topics'>} context
  * @param {string[]} names
  * @param {boolean} hasJournal
@@ -57,10 +60,12 @@ export async function planTopics(context, names, hasJournal) {
     reader.close()
     await copier.close()
   }
+
   try {
     const progress = { groups: { [copier.id]: ['Read'], [CONFIGS_GROUP]: ['Read'] }, transactionalIds: [copier.id] }
     const missingPermissions = names.length > 0 ? await missingOn(kafka, 'kafka', progress, signal) : []
     const canReadProgress = missingPermissions.every(({ resourceType }) => resourceType !== 'Group')
+
     const shared = {
       source,
       target,
@@ -75,26 +80,31 @@ export async function planTopics(context, names, hasJournal) {
     const moves = new Map(names.map((name) => [name, new TopicMove(shared, name)]))
     const all = [...moves.values()]
     const found = await mapWithAdmins(context, all, (move, admins) => move.plan(admins))
+
+    // An earlier run may have copied topics that this plan lacks: the source has deleted them, or they came from
+    // another source.
     const isSelected = (/** @type {string} */ name) =>
       name === JOURNAL_TOPIC ? options.queues && !options.rabbitmq : options.topics === undefined
     const isUnplanned = (/** @type {string} */ name) =>
       isSelected(name) && !(name === JOURNAL_TOPIC ? hasJournal : moves.has(name))
     const earlier = await earlierRuns(context, copier.id, new Set(names))
-    const [deleted, others] = [true, false].map((isOwn) =>
-      [...new Set(earlier.flatMap((run) => (run.isOwn === isOwn ? run.topics : [])))].filter(isUnplanned).sort(),
-    )
+    const unplannedTopicsOf = (/** @type {boolean} */ isOwn) =>
+      [...new Set(earlier.flatMap((run) => (run.isOwn === isOwn ? run.topics : [])))].filter(isUnplanned).sort()
+    const deleted = unplannedTopicsOf(true)
+    const others = unplannedTopicsOf(false)
     const warnings = warningsOfOthers('topic', others)
     const conflicts = deleted.map((name) => ({
       kind: 'topic',
       name,
       text: 'an earlier run has copied it, and the source has deleted it since. Delete it on the target, or select the others with --topic',
     }))
+
     /** @type {Promise<unknown>} */
     let catchingUp = Promise.resolve()
     const counts = { records: 0 }
 
     /**
-     * A live source may have got the records that a position refers to after their topic was copied.
+     * Copies a topic's newest records. In a running source, an offset may refer to records that came after the copy.
      * @param {TopicMove} move
      */
     const catchUp = async (move) => {
@@ -127,10 +137,10 @@ export async function planTopics(context, names, hasJournal) {
           all,
           onProgress,
           ({ left }) => left,
-          async ({ copy, mayCopy }, tell) => {
+          async ({ copy, mayCopy }, report) => {
             if (!mayCopy) return
             const total = copy.left
-            const { records } = await copy.run({ onProgress: ({ left }) => tell(total - left) })
+            const { records } = await copy.run({ onProgress: ({ left }) => report(total - left) })
             counts.records += records
           },
         )
@@ -141,8 +151,8 @@ export async function planTopics(context, names, hasJournal) {
           all,
           onProgress,
           ({ copy }) => copy.copied,
-          async ({ name, copy }, tell) => {
-            const { gone } = await copy.verify({ onProgress: ({ records }) => tell(records) })
+          async ({ name, copy }, report) => {
+            const { gone } = await copy.verify({ onProgress: ({ records }) => report(records) })
             source.holes.push(...copy.holes)
             if (gone > 0)
               log.warn(`The target's retention or compaction has already removed ${gone} records of topic '${name}'`)
@@ -167,27 +177,28 @@ export async function planTopics(context, names, hasJournal) {
 /**
  * Works on several topics at a time, and adds up their progress.
  * @param {TopicMove[]} moves
- * @param {import('../step.js').Watching['onProgress']} onProgress
+ * @param {import('../step.js').StepHooks['onProgress']} onProgress
  * @param {(move: TopicMove) => number} sizeOf
- * @param {(move: TopicMove, tell: (done: number) => void) => Promise<void>} work
+ * @param {(move: TopicMove, report: (done: number) => void) => Promise<void>} work
  */
 async function forEachTopic(moves, onProgress, sizeOf, work) {
   const waiting = moves.map((move) => ({ move, size: sizeOf(move) })).reverse()
   const of = waiting.reduce((sum, { size }) => sum + size, 0)
   let done = 0
   onProgress({ done, of })
+
   const worker = async () => {
     for (let next; (next = waiting.pop());) {
       const { move, size } = next
-      let told = 0
-      const tell = (/** @type {number} */ count) => {
-        const more = Math.min(count, size) - told
+      let reported = 0
+      const report = (/** @type {number} */ count) => {
+        const more = Math.min(count, size) - reported
         if (more <= 0) return
-        told += more
+        reported += more
         onProgress({ name: move.name, done: (done += more), of })
       }
-      await work(move, tell)
-      tell(size)
+      await work(move, report)
+      report(size)
     }
   }
   // After a failure, the migration aborts its signal, which ends the other workers.

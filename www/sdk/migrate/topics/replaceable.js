@@ -14,7 +14,7 @@ export const CONFIGS_GROUP = 'tabmq-migrate.configs'
 const VERSION = 1
 
 /**
- * @typedef {Record<string, string[] | undefined>} Replaceable
+ * @typedef {Record<string, string[] | undefined>} ReplaceableValues
  * @typedef {object} Topic
  * @property {string} topic
  * @property {string | undefined} topicId
@@ -25,7 +25,7 @@ const VERSION = 1
  * @param {import('../admins.js').Admin} admin
  * @param {Topic} topic
  * @param {import('./configs.js').Configs} actual
- * @returns {Promise<Replaceable | undefined>}
+ * @returns {Promise<ReplaceableValues | undefined>}
  */
 export async function readReplaceable(admin, { topic, topicId }, actual) {
   const [{ partitions }] = await admin.fetchOffsets({ groupId: CONFIGS_GROUP, topics: [topic] })
@@ -42,7 +42,7 @@ export async function readReplaceable(admin, { topic, topicId }, actual) {
 /**
  * @param {import('../admins.js').Admin} admin
  * @param {Topic} topic
- * @param {Replaceable} values
+ * @param {ReplaceableValues} values
  */
 export function writeReplaceable(admin, { topic, topicId }, values) {
   const metadata = JSON.stringify({ version: VERSION, topic: topicId, values })

@@ -45,5 +45,5 @@ export async function watchTopics({ kafka, isLive }, names, signal) {
 
 /**
  * @template T
- * @typedef {(watching: import('../step.js').Watching) => Promise<T>} Phase
+ * @typedef {(watching: import('../step.js').StepHooks) => Promise<T>} Phase
  */

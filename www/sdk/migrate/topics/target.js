@@ -14,7 +14,7 @@ const PARTITIONS_AT_ONCE = 2000
 /**
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../../remote/topic-policy.js').Spec} Spec
- * @typedef {import('../../remote/topic-policy.js').Accepted} Accepted
+ * @typedef {import('../../remote/topic-policy.js').AcceptedTopic} AcceptedTopic
  */
 
 export class TargetTopics {
@@ -26,7 +26,7 @@ export class TargetTopics {
 
   /**
    * What the policy has made of each set of configs.
-   * @type {Map<string, Promise<Accepted>>}
+   * @type {Map<string, Promise<AcceptedTopic>>}
    */
   #accepted = new Map()
 
@@ -58,7 +58,7 @@ export class TargetTopics {
    * The form in which the target would create a topic, or undefined if it has the topic. Rejects if it accepts no form.
    * @param {Admin} admin
    * @param {Spec} wanted
-   * @returns {Promise<Accepted | undefined>}
+   * @returns {Promise<AcceptedTopic | undefined>}
    */
   async preview(admin, wanted) {
     try {

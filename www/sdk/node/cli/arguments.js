@@ -1,10 +1,10 @@
-// Reads the arguments of `npx tabmq` and its commands. A wrong one throws a `Refusal`, which command.js prints.
+// Reads the arguments of `npx tabmq` and its commands. A wrong one throws a `CommandError`, which command.js prints.
 import { parseArgs } from 'node:util'
 import { PORT_MAX } from '../../base/index.js'
 import { PORT_NAMES } from '../ports/queues/queue-ports.js'
 
 /** An error that ends the command with its message, and without a stack. */
-export class Refusal extends Error {
+export class CommandError extends Error {
   /**
    * @param {string} sentence
    * @param {number} exitCode
@@ -16,7 +16,7 @@ export class Refusal extends Error {
 }
 
 /** A refusal that is followed by a reference to the command's help. */
-export class UsageError extends Refusal {}
+export class UsageError extends CommandError {}
 
 /**
  * @param {string} sentence
@@ -24,7 +24,7 @@ export class UsageError extends Refusal {}
  * @returns {never}
  */
 export function refuse(sentence, exitCode) {
-  throw new Refusal(sentence, exitCode)
+  throw new CommandError(sentence, exitCode)
 }
 
 /**

@@ -10,7 +10,7 @@ import { endWhenAsked } from './exit.js'
 import { ATTACH } from './flags.js'
 import { helpOf } from './help.js'
 import { printQueueUrls, queueHint, roundTripHint } from './hints.js'
-import { Entrance, whyClosed } from '../ports/page/entrance.js'
+import { PageEndpoint, whyClosed } from '../ports/page/endpoint.js'
 import { frames } from './frames.js'
 import { Gate } from '../ports/kafka/gate.js'
 import { isLoopback } from '../ports/hosts.js'
@@ -46,21 +46,21 @@ export async function run(args) {
    * @type {import('ws').WebSocket | null}
    */
   let attached = null
-  const entrance = new Entrance({
+  const endpoint = new PageEndpoint({
     command: 'attach',
     host,
     origins,
     onRefused: (sentence) => console.error(`tabmq: a page was refused: ${sentence}`),
     onPage(socket) {
       // One page has the address, and another one can't use it.
-      entrance.renew()
+      endpoint.renew()
       attached = socket
       serve(socket, host, port, queues)
       socket.on('close', (code, reason) => {
         if (attached !== socket) return
         attached = null
         console.log(`the page is gone: ${whyClosed(code, String(reason))}. Its clients are disconnected.`)
-        invite(entrance.url)
+        invite(endpoint.url)
       })
     },
   })
@@ -76,12 +76,12 @@ export async function run(args) {
   } catch (error) {
     refuse(`${error.message} (${flagOf(error.option)})`, 1)
   }
-  await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
+  await endpoint.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
   if (!isLoopback(host))
     console.error(
       `tabmq: warning: with --host ${host}, whoever reaches this machine can read and change the cluster in the page`,
     )
-  invite(entrance.url)
+  invite(endpoint.url)
 }
 
 /**

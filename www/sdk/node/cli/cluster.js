@@ -5,7 +5,7 @@ import { JOURNAL_TOPIC, NAMES_IN_FILES, QUEUE_LINK, isOfStorage, kafkaSeriesOf, 
 import { controlAccess, keepsGuestLocal, queueAccess, separatesKafka } from '../access.js'
 import { FROM_COMMAND } from '../ports/kafka/index.js'
 import { serveUi } from '../ui.js'
-import { Refusal, flagOf, number, portOf, printable, queuePortsOf, read, refuse, wrong } from './arguments.js'
+import { CommandError, flagOf, number, portOf, printable, queuePortsOf, read, refuse, wrong } from './arguments.js'
 import { endWhenAsked, holdWarnings, interruptWithStdin, printWarnings } from './exit.js'
 import { CLUSTER, FOR_BROKERS } from './flags.js'
 import { helpOf } from './help.js'
@@ -127,7 +127,7 @@ if (values['exit-with-stdin']) interruptWithStdin()
 try {
   await (journal === undefined ? runCluster() : runOnJournal(journal))
 } catch (error) {
-  if (error instanceof Refusal) throw error
+  if (error instanceof CommandError) throw error
   const [, stored] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
   if (stored)
     refuse(

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // `npx tabmq`: a cluster on this machine, or one of the other commands.
-import { Refusal, UsageError, printable, refuse } from './arguments.js'
+import { CommandError, UsageError, printable, refuse } from './arguments.js'
 import { exitWith } from './exit.js'
 import { TOOLS } from './tools/flags.js'
 
@@ -20,7 +20,7 @@ try {
       2,
     )
 } catch (error) {
-  if (!(error instanceof Refusal)) throw error
+  if (!(error instanceof CommandError)) throw error
   const help = `. See npx tabmq ${isCluster ? '' : `${name} `}--help`
   exitWith(error.message + (error instanceof UsageError ? help : ''), error.exitCode)
 }

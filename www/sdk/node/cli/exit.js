@@ -24,7 +24,7 @@ export function holdWarnings() {
 export const printWarnings = () => release()
 
 /**
- * Ends the process now. It is for callbacks, from which a `Refusal` would not reach command.js.
+ * Ends the process now. It is for callbacks, from which a `CommandError` would not reach command.js.
  * @param {string} sentence
  * @param {number} exitCode
  * @returns {never}

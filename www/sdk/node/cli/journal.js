@@ -151,7 +151,7 @@ export class JournalCommand {
     return this.#ports.close()
   }
 
-  /** @param {import('../../amqp/messages.js').Served} queues */
+  /** @param {import('../../amqp/messages.js').ServicePort} queues */
   async #serve(queues) {
     const { journal, refusesGuest, hint } = this.#settings
     if (this.#isServing) return

@@ -10,7 +10,7 @@ import { portOf, read, refuse, wrong } from './arguments.js'
 import { endWhenAsked } from './exit.js'
 import { PIPE } from './flags.js'
 import { helpOf } from './help.js'
-import { Entrance } from '../ports/page/entrance.js'
+import { PageEndpoint } from '../ports/page/endpoint.js'
 import { isLoopback } from '../ports/hosts.js'
 import { saslOf } from './login-flags.js'
 import { site } from '../ports/page/site.js'
@@ -33,7 +33,7 @@ export async function run(args) {
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port')
   const sasl = saslOf(values.user, values.mechanism)
   endWhenAsked()
-  const reach = new Reach(servers)
+  const reach = new AllowedAddresses(servers)
   await reach.open(tls, sasl).catch((error) => {
     if (!error.mechanisms) refuse(`${error.message} (${isLoginRefusal(error) ? '--user' : '--to'})`, 1)
     const wants = `the cluster wants a login (${error.mechanisms.join(', ')})`
@@ -43,7 +43,7 @@ export async function run(args) {
   // This bundle has its own copy of the glue code.
   if (sasl || !reach.canAsk) await openModule()
   const pipes = new Pipes(reach, { servers, tls }, sasl && credentialsOf(sasl))
-  const entrance = new Entrance({
+  const endpoint = new PageEndpoint({
     command: 'pipe',
     host,
     origins,
@@ -51,18 +51,18 @@ export async function run(args) {
     onPage: (socket) => pipes.serve(socket),
     ...(values.ui && { answer: site }),
   })
-  await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
+  await endpoint.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
   if (!isLoopback(host))
     console.error(
       `tabmq: warning: with --host ${host}, whoever gets the address below can read and change the Kafka cluster`,
     )
-  if (values.ui) console.log(`the page is at ${entrance.pageUrl('pipe')}`)
+  if (values.ui) console.log(`the page is at ${endpoint.pageUrl('pipe')}`)
   if (reach.canAsk) console.log(`the cluster has these brokers: ${reach.named.join(', ')}`)
   console.log(`ready. Pages reach it with this address:
 
-    ${entrance.url}
+    ${endpoint.url}
 
-In a page: const kafka = await connectKafka({ url: '${entrance.url}' })
+In a page: const kafka = await connectKafka({ url: '${endpoint.url}' })
 Ctrl-C ends the command.`)
 }
 
@@ -73,7 +73,7 @@ Ctrl-C ends the command.`)
 const isLoginRefusal = (error) => error.name === 'KafkaJSSASLAuthenticationError'
 
 /** Which addresses pages may reach: those of --to, and those of the brokers that the cluster names. */
-class Reach {
+class AllowedAddresses {
   #servers
   /** @type {import('../../index.js').Admin} */
   #admin
@@ -137,7 +137,7 @@ class Pipes {
   #troubles = new Set()
 
   /**
-   * @param {Reach} reach
+   * @param {AllowedAddresses} reach
    * @param {{ servers: string[], tls: boolean }} cluster
    * @param {import('../../sasl/credentials.js').Credentials | undefined} credentials of the command's login
    */

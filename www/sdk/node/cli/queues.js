@@ -1,7 +1,7 @@
 // The queue server of `npx tabmq` on the command's own cluster.
 import { DEFINE_QUEUES, JOURNAL_TOPIC } from '../../base/index.js'
 import { importAmqp } from '../../platform/index.js'
-import { Refusal, printable, refuse } from './arguments.js'
+import { CommandError, printable, refuse } from './arguments.js'
 import { keepChangedUsers } from './file-users.js'
 import { jsonText } from '../config/json-text.js'
 import { isUsualGuest, needsUser } from '../config/services/rabbitmq-definitions.js'
@@ -30,7 +30,7 @@ export function readDefinitions(path) {
 }
 
 /**
- * Starts the queue server, and loads the definitions. If they are wrong, it rejects with a `Refusal`.
+ * Starts the queue server, and loads the definitions. If they are wrong, it rejects with a `CommandError`.
  * @param {import('../../index.js').Cluster} cluster
  * @param {Definitions[]} definitions
  * @param {{ services: import('../access.js').QueueService[], folder?: string }} file services: that start
@@ -82,7 +82,7 @@ async function load(queues, { flag, path, text, ignore }) {
    * @param {unknown} reason
    * @param {number} exitCode
    */
-  const failure = (reason, exitCode) => new Refusal(`${flag}: ${path}: ${reason}`, exitCode)
+  const failure = (reason, exitCode) => new CommandError(`${flag}: ${path}: ${reason}`, exitCode)
   const inner = /** @type {import('../../amqp/queues.js').Queues} */ (/** @type {unknown} */ (queues))
   const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) => Promise.reject(failure(error.message, 2)))
   const { reason, ignored = [] } = /** @type {{ reason?: string, ignored?: string[] }} */ (JSON.parse(body || '{}'))

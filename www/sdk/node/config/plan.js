@@ -31,7 +31,7 @@ const BROKERS_MAX = 9
  * What the command line has decided.
  * @typedef {Object} Given
  * @property {NodeJS.ProcessEnv} env
- * @property {import('./services/kafka.js').RefusalOf} refusalOf
+ * @property {import('./services/kafka.js').ConfigValidator} refusalOf
  * @property {string[]} [profiles]
  * @property {number} [brokers] of `--brokers`, or of the data folder
  * @property {boolean} [isStored] `brokers` is of the data folder

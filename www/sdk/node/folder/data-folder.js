@@ -10,7 +10,7 @@ import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
 import { removeTree } from './remove.js'
 import { rename } from './rename.js'
-import { Stalls } from './stalls.js'
+import { StallDetector } from './stalls.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
@@ -39,10 +39,10 @@ const GENERATION_MS = 5000
 const WATCH_MS = 1000
 const GONE = 'the data folder was deleted while it was in use'
 
-/** @typedef {import('./generations.js').Stored} Stored */
+/** @typedef {import('./generations.js').StoredManifest} StoredManifest */
 /**
  * Makes a folder the overlay of another one, which is only read. `path`: the other's. `baseOf`: a broker's files there.
- * @typedef {object} Original
+ * @typedef {object} OverlaySource
  * @property {string} path
  * @property {(id: number) => import('./overlay-files.js').Base} baseOf
  */
@@ -79,7 +79,7 @@ export class DataFolder {
   #closed
   #original
   #hasWarned = false
-  #stalls = new Stalls()
+  #stalls = new StallDetector()
   /** @type {Map<number, import('./lease.js').Lease>} */
   #leases = new Map()
 
@@ -89,7 +89,7 @@ export class DataFolder {
    */
   #counted = new WeakMap()
 
-  /** @type {Stored | null} */
+  /** @type {StoredManifest | null} */
   #stored
 
   /**
@@ -102,7 +102,7 @@ export class DataFolder {
    * @param {string} path
    * @param {AbortSignal} closed
    * @param {() => void} release
-   * @param {Original} [original]
+   * @param {OverlaySource} [original]
    */
   constructor(path, closed, release, original) {
     this.#path = path
@@ -174,7 +174,7 @@ export class DataFolder {
   }
 
   /**
-   * @param {Stored['catalog']} catalog
+   * @param {StoredManifest['catalog']} catalog
    * @param {{ id: number }[]} writers
    */
   #write(catalog, writers) {
@@ -352,7 +352,7 @@ async function lock(path, closed, waits) {
 /**
  * Null for an empty folder. Throws unless this version can use it.
  * @param {string} path
- * @returns {Stored | null}
+ * @returns {StoredManifest | null}
  */
 export function readStored(path) {
   const names = fs.readdirSync(path)

@@ -10,7 +10,7 @@ export const FILE = 'generation'
 const FILE_BYTES = 128
 
 /**
- * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} Stored
+ * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} StoredManifest
  *   tabmq.json
  */
 
@@ -40,7 +40,7 @@ export class Generations {
 
   /**
    * @param {string} path of the data folder
-   * @param {Stored | null} stored
+   * @param {StoredManifest | null} stored
    */
   constructor(path, stored) {
     this.#path = path

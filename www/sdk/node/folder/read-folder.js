@@ -7,7 +7,7 @@ import { VERSION } from './data-folder.js'
 import { Generations, checksumOf } from './generations.js'
 import { holderOf } from './lock.js'
 
-/** @typedef {import('../../salvage/salvage.js').Stored} Stored */
+/** @typedef {import('../../salvage/salvage.js').StoredManifest} StoredManifest */
 
 /** No broker writes a larger file. */
 const FILE_BYTES_MAX = 256 << 20
@@ -23,7 +23,7 @@ const MISMATCHES = {
 
 /**
  * @param {string} given its path
- * @param {(stored: Stored) => Promise<import('../../index.js').SalvageReport>} work
+ * @param {(stored: StoredManifest) => Promise<import('../../index.js').SalvageReport>} work
  */
 export async function readFolder(given, work) {
   const path = resolve(given)
@@ -61,7 +61,7 @@ export async function readFolder(given, work) {
 
 /**
  * @param {string} path
- * @returns {import('./generations.js').Stored | null}
+ * @returns {import('./generations.js').StoredManifest | null}
  */
 export function storedIn(path) {
   try {
@@ -72,9 +72,9 @@ export function storedIn(path) {
 }
 
 class FolderReader {
-  /** @type {Stored['brokers']} */
+  /** @type {StoredManifest['brokers']} */
   brokers = []
-  /** @type {Stored['failures']} */
+  /** @type {StoredManifest['failures']} */
   failures = new Map()
   /** @type {{ path: string, size: number }[]} */
   #blobs = []

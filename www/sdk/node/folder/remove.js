@@ -1,19 +1,19 @@
 // Deletes files. On Windows, the `rmSync` of Node 23.0 to 24.13.0 does nothing or crashes if a path is not ASCII.
 import fs from 'node:fs'
 import { join } from 'node:path'
-import { patiently } from './patiently.js'
+import { retryWhileBusy } from './retry.js'
 
 /**
  * The file may be missing.
  * @param {string} path
  */
-export const removeFile = (path) => patiently(() => unlessMissing(() => fs.unlinkSync(path)))
+export const removeFile = (path) => retryWhileBusy(() => unlessMissing(() => fs.unlinkSync(path)))
 
 /**
  * Deletes a file, or a folder with its contents. It follows no link, and the path may be missing.
  * @param {string} path
  */
-export const removeTree = (path) => patiently(() => removeBelow(path))
+export const removeTree = (path) => retryWhileBusy(() => removeBelow(path))
 
 /** @param {string} path */
 function removeBelow(path) {

@@ -1,8 +1,8 @@
 import fs from 'node:fs'
-import { patiently } from './patiently.js'
+import { retryWhileBusy } from './retry.js'
 
 /**
  * @param {string} from
  * @param {string} to
  */
-export const rename = (from, to) => patiently(() => fs.renameSync(from, to))
+export const rename = (from, to) => retryWhileBusy(() => fs.renameSync(from, to))

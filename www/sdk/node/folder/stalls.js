@@ -6,7 +6,7 @@ import { pendingCall } from './lease.js'
 /** As in src/hosts/web/host/failures.rs. */
 const STALL_SECONDS = 5
 
-export class Stalls {
+export class StallDetector {
   /**
    * Each broker's pending call, and the seconds since it was first seen.
    * @type {Map<number, { number: number, age: number }>}

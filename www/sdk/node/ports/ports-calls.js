@@ -6,7 +6,7 @@ import { onmessage } from '../runtime/message-ports.js'
 /**
  * @typedef {Record<string, (...args: never[]) => unknown>} Calls
  * @typedef {{ id: number, name: string, args: never[], done?: Int32Array }} Call done: is set when the function has run
- * @typedef {object} Answer
+ * @typedef {object} CallResult
  * @property {number} id
  * @property {unknown} [value]
  * @property {object} [error]
@@ -22,7 +22,7 @@ export function serveCalls(ownCalls) {
   const calls = { ...ownCalls, readSockets }
   Object.defineProperty(MessagePort.prototype, 'onmessage', onmessage)
   parentPort?.on('message', async (/** @type {Call} */ { id, name, args, done }) => {
-    /** @type {Answer} */
+    /** @type {CallResult} */
     const answer = { id }
     try {
       answer.value = await calls[name](...args)

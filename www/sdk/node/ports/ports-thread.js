@@ -24,7 +24,7 @@ export async function readSockets() {
  */
 export class PortsThread {
   #thread
-  /** @type {Map<number, (answer: import('./ports-calls.js').Answer) => void>} */
+  /** @type {Map<number, (answer: import('./ports-calls.js').CallResult) => void>} */
   #pending = new Map()
   #lastCall = 0
   #isEnded = false
@@ -37,7 +37,7 @@ export class PortsThread {
   constructor(name, workerData, file) {
     // Without a listener for `error`: a fault in the thread is an uncaught exception of the program.
     this.#thread = new Worker(file ?? portsText, { eval: !file, name, workerData, execArgv: [] })
-    this.#thread.on('message', (/** @type {import('./ports-calls.js').Answer} */ answer) => {
+    this.#thread.on('message', (/** @type {import('./ports-calls.js').CallResult} */ answer) => {
       this.#pending.get(answer.id)?.(answer)
       this.#pending.delete(answer.id)
     })
@@ -58,7 +58,7 @@ export class PortsThread {
     const id = ++this.#lastCall
     const ports = args.filter((arg) => 'postMessage' in Object(arg))
     this.#thread.postMessage({ id, name, args }, ports)
-    /** @type {import('./ports-calls.js').Answer} */
+    /** @type {import('./ports-calls.js').CallResult} */
     const { value, error, cause } = await new Promise((resolve) => this.#pending.set(id, resolve))
     if (error) throw Object.assign(restored(error), cause && { cause: Object.assign(new Error(), cause) })
     return /** @type {Awaited<ReturnType<Calls[Name]>>} */ (value)

@@ -14,12 +14,12 @@ const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD'
 
 /**
  * @typedef {import('../../tabmq.js').CopierHost} Client
- * @typedef {object} Place
+ * @typedef {object} TopicPartition
  * @property {string} topic
  * @property {number} partition
  *
  * @typedef {{ source: number, target: number }} Position offsets that correspond in a partition and its copy
- * @typedef {{ batchBytesMax: number, codec?: number }} Packing what the target's topic accepts
+ * @typedef {{ batchBytesMax: number, codec?: number }} BatchOptions what the target's topic accepts
  * @typedef {Object} Chunk about 1 MB of batches
  * @property {Uint8Array} bytes
  * @property {number} records
@@ -32,10 +32,10 @@ const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD'
  * Reads the next records below `end`, which is at most the last stable offset. The chunk is empty only if there are
  * none. Records that the source has deleted meanwhile are skipped.
  * @param {Client} source
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {Position} start
  * @param {number} end
- * @param {Packing} packing
+ * @param {BatchOptions} packing
  * @returns {Promise<Chunk>}
  */
 export async function readChunk(source, place, start, end, packing) {
@@ -48,7 +48,7 @@ export async function readChunk(source, place, start, end, packing) {
 /**
  * Resolves with true if the records got the target offsets for which they were read.
  * @param {Client} target
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {Chunk} chunk
  * @returns {Promise<boolean>}
  */
@@ -68,7 +68,7 @@ export function appendChunk(target, { topic, partition }, { bytes, from, next })
 /**
  * True if there are committed records in a range.
  * @param {Client} client
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {number} from
  * @param {number} end
  */
@@ -79,7 +79,7 @@ export async function hasRecords(client, place, from, end) {
 /**
  * The number of committed records in a range.
  * @param {Client} client
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {number} from
  * @param {number} end
  */
@@ -96,7 +96,7 @@ export async function countRecords(client, place, from, end) {
 /**
  * The committed records in a range, a batch at a time, and without their offsets.
  * @param {Client} client
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {number} from
  * @param {number} end
  * @returns {AsyncGenerator<Omit<import('../../index.js').KafkaMessage, 'offset'>[]>}

@@ -11,7 +11,7 @@ const PARTITIONS_MAX = 6
 const BYTES_PER_SHARE = 2 << 20
 
 /**
- * @typedef {Object} Parts
+ * @typedef {Object} CopierOptions
  * @property {Kafka} source
  * @property {Kafka} target
  * @property {string} sourceId names the progress on the target
@@ -30,7 +30,7 @@ export class Clients {
   /** @type {{ shares: number, begin: () => void }[]} */
   #waiting = []
 
-  /** @param {Parts} parts */
+  /** @param {CopierOptions} parts */
   constructor(parts) {
     this.#parts = parts
     /** The group of the checkpoints, and the transactional id. */

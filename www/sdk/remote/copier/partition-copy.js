@@ -37,9 +37,9 @@ const START_OVER = 'To copy the topic anew, delete it on the target.'
  * @property {Partial<Position>} [difference]
  * @property {number} [lost]
  *
- * @typedef {Object} Writing
+ * @typedef {Object} WriteOptions
  * @property {number} end the source offset to reach
- * @property {import('./chunks.js').Packing} packing
+ * @property {import('./chunks.js').BatchOptions} packing
  * @property {import('./checkpoints.js').Checkpoints} checkpoints
  * @property {AbortSignal} failed aborted when another partition has failed
  * @property {(chunk: Chunk) => void} onWritten
@@ -79,7 +79,7 @@ export class PartitionCopy {
 
   /**
    * @param {import('./clients.js').Clients} clients
-   * @param {import('./chunks.js').Place} place
+   * @param {import('./chunks.js').TopicPartition} place
    */
   constructor(clients, place) {
     this.#clients = clients
@@ -177,7 +177,7 @@ export class PartitionCopy {
 
   /**
    * Resolves with false if the target does not end where it should. After that or a failure, call `locate` again.
-   * @param {Writing} writing
+   * @param {WriteOptions} writing
    */
   async write(writing) {
     const { target } = this.#clients
@@ -210,7 +210,7 @@ export class PartitionCopy {
    * Reads a chunk, and stores its batches as pending.
    * @param {Position} start
    * @param {Position[]} inFlight
-   * @param {Writing} writing
+   * @param {WriteOptions} writing
    */
   async #prepare(start, inFlight, { end, packing, checkpoints }) {
     const chunk = await readChunk(this.#clients.source.batches, this.#place, start, end, packing)

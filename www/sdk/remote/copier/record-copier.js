@@ -14,7 +14,7 @@ import { TopicCopy } from './topic-copy.js'
 export class RecordCopier {
   #clients
 
-  /** @param {import('./clients.js').Parts} parts */
+  /** @param {import('./clients.js').CopierOptions} parts */
   constructor(parts) {
     this.#clients = new Clients(parts)
   }

@@ -12,15 +12,15 @@ const SHOWN_BYTES = 60
 
 /**
  * @typedef {import('./chunks.js').Client} Client
- * @typedef {import('./chunks.js').Place} Place
+ * @typedef {import('./chunks.js').TopicPartition} TopicPartition
  * @typedef {{ client: Client, end: number, expiry: number }} Log `end` is that of the copied records
- * @typedef {{ timestamp: number, value: number }} Latest `value` is a digest
+ * @typedef {{ timestamp: number, value: number }} LatestRecord `value` is a digest
  */
 
 /**
  * Retention may have removed a partition's records with a smaller timestamp.
  * @param {Client} client
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {import('./topics.js').Configs} configs
  */
 export async function expiryOf(client, { topic, partition }, configs) {
@@ -42,7 +42,7 @@ export async function expiryOf(client, { topic, partition }, configs) {
 
 /**
  * Compares the latest value of each key. Resolves with the description of a difference, if there is one.
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {Log} source
  * @param {Log} target
  */
@@ -67,7 +67,7 @@ export async function differingKey(place, source, target) {
 /**
  * @param {number} digest of a key
  * @param {Log} log
- * @param {Place} place
+ * @param {TopicPartition} place
  */
 async function nameOf(digest, { client, end }, place) {
   for await (const records of recordsOf(client, place, 0, end))
@@ -79,11 +79,11 @@ async function nameOf(digest, { client, end }, place) {
 /**
  * By the key's digest.
  * @param {Log} log
- * @param {Place} place
+ * @param {TopicPartition} place
  * @param {(key: number) => boolean} isWanted
  */
 async function liveKeys({ client, end }, place, isWanted) {
-  /** @type {Map<number, Latest>} */
+  /** @type {Map<number, LatestRecord>} */
   const keys = new Map()
   for await (const records of recordsOf(client, place, 0, end))
     for (const { key, value, timestamp } of records) {

@@ -238,7 +238,7 @@ export class TopicCopy {
 
   /**
    * @param {PartitionCopy} copy
-   * @param {import('./partition-copy.js').Writing} writing
+   * @param {import('./partition-copy.js').WriteOptions} writing
    */
   async #write(copy, writing) {
     let reached = copy.position.target

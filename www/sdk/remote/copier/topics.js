@@ -72,7 +72,7 @@ export async function configsOf(admin, name) {
 
 /**
  * @param {Configs} target
- * @returns {import('./chunks.js').Packing}
+ * @returns {import('./chunks.js').BatchOptions}
  */
 export const packingOf = (target) => ({
   // A batch must also fit into one segment.

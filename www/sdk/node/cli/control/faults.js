@@ -1,5 +1,5 @@
 // The control port's routes for injected faults (docs/node/tests.md).
-import { Located, Refusal } from './port.js'
+import { CreatedResponse, HttpError } from './port.js'
 
 /** The number of faults whose paths stay valid. Beyond it, the oldest that is not pending is forgotten. */
 const KEPT_MAX = 10_000
@@ -11,7 +11,7 @@ const STATUS = { KafkaJSTimeout: 408, KafkaJSNonRetriableError: 409 }
  * @returns {never}
  */
 export function refuseFailedWait(error) {
-  throw STATUS[error.name] ? new Refusal(STATUS[error.name], error.message) : error
+  throw STATUS[error.name] ? new HttpError(STATUS[error.name], error.message) : error
 }
 
 /**
@@ -26,7 +26,7 @@ export function faultRoutes(cluster) {
   /** @param {number} id */
   function known(id) {
     const fault = faults.get(id)
-    if (!fault) throw new Refusal(404, `There is no fault ${id}.`)
+    if (!fault) throw new HttpError(404, `There is no fault ${id}.`)
     return fault
   }
 
@@ -37,7 +37,7 @@ export function faultRoutes(cluster) {
       if (faults.size <= KEPT_MAX) break
       if (!old.status().pending) faults.delete(id)
     }
-    return new Located(`/faults/${++lastId}`)
+    return new CreatedResponse(`/faults/${++lastId}`)
   }
 
   return {

@@ -1,6 +1,6 @@
 // The health check of the control port.
 import { lossLines } from '../../../events/index.js'
-import { Refusal } from './port.js'
+import { HttpError } from './port.js'
 
 /** @typedef {Pick<import('../../../amqp.js').Queues, 'state' | 'reason'>} QueueState */
 
@@ -21,7 +21,7 @@ export function problemsOf(cluster, queues) {
 
 /** @param {string[]} problems */
 export function checkHealth(problems) {
-  if (problems.length > 0) throw new Refusal(503, problems.join('\n'))
+  if (problems.length > 0) throw new HttpError(503, problems.join('\n'))
   return { status: 'ok' }
 }
 

@@ -1,7 +1,7 @@
 // Checks the logins at the control port. access.js decides whose they are.
 import { once } from 'node:events'
 import { digest, isAmong, loginOf } from '../../ports/http.js'
-import { Refusal } from './port.js'
+import { HttpError } from './port.js'
 
 /** The time that the brokers or the queue server get to check a login, in ms. */
 const CHECK_MS = 5000
@@ -15,7 +15,7 @@ const CHECK_MS = 5000
 /**
  * @param {ReturnType<typeof import('../../access.js').controlAccess>} access
  * @param {import('../../../amqp.js').Queues} [queues]
- * @returns {(authorization: string, route: string) => Promise<void>} rejects with a Refusal
+ * @returns {(authorization: string, route: string) => Promise<void>} rejects with a HttpError
  */
 export function controlLogins({ realms, openRoutes, advice }, queues) {
   /** @type {Check} */
@@ -32,7 +32,7 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
   return async (authorization, route) => {
     const login = loginOf(authorization)
     for (const admits of openRoutes.includes(route) ? [] : checks)
-      if (!login || !(await admits(login, route))) throw new Refusal(401, advice)
+      if (!login || !(await admits(login, route))) throw new HttpError(401, advice)
   }
 }
 

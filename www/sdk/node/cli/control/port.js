@@ -23,7 +23,7 @@ const CONNECTIONS_MAX = 1000
  */
 
 /** An answer other than 200. */
-export class Refusal extends Error {
+export class HttpError extends Error {
   /**
    * @param {number} status
    * @param {string} message
@@ -35,7 +35,7 @@ export class Refusal extends Error {
 }
 
 /** The answer to a request that has created something: an empty object, and a path in the Location header. */
-export class Located {
+export class CreatedResponse {
   /** @param {string} path */
   constructor(path) {
     this.path = path
@@ -76,7 +76,7 @@ export async function openControlPort(routes, { port, admit, tls }) {
     response.writeHead(status, {
       'content-type': 'application/json',
       'content-length': Buffer.byteLength(body),
-      ...(result instanceof Located && { location: result.path }),
+      ...(result instanceof CreatedResponse && { location: result.path }),
       ...(status === 401 && { 'www-authenticate': 'Basic realm="tabmq"' }),
     })
     response.end(body)
@@ -100,8 +100,9 @@ export async function openControlPort(routes, { port, admit, tls }) {
  */
 async function answer(routes, request, response, signal, admit) {
   const { host = '', origin, authorization = '', 'sec-fetch-site': site = 'none' } = request.headers
-  if (!isLocalName(nameIn(host))) throw new Refusal(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
-  if (origin !== undefined || site !== 'none') throw new Refusal(403, "Web pages can't use this port.")
+  if (!isLocalName(nameIn(host)))
+    throw new HttpError(403, 'This host name is not admitted. Use 127.0.0.1 or localhost.')
+  if (origin !== undefined || site !== 'none') throw new HttpError(403, "Web pages can't use this port.")
   const [path, query] = (request.url ?? '').split('?')
   await admit(authorization, `${request.method} ${path}`)
   const pattern = path.replace(/\/\d{1,9}(?=\/|$)/g, '/ID')
@@ -110,8 +111,8 @@ async function answer(routes, request, response, signal, admit) {
   if (!names.includes(name) || path.includes('/ID')) {
     const others = names.filter((other) => other.endsWith(` ${pattern}`) && other !== name)
     throw others.length > 0
-      ? new Refusal(405, `Use ${others.join(' or ')}.`)
-      : new Refusal(404, `There are: ${names.join(', ')}.`)
+      ? new HttpError(405, `Use ${others.join(' or ')}.`)
+      : new HttpError(404, `There are: ${names.join(', ')}.`)
   }
   return routes[name]({
     ids: (path.match(/\d+/g) ?? []).map(Number),
@@ -129,10 +130,10 @@ function objectIn(bytes) {
   try {
     value = JSON.parse(jsonText(bytes) || '{}')
   } catch (error) {
-    throw new Refusal(400, `The body is not JSON: ${error.message}`)
+    throw new HttpError(400, `The body is not JSON: ${error.message}`)
   }
   if (value === null || typeof value !== 'object' || Array.isArray(value))
-    throw new Refusal(400, 'The body must be a JSON object.')
+    throw new HttpError(400, 'The body must be a JSON object.')
   return value
 }
 
@@ -149,6 +150,6 @@ async function bodyOf(request, bytesMax) {
     length += chunk.length
     if (length <= bytesMax) chunks.push(chunk)
   }
-  if (length > bytesMax) throw new Refusal(413, `The body has more than ${bytesMax} bytes.`)
+  if (length > bytesMax) throw new HttpError(413, `The body has more than ${bytesMax} bytes.`)
   return Buffer.concat(chunks)
 }

@@ -4,7 +4,7 @@ import { OUTLASTED, WRITE } from '../../../files/index.js'
 import { SnapshotFile } from '../../migrate/snapshot-file.js'
 import { printable } from '../arguments.js'
 import { received, restorerOf } from '../snapshots.js'
-import { Refusal } from './port.js'
+import { HttpError } from './port.js'
 import { faultRoutes, refuseFailedWait } from './faults.js'
 import { checkHealth, problemsOf } from './health.js'
 
@@ -31,7 +31,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   }
   /** @param {number} id */
   function known(id) {
-    if (!cluster.brokers().some((broker) => broker.id === id)) throw new Refusal(404, `There is no broker ${id}.`)
+    if (!cluster.brokers().some((broker) => broker.id === id)) throw new HttpError(404, `There is no broker ${id}.`)
     return id
   }
   const states = () => cluster.brokers().map(({ id, state }) => ({ id, state }))
@@ -48,7 +48,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
 
   async function resetToStart() {
     const restore = await snapshot?.checkAgain().catch((error) => {
-      throw new Refusal(409, `Nothing was reset, because the file of --load can't be read again: ${error.message}`)
+      throw new HttpError(409, `Nothing was reset, because the file of --load can't be read again: ${error.message}`)
     })
     await resetTo(restore)
   }
@@ -73,7 +73,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
         if (error.why !== 'afterReset') throw error
         // Its own failure must not hide that the data is gone.
         await afterReset().catch(() => {})
-        throw new Refusal(500, error.message)
+        throw new HttpError(500, error.message)
       },
     )
     // A snapshot's queues bring their own users.
@@ -87,7 +87,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
    */
   async function snapshotNow(write, signal) {
     // It would wait for its timeout, and a reset behind it.
-    if (!states().some(({ state }) => state === 'running')) throw new Refusal(409, 'No broker is running.')
+    if (!states().some(({ state }) => state === 'running')) throw new HttpError(409, 'No broker is running.')
     /** @type {Record<string, number>} */
     const headers = {}
     const note = (/** @type {string[]} */ { length }) => length && (headers['tabmq-outlasted-topics'] = length)
@@ -98,15 +98,15 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   /** @param {import('./port.js').Call} call */
   async function restoreUpload({ request, query }) {
     const resets = query.get('reset') ?? 'false'
-    if (resets !== 'true' && resets !== 'false') throw new Refusal(400, 'reset must be true or false.')
+    if (resets !== 'true' && resets !== 'false') throw new HttpError(400, 'reset must be true or false.')
     const unknown = [...query.keys()].find((name) => name !== 'reset')
-    if (unknown && resets === 'true') throw new Refusal(400, 'The only parameter is reset.')
+    if (unknown && resets === 'true') throw new HttpError(400, 'The only parameter is reset.')
     if (unknown) console.warn('tabmq: POST /restore ignores all parameters but reset')
     const { persisted } = await cluster.storage()
     const body = request.iterator({ destroyOnReturn: false })
     const size = Number(request.headers['content-length'] ?? 0)
     const copy = await received('the file', body, persisted, size).catch((error) => {
-      throw new Refusal(error.why === 'zip' ? 400 : 413, error.message)
+      throw new HttpError(error.why === 'zip' ? 400 : 413, error.message)
     })
     const file = new SnapshotFile('the file', copy)
     return inTurn(async () => {
@@ -114,7 +114,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
       return resets === 'true' ? resetTo(restore) : restore(cluster)
     })
       .catch((error) => {
-        throw error.type === 'INVALID_CONFIG' ? new Refusal(400, error.message) : error
+        throw error.type === 'INVALID_CONFIG' ? new HttpError(400, error.message) : error
       })
       .finally(() => file.close())
   }
@@ -145,7 +145,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     'POST /brokers/ID/pause': ({ ids }) => cluster.pause(known(ids[0])),
     'POST /brokers/ID/resume': ({ ids }) => cluster.resume(known(ids[0])),
     'PUT /links/ID/ID': async ({ ids: [from, to], json }) => {
-      if (from === to) throw new Refusal(400, 'A link is between two brokers.')
+      if (from === to) throw new HttpError(400, 'A link is between two brokers.')
       cluster.setLink(known(from), known(to), await json())
     },
     'POST /advance-time': async (call) => {
@@ -171,9 +171,9 @@ async function keepsDefinitions({ query, json }) {
       console.warn(`tabmq: POST /reset ignores ${printable(unknown)}. Its only parameter is keepDefinitions.`)
     return false
   }
-  if (unknown) throw new Refusal(400, 'The only parameter is keepDefinitions.')
+  if (unknown) throw new HttpError(400, 'The only parameter is keepDefinitions.')
   if (![true, false, 'true', 'false'].includes(keepDefinitions))
-    throw new Refusal(400, 'keepDefinitions must be true or false.')
+    throw new HttpError(400, 'keepDefinitions must be true or false.')
   return String(keepDefinitions) === 'true'
 }
 
@@ -182,6 +182,6 @@ async function keepsDefinitions({ query, json }) {
  * @param {import('./port.js').Call} call
  */
 async function waitOptions({ query, json, signal }) {
-  if (query.size > 0) throw new Refusal(400, 'Give the options as JSON in the body, not in the query.')
+  if (query.size > 0) throw new HttpError(400, 'Give the options as JSON in the body, not in the query.')
   return { signal, ...(await json()) }
 }

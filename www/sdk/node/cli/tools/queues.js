@@ -17,7 +17,7 @@ import { actionOf, checked, fileOf, integerOf, wrong } from './usage.js'
 /**
  * @typedef {import('./usage.js').ValuesOf<typeof import('./flags.js').QUEUES>} Values
  * @typedef {import('../../migrate/rabbitmq/address.js').Address} Address
- * @typedef {(connection: Connection) => Promise<void>} Work
+ * @typedef {(connection: Connection) => Promise<void>} QueueAction
  */
 
 const POLL_MS = 100
@@ -98,7 +98,7 @@ async function list(values, address) {
  * @param {Values} values
  * @param {Properties} properties
  * @param {Address} address
- * @returns {Work}
+ * @returns {QueueAction}
  */
 function sender(queue, values, properties, { username }) {
   const openEncoder = encoderOf('value', queue, values, properties)
@@ -142,7 +142,7 @@ function contentIn(body) {
  * @param {string} queue
  * @param {Values} values
  * @param {Properties} properties
- * @returns {Promise<Work>}
+ * @returns {Promise<QueueAction>}
  */
 async function reader(queue, values, properties) {
   let left = integerOf('--max-messages', values['max-messages']) ?? Infinity

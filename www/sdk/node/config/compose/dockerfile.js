@@ -4,7 +4,7 @@ import { isFolder, namesIn } from '../text-files.js'
 import { splitWords } from './shell-syntax.js'
 
 /**
- * @typedef {Object} Built one stage of a Dockerfile
+ * @typedef {Object} BuildStage one stage of a Dockerfile
  * @property {string} image the one that it begins with
  * @property {Map<string, string>} env
  * @property {import('./mounts.js').Mount[]} mounts
@@ -24,12 +24,12 @@ const STAGES_MAX = 100
  * @param {string} context the folder of the build
  * @param {Map<string, string>} args
  * @param {string} target the stage, or '' for the last
- * @returns {Built}
+ * @returns {BuildStage}
  */
 export function readDockerfile(text, context, args, target) {
-  /** @type {Built} */
+  /** @type {BuildStage} */
   let built = { image: '', env: new Map(), mounts: [], runs: [] }
-  /** @type {Map<string, Built>} */
+  /** @type {Map<string, BuildStage>} */
   const stages = new Map()
   const known = new Map(args)
   let count = 0

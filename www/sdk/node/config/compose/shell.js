@@ -10,7 +10,7 @@ export { UNKNOWN }
 /** @typedef {import('./shell-syntax.js').Command} Command */
 /**
  * Undefined if only running the script would tell.
- * @typedef {boolean | undefined} Answer
+ * @typedef {boolean | undefined} MaybeBoolean
  */
 /**
  * The fields are those of a service. edits: the variables and files that it changes, each with what may get into it
@@ -58,7 +58,7 @@ const TOOL = /(^|\/)(kafka-[a-z-]+(\.sh)?|rpk|cub|rabbitmq(ctl|admin|-diagnostic
 const SCRIPT_NAME = /(^|\/)\w[\w-]*$|\.(sh|bash|env)$/
 const RUNS_NO_FILE = /^(echo|printf|cat|grep|sed|test|\[\[?|ls|chmod|chown)$/
 
-/** @param {Answer} answer */
+/** @param {MaybeBoolean} answer */
 const not = (answer) => (answer === undefined ? answer : !answer)
 
 /** @param {string[]} words */
@@ -138,7 +138,7 @@ function readScripts(starts, files, assumes, missing) {
   const assigned = []
   /**
    * Whether the last command has succeeded.
-   * @type {Answer}
+   * @type {MaybeBoolean}
    */
   let holds = true
   /** isUnlikely: in a `case`, after a syntax error, or in a script that is only named. isAsked: in a condition */
@@ -379,7 +379,7 @@ function readScripts(starts, files, assumes, missing) {
   }
 
   /**
-   * @param {Answer} runs
+   * @param {MaybeBoolean} runs
    * @param {() => unknown} read
    */
   function when(runs, read) {
@@ -701,7 +701,7 @@ function readScripts(starts, files, assumes, missing) {
 
   /**
    * @param {string[]} words of a program
-   * @returns {Answer}
+   * @returns {MaybeBoolean}
    */
   function statusOf(words) {
     // Another file may be a marker that an earlier run in Docker has left.

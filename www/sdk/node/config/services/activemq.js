@@ -115,7 +115,7 @@ function connectorsIn(xml) {
   const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
   // A file may keep all its connectors local, so it gets none for AMQP that it doesn't list.
   if (uris.length === 0) usual.push('amqp://:5672')
-  /** @type {Map<number, import('./queue-service.js').Served>} */
+  /** @type {Map<number, import('./queue-service.js').ServicePort>} */
   const served = new Map()
   for (const uri of [...usual, ...uris]) {
     const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []

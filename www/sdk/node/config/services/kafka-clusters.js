@@ -7,7 +7,7 @@ import { demandsOf } from './kafka-security.js'
 import { revokedBy, usersOfCommands } from './kafka-users.js'
 
 /** @typedef {import('./kafka.js').Broker} Broker */
-/** @typedef {Broker & { listening: ReturnType<typeof listeningOf> }} Secured */
+/** @typedef {Broker & { listening: ReturnType<typeof listeningOf> }} BrokerWithListeners */
 
 /**
  * The brokers that start, with their listeners, and the `others`.
@@ -15,7 +15,7 @@ import { revokedBy, usersOfCommands } from './kafka-users.js'
  * @param {import('../compose/service.js').Service[]} senders of commands
  * @param {import('../plan.js').Given} given
  * @param {import('./kafka.js').Warn} warn
- * @returns {{ kept: Secured[], others: Secured[] }}
+ * @returns {{ kept: BrokerWithListeners[], others: BrokerWithListeners[] }}
  */
 export function oneCluster(brokers, senders, given, warn) {
   const unapplied = senders.flatMap((sender) =>
@@ -74,7 +74,7 @@ export function oneCluster(brokers, senders, given, warn) {
   return { kept: all, others: [] }
 }
 
-/** @param {Secured} broker */
+/** @param {BrokerWithListeners} broker */
 export const demandsIn = ({ listening }) => [...listening.demands.values()]
 
 /**
@@ -101,7 +101,7 @@ const arePeers = (a, b) => a.service === b.service || peersOf(a).some((peer) => 
 
 /**
  * 0 for a broker without logins and TLS.
- * @param {Secured} broker
+ * @param {BrokerWithListeners} broker
  */
 function strictness(broker) {
   const all = demandsIn(broker)
@@ -111,8 +111,8 @@ function strictness(broker) {
 }
 
 /**
- * @param {Secured} broker
- * @param {Secured} model
+ * @param {BrokerWithListeners} broker
+ * @param {BrokerWithListeners} model
  */
 function isLike(broker, model) {
   const isPeer = arePeers(broker, model)

@@ -38,7 +38,7 @@ export function usableConfig(configs, warn) {
 /**
  * A listener has one port on this machine, so each further one that is published for it becomes a listener of its own.
  * @param {import('./kafka.js').Broker} broker
- * @param {Map<string, import('../../ports/kafka/listener-access.js').Demands>} asked by listener
+ * @param {Map<string, import('../../ports/kafka/listener-access.js').ListenerRequirements>} asked by listener
  */
 export function listeningOf({ config, published, service }, asked) {
   const listeners = listenersOfFile(config)

@@ -12,7 +12,7 @@ import { mechanismsOf, usersOfListener } from './kafka-users.js'
  * @typedef {import('./kafka.js').Broker} Broker
  * @typedef {import('./kafka.js').Warn} Warn
  */
-/** @typedef {import('../../ports/kafka/listener-access.js').Demands} Demands */
+/** @typedef {import('../../ports/kafka/listener-access.js').ListenerRequirements} ListenerRequirements */
 /** @typedef {import('../../ports/kafka/listener-configs.js').ListenerConfig} ListenerConfig */
 
 const LISTENERS_MAX = 100
@@ -29,7 +29,7 @@ const dotted = (name) => name.toLowerCase().replace(/[._-]+/g, '.')
  * @param {import('./kafka-users.js').Changes} changes
  * @param {{ hasUsers?: boolean, hasTls?: boolean, isExposed?: boolean }} flags
  * @param {Warn} warn
- * @returns {Map<string, Demands>}
+ * @returns {Map<string, ListenerRequirements>}
  */
 export function demandsOf(broker, changes, flags, warn) {
   const listeners = listenersOfFile(broker.config)
@@ -40,12 +40,12 @@ export function demandsOf(broker, changes, flags, warn) {
 
   /**
    * @param {ListenerConfig} listener
-   * @returns {Demands}
+   * @returns {ListenerRequirements}
    */
   function of({ name, protocol, port }) {
     const { config, own } = configOf(broker.config, name, listeners)
     const view = { ...broker, config }
-    /** @type {Demands['unmet']} */
+    /** @type {ListenerRequirements['unmet']} */
     const unmet = doubts.map((cause) => ({ need: 'login', cause, flag: '--user' }))
     /**
      * @template T

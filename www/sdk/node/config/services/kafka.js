@@ -21,13 +21,13 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
  * @property {Map<number, number[]>} [published]
  */
 /** @typedef {(sentence: string) => void} Warn */
-/** @typedef {(name: string, value: string, ofTopic: boolean) => string | undefined} RefusalOf */
+/** @typedef {(name: string, value: string, ofTopic: boolean) => string | undefined} ConfigValidator */
 /**
  * countIs: where the number of brokers comes from.
  * @typedef {object} Limits
  * @property {number} count
  * @property {string} countIs
- * @property {RefusalOf} refusalOf
+ * @property {ConfigValidator} refusalOf
  */
 
 /** They make a cluster, but no broker's config. */

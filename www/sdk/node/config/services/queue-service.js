@@ -8,9 +8,9 @@ import { isLoopback } from '../../ports/hosts.js'
  *   addresses?: { [Kind in PortName]?: string[] } }} FilePorts
  * @typedef {object} Tls
  * @property {{ cert?: string, key?: string, ca?: string }} [tls]
- * @property {import('../../access.js').Unmet[]} [unmet]
+ * @property {import('../../access.js').UnmetRequirement[]} [unmet]
  *
- * @typedef {{ kind: PortName, address?: string, secure?: Tls }} Served address: at which it listens in the container
+ * @typedef {{ kind: PortName, address?: string, secure?: Tls }} ServicePort address: at which it listens in the container
  * @typedef {object} FileUser
  * @property {string} name
  * @property {string} password
@@ -49,7 +49,7 @@ export const loginWith = (users) => JSON.stringify(users.map((user) => JSON.stri
 
 /**
  * @param {string} cause
- * @returns {import('../../access.js').Unmet}
+ * @returns {import('../../access.js').UnmetRequirement}
  */
 export const noCertificate = (cause) => ({ need: 'tls', cause, flag: '--tls-cert with --tls-key' })
 
@@ -57,7 +57,7 @@ export const noCertificate = (cause) => ({ need: 'tls', cause, flag: '--tls-cert
  * The ports on this machine for the published ports of a service. One that publishes none gets its main port for this
  * machine, or nothing could reach it.
  * @param {import('../compose/service.js').Service} service
- * @param {Map<number, Served>} served by the container's port; the main one first
+ * @param {Map<number, ServicePort>} served by the container's port; the main one first
  * @param {Record<number, string>} unsupported why, by the container's port
  * @param {number[]} onHostNetwork the ports that open there
  */
@@ -71,7 +71,7 @@ export function portsOf(service, served, unsupported, onHostNetwork) {
   const result = { skippedPorts: [], warnings: [] }
 
   /**
-   * @param {Served} one
+   * @param {ServicePort} one
    * @param {number} port
    * @param {string[]} addresses
    */

@@ -196,7 +196,7 @@ const names = (words, user) =>
  * @param {boolean} isLocal
  */
 function rabbitmqPorts(service, settings, isLocal) {
-  /** @type {Map<number, import('./queue-service.js').Served>} */
+  /** @type {Map<number, import('./queue-service.js').ServicePort>} */
   const served = new Map()
   /** @type {number[]} */
   const onHostNetwork = []

@@ -153,7 +153,7 @@ function described(
     warnings.push(`the schema registry has one port here, so ${name} does not get ${more.join(', ')}`)
 
   const missing = closingGaps([...service.gaps, ...gaps], { isSecured: listener.hasTls, isExposed })
-  /** @type {import('../../access.js').Unmet[]} */
+  /** @type {import('../../access.js').UnmetRequirement[]} */
   const unmet = [...doubts, ...service.doubts, ...service.errors, ...missing]
     .slice(0, 1)
     .map((cause) => ({ need: 'login', cause, flag: '--user' }))

@@ -2,7 +2,7 @@
 import { UNKNOWN } from '../compose/shell.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
-/** @typedef {'all' | 'some' | 'none'} Applied */
+/** @typedef {'all' | 'some' | 'none'} AppliedExtent */
 
 /** These only mention a tool. */
 const PASSIVE = /^(echo|printf|which|type|test|\[\[?|ls|chmod|grep)$/
@@ -93,13 +93,13 @@ export const stepsOf = (services) =>
   })
 
 export class SetupCommands {
-  /** @type {Map<string[], Applied>} */
+  /** @type {Map<string[], AppliedExtent>} */
   #applied = new Map()
 
   /**
    * Notes how much of a command has an effect. Who leaves something out also warns.
    * @param {string[]} words
-   * @param {Applied} applied
+   * @param {AppliedExtent} applied
    */
   mark(words, applied = 'all') {
     this.#applied.set(words, applied)
@@ -112,7 +112,7 @@ export class SetupCommands {
   warningFor({ name, commands, inCases, assumed }) {
     /**
      * @param {string[][]} some
-     * @param {Applied} [how]
+     * @param {AppliedExtent} [how]
      */
     const namesOf = (some, how) =>
       [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')

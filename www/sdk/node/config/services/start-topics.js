@@ -23,12 +23,12 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
   const lowered = []
   /** @type {string[]} */
   const undecided = []
-  /** @type {Map<string[], import('./setup-commands.js').Applied>} */
+  /** @type {Map<string[], import('./setup-commands.js').AppliedExtent>} */
   const applied = new Map()
   const usable = topics.flatMap((spec) => {
     const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [], service, commands = [] } = spec
     // One command of rpk can create several topics.
-    const mark = (/** @type {import('./setup-commands.js').Applied} */ how) => {
+    const mark = (/** @type {import('./setup-commands.js').AppliedExtent} */ how) => {
       for (const words of commands) applied.set(words, (applied.get(words) ?? how) === how ? how : 'some')
     }
     const of = service === undefined ? '' : ` of ${service}`

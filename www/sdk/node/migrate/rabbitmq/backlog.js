@@ -103,7 +103,7 @@ export class Backlog {
     this.#pause = breaks(signal)
   }
 
-  /** @returns {import('./definitions.js').Exported} */
+  /** @returns {import('./definitions.js').ExportedDefinitions} */
   definitions() {
     return JSON.parse(this.#journal.definitions())
   }

@@ -6,14 +6,14 @@ const EXPIRY_MARGIN_MS = 250
 
 /** @typedef {import('./backlog.js').Message} Message */
 
-/** The messages that the target should have. */
-export class Expected {
+/** Counts the messages that the target's queue should have, and knows when each of them may expire. */
+export class ExpectedMessages {
   count = 0
   /** @type {number[]} */
   #deadlines = []
   #ttlOf
 
-  /** @param {(message: Message) => number} ttlOf the ms after which it may leave by itself */
+  /** @param {(message: Message) => number} ttlOf the ms after which the message may expire */
   constructor(ttlOf) {
     this.#ttlOf = ttlOf
   }
@@ -25,14 +25,14 @@ export class Expected {
     for (const ttl of messages.map(this.#ttlOf)) if (ttl < Infinity) this.#deadlines.push(now + ttl)
   }
 
-  /** How many can have expired. */
+  /** How many of the messages may have expired. */
   get expired() {
     const now = Date.now() + EXPIRY_MARGIN_MS
     return this.#deadlines.reduce((count, deadline) => count + Number(deadline <= now), 0)
   }
 
   /**
-   * How many a queue of this length lacks, beyond those.
+   * How many messages a queue of this length lacks, not counting those that may have expired.
    * @param {number} length
    */
   missingAt(length) {
@@ -55,13 +55,15 @@ export async function beginsWith(connection, { name, args }, copied) {
   })
   if (refusal) return undefined
   if (!head) return true
-  /** The lanes whose first message is another one. */
-  const passed = new Set()
+
+  // The head may be the first message of any lane. A later one is possible only if those before it may have expired,
+  // or if the queue has priorities.
+  const excludedLanes = new Set()
   for await (const messages of copied)
     for (const { lane, ttl, body, key } of messages) {
-      if (passed.has(lane)) continue
+      if (excludedLanes.has(lane)) continue
       if (body.equals(head.content) && key.toString() === head.fields.routingKey) return true
-      if (ttl > EXPIRY_MARGIN_MS && !('x-max-priority' in args.plain)) passed.add(lane)
+      if (ttl > EXPIRY_MARGIN_MS && !('x-max-priority' in args.plain)) excludedLanes.add(lane)
     }
   return false
 }
@@ -72,14 +74,16 @@ export async function beginsWith(connection, { name, args }, copied) {
  * @param {{ exchange: unknown, key: unknown }[]} deadLetters of each queue
  */
 export function receiversIn({ queues, exchanges, bindings, policies }, deadLetters) {
-  const passed = new Set([
+  const viaExchanges = new Set([
     ...deadLetters.map(({ exchange }) => exchange),
     ...exchanges.flatMap(({ id, name, args }) => [id && name, args.plain['alternate-exchange']]),
     ...policies.map(({ definition }) => definition['alternate-exchange']),
   ])
   const reached = new Set(deadLetters.filter(({ exchange }) => exchange === '').map(({ key }) => key))
-  for (const exchange of passed)
+
+  // Iterating a set also visits what is added meanwhile, so this follows the bindings between exchanges.
+  for (const exchange of viaExchanges)
     for (const { source, destination, isToQueue } of bindings)
-      if (source === exchange) (isToQueue ? reached : passed).add(destination)
+      if (source === exchange) (isToQueue ? reached : viaExchanges).add(destination)
   return queues.filter(({ name }) => reached.has(name) || reached.has(undefined))
 }

@@ -23,8 +23,8 @@ export const PRECONDITION_FAILED = 406
 
 /**
  * @typedef {import('amqplib').ConfirmChannel} Channel
- * @typedef {{ code: number, text: string }} Refusal how the broker has closed a channel
- * @typedef {object} Watchers
+ * @typedef {{ code: number, text: string }} ChannelError how the broker has closed a channel
+ * @typedef {object} ConnectionHooks
  * @property {AbortSignal} signal
  * @property {{ warn: (text: string) => void }} log
  */
@@ -55,7 +55,7 @@ export class Connection {
    * Resolves with undefined if the virtual host is missing, or the user has no access to it.
    * @param {import('./address.js').Address} address
    * @param {string} vhost
-   * @param {Watchers} watchers
+   * @param {ConnectionHooks} watchers
    */
   static async open(address, vhost, watchers, name = 'tabmq migrate') {
     const { isSecure, host, port, username, password, heartbeat, tls } = address
@@ -89,7 +89,7 @@ export class Connection {
   /**
    * @param {import('amqplib').ChannelModel} model
    * @param {string} where
-   * @param {Watchers} watchers
+   * @param {ConnectionHooks} watchers
    */
   constructor(model, where, { signal, log }) {
     this.#model = model
@@ -148,11 +148,11 @@ export class Connection {
    * Makes a request that the broker may refuse.
    * @template T
    * @param {(channel: Channel) => Promise<T>} request
-   * @returns {Promise<{ value: T, refusal?: undefined } | { value?: undefined, refusal: Refusal }>}
+   * @returns {Promise<{ value: T, refusal?: undefined } | { value?: undefined, refusal: ChannelError }>}
    */
   async attempt(request) {
     const channel = (this.#channel ??= await this.openChannel())
-    /** @type {Refusal | undefined} */
+    /** @type {ChannelError | undefined} */
     let refusal
     const closed = (/** @type {Error & { code?: number }} */ error) => {
       refusal = { code: error.code ?? 0, text: reasonOf(error) }

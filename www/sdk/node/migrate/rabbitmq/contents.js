@@ -1,20 +1,32 @@
-// The messages of one queue, stream or delayed exchange that are still to be copied, and a survey of them for the plan.
+// Reads the source's messages of one queue, stream or delayed exchange: those that are still to be copied, and those
+// that earlier runs have copied. `survey` counts the former for the plan.
 import { EXCHANGE } from './names.js'
 
 /**
  * @typedef {import('./backlog.js').Message} Message
+ */
+
+/**
+ * Which messages of the source a move copies.
  * @typedef {Object} Selection
  * @property {number | undefined} id of the queue in the journal
  * @property {boolean} isDelayed
- * @property {{ name: string, spans: import('./backlog.js').Span[] } | undefined} [topic] the records that follow
- * @property {Record<string, number>} cursors
- * @property {{ length: number, bytes: number }} room in the target's queue
- *
- * @typedef {object} Ends
+ * @property {{ name: string, spans: import('./backlog.js').Span[] } | undefined} [topic] the records of a
+ *   topic, which follow the queue's own messages
+ * @property {Record<string, number>} cursors by lane (see backlog.js), the position after the last copied message
+ * @property {{ length: number, bytes: number }} room how much more the length limits of the target's queue allow
+ */
+
+/**
+ * The source's messages, and the target that decides which of them it takes.
+ * @typedef {object} SourceAndTarget
  * @property {import('./backlog.js').Backlog} backlog
  * @property {Pick<import('./target.js').Target, 'takes'>} target
- *
- * @typedef {object} Skipped
+ */
+
+/**
+ * The messages that stay behind, because they exceed the target's size limit or the queue's length limit.
+ * @typedef {object} SkipCounts
  * @property {number} tooLarge
  * @property {number} tooMany
  */
@@ -24,48 +36,49 @@ export const NO_LIMIT = { length: Infinity, bytes: Infinity }
 export const messagesText = (/** @type {number} */ count) => (count === 1 ? '1 message' : `${count} messages`)
 
 /**
- * In order, without those that the target can't take.
+ * Yields the messages that are still to be copied, in order, without those that the target can't take.
  * @param {Selection} selection
- * @param {Ends} ends
- * @param {Skipped} [skipped] counts these
+ * @param {SourceAndTarget} ends
+ * @param {SkipCounts} [skipped] is updated with the messages that are left out
  */
-export async function* selected(selection, { backlog, target }, skipped = { tooLarge: 0, tooMany: 0 }) {
+export async function* messagesToCopy(selection, { backlog, target }, skipped = { tooLarge: 0, tooMany: 0 }) {
   let { length, bytes } = selection.room
-  for await (const messages of remaining(selection, backlog))
+  for await (const messages of messagesAfterCursors(selection, backlog))
     yield messages.filter((message) => {
       if (!target.takes(message)) return void skipped.tooLarge++
-      // Once one does not fit, none does, so that a later run can go on in order.
+      // After the first message that does not fit, all are skipped, so that a later run can continue in order.
       return (--length >= 0 && (bytes -= message.body.length) >= 0) || void skipped.tooMany++
     })
 }
 
 /**
- * The messages that the source still has of those that earlier runs have copied or skipped.
+ * Yields the messages that earlier runs have copied or skipped, as far as the source still has them.
  * @param {Selection} selection
- * @param {Ends} ends
+ * @param {SourceAndTarget} ends
  */
 export async function* copiedBefore({ cursors, ...selection }, { backlog }) {
   if (Object.keys(cursors).length === 0) return
-  for await (const messages of remaining({ ...selection, cursors: {} }, backlog))
+  for await (const messages of messagesAfterCursors({ ...selection, cursors: {} }, backlog))
     yield messages.filter(({ lane, position }) => position < (cursors[lane] ?? 0))
 }
 
 /**
- * The number of all messages.
+ * Counts all messages of a queue in the source, whether or not they have been copied.
  * @param {number} id
  * @param {import('./backlog.js').Backlog} backlog
  */
-export async function countOf(id, backlog) {
+export async function countMessages(id, backlog) {
   let count = 0
-  for await (const some of remaining({ id, isDelayed: false, cursors: {}, room: NO_LIMIT }, backlog))
+  for await (const some of messagesAfterCursors({ id, isDelayed: false, cursors: {}, room: NO_LIMIT }, backlog))
     count += some.length
   return count
 }
 
 /**
+ * Reads the messages that are still to be copied, and counts those that the plan has to mention.
  * @param {Selection} selection
- * @param {Ends} ends
- * @param {((message: Message) => string)[]} routers for each, the survey has the exchanges that it chooses
+ * @param {SourceAndTarget} ends
+ * @param {((message: Message) => string)[]} routers for each of them, `routes` lists the exchanges that it chooses
  */
 export async function survey(selection, ends, routers) {
   const found = {
@@ -80,7 +93,8 @@ export async function survey(selection, ends, routers) {
     tooMany: 0,
   }
   const routes = routers.map(() => ({ exchanges: /** @type {Set<string>} */ (new Set()), rerouted: 0 }))
-  for await (const messages of selected(selection, ends, found))
+
+  for await (const messages of messagesToCopy(selection, ends, found))
     for (const message of messages) {
       found.count++
       found.largest = Math.max(found.largest, message.body.length)
@@ -95,6 +109,7 @@ export async function survey(selection, ends, routers) {
         routes[at].rerouted += Number(exchange === EXCHANGE)
       })
     }
+
   return { ...found, routes }
 }
 
@@ -102,7 +117,7 @@ export async function survey(selection, ends, routers) {
  * @param {Selection} selection
  * @param {import('./backlog.js').Backlog} backlog
  */
-async function* remaining({ id, isDelayed, topic, cursors }, backlog) {
+async function* messagesAfterCursors({ id, isDelayed, topic, cursors }, backlog) {
   const from = Math.min(cursors.persistent ?? 0, cursors.transient ?? 0)
   if (id !== undefined)
     for await (const messages of backlog.ofQueue(id, from, isDelayed))

@@ -72,7 +72,7 @@ import { createHash } from 'node:crypto'
  * @typedef {Globals & { vhosts: Vhost[] }} Definitions
  * @typedef {Globals & { vhosts: (VhostFields & { exchanges: (ExchangeFields & { arguments: ExactTable })[], queues:
  *   (QueueFields & { arguments: ExactTable })[], bindings: (BindingFields & { arguments: ExactTable })[] })[] }}
- *   Exported
+ *   ExportedDefinitions
  */
 
 /**
@@ -122,7 +122,7 @@ export const fromJson = (plain) => ({ typed: { ...plain }, plain: { ...plain } }
 export const bindingOfJson = (binding) => bindingOf(binding, fromJson(binding.arguments))
 
 /**
- * @param {Exported} exported
+ * @param {ExportedDefinitions} exported
  * @param {import('../../../migrate/step.js').Omission[]} leftOut
  * @returns {Definitions}
  */

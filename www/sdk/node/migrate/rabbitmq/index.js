@@ -3,7 +3,7 @@ import { JOURNAL_TOPIC, TabmqOptionError } from '../../../base/index.js'
 import { addressOf, apiAddressOf } from './address.js'
 import { Api, pathOf } from './api.js'
 import { Backlog } from './backlog.js'
-import { countOf, messagesText } from './contents.js'
+import { countMessages, messagesText } from './contents.js'
 import { definitionsOf, isUsed, nameIn } from './definitions.js'
 import { RECORDS } from './names.js'
 import { addFromMemory, digestOfMemory, ownApi } from './running-source.js'
@@ -11,7 +11,7 @@ import {
   Settings,
   globalSettings,
   hasShovelPlugin,
-  obstacleTo,
+  whyNotAllowed,
   permissionSetting,
   shovelSetting,
   userSetting,
@@ -49,6 +49,7 @@ export async function planRabbitmq(context) {
   }
 }
 
+/** Moves the virtual hosts, users and shovels, each virtual host through a `VhostMove`. */
 class RabbitmqStep {
   /** @type {Step['items']} */
   items = []
@@ -92,22 +93,26 @@ class RabbitmqStep {
     const target = this.#target
     for (const name of target.address.ignored)
       this.warnings.push(`The parameter '${name}' of the RabbitMQ URL has no effect.`)
+
     await target.open(options.managementUrl)
     const { queues } = /** @type {import('../../../migrate/source/open.js').OpenSource} */ (source)
     const own = await queues?.api('GET', '/api/connections').catch(() => undefined)
     if (target.hasConnections(own?.body)) throw new TabmqOptionError('to', "must not be the source's own queue server")
+
     const backlog = (this.#backlog = await Backlog.open(source, signal))
     if (!backlog) return void this.warnings.push('The source has no queues, so nothing moves to RabbitMQ.')
     backlog.user = target.onlyUser
     this.warnings.push(...backlog.warnings)
     const definitions = definitionsOf(backlog.definitions(), this.leftOut)
     await this.#addFromMemory(definitions, backlog, own && queues)
+
     const moves = await this.#planVhosts(definitions, backlog)
     for (const move of moves) await move.plan()
     const done = new Set(moves.flatMap((move) => [...move.done]))
     await this.#planShovels(definitions, await this.#planAccounts(definitions, done), done)
     for (const move of moves) await move.planLeftovers()
     this.#moves = moves
+
     if (source.isLive && this.#count > 0)
       this.warnings.push(
         'Messages that are copied stay in the running source. Stop its consumers, or both sides process them.',
@@ -119,6 +124,7 @@ class RabbitmqStep {
     let done = 0
     await this.#vhosts.apply()
     for (const move of this.#moves) await move.begin()
+
     onProgress({ done, of: this.#count })
     for (const move of this.#moves)
       await move.copy((name, count) => onProgress({ name, done: (done += count), of: this.#count }))
@@ -137,9 +143,11 @@ class RabbitmqStep {
       await move.verifyMessages()
       onProgress({ done: (done += move.count), of: this.#count })
     }
+
     await this.#vhosts.verify()
     await this.#accounts.verify()
     for (const move of this.#moves) await move.finish(this.#accounts.digests)
+
     if (this.#shovels.digests.length === 0) return
     await this.#shovels.apply()
     await this.#shovels.verify()
@@ -181,6 +189,7 @@ class RabbitmqStep {
     const { sourceManagementUrl: url, ca } = options
     if (url === undefined) return undefined
     if (!source.isLive) throw new TabmqOptionError('sourceManagementUrl', 'works only with a running source')
+
     const api = new Api(apiAddressOf('sourceManagementUrl', url, ca === undefined ? {} : { ca }), signal)
     await api.logIn()
     if (this.#target.hasConnections(await api.list('connections')))
@@ -194,7 +203,7 @@ class RabbitmqStep {
   }
 
   /**
-   * The source's virtual host that the URL's receives, if it has another name.
+   * Resolves with the source's virtual host that gets the name in the target's URL, if that is not its own name.
    * @param {import('./definitions.js').Vhost[]} used
    */
   async #renamed(used) {
@@ -202,7 +211,8 @@ class RabbitmqStep {
     const named = target.address.vhost
     const main = used.find(({ name }) => name === '/') ?? (used.length === 1 ? used[0] : undefined)
     if (!main || used.some(({ name }) => name === named)) return undefined
-    // `/` is also what a URL without a virtual host means.
+
+    // A URL without a virtual host also means `/`, so that name does not show that the user wants a rename.
     const keepsName = named === '/' && (target.api?.may('administrator') || (await target.connect(main.name)))
     return keepsName ? undefined : main
   }
@@ -216,6 +226,7 @@ class RabbitmqStep {
     const renamed = await this.#renamed(vhosts.filter(isUsed))
     const named = target.address.vhost
     if (renamed) this.warnings.push(`The source's virtual host '${renamed.name}' becomes '${named}' on the target.`)
+
     const { source, options } = this.#context
     const context = { source, backlog, target, isDryRun: Boolean(options.dryRun) }
     const hasProgress = async (/** @type {string} */ name) =>
@@ -224,18 +235,20 @@ class RabbitmqStep {
     for (const vhost of vhosts) {
       if (!isUsed(vhost) && (renamed ? [named, '/'].includes(vhost.name) : vhost.name === '/' && named !== '/'))
         continue
+
       const name = vhost === renamed ? named : vhost.name
       const connection = await target.connect(name)
       const { kind, path, tag } = vhostSetting(vhost, name)
       target.settings.set(path, connection && name !== '/' ? { kind, name, path, tag } : undefined)
-      const obstacle = connection ? undefined : obstacleTo(target, 'administrator')
-      if (obstacle) {
+      const denial = connection ? undefined : whyNotAllowed(target, 'administrator')
+      if (denial) {
         let count = 0
-        for (const { id } of [...vhost.queues, ...vhost.exchanges]) count += id ? await countOf(id, backlog) : 0
-        const text = `the user has no access to it on the target, so it stays behind with ${messagesText(count)}. Creating it ${obstacle}`
+        for (const { id } of [...vhost.queues, ...vhost.exchanges]) count += id ? await countMessages(id, backlog) : 0
+        const text = `the user has no access to it on the target, so it stays behind with ${messagesText(count)}. Creating it ${denial}`
         this.leftOut.push({ kind: 'virtual host', name, text, losesMessages: isUsed(vhost) })
         continue
       }
+
       this.#names.set(vhost.name, name)
       if (connection) this.items.push({ kind: 'virtual host', name, action: 'reuse', counts: {} })
       else await this.#vhosts.plan(vhostSetting(vhost, name), new Set())
@@ -244,7 +257,8 @@ class RabbitmqStep {
         this.missingPermissions.push({ on: 'rabbitmq', operation: 'access', resourceType: 'VirtualHost', name })
       else moves.push(new VhostMove({ ...context, vhost }, name, connection))
     }
-    // The source may have deleted all that an earlier run has moved there.
+
+    // The URL's virtual host is checked for leftovers even if the source has deleted all that an earlier run moved there.
     if (![...this.#names.values()].includes(named) && (await hasProgress(named))) {
       const vhost = { ...vhosts[0], name: named, exchanges: [], queues: [], bindings: [], policies: [] }
       moves.push(new VhostMove({ ...context, vhost }, named, await target.connect(named)))
@@ -272,8 +286,9 @@ class RabbitmqStep {
         continue
       }
       await this.#accounts.plan(userSetting(user), done)
-      if (!obstacleTo(target, 'administrator')) users.add(name)
+      if (!whyNotAllowed(target, 'administrator')) users.add(name)
     }
+
     for (const vhost of definitions.vhosts) {
       const name = this.#names.get(vhost.name)
       if (name === undefined) continue
@@ -283,6 +298,7 @@ class RabbitmqStep {
         else target.settings.set(setting.path, undefined)
       }
     }
+
     for (const setting of globalSettings(definitions)) await this.#accounts.plan(setting, done)
     return users
   }

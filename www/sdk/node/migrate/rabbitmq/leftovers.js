@@ -2,14 +2,14 @@
 import { NOT_FOUND } from './connection.js'
 import { nameIn } from './definitions.js'
 import { EXCHANGE, RECORDS } from './names.js'
-import { obstacleTo } from './settings.js'
+import { whyNotAllowed } from './settings.js'
 
 const ADVICE = `Delete it on the target too. To keep it, delete only the queue '${RECORDS}' and the exchange '${EXCHANGE}' there, so that the next run copies all its messages anew`
 
 /**
  * What the progress keeps of a definition, to find it again. A setting has a path and a tag, and a queue has its id in
  * the journal. `source` is the last one that has moved it.
- * @typedef {object} Moved
+ * @typedef {object} MovedDefinition
  * @property {string} kind
  * @property {string} name
  * @property {string} [path]
@@ -20,9 +20,9 @@ const ADVICE = `Delete it on the target too. To keep it, delete only the queue '
  */
 
 /**
- * Gives a source what it has moved under other ids, such as those of its earlier snapshots. A durable queue reveals
- * them.
- * @param {Map<string, Moved>} moved
+ * Assigns to a source the definitions that it has moved under other ids, such as those of its earlier snapshots. Such
+ * an id is recognized by a durable queue that has the same name and the same id in the journal.
+ * @param {Map<string, MovedDefinition>} moved
  * @param {string} source
  * @param {import('./definitions.js').Queue[]} queues its own
  */
@@ -36,8 +36,8 @@ export function adopt(moved, source, queues) {
 }
 
 /**
- * Reports those that the target still has, and forgets the others.
- * @param {Map<string, Moved>} moved
+ * Of the moved definitions that the source no longer has, reports those that the target has, and forgets the others.
+ * @param {Map<string, MovedDefinition>} moved
  * @param {string} source
  * @param {Pick<import('./queue.js').Context, 'target' | 'topology' | 'vhost'>} context
  */
@@ -48,11 +48,11 @@ export async function planLeftovers(moved, source, { target, topology, vhost }) 
     const { kind, path, tag = 'administrator' } = one
     if (one.binding || topology.moved.has(id) || target.settings.has(id)) continue
     const name = path ? one.name : nameIn(vhost, one.name)
-    const obstacle = path && obstacleTo(target, tag)
-    if (!obstacle && !(await exists(one, { target, topology }))) moved.delete(id)
+    const denial = path && whyNotAllowed(target, tag)
+    if (!denial && !(await exists(one, { target, topology }))) moved.delete(id)
     else if (one.source !== source) others.push(`${kind} '${name}'`)
-    else if (obstacle) {
-      const text = `was deleted on the source, and may remain on the target. Looking for it ${obstacle}`
+    else if (denial) {
+      const text = `was deleted on the source, and may remain on the target. Looking for it ${denial}`
       addOnce(leftOut, { kind, name, text, losesMessages: true })
     } else addOnce(conflicts, { kind, name, text: `was migrated earlier, but the source no longer has it. ${ADVICE}` })
   }
@@ -63,7 +63,7 @@ export async function planLeftovers(moved, source, { target, topology, vhost }) 
 }
 
 /**
- * @param {Moved} one
+ * @param {MovedDefinition} one
  * @param {Pick<import('./queue.js').Context, 'target' | 'topology'>} context
  */
 async function exists({ kind, name, path }, { target, topology }) {
@@ -73,7 +73,7 @@ async function exists({ kind, name, path }, { target, topology }) {
 }
 
 /**
- * The progress of each virtual host has all settings.
+ * Adds a finding unless it is listed. The progress of every virtual host has all settings, so each is found repeatedly.
  * @template {{ kind: string, name: string }} T
  * @param {T[]} findings
  * @param {T} one

@@ -15,7 +15,8 @@ const LIMITING_KEYS = ['message-ttl', 'expires', 'max-length', 'max-length-bytes
 export function withoutRefusedKeys(policy, denied) {
   const refused = Object.keys(policy.definition).filter((key) => REFUSED_KEY.test(key) || denied.includes(key))
   const definition = Object.fromEntries(Object.entries(policy.definition).filter(([key]) => !refused.includes(key)))
-  // Such a key may have kept the policy away from the other types of queues.
+
+  // A refused key may have kept the policy away from the other types of queues.
   const fitsQuorum = (/** @type {Policy['definition']} */ definition) =>
     policiesOf([{ ...policy, pattern: '', definition }], [{ name: '', type: 'quorum' }])[0]
   const isClassicOnly = policy['apply-to'] === 'queues' && fitsQuorum(definition) && !fitsQuorum(policy.definition)
@@ -43,7 +44,7 @@ export function policiesOf(policies, queues, warnings = []) {
 }
 
 /**
- * The lowest value of each limit; Infinity for none.
+ * Returns the lowest value that the arguments and policies give each limit, or Infinity if none sets it.
  * @param {import('./definitions.js').Queue} queue
  * @param {(Policy | undefined)[]} policies
  */
@@ -58,7 +59,7 @@ export function limitsOf({ args }, policies) {
 }
 
 /**
- * A policy that keeps these away from the migration's own queues, if they would limit them.
+ * Returns a policy of higher priority that protects the migration's own queues, if these policies would limit them.
  * @param {Policy[]} policies
  */
 export function shieldFrom(policies) {

@@ -10,8 +10,8 @@ import { EXCHANGE, NOWHERE } from './names.js'
  */
 
 /**
- * A permission is a pattern of names, which holds for queues and exchanges alike. The broker checks it first, and then
- * finds that the request is invalid or has no effect.
+ * Tests a permission with a request that is invalid or has no effect, because the broker checks the permission first.
+ * A permission is a pattern of names, which holds for queues and exchanges alike.
  * @param {Connection} connection
  * @param {Operation} operation
  * @param {string} name

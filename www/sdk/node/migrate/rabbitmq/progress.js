@@ -1,4 +1,5 @@
-// The progress of a migration into one virtual host, and its lock. names.js describes where they are kept.
+// Stores the progress of a migration in the target's virtual host, so that a later run can resume. The progress is a
+// log of JSON entries in a queue, and the exclusive consumer of that queue is the lock. names.js names the queues.
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { sleep } from '../../../platform/index.js'
 import { ACCESS_REFUSED, reasonOf } from './connection.js'
@@ -20,7 +21,7 @@ const WEEK_MS = 7 * 24 * 3600_000
 const PERSISTENT = Buffer.from([0x10, 0, 2])
 
 /**
- * The progress of one queue.
+ * How far the messages of one queue have been copied. This is stored as JSON.
  * @typedef {Object} QueueState
  * @property {Record<string, number>} cursors by lane (see backlog.js), the position after the last copied message
  * @property {number} copied messages
@@ -31,20 +32,27 @@ const PERSISTENT = Buffer.from([0x10, 0, 2])
  * @property {{ queue: string, source: string, key: string }[] | undefined} [bound] temporary bindings
  * @property {{ id: string } | undefined} [topic] the topic from which messages came
  * @property {boolean} [isShort] the target's queue has lost some of its messages, and nobody knows which
- *
+ */
+
+/**
+ * One message of the progress queue. A full entry has the whole state, and the others have changes to it.
  * @typedef {object} Entry
  * @property {number} version
  * @property {number} number
  * @property {boolean} isFull
  * @property {Record<string, QueueState>} queues
  * @property {string[]} done
- * @property {Record<string, import('./leftovers.js').Moved>} [moved]
- *
- * @typedef {object} Held
+ * @property {Record<string, import('./leftovers.js').MovedDefinition>} [moved]
+ */
+
+/**
+ * An entry that has been delivered to this run. It stays in the queue until it is acknowledged.
+ * @typedef {object} UnackedEntry
  * @property {Entry} entry
  * @property {import('amqplib').Message} message
  */
 
+/** The progress of one virtual host: it reads and appends the entries, and holds the lock. */
 export class Progress {
   /** @type {Map<string, QueueState>} */
   queues = new Map()
@@ -57,7 +65,7 @@ export class Progress {
 
   /**
    * The definitions that a run has begun to move.
-   * @type {Map<string, import('./leftovers.js').Moved>}
+   * @type {Map<string, import('./leftovers.js').MovedDefinition>}
    */
   moved = new Map()
 
@@ -65,7 +73,7 @@ export class Progress {
   #signal
 
   /**
-   * Also publishes the messages, so that none arrives after the lock is gone.
+   * The channel that holds the lock. It also publishes the messages, so that none arrives after the lock is gone.
    * @type {import('./connection.js').Channel | undefined}
    */
   #channel
@@ -74,10 +82,10 @@ export class Progress {
    * Why the broker has closed that channel.
    * @type {string | undefined}
    */
-  #closed
+  #closeReason
 
-  /** @type {Held[]} */
-  #held = []
+  /** @type {UnackedEntry[]} */
+  #unacked = []
   #onDelivery = () => {}
   #number = 0
   #fullNumber = 0
@@ -86,7 +94,7 @@ export class Progress {
    * Why the last returned message had no route.
    * @type {string | undefined}
    */
-  #returned
+  #returnReason
 
   /**
    * @param {import('./connection.js').Connection} connection
@@ -101,18 +109,20 @@ export class Progress {
     return this.#number === 0
   }
 
-  /** Takes the lock and reads the records, if there are any. Resolves with what prevents that. */
+  /** Takes the lock and reads the records, if there are any. Resolves with the reason if it can't. */
   async read() {
     const connection = this.#connection
     const { value: queue } = await connection.attempt((channel) => channel.checkQueue(RECORDS))
-    const obstacle = queue && (await this.#lock())
-    if (obstacle || !this.isEmpty) return obstacle
+    const problem = queue && (await this.#lock())
+    if (problem || !this.isEmpty) return problem
+
+    // The exchange outlives the queue, and so reveals a migration whose progress has been deleted.
     const { refusal } = await connection.attempt((channel) => channel.checkExchange(EXCHANGE))
     if (refusal) return undefined
     return `a migration has run here, but its progress in the queue '${RECORDS}' is gone. To start over, delete the exchange '${EXCHANGE}' on the target`
   }
 
-  /** Takes the lock if `read` had nothing to lock, and stores all that is known. */
+  /** Takes the lock if `read` had nothing to lock, and declares the queue of the receipts. */
   async begin() {
     if (!this.#channel) {
       // RabbitMQ 4.3 has no consumer timeout for classic queues, and refuses the argument.
@@ -124,9 +134,9 @@ export class Progress {
           () => channel.assertQueue(RECORDS, { arguments: QUEUE_ARGUMENTS }),
         )
       })
-      const obstacle = await this.#lock()
-      if (obstacle || !this.isEmpty)
-        throw new KafkaJSNonRetriableError(`Can't migrate to RabbitMQ: ${obstacle ?? 'another migration has just run'}`)
+      const problem = await this.#lock()
+      if (problem || !this.isEmpty)
+        throw new KafkaJSNonRetriableError(`Can't migrate to RabbitMQ: ${problem ?? 'another migration has just run'}`)
     }
     await this.#connection.ask((channel) => channel.assertQueue(RECEIPTS, { arguments: QUEUE_ARGUMENTS }))
   }
@@ -149,6 +159,7 @@ export class Progress {
     await this.#write({ isFull: false, queues: { [key]: state }, done: [] })
   }
 
+  /** Writes a full entry, and removes the earlier entries from the queue by acknowledging them. */
   async saveAll() {
     await this.#write({
       isFull: true,
@@ -156,10 +167,11 @@ export class Progress {
       done: [...this.done],
       moved: Object.fromEntries(this.moved),
     })
+
     const number = (this.#fullNumber = this.#number)
-    await this.#until(() => this.#held.at(-1)?.entry.number === number)
+    await this.#until(() => this.#unacked.at(-1)?.entry.number === number)
     await this.#connection.wait(async () => {
-      for (const { message } of this.#held.splice(0, this.#held.length - 1)) this.#channel?.ack(message)
+      for (const { message } of this.#unacked.splice(0, this.#unacked.length - 1)) this.#channel?.ack(message)
       // Without a request behind them, closing the connection would overtake the acks.
       await this.#channel?.checkQueue(RECORDS)
     })
@@ -171,13 +183,14 @@ export class Progress {
    */
   async publish(messages) {
     const channel = this.#channel
-    this.#returned = undefined
-    if (!channel || this.#closed) throw this.#connection.refused(this.#closed ?? 'the lock is not held')
+    this.#returnReason = undefined
+    if (!channel || this.#closeReason) throw this.#connection.refused(this.#closeReason ?? 'the lock is not held')
+
     const accepted = await this.#connection.wait(() => publishAll(channel, messages))
     // A lost connection also ends the wait for confirms.
     await this.#connection.wait(async () => {})
-    if (this.#closed) throw this.#connection.refused(this.#closed)
-    return { accepted, returned: /** @type {string | undefined} */ (this.#returned) }
+    if (this.#closeReason) throw this.#connection.refused(this.#closeReason)
+    return { accepted, returned: /** @type {string | undefined} */ (this.#returnReason) }
   }
 
   async deleteReceipts() {
@@ -192,46 +205,54 @@ export class Progress {
     if (!accepted[0] || returned) throw this.#connection.refused(`the queue '${RECORDS}' does not take the progress`)
   }
 
+  /** Becomes the queue's exclusive consumer, and loads its entries. Resolves with the reason if it can't. */
   async #lock() {
     const connection = this.#connection
     const busy = `another migration is running. If it has just been killed, RabbitMQ releases its lock within a minute`
     for (const end = performance.now() + LOCK_WAIT_MS; performance.now() < end; await sleep(100, this.#signal)) {
       const { messageCount, consumerCount } = await connection.ask((channel) => channel.checkQueue(RECORDS))
       if (consumerCount > 0) continue
+
       const channel = await connection.openChannel((error) => {
-        this.#closed = reasonOf(error)
+        this.#closeReason = reasonOf(error)
         this.#onDelivery()
       })
-      channel.on('return', ({ fields }) => (this.#returned = /** @type {{ replyText?: string }} */ (fields).replyText))
+      channel.on(
+        'return',
+        ({ fields }) => (this.#returnReason = /** @type {{ replyText?: string }} */ (fields).replyText),
+      )
       try {
-        this.#closed = undefined
+        this.#closeReason = undefined
         await connection.wait(() => channel.prefetch(0))
-        await connection.wait(() => channel.consume(RECORDS, (message) => this.#take(message), { exclusive: true }))
+        await connection.wait(() => channel.consume(RECORDS, (message) => this.#receive(message), { exclusive: true }))
       } catch (error) {
         if (error.code === ACCESS_REFUSED && /exclusive/.test(error.message)) continue
         throw error.code ? connection.refused(reasonOf(error)) : error
       }
+
       this.#channel = channel
-      await this.#until(() => this.#held.length >= messageCount)
-      return this.#apply()
+      await this.#until(() => this.#unacked.length >= messageCount)
+      return this.#replay()
     }
     return busy
   }
 
   /** @param {import('amqplib').Message | null} message */
-  #take(message) {
-    if (message) this.#held.push({ entry: entryOf(message.content), message })
-    else this.#closed = `the queue '${RECORDS}' was deleted`
+  #receive(message) {
+    if (message) this.#unacked.push({ entry: entryOf(message.content), message })
+    else this.#closeReason = `the queue '${RECORDS}' was deleted`
     this.#onDelivery()
   }
 
-  #apply() {
-    const entries = this.#held.map(({ entry }) => entry).sort((one, other) => one.number - other.number)
+  /** Replays the entries from the last full one on. Returns the reason if they can't be used. */
+  #replay() {
+    const entries = this.#unacked.map(({ entry }) => entry).sort((one, other) => one.number - other.number)
     if (entries.some(({ version }) => version > VERSION))
       return 'a newer tabmq has begun this migration. Use that version'
     const from = entries.findLastIndex(({ isFull }) => isFull)
     if (entries.some(({ version }) => ![1, VERSION].includes(version)) || (from < 0 && entries.length > 0))
       return `the queue '${RECORDS}' has other messages than the complete progress of a migration`
+
     for (const { version, number, isFull, queues, done, moved = {} } of entries.slice(from)) {
       for (const [key, state] of Object.entries(queues))
         this.queues.set(key, { ...state, repeated: state.repeated ?? Math.max(0, (state.held ?? 0) - state.copied) })
@@ -245,10 +266,10 @@ export class Progress {
     return undefined
   }
 
-  /** @param {() => boolean} isMet by the deliveries */
+  /** @param {() => boolean} isMet is checked after each delivery */
   async #until(isMet) {
     while (!isMet()) {
-      if (this.#closed) throw this.#connection.refused(this.#closed)
+      if (this.#closeReason) throw this.#connection.refused(this.#closeReason)
       await this.#connection.wait(() => new Promise((resolve) => (this.#onDelivery = () => resolve(undefined))))
     }
   }
@@ -258,7 +279,7 @@ export class Progress {
 const nameOf = (key) => key.slice(key.indexOf(' ') + 1)
 
 /**
- * A message that is no record gets the version 0.
+ * Parses an entry. A message that is not an entry gets the version 0, which `#replay` refuses.
  * @param {Buffer} body
  * @returns {Entry}
  */

@@ -32,6 +32,7 @@ export function routerFor(queue, routingOf) {
     if (!routings.has(exchange)) routings.set(exchange, routingOf(exchange))
     const { keys, bindings = [] } = routings.get(exchange) ?? {}
     if (!keys || key.includes('\ufffd')) return false
+
     const matching = new Set(keys.matching(Buffer.from(key)))
     let isReached = false
     for (const binding of bindings) {
@@ -42,6 +43,7 @@ export function routerFor(queue, routingOf) {
     }
     return isReached
   }
+
   return (message) => {
     const key = message.key.toString()
     const name = `${message.exchange.length} ${message.exchange}${Number(message.hasMoreKeys)}${key}`

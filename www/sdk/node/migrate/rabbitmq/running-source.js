@@ -10,11 +10,11 @@ const READ_COUNT = 500
 
 /**
  * @typedef {Pick<import('./api.js').Api, 'get' | 'call'> & { isOwn?: boolean }} SourceApi
- * @typedef {object} Listed
+ * @typedef {object} ListedResource
  * @property {string} vhost
  * @property {Record<string, unknown>} arguments
  *
- * @typedef {Listed & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean, messages: number,
+ * @typedef {ListedResource & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean, messages: number,
  *   kafka_only?: boolean }} ListedQueue
  * @typedef {{ ready_count: number, unacked_count: number, ready: number[], unacked: [number, unknown][] }} Ids
  *   `ready`: the first id and the length of each run
@@ -118,7 +118,7 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
  */
 async function addRouting(api, vhost) {
   /**
-   * @type {{ exchanges: (Listed & import('./definitions.js').ExchangeFields)[], bindings: (Listed &
+   * @type {{ exchanges: (ListedResource & import('./definitions.js').ExchangeFields)[], bindings: (ListedResource &
    *   import('./definitions.js').BindingFields)[] } | undefined}
    */
   const listed = await api.get(pathOf('definitions', vhost.name))

@@ -148,7 +148,7 @@ export async function hasShovelPlugin(api) {
  * @param {Context} context
  * @param {Setting['tag']} tag
  */
-export function obstacleTo({ api, absence }, tag) {
+export function whyNotAllowed({ api, absence }, tag) {
   if (!api) return `needs the management API, but ${absence}`
   return api.may(tag) ? undefined : `needs the tag '${tag}', which the user '${api.username}' lacks`
 }
@@ -180,7 +180,7 @@ export class Settings {
     const { kind, name, path, body, tag } = setting
     const list = (/** @type {'create' | 'reuse' | 'none'} */ action) =>
       void findings.items.push({ kind, name, action, counts: {} })
-    const text = obstacleTo(this.#context, tag)
+    const text = whyNotAllowed(this.#context, tag)
     settings.set(path, text ? undefined : { kind, name, path, tag })
     if (text) return void findings.leftOut.push({ kind, name, text, losesMessages: true })
     const isDone = done.has(digestOf(path, body))

@@ -13,6 +13,7 @@ const STANDARD_TYPES = ['direct', 'fanout', 'topic', 'headers']
  *   'warnings'>} Findings
  */
 
+/** The RabbitMQ broker that a migration writes to. It opens a connection to each virtual host on demand. */
 export class Target {
   /** @type {import('./api.js').Api | undefined} */
   api
@@ -24,7 +25,7 @@ export class Target {
   absence
 
   /**
-   * Those that the API lists.
+   * The virtual hosts that the API lists.
    * @type {Map<string, { default_queue_type?: string }>}
    */
   vhosts = new Map()
@@ -37,7 +38,7 @@ export class Target {
 
   /**
    * By path, all settings of the source, with a value for those that move.
-   * @type {Map<string, import('./leftovers.js').Moved | undefined>}
+   * @type {Map<string, import('./leftovers.js').MovedDefinition | undefined>}
    */
   settings = new Map()
 
@@ -57,23 +58,23 @@ export class Target {
   #homeConnection
 
   /**
-   * Those of the probes.
+   * The cached results of the probes.
    * @type {Map<string, boolean>}
    */
-  #answers = new Map(STANDARD_TYPES.map((type) => [type, true]))
+  #probeResults = new Map(STANDARD_TYPES.map((type) => [type, true]))
 
-  #watchers
+  #hooks
 
   /**
    * @param {import('./address.js').Address} address
    * @param {Findings} findings
-   * @param {import('./connection.js').Watchers} watchers
+   * @param {import('./connection.js').ConnectionHooks} hooks
    */
-  constructor(address, findings, watchers) {
+  constructor(address, findings, hooks) {
     this.address = address
     this.findings = findings
-    this.signal = watchers.signal
-    this.#watchers = watchers
+    this.signal = hooks.signal
+    this.#hooks = hooks
   }
 
   /** @param {string | false | undefined} managementUrl */
@@ -89,8 +90,10 @@ export class Target {
         `RabbitMQ at ${shown(address)} has no virtual host '${address.vhost}', or ${who}`,
       )
     }
+
     this.#home = own ? address.vhost : '/'
     this.#homeConnection = home
+
     /** @type {{ name: string, default_queue_type?: string }[] | undefined} */
     const vhosts = await this.api?.list('vhosts')
     this.vhosts = new Map(vhosts?.map((vhost) => [vhost.name, vhost]))
@@ -111,7 +114,7 @@ export class Target {
    * @param {string} vhost
    */
   async connect(vhost) {
-    const connection = this.#connections.get(vhost) ?? (await Connection.open(this.address, vhost, this.#watchers))
+    const connection = this.#connections.get(vhost) ?? (await Connection.open(this.address, vhost, this.#hooks))
     if (connection) this.#connections.set(vhost, connection)
     return connection
   }
@@ -138,15 +141,15 @@ export class Target {
    * @param {(connection: Connection) => Promise<boolean>} ask may lose its connection
    */
   async #probe(question, ask) {
-    if (!this.#answers.has(question)) {
-      const connection = await Connection.open(this.address, this.#home, this.#watchers)
-      if (connection) this.#answers.set(question, await ask(connection).finally(() => connection.close()))
+    if (!this.#probeResults.has(question)) {
+      const connection = await Connection.open(this.address, this.#home, this.#hooks)
+      if (connection) this.#probeResults.set(question, await ask(connection).finally(() => connection.close()))
     }
-    return this.#answers.get(question) ?? true
+    return this.#probeResults.get(question) ?? true
   }
 
   /**
-   * Finds out whether bodies of this size are accepted. False if `takes` has changed by that.
+   * Finds out whether bodies of this size are accepted. Resolves with false if not, and `takes` then knows the limit.
    * @param {number} bytes
    */
   async tryBodySize(bytes) {

@@ -11,6 +11,10 @@ import { isPermitted } from './probes.js'
  * @typedef {import('./definitions.js').Queue} Queue
  * @typedef {import('./definitions.js').Binding} Binding
  * @typedef {import('./connection.js').Connection} Connection
+ */
+
+/**
+ * What a passive declaration reports about the target's queue.
  * @typedef {object} Counts
  * @property {number} messageCount
  * @property {number} consumerCount
@@ -22,6 +26,7 @@ const endsOf = (/** @type {Omit<Binding, 'args'>} */ { source, destination, isTo
   JSON.stringify([source, destination, isToQueue, key])
 const digestOfBinding = (/** @type {Binding} */ binding) => digestOf(endsOf(binding), binding.args.plain)
 
+/** Plans, declares and verifies the exchanges, queues and bindings of one virtual host on the target. */
 export class Topology {
   /**
    * Undefined until a new virtual host is made.
@@ -30,14 +35,14 @@ export class Topology {
   connection
 
   /**
-   * What the progress gets at the end.
+   * The digests of the definitions, which the progress saves as done at the end.
    * @type {string[]}
    */
   digests = []
 
   /**
    * The source's definitions, for the progress.
-   * @type {Map<string, import('./leftovers.js').Moved>}
+   * @type {Map<string, import('./leftovers.js').MovedDefinition>}
    */
   moved = new Map()
 
@@ -46,7 +51,7 @@ export class Topology {
   #name
 
   /**
-   * Those that the target will have.
+   * The exchanges that the target will have.
    * @type {Map<string, Exchange>}
    */
   #exchanges = new Map()
@@ -59,7 +64,7 @@ export class Topology {
   #bindings = []
 
   /**
-   * Those that have moved, and that the source has removed since.
+   * The bindings that an earlier run has moved, and that the source has removed since.
    * @type {Binding[]}
    */
   #oldBindings = []
@@ -70,7 +75,7 @@ export class Topology {
   #newBindings = []
 
   /**
-   * By source.
+   * The new bindings, by their source exchange.
    * @type {Map<string, Binding[]>}
    */
   #newBySource = new Map()
@@ -79,7 +84,7 @@ export class Topology {
    * The target's bindings, for the exchanges of which they are known.
    * @type {Map<string, Binding[]>}
    */
-  #existing = new Map()
+  #targetBindings = new Map()
 
   /** @type {Map<string, boolean>} */
   #permitted = new Map()
@@ -111,7 +116,7 @@ export class Topology {
   }
 
   /**
-   * Reports it if it is missing.
+   * Adds a permission to the plan's missing ones, unless the user has it.
    * @param {import('./probes.js').Operation} operation
    * @param {'Queue' | 'Exchange'} resourceType
    * @param {string} name
@@ -135,17 +140,19 @@ export class Topology {
     for (const exchange of exchanges) {
       const { name, args } = exchange
       const exists = Boolean(this.connection && (isBuiltIn(name) || (await this.#exchangeExists(name))))
-      if (!exists) this.#existing.set(name, [])
+      if (!exists) this.#targetBindings.set(name, [])
       this.#exchanges.set(name, exchange)
       if (isBuiltIn(name)) continue
+
       this.moved.set(`exchange ${name}`, { kind: 'exchange', name })
       const action = exists ? (done.has(digestOfExchange(exchange)) ? 'none' : 'reuse') : 'create'
       this.#target.findings.items.push({ kind: 'exchange', name: nameIn(this.#vhost, name), action, counts: {} })
       this.digests.push(digestOfExchange(exchange))
+
       if (!exists) {
         this.#newExchanges.push(exchange)
         await this.#needToDeclare('Exchange', name, args.plain['alternate-exchange'])
-      } else if (this.#compared('exchange', name, await this.#declareExchange(exchange))) {
+      } else if (this.#reportDifference('exchange', name, await this.#declareExchange(exchange))) {
         // RabbitMQ itself compares only `alternate-exchange`.
         const theirs = argumentsOf.get(name)
         if (theirs && canonical(theirs) !== canonical(args.plain))
@@ -169,7 +176,7 @@ export class Topology {
     this.#queues.set(name, queue)
     this.moved.set(`queue ${name}`, { kind: 'queue', name, id: queue.id })
     if (found?.refusal && found.refusal.code !== NOT_FOUND) this.conflict('queue', name, found.refusal.text)
-    else if (found?.value) this.#compared('queue', name, await this.#declareQueue(queue))
+    else if (found?.value) this.#reportDifference('queue', name, await this.#declareQueue(queue))
     else await this.#needToDeclare('Queue', name, queue.args.plain['x-dead-letter-exchange'])
     return found?.value
   }
@@ -198,11 +205,12 @@ export class Topology {
   }
 
   /**
-   * Without the management API, all of them are made again, which does not change those that exist.
+   * Plans which bindings are made and removed. Without the management API the target's bindings are unknown, so all
+   * are made again, which does not change those that exist.
    * @param {Binding[]} bindings
    * @param {Set<string>} done
-   * @param {{ queue: string, source: string, key: string }[]} temporary
-   * @param {Binding[]} earlier that other runs have moved
+   * @param {{ queue: string, source: string, key: string }[]} temporary the bindings that an interrupted run has left
+   * @param {Binding[]} earlier the bindings that earlier runs have moved
    */
   async planBindings(bindings, done, temporary, earlier) {
     const listed = await this.#listBindings()
@@ -210,9 +218,10 @@ export class Topology {
       temporary.map(({ queue, ...rest }) => endsOf({ ...rest, destination: queue, isToQueue: true })),
     )
     const lasting = listed?.filter((binding) => !leftOver.has(endsOf(binding)))
-    if (lasting) for (const name of this.#exchanges.keys()) this.#existing.set(name, [])
-    for (const binding of lasting ?? []) this.#existing.get(binding.source)?.push(binding)
+    if (lasting) for (const name of this.#exchanges.keys()) this.#targetBindings.set(name, [])
+    for (const binding of lasting ?? []) this.#targetBindings.get(binding.source)?.push(binding)
     const present = new Set(lasting?.map(digestOfBinding))
+
     this.#bindings = bindings
     for (const binding of bindings) {
       this.digests.push(digestOfBinding(binding))
@@ -221,6 +230,7 @@ export class Topology {
       this.#newBindings.push(binding)
       if (!this.#newBySource.get(binding.source)?.push(binding)) this.#newBySource.set(binding.source, [binding])
     }
+
     this.#oldBindings = earlier.filter((binding) => this.#isSurplus(binding))
     const removed = new Set(this.#oldBindings.map(digestOfBinding))
     for (const binding of lasting ?? [])
@@ -234,16 +244,20 @@ export class Topology {
       this.#target.findings.warnings.push(
         `The binding from '${nameIn(this.#vhost, source)}' to '${destination}' with the key '${key}' is removed, as on the source.`,
       )
+
     for (const binding of [...this.#newBindings, ...this.#oldBindings]) {
       await this.need('write', binding.isToQueue ? 'Queue' : 'Exchange', binding.destination)
       await this.need('read', 'Exchange', binding.source)
     }
+
     const open = bindings.filter((binding) => !done.has(digestOfBinding(binding)))
     const counts = { bindings: (listed ? this.#newBindings : open).length }
     const action = counts.bindings > 0 ? 'create' : removed.size > 0 ? 'resume' : open.length > 0 ? 'reuse' : 'none'
     if (bindings.length + removed.size > 0)
       this.#target.findings.items.push({ kind: 'bindings', name: this.#name, action, counts })
-    for (const name of this.#existing.keys()) await this.may('write', name)
+
+    // `routing` is synchronous, so it needs these permissions in the cache.
+    for (const name of this.#targetBindings.keys()) await this.may('write', name)
   }
 
   /**
@@ -254,8 +268,9 @@ export class Topology {
    */
   routing(name, queue, isBound) {
     const exchange = this.#exchanges.get(name)
-    const existing = this.#existing.get(name)
+    const existing = this.#targetBindings.get(name)
     if (!exchange || !existing || exchange.internal || this.#permitted.get(`write ${name}`) === false) return undefined
+
     const added = isBound ? (this.#newBySource.get(name) ?? []) : this.temporaryBindings(name, queue)
     if (!this.#keys.has(name)) {
       const keys = [...existing, ...(this.#newBySource.get(name) ?? [])].map(({ key }) => key)
@@ -278,7 +293,7 @@ export class Topology {
   }
 
   async declareExchanges() {
-    for (const exchange of this.#newExchanges) this.#must(await this.#declareExchange(exchange))
+    for (const exchange of this.#newExchanges) this.#throwIfRefused(await this.#declareExchange(exchange))
   }
 
   /**
@@ -286,23 +301,23 @@ export class Topology {
    * @param {Queue} queue
    */
   async ensureQueue(queue) {
-    const { refusal } = await this.#open.attempt((channel) => channel.checkQueue(queue.name))
-    if (refusal) this.#must(await this.#declareQueue(queue))
+    const { refusal } = await this.#connection.attempt((channel) => channel.checkQueue(queue.name))
+    if (refusal) this.#throwIfRefused(await this.#declareQueue(queue))
   }
 
   /** Declares the remaining queues, and all bindings. */
   async bind() {
     for (const queue of this.#queues.values()) await this.ensureQueue(queue)
     for (const { source, destination, isToQueue, key, args } of this.#newBindings)
-      await this.#open.ask((channel) =>
+      await this.#connection.ask((channel) =>
         channel[isToQueue ? 'bindQueue' : 'bindExchange'](destination, source, key, args.typed),
       )
   }
 
-  /** Last, because the routes of the messages were planned with these bindings. */
+  /** Removes the bindings that the source no longer has. It comes last, because the routes were planned with them. */
   async unbind() {
     for (const { source, destination, isToQueue, key, args } of this.#oldBindings)
-      await this.#open.ask((channel) =>
+      await this.#connection.ask((channel) =>
         channel[isToQueue ? 'unbindQueue' : 'unbindExchange'](destination, source, key, args.typed),
       )
   }
@@ -315,8 +330,9 @@ export class Topology {
       if (!isBuiltIn(name) && !(await this.#exchangeExists(name)))
         throw missing(`exchange '${nameIn(this.#vhost, name)}'`)
     for (const name of this.#queues.keys())
-      if (!mayExpire(name) && (await this.#open.attempt((channel) => channel.checkQueue(name))).refusal)
+      if (!mayExpire(name) && (await this.#connection.attempt((channel) => channel.checkQueue(name))).refusal)
         throw missing(`queue '${nameIn(this.#vhost, name)}'`)
+
     const listed = await this.#listBindings()
     const present = new Set(listed?.map(endsOf))
     for (const binding of listed ? this.#bindings : [])
@@ -334,7 +350,7 @@ export class Topology {
   }
 
   /**
-   * True if the source has both its ends, but not this binding.
+   * True if the source has the binding's exchange and destination, but not the binding itself.
    * @param {Binding} binding
    */
   #isSurplus(binding) {
@@ -343,13 +359,13 @@ export class Topology {
     return hasEnds && source !== '' && !this.moved.has(digestOfBinding(binding))
   }
 
-  get #open() {
+  get #connection() {
     return /** @type {Connection} */ (this.connection)
   }
 
   /** @param {string} name */
   async #exchangeExists(name) {
-    return (await this.#open.attempt((channel) => channel.checkExchange(name))).refusal?.code !== NOT_FOUND
+    return (await this.#connection.attempt((channel) => channel.checkExchange(name))).refusal?.code !== NOT_FOUND
   }
 
   async #listBindings() {
@@ -361,7 +377,7 @@ export class Topology {
   /** @param {Exchange} exchange */
   async #declareExchange({ name, type, durable, auto_delete: autoDelete, internal, args }) {
     const options = { durable, autoDelete, internal, arguments: args.typed }
-    return (await this.#open.attempt((channel) => channel.assertExchange(name, type, options))).refusal
+    return (await this.#connection.attempt((channel) => channel.assertExchange(name, type, options))).refusal
   }
 
   /**
@@ -372,7 +388,7 @@ export class Topology {
   async #declareQueue({ name, type, durable, auto_delete: autoDelete, args }) {
     const declare = async (/** @type {object} */ more) => {
       const options = { durable, autoDelete, arguments: { ...args.typed, ...more } }
-      return (await this.#open.attempt((channel) => channel.assertQueue(name, options))).refusal
+      return (await this.#connection.attempt((channel) => channel.assertQueue(name, options))).refusal
     }
     const typed = { 'x-queue-type': type }
     if ('x-queue-type' in args.plain || this.#target.vhosts.get(this.#name)?.default_queue_type === 'stream')
@@ -394,12 +410,13 @@ export class Topology {
   }
 
   /**
-   * Declaring what exists changes nothing, and fails if it differs. True if it is equal.
+   * Takes the result of declaring something that exists, which changes nothing and fails if it differs. Reports a
+   * failure, and returns true if there was none.
    * @param {string} kind
    * @param {string} name
-   * @param {import('./connection.js').Refusal | undefined} refusal
+   * @param {import('./connection.js').ChannelError | undefined} refusal
    */
-  #compared(kind, name, refusal) {
+  #reportDifference(kind, name, refusal) {
     if (refusal?.code === ACCESS_REFUSED) {
       const text = `The ${kind} '${nameIn(this.#vhost, name)}' is used as it is on the target. Comparing it needs the permission to configure it.`
       this.#target.findings.warnings.push(text)
@@ -408,8 +425,8 @@ export class Topology {
     return !refusal
   }
 
-  /** @param {import('./connection.js').Refusal | undefined} refusal */
-  #must(refusal) {
-    if (refusal) throw this.#open.refused(refusal.text)
+  /** @param {import('./connection.js').ChannelError | undefined} refusal */
+  #throwIfRefused(refusal) {
+    if (refusal) throw this.#connection.refused(refusal.text)
   }
 }

@@ -8,31 +8,35 @@
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError } from '../../../base/index.js'
 import { pathOf } from './api.js'
 import { receiversIn } from './comparison.js'
-import { countOf, messagesText } from './contents.js'
+import { countMessages, messagesText } from './contents.js'
 import { digestOf, isBuiltIn, nameIn } from './definitions.js'
 import { adopt, planLeftovers } from './leftovers.js'
 import { EXCHANGE, NOWHERE, RECEIPTS, RECORDS } from './names.js'
 import { limitsOf, policiesOf, shieldFrom, withoutRefusedKeys } from './policies.js'
 import { Progress } from './progress.js'
 import { DelayedMove, QueueMove, unbind } from './queue.js'
-import { Settings, obstacleTo, policySetting } from './settings.js'
+import { Settings, whyNotAllowed, policySetting } from './settings.js'
 import { Topology } from './topology.js'
 
 /** The arguments that only some releases of RabbitMQ accept. None of them decides which messages a queue keeps. */
-const DOUBTFUL = /^x-(queue-(mode|version|\w+-locator)|consumer-.*timeout|delayed-retry-.*)$/
+const VERSION_DEPENDENT_ARGUMENTS = /^x-(queue-(mode|version|\w+-locator)|consumer-.*timeout|delayed-retry-.*)$/
 const JMS_SCHEDULER = 'ActiveMQ.Scheduler'
 const CLASSIC_ONLY = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
 
 /** @typedef {import('./definitions.js').Policy} Policy */
 
+/** The migration of one virtual host: its exchanges, queues, bindings, policies and messages. */
 export class VhostMove {
-  /** @type {Set<string>} */
+  /**
+   * The digests of the definitions that earlier runs have moved.
+   * @type {Set<string>}
+   */
   done = new Set()
   #context
   #name
   #policies
   #shield
-  /** Includes the journal's id, because two clusters may have been given the same one. */
+  /** The ids of the source and of its journal. The latter is needed because two clusters may have been given the same one. */
   #sourceId = ''
   /** @type {Progress | undefined} */
   #progress
@@ -46,16 +50,16 @@ export class VhostMove {
   #expiring = new Set()
 
   /**
-   * The queues that may get released messages, as the plan names them.
+   * The queues that may get dead letters or delayed messages, under the names that the plan shows.
    * @type {Set<string>}
    */
   #receivers = new Set()
 
   /**
-   * Of an interrupted run.
+   * The temporary bindings that an interrupted run has left on the target.
    * @type {NonNullable<import('./progress.js').QueueState['bound']>}
    */
-  #leftBound = []
+  #leftoverBindings = []
 
   /**
    * @param {Omit<import('./queue.js').Context, 'topology'>} context
@@ -75,13 +79,15 @@ export class VhostMove {
     return this.#moves.reduce((sum, { count }) => sum + count, 0)
   }
 
+  /** Compares the virtual host with the target, and plans its definitions and then its messages. It only reads. */
   async plan() {
     const { source, target, topology, vhost } = this.#context
     this.#sourceId = `${source.id}.${await source.topicId(JOURNAL_TOPIC)}`
     if (!(await this.#readProgress())) return
     const stored = this.#progress?.queues ?? new Map()
-    this.#leftBound = [...stored.values()].flatMap(({ bound }) => bound ?? [])
-    const { exchanges, queues, bindings } = await this.#representable()
+    this.#leftoverBindings = [...stored.values()].flatMap(({ bound }) => bound ?? [])
+
+    const { exchanges, queues, bindings } = await this.#supportedDefinitions()
     await topology.planExchanges(exchanges, this.done)
     const { moved, theirs, operator } = await this.#planPolicies()
     if (this.#progress) adopt(this.#progress.moved, this.#sourceId, vhost.queues)
@@ -92,23 +98,28 @@ export class VhostMove {
     const earlier = [...(this.#progress?.moved.values() ?? [])].flatMap(
       (one) => (one.source === this.#sourceId && one.binding) || [],
     )
-    await topology.planBindings(bindings, this.done, this.#leftBound, earlier)
+    await topology.planBindings(bindings, this.done, this.#leftoverBindings, earlier)
+
+    // A queue's limits on the target depend on the policies that will apply to it there.
     const { warnings } = target.findings
     const typed = queues.map((queue) => ({ name: queue.name, type: this.#typeOnTarget(queue) }))
-    const [chosen, imposed] = [[...moved.values(), ...theirs], operator].map((all) => policiesOf(all, typed, warnings))
+    const userPolicies = policiesOf([...moved.values(), ...theirs], typed, warnings)
+    const operatorPolicies = policiesOf(operator, typed, warnings)
     const deadLetters = []
     for (const [at, queue] of queues.entries()) {
       const own = vhost.policies.find(({ name }) => name === queue.policy)
-      const applied = [chosen[at], imposed[at]]
+      const applied = [userPolicies[at], operatorPolicies[at]]
       for (const policy of applied)
         if (policy && policy !== moved.get(queue.policy ?? ''))
           warnings.push(`The target's policy '${policy.name}' applies to the queue '${nameIn(vhost, queue.name)}'.`)
+
       const limits = limitsOf(queue, applied)
       deadLetters.push(limits.deadLetters)
       if (limits.expires < Infinity) this.#expiring.add(queue.name)
       const move = new QueueMove(this.#context, queue, limits, limitsOf(queue, [own]))
       const { expiring } = await move.plan(stored.get(move.key), found[at])
       this.#moves.push(move)
+
       const lost = moved.has(queue.policy ?? '') ? undefined : own
       if (
         expiring > 0 &&
@@ -123,17 +134,21 @@ export class VhostMove {
           true,
         )
     }
+
+    // Only a delayed exchange has an id, under which the journal keeps its messages.
     for (const exchange of exchanges.filter(({ id }) => id)) {
       const move = new DelayedMove(this.#context, exchange)
       await move.plan(topology.isNew(exchange) ? undefined : stored.get(move.key))
       this.#moves.push(move)
     }
+
+    // The lengths are compared last, because a queue may have got the dead letters of any other.
     this.#receivers = new Set(receiversIn(vhost, deadLetters).map(({ name }) => nameIn(vhost, name)))
     for (const move of this.#moves) await move.compare(this.#releasedTo(move))
     this.#warnOfDefaultType(queues.filter((_, at) => !found[at]))
   }
 
-  /** Call it when all settings are planned. */
+  /** Reports what earlier runs have moved and the source has deleted since. All settings must be planned first. */
   async planLeftovers() {
     if (this.#progress) await planLeftovers(this.#progress.moved, this.#sourceId, this.#context)
   }
@@ -146,11 +161,13 @@ export class VhostMove {
       throw new KafkaJSNonRetriableError(
         `The user '${target.address.username}' has no access to the new virtual host '${this.#name}'`,
       )
+
     connection.isPatient = true
     await this.#shield.apply()
     const progress = (this.#progress ??= new Progress(connection, target.signal))
     await progress.begin()
-    await unbind(connection, this.#leftBound)
+
+    await unbind(connection, this.#leftoverBindings)
     progress.prune()
     for (const { key, state } of this.#moves) progress.queues.set(key, { ...state, bound: undefined })
     for (const [id, one] of [...topology.moved, ...target.settings])
@@ -162,10 +179,12 @@ export class VhostMove {
   /** @param {(name: string, count: number) => void} onCopied */
   async copy(onCopied) {
     const session = this.#session
-    const copyAll = async (/** @type {boolean} */ isLate) => {
+    const copyAll = async (/** @type {boolean} */ needsRouting) => {
       for (const move of this.#moves)
-        if (move.count > 0 && move.isLate === isLate) await move.run(session, (count) => onCopied(move.name, count))
+        if (move.count > 0 && move.needsRouting === needsRouting)
+          await move.run(session, (count) => onCopied(move.name, count))
     }
+
     await this.#context.topology.declareExchanges()
     await copyAll(false)
     await this.#policies.apply()
@@ -184,7 +203,7 @@ export class VhostMove {
   }
 
   /**
-   * From now on, applications may use what has moved.
+   * Saves the virtual host as moved. From then on, applications may use it.
    * @param {string[]} digests of other definitions that have moved
    */
   async finish(digests) {
@@ -219,7 +238,7 @@ export class VhostMove {
     })
   }
 
-  /** False if the rest can't be planned. */
+  /** Checks the permissions that the progress needs, and loads it. Resolves with false if planning can't go on. */
   async #readProgress() {
     const { target, topology } = this.#context
     for (const operation of /** @type {const} */ (['configure', 'write', 'read'])) {
@@ -228,6 +247,7 @@ export class VhostMove {
     }
     await topology.need('write', 'Queue', NOWHERE)
     await topology.need('write', 'Exchange', '')
+
     if (!this.#progress || !(await topology.may('read', RECORDS))) return true
     const text = await this.#progress.read()
     if (text) target.findings.conflicts.push({ kind: 'virtual host', name: this.#name, text })
@@ -235,8 +255,8 @@ export class VhostMove {
     return !text
   }
 
-  /** Lists what RabbitMQ can't have, and returns the rest. */
-  async #representable() {
+  /** Returns the definitions that RabbitMQ can have, and lists the others as left out. */
+  async #supportedDefinitions() {
     const { target, vhost, backlog } = this.#context
     /**
      * @param {string} kind
@@ -244,7 +264,7 @@ export class VhostMove {
      * @param {string} text
      */
     const leaveOut = async (kind, { name, id }, text, isLoss = false) => {
-      const count = id ? await countOf(id, backlog) : 0
+      const count = id ? await countMessages(id, backlog) : 0
       this.#leaveOut(
         kind,
         name,
@@ -252,7 +272,8 @@ export class VhostMove {
         isLoss || count > 0,
       )
     }
-    // The source may have been the target of a migration.
+
+    // The source has the migration's own queues and exchange if it was once the target of a migration.
     const isOwn = (/** @type {string} */ name) => [EXCHANGE, RECORDS, RECEIPTS].includes(name)
     const exchanges = []
     for (const exchange of vhost.exchanges.filter(({ name }) => !isOwn(name))) {
@@ -266,14 +287,17 @@ export class VhostMove {
           true,
         )
     }
+
     const queues = []
     for (const queue of vhost.queues.filter(({ name }) => !isOwn(name))) {
       if (queue.is_of_shovel) await leaveOut('queue', queue, 'belongs to a shovel, which makes a new one on the target')
       else if (queue.name.startsWith('amq.'))
         await leaveOut('queue', queue, 'the server has named it, and no client may declare that name')
-      else queues.push(await this.#accepted(this.#withoutExtensions(queue)))
+      else queues.push(await this.#adaptedToTarget(this.#withoutExtensions(queue)))
     }
-    const [exchangeNames, queueNames] = [exchanges, queues].map((all) => new Set(all.map(({ name }) => name)))
+
+    const exchangeNames = new Set(exchanges.map(({ name }) => name))
+    const queueNames = new Set(queues.map(({ name }) => name))
     const bindings = vhost.bindings.filter(
       ({ source, destination, isToQueue }) =>
         exchangeNames.has(source) && (isToQueue ? queueNames : exchangeNames).has(destination),
@@ -310,20 +334,22 @@ export class VhostMove {
    * Adapts a queue to what this target accepts.
    * @param {import('./definitions.js').Queue} queue
    */
-  async #accepted(queue) {
+  async #adaptedToTarget(queue) {
     const { target } = this.#context
     const typed = { ...queue.args.typed }
     const plain = { ...queue.args.plain }
-    const tell = (/** @type {string} */ text) =>
+    const reportChange = (/** @type {string} */ text) =>
       this.#leaveOut('queue', queue.name, `${text}. The application must declare it that way too`)
-    for (const key of Object.keys(plain).filter((key) => DOUBTFUL.test(key))) {
+
+    for (const key of Object.keys(plain).filter((key) => VERSION_DEPENDENT_ARGUMENTS.test(key))) {
       if (await target.takesQueue(queue.type, true, { [key]: typed[key] })) continue
-      tell(`moves without the argument ${key}, which the target refuses`)
+      reportChange(`moves without the argument ${key}, which the target refuses`)
       delete typed[key]
       delete plain[key]
     }
+
     const isMadeDurable = !queue.durable && !(await target.takesQueue(queue.type, false, {}))
-    if (isMadeDurable) tell('becomes durable, because the target refuses shared queues that are not')
+    if (isMadeDurable) reportChange('becomes durable, because the target refuses shared queues that are not')
     return { ...queue, args: { typed, plain }, durable: queue.durable || isMadeDurable, isMadeDurable }
   }
 
@@ -333,6 +359,7 @@ export class VhostMove {
     return isOpen && this.#context.target.vhosts.get(this.#name)?.default_queue_type === 'quorum' ? 'quorum' : type
   }
 
+  /** Resolves with the policies that move, the target's other policies (`theirs`), and its operator policies. */
   async #planPolicies() {
     const { target, topology, vhost } = this.#context
     const isNew = !topology.connection
@@ -341,7 +368,8 @@ export class VhostMove {
       (isNew ? undefined : await target.api?.list(pathOf(kind, this.#name))) ?? []
     const existing = await list('policies')
     const operator = await list('operator-policies')
-    const canMove = !obstacleTo(target, 'policymaker')
+
+    const canMove = !whyNotAllowed(target, 'policymaker')
     /** @type {Map<string, Policy>} */
     const moved = new Map()
     for (const given of vhost.policies.filter(({ name }) => name !== EXCHANGE)) {
@@ -357,11 +385,13 @@ export class VhostMove {
       if (policy) await this.#policies.plan(policySetting(vhost, this.#name, policy), this.done, isNew)
       if (policy && canMove) moved.set(policy.name, policy)
     }
+
     const shield =
       canMove && !existing.some(({ name }) => name === EXCHANGE) && shieldFrom([...existing, ...moved.values()])
     if (shield) await this.#shield.plan(policySetting(vhost, this.#name, shield), new Set(), isNew)
     target.settings.delete(pathOf('policies', this.#name, EXCHANGE))
-    // Version 1 of the progress has only digests.
+
+    // Version 1 of the progress has only digests, so the policies that it has moved are recognized by those.
     for (const { kind, name, path, body, tag } of existing.map((policy) => policySetting(vhost, this.#name, policy)))
       if (this.done.has(digestOf(path, body)) && !this.#progress?.moved.has(path))
         this.#progress?.moved.set(path, { kind, name, path, tag })
@@ -375,6 +405,7 @@ export class VhostMove {
     const own = vhost.metadata.default_queue_type
     const theirs = listed === 'undefined' ? 'classic' : listed
     if (!topology.connection || queues.length === 0 || own === (theirs ?? 'classic')) return
+
     const warn = (/** @type {string} */ text) => target.findings.warnings.push(text)
     const untyped = queues.filter(({ args, auto_delete: autoDelete }) => !autoDelete && !('x-queue-type' in args.plain))
     const kept = untyped.filter(({ args }) => theirs === 'stream' || CLASSIC_ONLY.some((name) => name in args.plain))

@@ -43,7 +43,7 @@ export function localPort(listener) {
 
 /**
  * How the listener has been opened.
- * @typedef {Object} Opened
+ * @typedef {Object} BoundAddress
  * @property {string} host
  * @property {number} port
  * @property {boolean} isFirst
@@ -54,7 +54,7 @@ export function localPort(listener) {
 /**
  * What the broker tells its clients. Without a host or a port, it tells them the one that they have used.
  * @param {Configured} listener
- * @param {Opened} opened
+ * @param {BoundAddress} opened
  * @returns {import('./advertised.js').Advertised}
  */
 export function advertisedBy(listener, opened) {
@@ -68,7 +68,7 @@ export function advertisedBy(listener, opened) {
  * True if the advertised address is that of a proxy or a mapped port, which can only be taken on trust.
  * @param {Configured} listener
  * @param {{ host?: string, port: number }} advertised
- * @param {Opened} opened
+ * @param {BoundAddress} opened
  */
 function isForwarded({ port: bound, defaultPort, published, isFromFile, isWholeSetup }, { host = '', port }, opened) {
   // The command replaces Docker, and the file's other services don't run.
@@ -83,7 +83,7 @@ function isForwarded({ port: bound, defaultPort, published, isFromFile, isWholeS
 /**
  * @param {Configured} listener
  * @param {string} host that it advertises
- * @param {Opened} opened
+ * @param {BoundAddress} opened
  */
 function leadsHere({ advertised, published, isFromFile }, host, { isFirst, names, ...own }) {
   const isAsConfigured = own.port === advertised?.port

@@ -9,7 +9,7 @@ import { Security } from '../../security/index.js'
 /**
  * What this thread knows of a listener. configuredHosts: as in `CertificateNames.hostFor`.
  * certificates: of each broker, where further brokers take the last. Empty without TLS.
- * @typedef {object} Served
+ * @typedef {object} PortSettings
  * @property {string} host
  * @property {import('../../security/options.js').Tls[]} certificates
  * @property {boolean} mustLogIn
@@ -17,7 +17,7 @@ import { Security } from '../../security/index.js'
  * @property {string[]} configuredHosts
  */
 
-/** @type {{ listeners: Served[] }} */
+/** @type {{ listeners: PortSettings[] }} */
 const { listeners } = workerData
 /**
  * By listener and broker.

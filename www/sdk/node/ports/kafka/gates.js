@@ -7,7 +7,7 @@ export class Gates {
   #thread
   #unfollow = () => {}
 
-  /** @param {import('./gates-worker.js').Served[]} listeners */
+  /** @param {import('./gates-worker.js').PortSettings[]} listeners */
   constructor(listeners) {
     this.#thread = new PortsThread('tabmq ports', { listeners })
   }

@@ -5,7 +5,7 @@ import { hasLogin, hasTls, protocolWith } from './protocols.js'
 
 /**
  * @typedef {import('../../security/options.js').Tls} Tls
- * @typedef {import('../../access.js').Unmet} Unmet
+ * @typedef {import('../../access.js').UnmetRequirement} UnmetRequirement
  */
 /**
  * @typedef {import('./configured-listeners.js').Options} Options
@@ -13,17 +13,17 @@ import { hasLogin, hasTls, protocolWith } from './protocols.js'
  */
 /**
  * What one listener of one broker asks of its clients.
- * @typedef {Object} Demands
+ * @typedef {Object} ListenerRequirements
  * @property {import('./protocols.js').Protocol} protocol
  * @property {boolean} needsCertificate
  * @property {import('../../config/services/kafka-users.js').User[]} [users]
  * @property {Tls} [tls]
  * @property {string} [ca] that client certificates are checked against
  * @property {string[]} [addresses] at which a compose file publishes it
- * @property {Unmet[]} unmet
+ * @property {UnmetRequirement[]} unmet
  */
 
-/** @param {Demands} demands */
+/** @param {ListenerRequirements} demands */
 export const needsLogin = ({ protocol, needsCertificate, unmet }) =>
   hasLogin(protocol) || needsCertificate || unmet.some(({ need }) => need === 'login')
 
@@ -32,13 +32,13 @@ export const needsLogin = ({ protocol, needsCertificate, unmet }) =>
  * @param {import('./listener-configs.js').ListenerConfig} listener
  * @param {Record<string, unknown>} config
  * @param {Options} options
- * @returns {Demands}
+ * @returns {ListenerRequirements}
  */
 export function demandsOfConfigs({ name, protocol }, config, { users, tls, command }) {
   const clientAuth =
     config[`listener.name.${name.toLowerCase()}.ssl.client.auth`] ?? (protocol === 'SSL' && config['ssl.client.auth'])
   const needsCertificate = hasTls(protocol) && /required/i.test(String(clientAuth))
-  /** @type {Unmet[]} */
+  /** @type {UnmetRequirement[]} */
   const unmet = []
   if (hasLogin(protocol) && !users) unmet.push({ need: 'login', cause: 'users is not set', flag: '--user' })
   if (hasTls(protocol) && !tls) unmet.push({ need: 'tls', cause: 'tls is not set', flag: '--tls-cert' })
@@ -50,7 +50,7 @@ export function demandsOfConfigs({ name, protocol }, config, { users, tls, comma
 /**
  * A listener has one protocol on all brokers, because clients are sent from one to another.
  * @param {string} name
- * @param {Demands[]} all of each broker
+ * @param {ListenerRequirements[]} all of each broker
  * @param {{ getsUsers: boolean, getsTls: boolean, isPrivate: boolean, isBesideSasl: boolean }} given gets…: the option
  *   applies to the listener
  * @param {Options} options
@@ -118,7 +118,7 @@ export function withinFile(listener, { host, command }) {
   if (hasLogin(listener.protocol) || !all.some(needsLogin))
     return { ...listener, users: all.flatMap(({ users = [] }) => users) }
   const open = all.filter((one) => !needsLogin(one) && one.addresses?.length !== 0)
-  /** @type {Unmet[]} */
+  /** @type {UnmetRequirement[]} */
   const unmet = open.length > 0 ? [] : [{ need: 'login', cause: 'the file asks every client for a login' }]
   const addresses = open.flatMap((one) => one.addresses ?? [])
   const access = accessTo(

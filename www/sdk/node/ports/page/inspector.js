@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { MessageChannel } from 'node:worker_threads'
 import { REFUSED } from '../../../net/index.js'
 import { webSocketServer } from '../../platform.js'
-import { PAGES_MAX, PAGE_SOCKETS, keepAlive } from './entrance.js'
+import { PAGES_MAX, PAGE_SOCKETS, keepAlive } from './endpoint.js'
 import { fileAt } from './site.js'
 
 /** The most tickets that wait for their WebSocket, and the most logins that are remembered. The oldest give way. */
@@ -18,7 +18,7 @@ const ONLY_ADMINISTRATORS = 'The inspector needs the login of a user with the ta
 /**
  * @typedef {{ pages: import('node:worker_threads').MessagePort, folder: string }} InspectorLink from
  *   `inspectorLinkOf`. folder: that of the package
- * @typedef {object} Answer
+ * @typedef {object} HttpResponse
  * @property {number} status
  * @property {string | Buffer} body
  * @property {Record<string, string>} [headers]
@@ -56,7 +56,7 @@ export class Inspector {
    * The page or one of its files.
    * @param {string} url
    * @param {string} authorization
-   * @returns {Promise<Answer>}
+   * @returns {Promise<HttpResponse>}
    */
   async answer(url, authorization) {
     const isPage = /^\/(index\.html)?(\?|$)/.test(url)
@@ -136,7 +136,7 @@ export class Inspector {
 /**
  * @param {number} status
  * @param {string} text
- * @returns {Answer}
+ * @returns {HttpResponse}
  */
 export const plainText = (status, text) => ({
   status,

@@ -27,7 +27,7 @@ const NOT_SERVED = new Map([
   ['cli', 'tabmq does not serve rabbitmqadmin. Install it from its own releases.'],
 ])
 
-/** @typedef {import('../page/inspector.js').Answer} Answer */
+/** @typedef {import('../page/inspector.js').HttpResponse} HttpResponse */
 
 export class ManagementPort {
   #request
@@ -97,7 +97,7 @@ export class ManagementPort {
 
   /**
    * @param {import('node:http').IncomingMessage} request
-   * @returns {Answer | undefined}
+   * @returns {HttpResponse | undefined}
    */
   #objection({ headers: { host = '', origin } }) {
     if (!isLocalName(nameIn(host)))
@@ -108,7 +108,7 @@ export class ManagementPort {
 
   /**
    * @param {import('node:http').IncomingMessage} request
-   * @returns {Promise<Answer>}
+   * @returns {Promise<HttpResponse>}
    */
   async #answer(request) {
     const { method = '', url = '', headers } = request
@@ -135,7 +135,7 @@ export class ManagementPort {
 
   /**
    * @param {import('node:http').IncomingMessage} request
-   * @returns {Answer | Promise<Answer>}
+   * @returns {HttpResponse | Promise<HttpResponse>}
    */
   #answerOutsideApi({ method, url = '', headers: { accept = '', authorization = '' } }) {
     const [, first] = url.split(/[/?]/)
@@ -198,7 +198,7 @@ function upgradingToWebSockets() {
  * @param {number} status
  * @param {string} error
  * @param {string} reason
- * @returns {Answer}
+ * @returns {HttpResponse}
  */
 const refusal = (status, error, reason) => ({ status, body: JSON.stringify({ error, reason }) })
 

@@ -16,17 +16,17 @@ const PREFLIGHT = {
 }
 
 /**
- * @typedef {object} Answer
+ * @typedef {object} HttpResponse
  * @property {number} status
  * @property {string} body
  * @property {object} [headers]
  */
 /**
  * It never rejects.
- * @typedef {(method: string, target: string, body: string) => Answer | Promise<Answer>} Serve
+ * @typedef {(method: string, target: string, body: string) => HttpResponse | Promise<HttpResponse>} Serve
  */
 /**
- * @typedef {object} Place
+ * @typedef {object} ListenOptions
  * @property {string} host
  * @property {number} port
  * @property {string[]} [origins]
@@ -36,7 +36,7 @@ const PREFLIGHT = {
 /**
  * Rejects with a TabmqListenError that has its `option`.
  * @param {Serve} serve
- * @param {Place} place
+ * @param {ListenOptions} place
  * @param {(login: import('../http.js').Login) => boolean | Promise<boolean | undefined>} [admits] undefined if it
  *   can't tell now. Without it, nobody has to log in
  */
@@ -53,7 +53,7 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
 
   /**
    * @param {import('node:http').IncomingMessage} request
-   * @returns {Promise<Answer>}
+   * @returns {Promise<HttpResponse>}
    */
   async function answer(request) {
     const { method = '', url = '', headers } = request
@@ -107,7 +107,7 @@ export async function openRegistryPort(serve, { host, port, origins = [], tls },
 /**
  * @param {number} status
  * @param {string} message
- * @returns {Answer}
+ * @returns {HttpResponse}
  */
 const refusal = (status, message) => ({ status, body: JSON.stringify({ error_code: status, message }) })
 

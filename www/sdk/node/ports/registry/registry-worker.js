@@ -30,7 +30,7 @@ let port
 const calls = {
   /**
    * Resolves with the URL.
-   * @param {import('./registry-port.js').Place & import('../../security/options.js').SecurityOptions} options
+   * @param {import('./registry-port.js').ListenOptions & import('../../security/options.js').SecurityOptions} options
    * @param {Int32Array} deletions counts those of the registry's topic
    */
   async open({ users, ...place }, deletions) {

@@ -6,7 +6,7 @@ const PAUSE_MS = 20
  * Renames or deletes files. Windows refuses that while a virus scanner or an indexer has one of them open.
  * @param {() => void} change
  */
-export function patiently(change) {
+export function retryWhileBusy(change) {
   for (let waited = 0; ; waited += PAUSE_MS) {
     try {
       return change()

@@ -25,7 +25,7 @@ export const PAGE_SOCKETS = {
   handleProtocols: (/** @type {Set<string>} */ offered) => (offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0]),
 }
 
-export class Entrance {
+export class PageEndpoint {
   #command
   #host
   #origins
