@@ -31,17 +31,21 @@ impl Controller {
         let known = self.image.broker(id);
         // An incarnation that names the session's broker epoch is the same broker, not another with
         // the same id.
-        let same = known.is_some_and(|broker| broker.epoch.0 == request.previous_broker_epoch);
-        let held = !same
+        let names_last_epoch =
+            known.is_some_and(|broker| broker.epoch.0 == request.previous_broker_epoch);
+        let id_is_in_use = !names_last_epoch
             && self
                 .sessions
                 .get(&id)
                 .is_some_and(|session| session.heard && session.ends_at > now);
+
         let error = if request.cluster_id.as_str() != self.config.cluster_id {
             Some(ErrorCode::InconsistentClusterId)
         } else if listener.is_none() {
             Some(ErrorCode::InvalidRegistration)
-        } else if held && known.is_some_and(|broker| broker.incarnation != request.incarnation_id) {
+        } else if id_is_in_use
+            && known.is_some_and(|broker| broker.incarnation != request.incarnation_id)
+        {
             Some(ErrorCode::DuplicateBrokerRegistration)
         } else {
             None
@@ -56,6 +60,7 @@ impl Controller {
                 ..Decision::default()
             };
         };
+
         let mut decision = Decision::default();
         if let Some(broker) = known.filter(|broker| broker.incarnation == request.incarnation_id) {
             // The broker repeats its registration because it did not get the response. It keeps its
@@ -69,8 +74,9 @@ impl Controller {
             );
             return decision;
         }
+
         // A broker that names its last epoch had a clean shutdown (KIP-966).
-        let leaving = match known.filter(|_| same) {
+        let departure = match known.filter(|_| names_last_epoch) {
             Some(broker) if broker.fenced && broker.in_controlled_shutdown => Departure::Intact,
             Some(_) => Departure::Halted,
             None => Departure::Unclean,
@@ -86,11 +92,13 @@ impl Controller {
             fenced: true,
         };
         self.decide(record, &mut decision);
+
         // The previous incarnation may have led with records that this one has lost. Other replicas
         // take over, in new leader epochs.
         if !mutated(Mutation::KeepLeadershipAcrossRestart) {
-            self.leave_partitions(id, leaving, &mut decision);
+            self.leave_partitions(id, departure, &mut decision);
         }
+
         self.heard(now, id);
         decision.response = Some(
             BrokerRegistrationResponse::default()
@@ -113,6 +121,7 @@ impl Controller {
                 ..Decision::default()
             };
         }
+
         let is_first = self.sessions.get(&id).is_none_or(|session| !session.heard);
         self.heard(now, id);
         let mut decision = Decision::default();
@@ -123,6 +132,7 @@ impl Controller {
         let (fenced, stopping) = self.image.broker(id).map_or((true, false), |broker| {
             (broker.fenced, broker.in_controlled_shutdown)
         });
+
         if request.want_shut_down {
             if !stopping {
                 self.change_registration(id, None, true, &mut decision);
@@ -137,6 +147,7 @@ impl Controller {
             self.join_partitions(id, &mut decision);
         }
         self.recover_partitions(now, &mut decision);
+
         // Heartbeats are frequent, so only that of a broker that wants to stop searches all
         // partitions.
         let leads = || {
@@ -149,6 +160,7 @@ impl Controller {
             // The broker stops now and sends no more heartbeats, so it is fenced at once.
             self.fence(id, &mut decision);
         }
+
         let fenced = self.image.broker(id).is_none_or(|broker| broker.fenced);
         let response = BrokerHeartbeatResponse::default()
             .with_is_caught_up(caught_up)
@@ -184,6 +196,7 @@ impl Controller {
         decision
     }
 
+    /// Fences the brokers whose sessions have ended by `now`.
     pub(super) fn fence_silent(&mut self, now: Instant, decision: &mut Decision) {
         let silent: Vec<BrokerId> = self
             .sessions

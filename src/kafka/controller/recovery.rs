@@ -28,14 +28,25 @@ use super::{Controller, Decision};
 #[derive(Debug, Clone, Default)]
 pub(super) struct Recovery {
     /// The incarnations that were asked, with their answers.
-    asked: SortedMap<BrokerId, (BrokerEpoch, Option<LogEnd>)>,
+    asked: SortedMap<BrokerId, LogQuery>,
     /// Until this time, the election waits for the answer of each broker that may be alive.
     waits_until: Option<Instant>,
 }
 
+/// The question to one incarnation of a broker where its log ends.
+#[derive(Debug, Clone)]
+struct LogQuery {
+    epoch: BrokerEpoch,
+    /// `None` until the broker has answered.
+    end: Option<LogEnd>,
+}
+
 impl Recovery {
     fn answer_of(&self, id: BrokerId, epoch: BrokerEpoch) -> Option<LogEnd> {
-        self.asked.get(&id).filter(|(asked, _)| *asked == epoch)?.1
+        self.asked
+            .get(&id)
+            .filter(|query| query.epoch == epoch)?
+            .end
     }
 }
 
@@ -73,6 +84,7 @@ impl Controller {
         {
             return None;
         }
+
         let mut topics: Vec<OffsetForLeaderTopic> = Vec::new();
         for (log, recovery) in self.recoveries.iter_mut() {
             let Some(topic) = self.image.topic(log.topic_id) else {
@@ -84,7 +96,8 @@ impl Controller {
             if !state.replicas.contains(&id) || recovery.answer_of(id, epoch).is_some() {
                 continue;
             }
-            recovery.asked.insert(id, (epoch, None));
+
+            recovery.asked.insert(id, LogQuery { epoch, end: None });
             let partition = OffsetForLeaderPartition::default()
                 .with_partition(log.partition.0)
                 .with_current_leader_epoch(state.leader_epoch.0)
@@ -103,6 +116,7 @@ impl Controller {
                 ),
             }
         }
+
         (!topics.is_empty()).then(|| {
             (
                 OffsetForLeaderEpochRequest::default().with_topics(topics),
@@ -139,14 +153,14 @@ impl Controller {
                     topic_id,
                     partition: PartitionIndex(answer.partition),
                 };
-                if let Some((_, end)) = self
+                if let Some(query) = self
                     .recoveries
                     .get_mut(&log)
-                    .and_then(|of| of.asked.get_mut(&id))
+                    .and_then(|recovery| recovery.asked.get_mut(&id))
                 {
                     let epoch =
                         (answer.leader_epoch >= 0).then_some(LeaderEpoch(answer.leader_epoch));
-                    *end = Some(LogEnd {
+                    query.end = Some(LogEnd {
                         epoch,
                         offset: Offset(answer.end_offset),
                         condition,
@@ -154,6 +168,7 @@ impl Controller {
                 }
             }
         }
+
         let mut decision = Decision::default();
         self.recover_partitions(now, &mut decision);
         decision
@@ -164,6 +179,7 @@ impl Controller {
         if self.recoveries.is_empty() {
             return;
         }
+
         let wait = 2 * self.session_length();
         let mut recoveries = std::mem::take(&mut self.recoveries);
         recoveries.retain(|log, recovery| {
@@ -174,11 +190,13 @@ impl Controller {
             let Some(state) = topic.partitions.get(&log.partition) else {
                 return false;
             };
+
             let rules = self.rules(&topic.name);
             let replicas = self.replicas_in(state, recovery, waits);
             let Some(Choice { isr, is_complete }) = choose(&replicas, rules.unclean) else {
                 return true;
             };
+
             let acceptable = |id| self.image.is_active(id);
             let change =
                 Change::of(state, rules, &acceptable, &self.sessions).recovered(isr, is_complete);

@@ -44,33 +44,35 @@ impl Role {
             .topics
             .iter()
             .find(|topic| topic.topic_id == TopicId::METADATA.0);
-        let asked = metadata.and_then(|topic| topic.partitions.first());
-        let whole = match asked {
+        let request = metadata.and_then(|topic| topic.partitions.first());
+        let error = match request {
             None => Some(ErrorCode::InvalidRequest),
             Some(_) if node.is_other_cluster(body.cluster_id.as_ref()) => {
                 Some(ErrorCode::InconsistentClusterId)
             }
             Some(_) => None,
         };
-        let (Some(asked), None) = (asked, whole) else {
+        let (Some(request), None) = (request, error) else {
             return node.reply(
                 turn,
                 token,
-                FetchResponse::default().with_error_code(code_of(whole)),
+                FetchResponse::default().with_error_code(code_of(error)),
             );
         };
-        let leadership = match self.leading_in(node, LeaderEpoch(asked.current_leader_epoch)) {
+
+        let leadership = match self.leading_in(node, LeaderEpoch(request.current_leader_epoch)) {
             Ok(leadership) => leadership,
             Err(error) => return node.reply(turn, token, refusal(node, error)),
         };
-        let from = Offset(asked.fetch_offset);
-        let last_epoch = LeaderEpoch(asked.last_fetched_epoch);
+
+        let from = Offset(request.fetch_offset);
+        let last_epoch = LeaderEpoch(request.last_fetched_epoch);
         let id = BrokerId(body.replica_state.replica_id.0);
         let before = leadership
             .replicas
             .get(&id)
             .and_then(|replica| replica.fetched_at);
-        let replica = leadership.heard(turn.now, id, asked.replica_directory_id);
+        let replica = leadership.heard(turn.now, id, request.replica_directory_id);
         if let Some(divergence) = divergence(node, last_epoch, from) {
             return node.reply(
                 turn,
@@ -78,6 +80,7 @@ impl Role {
                 response(node, None, Some(divergence), Bytes::new()),
             );
         }
+
         replica.fetched(turn.now, before, from, node.log.log_end_offset());
         let deadline = turn.now + Duration::from_millis(body.max_wait_ms.max(0) as u64);
         leadership.parked.insert(
@@ -88,6 +91,7 @@ impl Role {
                 deadline,
             },
         );
+
         self.advance_high_watermark(node, turn);
         if let Role::Leader(leadership) = self {
             leadership.answer_parked(node, turn);
@@ -100,34 +104,36 @@ impl Role {
         turn: &Turn<'_>,
         body: &FetchSnapshotRequest,
     ) -> FetchSnapshotResponse {
-        let whole =
+        let error_response =
             |error: ErrorCode| FetchSnapshotResponse::default().with_error_code(error.code());
-        let Some(asked) = body
+        let Some(request) = body
             .topics
             .first()
             .and_then(|topic| topic.partitions.first())
         else {
-            return whole(ErrorCode::InvalidRequest);
+            return error_response(ErrorCode::InvalidRequest);
         };
         if node.is_other_cluster(body.cluster_id.as_ref()) {
-            return whole(ErrorCode::InconsistentClusterId);
+            return error_response(ErrorCode::InconsistentClusterId);
         }
-        let id = &asked.snapshot_id;
+
+        let id = &request.snapshot_id;
         let id = SnapshotId {
             end: Offset(id.end_offset),
             epoch: LeaderEpoch(id.epoch),
         };
         let leading = self
-            .leading_in(node, LeaderEpoch(asked.current_leader_epoch))
+            .leading_in(node, LeaderEpoch(request.current_leader_epoch))
             .map(|_| ());
-        let found = leading.and_then(|()| piece_of(node, id, asked.position, body.max_bytes));
+        let found = leading.and_then(|()| piece_of(node, id, request.position, body.max_bytes));
         if let Role::Leader(leadership) = self {
             leadership.heard(
                 turn.now,
                 BrokerId(body.replica_id.0),
-                asked.replica_directory_id,
+                request.replica_directory_id,
             );
         }
+
         let current = fetch_snapshot_response::LeaderIdAndEpoch::default()
             .with_leader_id(node.leader_id())
             .with_leader_epoch(node.state.epoch.0);
@@ -143,7 +149,7 @@ impl Role {
         if let Ok((size, bytes)) = found {
             partition = partition
                 .with_size(size as i64)
-                .with_position(asked.position)
+                .with_position(request.position)
                 .with_unaligned_records(bytes);
         }
         let topic = fetch_snapshot_response::TopicSnapshot::default()
@@ -205,10 +211,11 @@ impl LeaderState {
         let high_watermark = node.high_watermark;
         let is_due = |parked: &ParkedFetch| {
             let replica = self.replicas.get(&parked.replica);
-            let news = parked.from < end
+            let has_news = parked.from < end
                 || replica.is_none_or(|replica| replica.sent_high_watermark < high_watermark);
-            news || parked.deadline <= turn.now
+            has_news || parked.deadline <= turn.now
         };
+
         let due: Vec<(ReplyToken, ParkedFetch)> = self
             .parked
             .iter()
@@ -258,9 +265,11 @@ fn divergence(node: &Node, last_epoch: LeaderEpoch, from: Offset) -> Option<Dive
     if before_log && let Some(snapshot) = node.snapshots.latest() {
         return Some(Divergence::Snapshot(snapshot.id));
     }
+
     if from == Offset::ZERO {
         return None;
     }
+
     let (epoch, end) = node
         .log
         .end_offset_for_epoch(last_epoch)
@@ -295,6 +304,7 @@ fn response(
         .with_log_start_offset(node.log.log_start_offset().0)
         .with_current_leader(current)
         .with_records(Some(records));
+
     match divergence {
         Some(Divergence::Epoch(epoch, end)) => {
             let diverging = fetch_response::EpochEndOffset::default()
@@ -310,6 +320,7 @@ fn response(
         }
         None => {}
     }
+
     let topic = fetch_response::FetchableTopicResponse::default()
         .with_topic_id(TopicId::METADATA.0)
         .with_partitions(vec![partition]);

@@ -1,5 +1,6 @@
-//! A cluster's catalog: a small database that lists the cluster's brokers. rexie reads it. Writes
-//! use idb, because they must tell a full quota from other causes of an abort.
+//! A cluster's catalog: a small database that lists the cluster's brokers, and has the number of
+//! its latest owner. Reads use rexie. Writes use idb, because they must tell a full quota from
+//! other causes of an abort.
 
 use idb::{Database, ObjectStore as Store, TransactionMode};
 use rexie::Rexie;
@@ -48,7 +49,7 @@ pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(),
                 "another tab has taken the cluster over".to_owned(),
             ));
         }
-        answer(store.put(&value_of(text.as_bytes()), Some(&KEY.into())))
+        await_request(store.put(&value_of(text.as_bytes()), Some(&KEY.into())))
             .await
             .map(drop)
     })
@@ -63,20 +64,21 @@ pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(),
 pub async fn begin_ownership(name: String) -> Result<f64, JsValue> {
     change(&name, async |store| {
         let epoch = js_sys::Date::now().max(last_owner(store).await? + 1.0);
-        answer(store.put(&epoch.into(), Some(&OWNER.into()))).await?;
+        await_request(store.put(&epoch.into(), Some(&OWNER.into()))).await?;
         Ok(epoch)
     })
     .await
 }
 
 async fn last_owner(store: &Store) -> Result<f64, IoError> {
-    Ok(answer(store.get(JsValue::from(OWNER)))
+    Ok(await_request(store.get(JsValue::from(OWNER)))
         .await?
         .and_then(|last| last.as_f64())
         .unwrap_or(0.0))
 }
 
-async fn answer<T>(
+/// Waits for the result of a request that may already have failed when it was made.
+async fn await_request<T>(
     request: Result<impl IntoFuture<Output = Result<T, idb::Error>>, idb::Error>,
 ) -> Result<T, IoError> {
     request.map_err(io_error)?.await.map_err(io_error)
@@ -124,13 +126,15 @@ async fn change<T>(
             && database
                 .transaction(&[META], TransactionMode::ReadOnly)
                 .is_err();
+
         if matches!(result, Err(IoError::QuotaExceeded)) {
             // As `Connection::recount`.
             let _ = write(&database, &async |store: &Store| {
-                answer(store.delete(JsValue::from(0))).await
+                await_request(store.delete(JsValue::from(0))).await
             })
             .await;
         }
+
         database.close();
         if is_closed {
             Ok(None)
@@ -157,8 +161,8 @@ async fn write<T>(
     }
 }
 
-/// Makes the browser free some of the space of the rows that the broker with database `name` has
-/// deleted, and count anew what is stored. For the time before the broker runs.
+/// Makes the browser free some of the space of the rows that were deleted from the database `name`,
+/// and recount what is stored. Call it only before the broker runs.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = reclaimSpace, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = reclaimSpace))]
 pub async fn reclaim_space(name: String) -> Result<(), JsValue> {
@@ -177,9 +181,9 @@ pub async fn delete_database(name: String) -> Result<(), JsValue> {
 }
 
 fn js_error(error: IoError) -> JsValue {
-    let made = crate::client::coded_error(&error.coded());
+    let exception = crate::client::coded_error(&error.coded());
     if error == IoError::QuotaExceeded {
-        made.set_name("QuotaExceededError");
+        exception.set_name("QuotaExceededError");
     }
-    made.into()
+    exception.into()
 }

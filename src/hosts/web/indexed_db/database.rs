@@ -19,7 +19,7 @@ use super::connection::{Connection, Mode, store_in, thrown};
 use super::inline::Inline;
 use super::listing::Listing;
 use super::migrations::{CHUNKS, JOURNAL, META, SEGMENTS};
-use super::reading::{LogRead, RowSize, text};
+use super::reading::{ChunkRead, RowSize, text};
 use super::rows::{between_logs, bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
 use super::unreadable::Unreadable;
@@ -272,23 +272,23 @@ impl Database for StrictStores<'_> {
         let mut readings = Vec::new();
         for read in reads {
             include(&mut stores, store_of(read.log));
-            readings.push(LogRead::new(read, row_sizes.borrow().get(&read.log)));
+            readings.push(ChunkRead::new(read, row_sizes.borrow().get(&read.log)));
         }
 
-        while readings.iter().any(LogRead::wants_more) {
+        while readings.iter().any(ChunkRead::wants_more) {
             let requests = |transaction: &IdbTransaction| {
                 readings
                     .iter_mut()
                     .try_for_each(|reading| reading.ask(transaction))
             };
             connection.transact(&stores, Mode::Read, requests).await?;
-            readings.iter_mut().try_for_each(LogRead::take)?;
+            readings.iter_mut().try_for_each(ChunkRead::take)?;
         }
 
         row_sizes
             .borrow_mut()
-            .extend(readings.iter().filter_map(LogRead::row_size));
-        Ok(readings.into_iter().map(LogRead::finish).collect())
+            .extend(readings.iter().filter_map(ChunkRead::row_size));
+        Ok(readings.into_iter().map(ChunkRead::finish).collect())
     }
 }
 

@@ -1,5 +1,5 @@
-//! The keys and values of a range of rows. A request costs about as much as 10 kB of contents, so
-//! where the browser has `getAllRecords`, they come in one request instead of two.
+//! Reads the keys and values of a range of rows. A request costs about as much as 10 kB of
+//! contents, so where the browser has `getAllRecords`, they come in one request instead of two.
 
 use js_sys::{Array, Object, Reflect};
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -19,7 +19,7 @@ extern "C" {
     #[wasm_bindgen(method, catch, js_name = getAllRecords)]
     fn get_all_records(this: &Store, options: &Object) -> Result<IdbRequest, JsValue>;
 
-    /// An `IDBRecord`, or a cursor. One for keys has no value.
+    /// An `IDBRecord`, or a cursor. A key cursor has no value.
     pub type Record;
     #[wasm_bindgen(method, getter)]
     pub fn key(this: &Record) -> JsValue;
@@ -45,6 +45,7 @@ impl Listing {
                 store.get_all_with_key_and_limit(range, count)?,
             ));
         }
+
         let options = Object::new();
         Reflect::set(&options, &"query".into(), range)?;
         if count > 0 {
@@ -61,6 +62,7 @@ impl Listing {
                 .map(JsCast::unchecked_into::<Array>)
                 .map_err(|error| thrown(&error))
         };
+
         match self {
             Listing::KeysAndValues(keys, values) => Ok((list(keys)?, list(values)?)),
             Listing::Records(records) => {

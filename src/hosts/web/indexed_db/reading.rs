@@ -49,7 +49,7 @@ impl RowSize {
 }
 
 /// The progress of one read. While it `wants_more`, call `ask` in a transaction, then `take`.
-pub struct LogRead {
+pub struct ChunkRead {
     log: LogId,
     from: Offset,
     bytes_max: usize,
@@ -95,7 +95,7 @@ struct Requests {
     beyond: Option<IdbRequest>,
 }
 
-impl LogRead {
+impl ChunkRead {
     /// `size`: the mean row size of the log, from its last read.
     pub fn new(
         Read {
@@ -104,13 +104,13 @@ impl LogRead {
             bytes_max,
         }: &Read,
         size: Option<&RowSize>,
-    ) -> LogRead {
+    ) -> ChunkRead {
         let floor = match size {
             _ if *from <= Offset::ZERO => FloorChunk::Read,
             Some(size) if size.is_aligned && *bytes_max > 0 => FloorChunk::Unlikely,
             _ => FloorChunk::Unknown,
         };
-        LogRead {
+        ChunkRead {
             log: *log,
             from: *from,
             bytes_max: *bytes_max,

@@ -1,5 +1,6 @@
-//! The reserve of a broker's database (see `storage::space`), and what makes a browser give back
-//! the space of deleted rows.
+//! The reserve of a broker's database: space that is set aside while there is room, and released
+//! when the quota is reached, so that metadata and deletions can still be written. `storage::space`
+//! has the rules.
 //!
 //! The reserve is two files beside the database, kept by the package
 //! (`www/sdk/broker/storage-reserve.js`): a file that is deleted frees its part of the quota at
@@ -18,8 +19,8 @@ extern "C" {
     /// `Reserve` of `www/sdk/broker/storage-reserve.js`.
     pub type Reserve;
 
-    /// Sets aside what is missing. Gives how many parts there are, one more with room beside them;
-    /// null where the browser has no such files.
+    /// Sets aside the missing parts. Resolves with the number of parts, plus one if there is room
+    /// beside them, or with null where the browser has no such files.
     #[wasm_bindgen(method, catch, js_name = setAside)]
     async fn set_aside(this: &Reserve) -> Result<JsValue, JsValue>;
 
@@ -58,8 +59,8 @@ impl Reserve {
         Some(PARTS * self.part_bytes()).filter(|size| *size > 0)
     }
 
-    /// Sets the reserve aside as far as there is room, and says where that leaves the storage.
-    /// `has_deleted`: true if rows may have been deleted since the last call.
+    /// Sets the reserve aside as far as there is room, and returns the resulting state of the
+    /// space. `has_deleted` is true if rows may have been deleted since the last call.
     pub(super) async fn restore(&self, has_deleted: bool) -> Space {
         let space = self.space().await;
         if space.is_full() && has_deleted && self.has_vacuumed().await {
@@ -77,7 +78,7 @@ impl Reserve {
 
     async fn space(&self) -> Space {
         match self.set_aside().await.ok().and_then(|parts| parts.as_f64()) {
-            // Only a write can tell.
+            // Without a reserve, only the next write can show whether there is room.
             None => Space::Open,
             Some(parts) if parts as usize > PARTS => Space::Open,
             Some(parts) if parts as usize == PARTS => Space::Full,
@@ -97,17 +98,18 @@ impl Reserve {
                 }
                 _ => 0,
             });
+
         let bytes: usize = records.sum();
         bytes == 0 || self.admits(bytes).await != Ok(JsValue::FALSE)
     }
 
-    /// False if no broker of the cluster has a part left.
+    /// Releases a part of any broker's reserve. False if no broker of the cluster has one left.
     pub(super) async fn give_any(&self) -> bool {
         self.release_any().await == Ok(JsValue::TRUE)
     }
 
     pub(super) async fn give(&self, part: usize) {
-        // One that can't be freed is missed by the write that follows.
+        // If the part can't be freed, the next write is refused again.
         let _ = self.release(part as u32).await;
     }
 }

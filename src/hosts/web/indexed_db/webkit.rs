@@ -1,4 +1,4 @@
-//! WebKit does not clean up the transactions of a worker that is terminated.
+//! Detects WebKit, which does not clean up the transactions of a worker that is terminated.
 //!
 //! If `commit` was called before the storage has begun the transaction, it never ends, and every
 //! later transaction on its stores waits for it until the browser is closed. (This happened in 21

@@ -166,6 +166,7 @@ impl<S: Shard> Partition<S> {
         let Phase::Loading { end } = &mut self.phase else {
             return;
         };
+
         for (header, range) in batches(bytes).map_while(Result::ok) {
             *end = header.next_offset();
             let batch = bytes.slice(range);
@@ -176,6 +177,7 @@ impl<S: Shard> Partition<S> {
                 }
                 continue;
             }
+
             for record in decode_records(&batch).unwrap_or_default() {
                 let decoded = record
                     .key
@@ -191,14 +193,14 @@ impl<S: Shard> Partition<S> {
         }
     }
 
-    /// The whole log has been loaded.
+    /// Notes that the whole log has been loaded.
     pub(super) fn loaded(&mut self) {
         if let Phase::Loading { end } = self.phase {
             self.phase = Phase::Loaded { end };
         }
     }
 
-    /// The high watermark has moved to `high_watermark`.
+    /// Completes the loading and the writes that the new `high_watermark` covers.
     pub(super) fn committed(&mut self, turn: &mut ShardTurn<'_, S>, high_watermark: Offset) {
         match self.phase {
             Phase::Loading { .. } => return,
@@ -209,6 +211,7 @@ impl<S: Shard> Partition<S> {
             }
             Phase::Active => {}
         }
+
         while self
             .in_flight
             .front()
@@ -240,6 +243,7 @@ impl<S: Shard> Partition<S> {
             let writes = std::mem::take(&mut turn.writes);
             let then = std::mem::take(&mut turn.then);
             let has_written = !writes.is_empty();
+
             for (txn, records) in writes {
                 *last_write += 1;
                 let number = *last_write;
@@ -263,6 +267,7 @@ impl<S: Shard> Partition<S> {
                 write.replay(&mut self.shard);
                 self.in_flight.push_back(write);
             }
+
             match self.in_flight.back_mut() {
                 Some(last) if has_written => last.then = then,
                 Some(last) => {
@@ -276,7 +281,8 @@ impl<S: Shard> Partition<S> {
         }
     }
 
-    /// A marker was appended to the log. While the log is being loaded, `load` finds the marker.
+    /// Replays a transaction marker that was appended to the log. While the log is being loaded,
+    /// `load` finds the marker instead.
     pub(super) fn marker_appended(
         &mut self,
         number: u64,
@@ -291,6 +297,7 @@ impl<S: Shard> Partition<S> {
         }
     }
 
+    /// Notes the result of appending the write with this `number`.
     pub(super) fn appended(
         &mut self,
         turn: &mut ShardTurn<'_, S>,
@@ -307,8 +314,9 @@ impl<S: Shard> Partition<S> {
                     return;
                 };
                 write.end = Some(end);
-                // This part knows of everything that is appended to the partition. So an earlier
-                // write whose end is above this one's base offset was removed by a storage failure.
+
+                // The runtime learns of every append to the partition. So an earlier write whose
+                // end is above this one's base offset was removed by a storage failure.
                 let base = end.plus(-write.content.offsets());
                 let overwritten = |write: &Write<S>| {
                     write.number != number && write.end.is_some_and(|end| end > base)
@@ -322,6 +330,7 @@ impl<S: Shard> Partition<S> {
         }
     }
 
+    /// Fails the writes that the log has lost from offset `from` on.
     pub(super) fn lost(&mut self, turn: &mut ShardTurn<'_, S>, from: Offset, error: ErrorCode) {
         self.fail(turn, error, |write| write.end.is_some_and(|end| end > from));
     }
@@ -336,16 +345,19 @@ impl<S: Shard> Partition<S> {
         let Some(first) = self.in_flight.iter().position(&failed) else {
             return;
         };
+
         let mut later = self.in_flight.split_off(first);
         later
             .iter_mut()
             .rev()
             .for_each(|write| write.undo(&mut self.shard));
         let (lost, kept): (Vec<_>, Vec<_>) = later.into_iter().partition(failed);
+
         for mut write in kept {
             write.replay(&mut self.shard);
             self.in_flight.push_back(write);
         }
+
         for write in lost.into_iter().rev() {
             turn.timers
                 .cancel(&(Due::Write(write.number), turn.partition));
@@ -366,6 +378,7 @@ impl<S: Shard> Partition<S> {
         else {
             return;
         };
+
         let then = std::mem::take(&mut write.then);
         let reads = std::mem::take(&mut write.reads);
         self.end(turn, then, reads, Err(ErrorCode::RequestTimedOut));
