@@ -1,7 +1,8 @@
-//! One channel, which is one session of the queues.
+//! An AMQP 0-9-1 channel, which is one session of the queues.
 //!
-//! A method takes effect at once. Its reply waits for a barrier, so it leaves in order and after
-//! the commit of what it reports.
+//! A method takes effect at once, but its reply waits for a barrier: a marker that the queues
+//! return in order with the session's other outputs. So replies leave in order, and after the
+//! commit of what they report.
 //!
 //! An open channel *drains* when either side closes it: it takes no more methods, and waits until
 //! its replies and confirms have left and its publishes and acks are committed. Then its session
@@ -17,7 +18,7 @@ use tabmq_queues::{
 };
 
 use crate::consumers::{Consumers, Unacked};
-use crate::content::{Assembly, PUBLISH};
+use crate::content::{ContentAssembler, PUBLISH};
 use crate::exception::{Code, Exception, utf8};
 use crate::frame::{Frame, Kind};
 use crate::method::Method;
@@ -32,12 +33,13 @@ const CLOSE_OK: (u16, u16) = (20, 41);
 const GET: (u16, u16) = (60, 70);
 const COMMIT: (u16, u16) = (90, 20);
 
-/// What a channel works on.
+/// The parts of the server and of the connection that a channel's methods change.
 pub struct Context<'a> {
     pub queues: &'a mut Queues,
     pub outbox: &'a mut Outbox,
 }
 
+/// Whether a channel is open, or how far it has got in closing.
 #[derive(Debug, Clone)]
 enum State {
     Open,
@@ -49,7 +51,7 @@ enum State {
     Closed,
 }
 
-/// What happens at a barrier.
+/// What the channel does when its next barrier returns.
 #[derive(Debug, Clone)]
 enum Reply {
     Send(Option<Method>),
@@ -59,24 +61,26 @@ enum Reply {
     Handle(Method),
 }
 
+/// One channel: its publisher, its consumers, and the replies that wait for their barriers.
 #[derive(Debug, Clone)]
 pub struct Channel {
     session: SessionId,
     state: State,
     replies: VecDeque<Reply>,
-    assembly: Option<Assembly>,
-    /// Most publishes name the exchange of the one before, and share its name.
+    assembler: Option<ContentAssembler>,
+    /// The exchange of the last publish. Most publishes name the same one, and share this
+    /// allocation.
     last_exchange: Name,
     topology: Topology,
     publisher: Publisher,
     consumers: Consumers,
     unacked: Unacked,
-    /// For the consumers that start from now on.
+    /// The prefetch count of consumers that start later.
     prefetch: u16,
     is_finding_topic: bool,
     is_getting: bool,
     is_selecting_confirms: bool,
-    /// Kept for its capacity.
+    /// A scratch list for `settle_now`, which is kept to save an allocation for each ack.
     settled: Vec<DeliveryId>,
 }
 
@@ -91,7 +95,7 @@ impl Channel {
             session,
             state: State::Open,
             replies: VecDeque::new(),
-            assembly: None,
+            assembler: None,
             last_exchange: Name::default(),
             topology: Topology::new(session),
             publisher: Publisher::new(session),
@@ -123,14 +127,18 @@ impl Channel {
 
     /// The bytes of its open transaction and its incomplete message.
     pub fn held_bytes(&self) -> usize {
-        self.publisher.held_bytes() + self.assembly.as_ref().map_or(0, Assembly::held_bytes)
+        self.publisher.held_bytes()
+            + self
+                .assembler
+                .as_ref()
+                .map_or(0, ContentAssembler::held_bytes)
     }
 
     /// True if this frame gives the queues more to store.
     pub fn is_publishing(&self, frame: &Frame) -> bool {
         match frame.method_id() {
             Some(id) => id == COMMIT && self.publisher.held_bytes() > 0,
-            None => self.assembly.is_some(),
+            None => self.assembler.is_some(),
         }
     }
 
@@ -174,6 +182,7 @@ impl Channel {
             }
             None => None,
         };
+
         if let Some(method) = method {
             self.is_selecting_confirms &= !matches!(method, Method::ConfirmSelectOk);
             context.outbox.method(self.number(), &method);
@@ -219,6 +228,7 @@ impl Channel {
             self.is_getting = false;
             return outbox.get_ok(self.number(), self.unacked.add(delivery.id), delivery);
         };
+
         // A draining channel takes no ack, and the end of its session requeues the message.
         if let Some(tag) = self
             .consumers
@@ -229,7 +239,7 @@ impl Channel {
         }
     }
 
-    /// Takes an `Output::Cancelled`. `notify`: the client understands basic.cancel.
+    /// Takes an `Output::Cancelled`. `notify` is true if the client understands basic.cancel.
     pub fn cancelled(&mut self, consumer: ConsumerId, notify: bool, context: &mut Context) {
         let Some(consumer_tag) = self
             .consumers
@@ -238,6 +248,7 @@ impl Channel {
         else {
             return;
         };
+
         let cancel = Method::BasicCancel {
             consumer_tag,
             nowait: true,
@@ -285,14 +296,17 @@ impl Channel {
             } => return *first = exception,
             _ => return,
         }
-        self.assembly = None;
+
+        self.assembler = None;
         self.publisher.transaction().map(std::mem::take);
-        // These would lose what they get now. The others stay until the session ends: were they
-        // cancelled before their messages are requeued, the next single active consumer would get
-        // later messages first.
+
+        // Consumers without acks are cancelled, because they would lose what they got from here on.
+        // The others stay until the session ends. If they were cancelled before their messages are
+        // requeued, the next single active consumer would get later messages first.
         self.consumers
             .without_acks()
             .for_each(|consumer| context.queues.cancel(consumer));
+
         self.reply_after_commit(None, context);
     }
 
@@ -305,6 +319,7 @@ impl Channel {
         else {
             return;
         };
+
         context.queues.close_session(self.session);
         if let Some(exception) = exception {
             context
@@ -316,6 +331,7 @@ impl Channel {
                 .outbox
                 .method(self.number(), &Method::ChannelCloseOk);
         }
+
         self.state = if exception.is_some() {
             State::Failed
         } else {
@@ -347,12 +363,14 @@ impl Channel {
     }
 
     fn receive_while_open(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
-        if self.assembly.is_some() {
+        if self.assembler.is_some() {
             return self
                 .receive_content(frame, context)
                 .map_err(|exception| exception.in_method(PUBLISH));
         }
+
         let method = decode(&frame)?;
+
         if self.topology.finds_topic(&method, context.queues) {
             self.is_finding_topic = true;
             self.wait(Reply::Handle(method), context);
@@ -361,6 +379,7 @@ impl Channel {
         self.handle_named(method, context)
     }
 
+    /// Handles a method, and adds its class and number to any exception.
     fn handle_named(&mut self, method: Method, context: &mut Context) -> Result<(), Exception> {
         let id = method.id();
         self.handle(method, context)
@@ -370,13 +389,14 @@ impl Channel {
     fn receive_content(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
         let body_bytes_max = context.queues.message_bytes_max() as u64;
         let is_whole = self
-            .assembly
+            .assembler
             .as_mut()
-            .map_or(Ok(false), |assembly| assembly.add(frame, body_bytes_max))?;
-        match self.assembly.take_if(|_| is_whole) {
-            Some(assembly) => {
+            .map_or(Ok(false), |assembler| assembler.add(frame, body_bytes_max))?;
+
+        match self.assembler.take_if(|_| is_whole) {
+            Some(assembler) => {
                 self.publisher
-                    .publish(assembly.finish(), context.queues, context.outbox)
+                    .publish(assembler.finish(), context.queues, context.outbox)
             }
             None => Ok(()),
         }
@@ -397,7 +417,7 @@ impl Channel {
                 if exchange != self.last_exchange.as_bytes() {
                     self.last_exchange = String::from_utf8_lossy(&exchange).into();
                 }
-                self.assembly = Some(Assembly::new(
+                self.assembler = Some(ContentAssembler::new(
                     self.last_exchange.clone(),
                     &routing_key,
                     mandatory,
@@ -531,6 +551,7 @@ impl Channel {
         Ok(())
     }
 
+    /// Acks, requeues or rejects deliveries, or holds that back if a transaction is open.
     fn settle(
         &mut self,
         tag: u64,
@@ -563,7 +584,8 @@ impl Channel {
         Ok(())
     }
 
-    /// As in RabbitMQ, a prefetch for each consumer ends the one for the channel.
+    /// Handles basic.qos. As in RabbitMQ, a prefetch for each consumer ends the one for the
+    /// channel.
     fn set_prefetch(
         &mut self,
         count: u16,
@@ -581,6 +603,7 @@ impl Channel {
         } else if count > 0 {
             tabmq_queues::warn_of_global_prefetch(context.queues);
         }
+
         self.reply(Some(Method::BasicQosOk), context);
         Ok(())
     }
@@ -600,10 +623,12 @@ impl Channel {
         if tag.is_empty() {
             spec.tag = Bytes::copy_from_slice(context.queues.generate_name("amq.ctag-").as_bytes());
         }
+
         let consumer_tag = spec.tag.clone();
         let no_ack = spec.no_ack;
         let consumer = context.queues.consume(self.session, queue, spec)?;
         self.consumers.add(consumer, consumer_tag.clone(), no_ack);
+
         self.reply(
             (!nowait).then_some(Method::BasicConsumeOk { consumer_tag }),
             context,
@@ -637,24 +662,25 @@ impl Channel {
         }
     }
 
-    /// Waits for the earlier deliveries, and until what the channel has declared is committed.
+    /// Queues a reply until the earlier deliveries have left, and what the channel has declared is
+    /// committed.
     fn wait(&mut self, reply: Reply, context: &mut Context) {
         self.replies.push_back(reply);
         context.queues.barrier(self.session, false);
     }
 
-    /// Waits until the channel's publishes and acks are committed too.
+    /// Like `reply`, but also waits until the channel's publishes and acks are committed.
     fn reply_after_commit(&mut self, method: Option<Method>, context: &mut Context) {
         self.replies.push_back(Reply::Send(method));
         context.queues.barrier(self.session, true);
     }
 }
 
-/// The method of a frame that must be one.
+/// Decodes a method frame, and refuses any other frame.
 pub fn decode(frame: &Frame) -> Result<Method, Exception> {
     let payload = match frame.method_id() {
-        // Publish, ack, reject and nack. The strings and tables of other methods may be kept, and
-        // must not hold a chunk in memory.
+        // Publish, ack, reject and nack share the received chunk. Other methods are copied, because
+        // their strings and tables may be kept, and must not hold a whole chunk in memory.
         Some(PUBLISH | (60, 80 | 90 | 120)) => frame.payload.clone(),
         _ if frame.kind == Kind::Method => Bytes::copy_from_slice(&frame.payload),
         _ => {

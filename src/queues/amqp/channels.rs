@@ -10,6 +10,7 @@ use crate::exception::{Code, Exception};
 use crate::frame::Frame;
 use crate::limits::{BODY_BYTES_MAX, DRAIN_TIMEOUT, HELD_BYTES_MAX};
 
+/// The channels of one connection.
 #[derive(Debug, Clone)]
 pub struct Channels {
     connection: ConnectionId,

@@ -1,10 +1,12 @@
-//! The publishes of a channel that wait for their confirm.
+//! Publisher confirms, RabbitMQ's extension of AMQP 0-9-1. A publish's ticket is its sequence
+//! number on the channel, which the confirm carries as its delivery tag.
 
 use std::collections::BTreeSet;
 
 use crate::method::Method;
 use crate::outbox::{Outbox, Position};
 
+/// The publishes of a channel that wait for their confirm.
 #[derive(Debug, Clone, Default)]
 pub struct Confirms {
     last_ticket: u64,
@@ -19,7 +21,7 @@ impl Confirms {
         self.last_ticket + 1
     }
 
-    /// The queues have taken the publish with `next_ticket`.
+    /// Notes that the queues have taken the publish with `next_ticket`, and owe its confirm.
     pub fn expect(&mut self) {
         self.last_ticket += 1;
         self.waiting.insert(self.last_ticket);
@@ -34,7 +36,7 @@ impl Confirms {
         self.waiting.remove(&ticket);
     }
 
-    /// Later acks must follow what is written now.
+    /// Keeps the last basic.ack from growing, because later acks must follow the frames behind it.
     pub fn end_ack(&mut self) {
         self.open_ack = None;
     }
@@ -45,6 +47,7 @@ impl Confirms {
         if !self.waiting.remove(&ticket) {
             return;
         }
+
         if !accepted {
             outbox.method(
                 channel,

@@ -1,4 +1,5 @@
-//! The server's side of one socket.
+//! The server's side of an AMQP 0-9-1 connection: the handshake, the frames of channel 0, flow
+//! control and closing.
 //!
 //! The handshake goes from `Header` through `Starting`, `Tuning` and `Opening` to `Running`. When
 //! either side closes a running connection, it is `Draining` until its channels have ended. Then
@@ -17,7 +18,7 @@ use crate::channels::Channels;
 use crate::exception::{Code, Exception, utf8};
 use crate::frame::{Frame, Kind, PROTOCOL_HEADER, Splitter};
 use crate::handshake;
-use crate::heartbeat::{Due, Heartbeat};
+use crate::heartbeat::{Heartbeat, HeartbeatAction};
 use crate::limits::{
     CLOSE_TIMEOUT, HANDSHAKE_TIMEOUT, PENDING_REPLIES_MAX, REFUSAL_DELAY, UNREAD_BYTES_MAX,
     UNSENT_REPLY_BYTES_MAX,
@@ -28,6 +29,7 @@ use crate::outbox::Outbox;
 const CLOSE: (u16, u16) = (10, 50);
 const CLOSE_OK: (u16, u16) = (10, 51);
 
+/// How far a connection has got in its handshake or in closing.
 #[derive(Debug, Clone)]
 enum State {
     Header,
@@ -39,14 +41,14 @@ enum State {
         exception: Option<Exception>,
         owes_close_ok: bool,
     },
-    /// `is_mute`: the client gets no more bytes, and can't shorten the wait.
+    /// With `is_mute`, the client gets no more bytes, and can't shorten the wait.
     Closing {
         is_mute: bool,
     },
     Closed,
 }
 
-/// What `set_blocked` was told, and what the client knows of it.
+/// The arguments of the last `set_blocked`, and whether the client was sent connection.blocked.
 #[derive(Debug, Clone, Default)]
 struct Blocking {
     reason: Option<&'static str>,
@@ -54,14 +56,15 @@ struct Blocking {
     is_announced: bool,
 }
 
-/// One client's connection: bytes in; bytes and calls on the queues out.
+/// One client's connection. It turns received bytes into calls on the queues, and their outputs
+/// into bytes to send.
 #[derive(Debug, Clone)]
 pub struct Connection {
     id: ConnectionId,
     state: State,
     /// Filled during the handshake, and then given to the queues.
     client: Client,
-    /// Those of its port, until the login.
+    /// The users of the connection's port, which are kept until the login.
     port_users: Option<PortUsers>,
     is_in_process: bool,
     understands_blocked: bool,
@@ -82,7 +85,8 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:5672`.
+    /// A connection that waits for the protocol header. `name` has the form `127.0.0.1:50000 ->
+    /// 127.0.0.1:5672`.
     pub fn new(now: Instant, id: ConnectionId, name: String) -> Self {
         Self {
             id,
@@ -123,16 +127,18 @@ impl Connection {
         self.is_in_process = true;
     }
 
-    /// Received bytes, in chunks of any size. They are handled at once, unless the connection is
-    /// blocked or has too many replies.
+    /// Takes received bytes, in chunks of any size. They are handled at once, unless the connection
+    /// is blocked or has too many replies.
     pub fn receive(&mut self, now: Instant, bytes: Bytes, queues: &mut Queues) {
         self.flow.now = now;
         self.received_bytes += bytes.len() as u64;
         if self.is_closed() {
             return;
         }
+
         self.splitter.push(bytes);
         self.read(queues);
+
         if self.splitter.len() > UNREAD_BYTES_MAX {
             let text =
                 format!("more than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
@@ -141,7 +147,7 @@ impl Connection {
         }
     }
 
-    /// An output of the queues for this connection.
+    /// Takes an output of the queues for this connection.
     pub fn output(&mut self, now: Instant, output: Output, queues: &mut Queues) {
         self.flow.now = now;
         let session = match output {
@@ -155,6 +161,7 @@ impl Connection {
             | Output::Cancelled(session, _)
             | Output::Failed(session, _) => session,
         };
+
         let context = &mut Context {
             queues,
             outbox: &mut self.outbox,
@@ -172,6 +179,7 @@ impl Connection {
             }
             Ok(())
         });
+
         if let Some(Err(exception)) = result {
             self.fail(exception, queues);
         }
@@ -183,8 +191,8 @@ impl Connection {
         self.flow.stall == Some(Stall::Blocked)
     }
 
-    /// With a reason, the connection stops at its next publish. `notify`: also send
-    /// connection.blocked (not for a short wait).
+    /// With a reason, the connection stops at its next publish. With `notify`, it then also sends
+    /// connection.blocked, which is not worth it for a short wait.
     pub fn set_blocked(
         &mut self,
         now: Instant,
@@ -195,6 +203,7 @@ impl Connection {
         self.flow.now = now;
         self.blocking.reason = reason;
         self.blocking.notify = notify && reason.is_some();
+
         if !self.blocking.notify
             && std::mem::take(&mut self.blocking.is_announced)
             && self.is_running()
@@ -207,6 +216,7 @@ impl Connection {
     /// Sends heartbeats, ends what has timed out, and reads on after `take_bytes` has made room.
     pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
         self.flow.now = now;
+
         let is_reading =
             !self.flow.excuses_silence() && !matches!(self.state, State::Draining { .. });
         let received = self.received_bytes;
@@ -216,12 +226,16 @@ impl Connection {
             .heartbeat
             .as_mut()
             .map(|heartbeat| heartbeat.sample(now, received, written, must_hear));
-        if due == Some(Due::Timeout) || self.timeout.is_some_and(|timeout| timeout <= now) {
+
+        if due == Some(HeartbeatAction::Timeout)
+            || self.timeout.is_some_and(|timeout| timeout <= now)
+        {
             return self.drop_socket();
         }
-        if due == Some(Due::Beat) {
+        if due == Some(HeartbeatAction::Beat) {
             self.outbox.heartbeat();
         }
+
         self.channels.tick(
             now,
             &mut Context {
@@ -296,18 +310,21 @@ impl Connection {
         }
     }
 
+    /// Handles the received frames, until none is left or one must wait.
     fn read(&mut self, queues: &mut Queues) {
         if matches!(self.state, State::Header)
             && !self.read_protocol_header(RabbitMqVersion::of(queues))
         {
             return;
         }
+
         while !self.is_closed() {
             let next = match self.stalled.take() {
                 Some(frame) => Ok(Some(frame)),
                 // Like RabbitMQ, this lets a client forget to count a frame's own 8 bytes.
                 None => self.splitter.next_frame(self.outbox.frame_max as usize),
             };
+
             let result = match next {
                 Ok(None) => return,
                 Ok(Some(frame)) => {
@@ -330,7 +347,8 @@ impl Connection {
         }
     }
 
-    /// True if frames follow.
+    /// Reads the protocol header, if it is complete. True if it was accepted, so that frames
+    /// follow.
     fn read_protocol_header(&mut self, version: RabbitMqVersion) -> bool {
         let Some(header) = self.splitter.take(PROTOCOL_HEADER.len()) else {
             return false;
@@ -345,18 +363,23 @@ impl Connection {
         !self.is_closed()
     }
 
+    /// True if this frame must wait: for the end of a block, for a busy channel, or for the client
+    /// to read its replies.
     fn stalls(&mut self, frame: &Frame) -> bool {
         if !self.is_running() {
             self.flow.stall = None;
             return false;
         }
+
         let channel = self.channels.get(frame.channel);
         let is_blocked =
             self.blocking.reason.is_some() && channel.is_some_and(|it| it.is_publishing(frame));
         let is_busy = channel.is_some_and(|it| {
             it.is_busy_for(frame) || self.channels.pending_replies() >= PENDING_REPLIES_MAX
         });
-        // The client is told of a block, which may also be what keeps the channel busy.
+
+        // A block takes precedence over a busy channel, because the client is told of it, and it
+        // may be what keeps the channel busy.
         self.flow.stalls(
             self.has_unread_replies(),
             is_busy && !is_blocked,
@@ -364,6 +387,7 @@ impl Connection {
         )
     }
 
+    /// Keeps a frame for later, and sends connection.blocked if that is the reason.
     fn stall(&mut self, frame: Frame) {
         self.stalled = Some(frame);
         let Blocking {
@@ -374,6 +398,7 @@ impl Connection {
         else {
             return;
         };
+
         if self.is_held_up() && self.understands_blocked {
             self.blocking.is_announced = true;
             self.outbox.method(
@@ -390,6 +415,7 @@ impl Connection {
             self.handle_while_closing(&frame);
             return Ok(());
         }
+
         match (frame.channel, frame.kind) {
             _ if !frame.is_known() => Err(Exception::unknown(&frame)),
             (1.., Kind::Method | Kind::Header | Kind::Body) if self.is_running() => {
@@ -444,6 +470,7 @@ impl Connection {
                             queues,
                         );
                     })?;
+
                 self.channels.count_max = channel_max;
                 self.outbox.frame_max = frame_max;
                 self.heartbeat = Heartbeat::new(self.flow.now, heartbeat);
@@ -456,6 +483,7 @@ impl Connection {
             (State::Opening, Method::ConnectionOpen { virtual_host }) => {
                 self.client.vhost = utf8(&virtual_host)?.into();
                 queues.connect(self.id, std::mem::take(&mut self.client))?;
+
                 let heartbeat = self
                     .heartbeat
                     .as_ref()
@@ -464,6 +492,7 @@ impl Connection {
                     self.id,
                     Tuning::new(self.channels.count_max, self.outbox.frame_max, heartbeat),
                 );
+
                 self.outbox.method(0, &Method::ConnectionOpenOk);
                 self.state = State::Running;
                 self.timeout = None;
@@ -494,6 +523,7 @@ impl Connection {
         queues: &mut Queues,
     ) -> Result<(), Exception> {
         let has = |capability| handshake::has_capability(&self.client.properties, capability);
+
         match handshake::log_in(mechanism, response, self.port_users.take().as_ref(), queues) {
             Ok((user, rights)) => {
                 self.understands_blocked = has("connection.blocked");
@@ -542,11 +572,13 @@ impl Connection {
             State::Draining { .. } | State::Closing { .. } => {}
             _ => self.drop_socket(),
         }
+
         self.channels = Channels::new(self.id);
         self.close_if_drained(queues);
     }
 
-    /// Begins to close: for an exception, or without one for the client's connection.close.
+    /// Begins to close the connection. Without an exception, the client has asked for that with
+    /// connection.close.
     fn drain(&mut self, exception: Option<Exception>, queues: &mut Queues) {
         self.state = State::Draining {
             owes_close_ok: exception.is_none(),
@@ -570,9 +602,11 @@ impl Connection {
         else {
             return;
         };
+
         if self.channels.is_draining() {
             return;
         }
+
         // Exclusive queues are gone before the client learns of the end.
         queues.disconnect(self.id);
         if let Some(exception) = exception {
@@ -581,11 +615,12 @@ impl Connection {
         if *owes_close_ok {
             self.outbox.method(0, &Method::ConnectionCloseOk);
         }
+
         self.await_socket_end(false);
     }
 
-    /// The client closes the socket first, since some clients take its end for an error while they
-    /// handle close-ok.
+    /// Waits for the client to close the socket. The server does not close it first, since some
+    /// clients take that for an error while they handle close-ok.
     fn await_socket_end(&mut self, is_mute: bool) {
         self.state = State::Closing { is_mute };
         self.channels = Channels::new(self.id);
@@ -612,7 +647,8 @@ impl Connection {
         self.state = State::Closed;
         self.channels = Channels::new(self.id);
         self.splitter = Splitter::default();
-        (self.stalled, self.flow.stall) = (None, None);
+        self.stalled = None;
+        self.flow.stall = None;
         self.heartbeat = None;
         self.timeout = None;
     }

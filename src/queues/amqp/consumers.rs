@@ -6,12 +6,14 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_queues::{ConsumerId, DeliveryId, Error, ErrorKind};
 
+/// One consumer of a channel.
 #[derive(Debug, Clone)]
 struct Consumer {
     tag: Bytes,
     no_ack: bool,
 }
 
+/// The consumers of a channel, with their tags.
 #[derive(Debug, Clone, Default)]
 pub struct Consumers {
     /// Those that are not cancelled. The tag of a cancelled one is free at once.

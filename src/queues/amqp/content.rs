@@ -12,7 +12,7 @@ use crate::limits::FRAME_BYTES_MAX;
 
 /// The class and number of basic.publish.
 pub const PUBLISH: (u16, u16) = (BASIC_CLASS, 40);
-/// What a held message is taken to cost besides its bytes.
+/// The estimated memory of a held message, besides its bytes.
 const OVERHEAD_BYTES: usize = 256;
 /// Room for the usual properties, so that they need no second allocation.
 const PROPERTIES_BYTES_USUAL: usize = 16;
@@ -46,7 +46,9 @@ impl Publish {
         if !self.properties.is_empty() {
             return Err(wrong(&"bytes follow the last one"));
         }
+
         tabmq_queues::amqp1::drop_sections(&mut properties);
+
         Ok(Message {
             exchange: self.exchange,
             routing_key: self.routing_key,
@@ -56,9 +58,9 @@ impl Publish {
     }
 }
 
-/// A publish whose content is on its way.
+/// Collects the header and body frames of a publish until its content is complete.
 #[derive(Debug, Clone)]
-pub struct Assembly {
+pub struct ContentAssembler {
     mandatory: bool,
     exchange: Name,
     /// The routing key, then the properties.
@@ -71,7 +73,7 @@ pub struct Assembly {
     body: Vec<u8>,
 }
 
-impl Assembly {
+impl ContentAssembler {
     pub fn new(exchange: Name, routing_key: &[u8], mandatory: bool) -> Self {
         let mut head = Vec::with_capacity(routing_key.len() + PROPERTIES_BYTES_USUAL);
         head.extend_from_slice(routing_key);
@@ -103,8 +105,9 @@ impl Assembly {
                     .because("expected content body, got non content body frame instead"));
             }
         };
-        // Only after the last frame, as in RabbitMQ: amqplib reuses the number of a closed channel
-        // while it still sends.
+
+        // An oversized message is refused only after its last frame, as in RabbitMQ, because
+        // amqplib reuses the number of a closed channel while it still sends.
         if self.received == size && size > body_bytes_max {
             return Err(Code::PRECONDITION_FAILED.because(format!(
                 "message size {size} is larger than configured max size {body_bytes_max}"
@@ -125,7 +128,7 @@ impl Assembly {
         }
     }
 
-    /// Returns the size of the body.
+    /// Takes the content header, and returns the size of the body that it announces.
     fn add_header(&mut self, payload: Bytes) -> Result<u64, Exception> {
         let header = ContentHeader::decode(payload)
             .map_err(|_| expected_header("non content header frame"))?;
@@ -145,13 +148,15 @@ impl Assembly {
             );
             return Err(Code::FRAME_ERROR.because(text));
         }
+
         if size > body_bytes_max {
             return Ok(());
         }
+
         let length = self.received as usize;
         let size = size as usize;
-        // Memory follows the bytes that have come, not the size that is announced, and ends at that
-        // size exactly.
+        // The buffer grows with the bytes that have arrived, so an announced size alone costs no
+        // memory. It ends with exactly that size.
         if length > self.body.capacity() {
             let capacity = (length * 4).max(FRAME_BYTES_MAX as usize / 4).min(size);
             self.body.reserve_exact(capacity - self.body.len());

@@ -7,9 +7,9 @@ use tabmq_base::time::{Duration, Instant};
 /// intervals.
 const SILENT_SAMPLES_MAX: u8 = 4;
 
-/// What a sample asks for.
+/// What the connection must do after a sample of its traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Due {
+pub enum HeartbeatAction {
     Nothing,
     /// Send a heartbeat frame.
     Beat,
@@ -17,6 +17,7 @@ pub enum Due {
     Timeout,
 }
 
+/// Decides when to send a heartbeat, and when a silent client has timed out.
 #[derive(Debug, Clone)]
 pub struct Heartbeat {
     pub interval: Duration,
@@ -43,9 +44,15 @@ impl Heartbeat {
 
     /// Takes the connection's totals of bytes, without those of its own heartbeats. While the
     /// server does not read, silence does not count.
-    pub fn sample(&mut self, now: Instant, received: u64, written: u64, is_reading: bool) -> Due {
+    pub fn sample(
+        &mut self,
+        now: Instant,
+        received: u64,
+        written: u64,
+        is_reading: bool,
+    ) -> HeartbeatAction {
         if now < self.next_sample {
-            return Due::Nothing;
+            return HeartbeatAction::Nothing;
         }
         self.next_sample = now + self.interval / 2;
         let is_silent = std::mem::replace(&mut self.received, received) == received && is_reading;
@@ -57,9 +64,9 @@ impl Heartbeat {
         // The first sample always sends one, as RabbitMQ does.
         let is_idle = [0, written].contains(&std::mem::replace(&mut self.written, written));
         match (self.silent_samples >= SILENT_SAMPLES_MAX, is_idle) {
-            (true, _) => Due::Timeout,
-            (false, true) => Due::Beat,
-            (false, false) => Due::Nothing,
+            (true, _) => HeartbeatAction::Timeout,
+            (false, true) => HeartbeatAction::Beat,
+            (false, false) => HeartbeatAction::Nothing,
         }
     }
 }

@@ -18,6 +18,7 @@ const ACK_TAIL_BYTES: usize = 10;
 #[derive(Debug, Clone, Copy)]
 pub struct Position(u64);
 
+/// The encoded frames that a connection has not sent yet.
 #[derive(Debug, Clone)]
 pub struct Outbox {
     /// The most bytes of a frame in either direction.

@@ -1,5 +1,5 @@
-//! What becomes of a channel's publishes: passed on, confirmed, or held in a transaction with the
-//! channel's acks.
+//! The publishing side of a channel. A publish goes to the queues at once, with or without a
+//! confirm, or is held in a transaction together with the channel's acks.
 
 use tabmq_queues::faults::Faulted;
 use tabmq_queues::stats::Stat;
@@ -19,6 +19,7 @@ pub struct HeldAck {
     pub outcome: Outcome,
 }
 
+/// The publishes and acks that wait for tx.commit.
 #[derive(Debug, Clone, Default)]
 pub struct Transaction {
     publishes: Vec<Publish>,
@@ -37,6 +38,7 @@ impl Transaction {
     }
 }
 
+/// Whether a channel has selected confirms or transactions, which exclude each other.
 #[derive(Debug, Clone, Default)]
 enum Mode {
     #[default]
@@ -45,6 +47,7 @@ enum Mode {
     Transactional(Transaction),
 }
 
+/// Passes a channel's publishes to the queues, and tracks their confirms or their transaction.
 #[derive(Debug, Clone)]
 pub struct Publisher {
     session: SessionId,
@@ -118,6 +121,7 @@ impl Publisher {
         transaction.ok_or_else(|| Code::PRECONDITION_FAILED.because("channel is not transactional"))
     }
 
+    /// Routes a message, or checks it and holds it back if the channel is transactional.
     pub fn publish(
         &mut self,
         publish: Publish,
@@ -127,6 +131,7 @@ impl Publisher {
         let Mode::Transactional(transaction) = &mut self.mode else {
             return self.route(publish, queues, outbox);
         };
+
         queues.check_publish(self.session, &publish.clone().into_message()?)?;
         transaction.bytes += publish.held_bytes();
         transaction.publishes.push(publish);
@@ -139,9 +144,11 @@ impl Publisher {
         let Transaction {
             publishes, acks, ..
         } = self.take_transaction()?;
+
         for publish in &publishes {
             queues.check_publish(self.session, &publish.clone().into_message()?)?;
         }
+
         let acked = acks
             .iter()
             .filter(|ack| ack.outcome == Outcome::Ack)
@@ -149,6 +156,7 @@ impl Publisher {
         if queues.loses_acks(self.session, acked) {
             return Ok(());
         }
+
         queues.atomically(|queues| {
             for publish in publishes {
                 self.route(publish, queues, outbox)?;
@@ -174,6 +182,7 @@ impl Publisher {
                 .answer(self.session.number as u16, ticket, accepted, outbox);
             return None;
         }
+
         self.confirms.forget(ticket);
         self.is_refused |= !accepted;
         self.is_idle().then(|| match self.is_refused {
@@ -182,6 +191,8 @@ impl Publisher {
         })
     }
 
+    /// Gives a message to the queues, and returns it to the client if it is mandatory and has no
+    /// route.
     fn route(
         &mut self,
         publish: Publish,
@@ -191,6 +202,7 @@ impl Publisher {
         let mandatory = publish.mandatory;
         let ticket = (!matches!(self.mode, Mode::Plain)).then(|| self.confirms.next_ticket());
         let unrouted = queues.publish(self.session, publish.into_message()?, ticket)?;
+
         let is_next_to_confirm = self.confirms.is_empty();
         if ticket.is_some() {
             self.confirms.expect();
@@ -205,8 +217,9 @@ impl Publisher {
             outbox.unroutable(channel, message);
             self.confirms.end_ack();
         }
-        // It waits for no commit. If its confirm came through the queues, the return of a later
-        // message would overtake it.
+
+        // An unroutable message waits for no commit, so it is confirmed here. If its confirm came
+        // through the queues, the return of a later message would overtake it.
         if let (Mode::Confirming, Some(ticket)) = (&self.mode, ticket)
             && is_next_to_confirm
         {

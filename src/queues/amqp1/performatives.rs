@@ -9,7 +9,7 @@ use crate::field::{coordinator, error, modified, rejected, source, target, trans
 use crate::limits::DESCRIPTION_BYTES_MAX;
 use crate::types::{Fields, Value, code};
 
-/// Who a client is.
+/// The fields of a client's open frame.
 #[derive(Debug, Clone)]
 pub struct Open {
     pub container_id: String,

@@ -13,6 +13,7 @@ use crate::entry::{Entry, QueueId};
 use crate::id_map::IdMap;
 use crate::{DeathReason, Message, MessageId};
 
+/// The dead letters that one queue holds until their targets have taken them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct DeadLetters {
     /// True while the queue's settings amount to `at-least-once`.

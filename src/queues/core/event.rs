@@ -13,6 +13,7 @@ use crate::{ConnectionId, ConsumerId, MessageId, Name};
     rename_all = "camelCase",
     rename_all_fields = "camelCase"
 )]
+/// One step in the life of a message, as the trace reports it.
 #[expect(missing_docs, reason = "the same few fields in each variant")]
 pub enum Event {
     /// A message was routed to `queues`, which may be none, through `exchanges`. `text` is the

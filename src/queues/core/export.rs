@@ -21,10 +21,12 @@ use crate::{Binding, LoadError, Message, MessageId, Name, Options, Queues, Recor
 const BLOCK_BYTES: u64 = 4 << 10;
 /// Repairs read the name of a lost queue from its first message.
 const CACHE_BYTES: usize = 1 << 20;
-/// The most messages that `Export::messages` returns, and the bytes after which it takes no more.
-const STEP: (usize, usize) = (256, 1 << 20);
+/// The most messages that `Export::messages` returns.
+const STEP_MESSAGES: usize = 256;
+/// After this many bytes, it takes no more messages.
+const STEP_BYTES: usize = 1 << 20;
 
-/// See the file's head.
+/// Loads a journal, and then gives out the messages of each queue in steps.
 #[derive(Debug, Clone)]
 pub struct Export {
     queues: Queues,
@@ -33,7 +35,7 @@ pub struct Export {
     file_bytes: u64,
     unwritten: Vec<u8>,
     /// The messages that only a running server had, by queue.
-    added: BTreeMap<(u64, MessageId), Place>,
+    added: BTreeMap<(u64, MessageId), ContentLocation>,
 }
 
 /// A message that waits in a queue.
@@ -49,8 +51,9 @@ pub struct Waiting {
     pub message: Message,
 }
 
+/// Where a message's content is in the scratch file.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct ContentLocation {
     id: MessageId,
     deadline: Instant,
     block: usize,
@@ -176,7 +179,7 @@ impl Export {
         for (piece, bytes) in (0..).zip(value.chunks(PIECE_BYTES)) {
             block = block.min(self.write(id, piece, bytes));
         }
-        let place = Place {
+        let place = ContentLocation {
             id,
             deadline: deadline.unwrap_or(NEVER),
             block,
@@ -196,7 +199,7 @@ impl Export {
         let added = self
             .added
             .range((queue, from)..(queue + 1, MessageId(0)))
-            .take(STEP.0);
+            .take(STEP_MESSAGES);
         // `collect` would add a sort to the wasm.
         let mut places = BTreeMap::new();
         places.extend(added.map(|(_, place)| (place.id, *place)));
@@ -211,12 +214,12 @@ impl Export {
                 message: id,
                 deadline,
                 ..
-            } in level.iter_from(from.0).take(STEP.0)
+            } in level.iter_from(from.0).take(STEP_MESSAGES)
             {
                 let (block, bytes) = self.queues.store.place_of(id).ok_or_else(|| missing(id))?;
                 places.insert(
                     id,
-                    Place {
+                    ContentLocation {
                         id,
                         deadline,
                         block: block as usize,
@@ -240,8 +243,8 @@ impl Export {
             }
             Some(last.1.clone())
         };
-        for place in places.into_values().take(STEP.0) {
-            if bytes >= STEP.1 {
+        for place in places.into_values().take(STEP_MESSAGES) {
+            if bytes >= STEP_BYTES {
                 break;
             }
             bytes += place.bytes as usize;
@@ -274,7 +277,10 @@ impl Export {
 }
 
 /// Joins the pieces of a content, which are in its block and the following ones.
-fn content(place: Place, block: &mut impl FnMut(usize) -> Option<Bytes>) -> Option<Bytes> {
+fn content(
+    place: ContentLocation,
+    block: &mut impl FnMut(usize) -> Option<Bytes>,
+) -> Option<Bytes> {
     let mut pieces = BTreeMap::new();
     for number in place.block.. {
         let mut rest = block(number)?;

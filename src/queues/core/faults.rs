@@ -91,7 +91,7 @@ pub enum Disruption {
     Cut,
 }
 
-/// See the file's head.
+/// The rules of the injected faults, and what they have hit and caused.
 #[derive(Debug, Clone, Default)]
 pub struct Faults {
     /// Oldest first.
@@ -103,8 +103,8 @@ pub struct Faults {
     pub(crate) late_acks: BTreeMap<(Instant, DeliveryId), SessionId>,
 }
 
-/// For the server and its protocols. It is a trait so that the released `Queues` gets no new
-/// methods.
+/// Gives the server and its protocols access to the injected faults. It is a trait so that the
+/// released types get no new methods.
 pub trait Faulted {
     /// The injected faults.
     fn faults(&mut self) -> &mut Faults;

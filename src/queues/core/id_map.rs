@@ -39,7 +39,7 @@ pub(crate) struct IdMap<V> {
     unpacked: usize,
 }
 
-/// Either `values` or `packed` is empty.
+/// A run of values with neighbouring keys. Either `values` or `packed` is empty.
 #[derive(Debug, Clone)]
 struct Chunk<V> {
     /// At most its first key, and above all keys of the chunks before.

@@ -1,8 +1,12 @@
 //! Virtual hosts, exchanges, queues and consumers, as one state machine that names no protocol and
 //! does no I/O.
 //!
-//! A call on `Queues` takes effect at once. What is durable also becomes records for the journal,
-//! and an `Output` that depends on records leaves only after their commit.
+//! A call on `Queues` takes effect at once. Durable changes also become records for the journal,
+//! which is the topic `__queues`. An `Output` that depends on such records is released only after
+//! their commit.
+//!
+//! To follow a message, read `calls/publish.rs`, `calls/dispatch.rs` and `calls/settle.rs`. The
+//! state is in `state.rs`, and its records are made in `store/`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -4,7 +4,7 @@ use tabmq_base::time::Duration;
 
 use crate::{Queues, RabbitMqVersion};
 
-/// They are not stored, so a host sets them at each start.
+/// The configurable limits of the queues. They are not stored, so a host sets them at each start.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
     pub(crate) version: RabbitMqVersion,
@@ -41,7 +41,7 @@ impl Default for Limits {
     }
 }
 
-/// For hosts. It is a trait so that the released types get no new methods.
+/// Lets a host set the limits. It is a trait so that the released types get no new methods.
 pub trait Limited {
     /// Call it before the first turn.
     fn set_limits(&mut self, limits: Limits);

@@ -40,8 +40,8 @@ pub struct Delivery {
     pub remaining: u64,
 }
 
-/// For a protocol. `Barrier`, `Delivery` and `Cancelled` keep their order within a session.
-/// `Confirm`s keep no order with them.
+/// An output of the queues for a protocol. `Barrier`, `Delivery` and `Cancelled` keep their order
+/// within a session. `Confirm`s keep no order with them.
 #[derive(Debug, Clone)]
 pub enum Output {
     /// See `Queues::barrier`.
@@ -116,6 +116,7 @@ pub enum StreamOffset {
     missing_docs,
     reason = "`id` is for `topic_done`; the variants describe the other fields"
 )]
+/// What the queues ask the server to do with a Kafka topic.
 pub enum TopicRequest {
     /// Create the topic of a stream with these configs unless it exists, then call `topic_done`.
     Create {

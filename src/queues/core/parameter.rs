@@ -18,6 +18,7 @@ pub struct Author<'a> {
     pub amqp_ports: &'a [u16],
 }
 
+/// The value of a runtime parameter, and who has set it.
 #[derive(Debug, Clone)]
 pub(crate) struct Parameter {
     pub value: Value,

@@ -1,4 +1,4 @@
-//! One queue: its entries, and the order in which its consumers are served.
+//! The state of one queue: its entries, and the order in which its consumers are served.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -40,19 +40,19 @@ pub(crate) enum Role {
     },
 }
 
-/// An entry that has left its queue, and is still to be routed on. Until then the journal has it in
-/// its queue.
+/// An entry that has died or become due, and is still to be republished. Until then the journal has
+/// it in its old queue.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Leaving {
+pub(crate) struct LeavingEntry {
     pub entry: Entry,
     /// `None` for a delayed message that is due.
     pub reason: Option<DeathReason>,
     pub is_leased: bool,
-    /// True once a call has ended without routing it on.
+    /// True once a call has ended without republishing it.
     pub has_waited: bool,
 }
 
-impl Leaving {
+impl LeavingEntry {
     pub fn new(entry: Entry, reason: Option<DeathReason>) -> Self {
         Self {
             entry,
@@ -67,7 +67,7 @@ impl Leaving {
 #[derive(Debug, Clone)]
 pub(crate) struct Source {
     pub reader: ReaderId,
-    /// The records that it was asked for and has not given.
+    /// The number of records that the reader was asked for and has not delivered.
     pub credit: u32,
     /// The id of the topic that it reads.
     pub topic_id: u128,
@@ -88,11 +88,12 @@ pub(crate) struct Positions {
 #[derive(Debug, Clone)]
 pub(crate) struct Selection {
     pub filter: Option<Box<Filter>>,
-    /// With one, all its consumers take the first message that they may have.
+    /// The number of JMS subscribers. If there is one, each consumer takes the first message that
+    /// it may have, instead of the head.
     pub subscribers: u32,
     /// The subscriber that gets all messages.
     pub exclusive: Option<ConsumerId>,
-    /// They are not among its consumers.
+    /// The queue's browsers, which don't count as its consumers.
     pub browsers: Vec<ConsumerId>,
     pub groups: Groups,
     /// The messages that are leased for selectors.
@@ -139,7 +140,21 @@ pub(crate) struct LastReader {
     pub has_auto_acked: bool,
 }
 
-/// See the file's head.
+/// The size of a queue, as its length limits count it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Length {
+    pub messages: u64,
+    pub bytes: u64,
+}
+
+/// Consecutive deliveries of a queue to one session.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct DeliveryRun {
+    pub session: SessionId,
+    pub first: DeliveryId,
+}
+
+/// A classic queue, a quorum queue or a stream, with its settings, its entries and its consumers.
 #[derive(Debug, Clone)]
 pub(crate) struct Queue {
     pub id: QueueId,
@@ -153,14 +168,14 @@ pub(crate) struct Queue {
     pub policy: Option<Name>,
     pub owner: Option<ConnectionId>,
     pub ready: Ready,
-    /// Those that are delivered, or on their way to a client.
+    /// The entries that are delivered and not settled, or on their way to a client.
     pub held: IdMap<Entry>,
     pub held_bytes: u64,
-    /// The session of the last delivery, and its first one since another session has had one.
-    pub last_run: Option<(SessionId, DeliveryId)>,
+    /// The latest unbroken run of deliveries to one session.
+    pub last_run: Option<DeliveryRun>,
     /// The held entries that another server has removed. They don't become ready again.
     pub removed_while_held: BTreeSet<MessageId>,
-    pub leaving: VecDeque<Leaving>,
+    pub leaving: VecDeque<LeavingEntry>,
     pub dead: DeadLetters,
     /// The dead letters that wait for room here: the bytes of each body, and the queue that holds
     /// it.
@@ -178,7 +193,7 @@ pub(crate) struct Queue {
     pub source: Option<Source>,
     /// For `x-expires`.
     pub used_at: Instant,
-    /// When its timer is set for.
+    /// The time for which the queue's timer is set.
     pub timer: Instant,
     /// True while it is in the list of queues to serve.
     pub is_dirty: bool,
@@ -186,8 +201,8 @@ pub(crate) struct Queue {
     /// True from an injected fault that has cut a consumer off, until the next one comes.
     pub expects_consumer: bool,
     pub last_reader: Option<Box<LastReader>>,
-    /// For jobs, where the search for the next one begins on a full disk. They take turns, because
-    /// one that fails can't be moved away.
+    /// For jobs, where the search for the next one begins on a full disk. The jobs then take turns,
+    /// because one that fails can't be moved away.
     pub next_job: Option<u64>,
     pub job_pause: Option<Box<crate::JobPause>>,
     pub counters: Counters,
@@ -283,7 +298,7 @@ impl Queue {
         self.spec.durable && (is_persistent || self.is_quorum() || self.is_delay())
     }
 
-    /// The level of a message with this priority.
+    /// The priority level at which this queue keeps a message with this priority.
     pub fn level(&self, priority: Option<u8>, version: RabbitMqVersion) -> u8 {
         let priority = priority.unwrap_or(0);
         if self.is_quorum() {
@@ -311,22 +326,22 @@ impl Queue {
 
     /// The messages and bytes that count towards the length limits: the ready ones, and the dead
     /// letters that it holds.
-    pub fn length(&self) -> (u64, u64) {
-        (
-            self.ready.len() + self.dead.count(),
-            self.ready.bytes() + self.dead.bytes,
-        )
+    pub fn length(&self) -> Length {
+        Length {
+            messages: self.ready.len() + self.dead.count(),
+            bytes: self.ready.bytes() + self.dead.bytes,
+        }
     }
 
     /// True if the queue, with so many more messages, is beyond a length limit.
     pub fn exceeds_limit(&self, messages: u64, bytes: u64) -> bool {
         self.settings
             .max_length
-            .is_some_and(|most| self.length().0 + messages > most)
+            .is_some_and(|most| self.length().messages + messages > most)
             || self
                 .settings
                 .max_bytes
-                .is_some_and(|most| self.length().1 + bytes > most)
+                .is_some_and(|most| self.length().bytes + bytes > most)
     }
 
     /// True if it is too full for a publish with such a body.
@@ -350,7 +365,9 @@ impl Queue {
     /// Adds a new or a loaded entry.
     pub fn add(&mut self, entry: Entry) {
         if entry.death.is_some() {
-            return self.leaving.push_back(Leaving::new(entry, entry.death));
+            return self
+                .leaving
+                .push_back(LeavingEntry::new(entry, entry.death));
         }
         if let Role::Delay(due) = &mut self.role {
             due.insert((entry.deadline, entry.message));

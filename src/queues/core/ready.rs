@@ -8,7 +8,7 @@ use crate::MessageId;
 use crate::entry::Entry;
 use crate::id_map::IdMap;
 
-/// See the file's head.
+/// The ready entries of one queue, by priority level.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ready {
     /// By `Entry::level`. A level stays when it is empty.
@@ -21,17 +21,18 @@ pub(crate) struct Ready {
     /// The entries that have gone to the back of level 0. The journal does not store that position.
     back: IdMap<Entry>,
     /// Their order.
-    places: VecDeque<Place>,
+    places: VecDeque<BackPosition>,
 }
 
+/// The position of an entry that was requeued at the back.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct BackPosition {
     message: MessageId,
     /// It follows the entries of level 0 up to this id.
     behind: MessageId,
 }
 
-impl Place {
+impl BackPosition {
     fn precedes(&self, entry: Option<&Entry>) -> bool {
         entry.is_none_or(|entry| entry.message > self.behind)
     }
@@ -71,7 +72,7 @@ impl Ready {
         {
             self.levels.entry(0).or_default();
             self.back.insert(Entry { level: 0, ..entry });
-            self.places.push_back(Place {
+            self.places.push_back(BackPosition {
                 message: entry.message,
                 behind: newest,
             });

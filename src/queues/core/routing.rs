@@ -1,4 +1,5 @@
-//! The bindings of one exchange, and which of them a message matches.
+//! Routing: matches a message against the bindings of one exchange, for the four standard exchange
+//! types of AMQP 0-9-1.
 
 use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -31,18 +32,18 @@ impl ExchangeKind {
     }
 }
 
-/// See the file's head. Two bindings are the same if destination, key and arguments are, whatever
-/// the arguments' order.
+/// The bindings of one exchange. Two bindings are the same if they have the same destination, key
+/// and arguments, whatever the order of the arguments.
 #[derive(Debug, Clone)]
 pub struct Bindings {
     kind: ExchangeKind,
     by_key: SortedMap<Bytes, SortedSet<Binding>>,
-    /// The keys of a topic exchange.
+    /// The binding keys of a topic exchange, as a trie.
     patterns: Node,
     nodes_made: u64,
 }
 
-/// A node of the tree of patterns, with an edge for each word.
+/// A node of the trie of patterns, with an edge for each word.
 #[derive(Debug, Clone, Default)]
 struct Node {
     id: u64,
@@ -100,10 +101,11 @@ impl Bindings {
             }
             node.key = Some(binding.key.clone());
         }
+
         self.by_key
             .entry(binding.key.clone())
             .or_default()
-            .insert(normal(binding))
+            .insert(normalized(binding))
     }
 
     /// Removes a binding. False if it was not there.
@@ -111,7 +113,8 @@ impl Bindings {
         let Some(same_key) = self.by_key.get_mut(&binding.key) else {
             return false;
         };
-        let was_there = same_key.remove(&normal(binding.clone()));
+        let was_there = same_key.remove(&normalized(binding.clone()));
+
         if same_key.is_empty() {
             self.by_key.remove(&binding.key);
             self.patterns.remove(&mut words(&binding.key));
@@ -129,8 +132,9 @@ impl Bindings {
         self.by_key.values().flatten()
     }
 
-    /// Calls `found` once with each binding that a message matches, by its key or one of `more`.
-    /// Several may have the same destination.
+    /// Calls `found` once for each binding that a message matches, by its routing key or by one of
+    /// `more`, which come from its CC and BCC headers. Several bindings may have the same
+    /// destination.
     pub fn matches<'a, 'k>(
         &'a self,
         key: &'k [u8],
@@ -140,8 +144,10 @@ impl Bindings {
     ) {
         let with_key = |key: &[u8]| self.by_key.get(key).into_iter().flatten();
         let mut more = more.peekable();
+
         match self.kind {
-            // Many keys that each match many bindings must not multiply.
+            // The matching keys are collected first, so that a binding that many keys match is
+            // visited once.
             ExchangeKind::Direct | ExchangeKind::Topic if more.peek().is_some() => {
                 let mut bound = SortedSet::new();
                 for key in more.chain([key]) {
@@ -171,14 +177,14 @@ impl Bindings {
                 }
             }
             ExchangeKind::Headers => {
-                // Reversed, so that the first of two equal names stays.
+                // The fields are reversed, so that the first of two equal names wins.
                 let fields = headers
                     .into_iter()
                     .flat_map(|headers| headers.0.iter().rev());
                 let mut headers = SortedMap::new();
                 headers.extend(fields.map(|(name, value)| (name, value)));
                 self.iter()
-                    .filter(|binding| fits(&binding.arguments, &headers))
+                    .filter(|binding| headers_match(&binding.arguments, &headers))
                     .for_each(found);
             }
         }
@@ -189,11 +195,12 @@ impl Node {
     /// The nodes in which a key's words end. All paths advance together, since trying one after the
     /// other takes exponential time for `#.#.#`.
     fn reach(&self, key: &[u8]) -> Vec<&Node> {
-        let mut now = Vec::new();
-        let mut then = Vec::new();
-        self.enter(&mut now);
+        let mut current = Vec::new();
+        let mut following = Vec::new();
+        self.enter(&mut current);
+
         for word in words(key) {
-            for node in now.drain(..) {
+            for node in current.drain(..) {
                 let ways = [
                     node.next.get(word),
                     node.next.get(&b"*"[..]),
@@ -201,13 +208,14 @@ impl Node {
                 ];
                 ways.into_iter()
                     .flatten()
-                    .for_each(|next| next.enter(&mut then));
+                    .for_each(|next| next.enter(&mut following));
             }
-            then.sort_unstable_by_key(|node| node.id);
-            then.dedup_by_key(|node| node.id);
-            std::mem::swap(&mut now, &mut then);
+
+            following.sort_unstable_by_key(|node| node.id);
+            following.dedup_by_key(|node| node.id);
+            std::mem::swap(&mut current, &mut following);
         }
-        now
+        current
     }
 
     /// Adds this node, and those behind a `#` that takes no word.
@@ -232,26 +240,29 @@ impl Node {
     }
 }
 
-/// The empty key has no word; `a.` and `.` have two.
+/// Splits a key at its dots. The empty key has no word, while `a.` and `.` have two.
 fn words(key: &[u8]) -> impl Iterator<Item = &[u8]> {
     key.split(|byte| *byte == b'.')
         .skip(usize::from(key.is_empty()))
 }
 
-fn normal(binding: Binding) -> Binding {
+/// Sorts a binding's arguments, so that equal bindings compare equal.
+fn normalized(binding: Binding) -> Binding {
     Binding {
         arguments: binding.arguments.sorted(),
         ..binding
     }
 }
 
-fn fits(arguments: &Table, headers: &SortedMap<&Bytes, &Value>) -> bool {
+/// True if a message's headers match the arguments of a binding, by its `x-match` mode.
+fn headers_match(arguments: &Table, headers: &SortedMap<&Bytes, &Value>) -> bool {
     let mode = arguments
         .get("x-match")
         .and_then(Value::as_str)
         .unwrap_or("all");
     let counts =
         |name: &Bytes| name != "x-match" && (mode.ends_with("-x") || !name.starts_with(b"x-"));
+
     let mut results = arguments
         .0
         .iter()
@@ -262,6 +273,7 @@ fn fits(arguments: &Table, headers: &SortedMap<&Bytes, &Value>) -> bool {
                     .get(name)
                     .is_some_and(|value| *wanted == Value::Void || wanted.is_equivalent(value))
         });
+
     if mode.starts_with("any") {
         results.any(|is_met| is_met)
     } else {

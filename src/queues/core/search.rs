@@ -114,6 +114,7 @@ impl Search {
     }
 }
 
+/// A message group of JMS, all of whose messages go to one consumer.
 #[derive(Debug, Clone, Copy)]
 struct Group {
     owner: ConsumerId,
@@ -132,7 +133,7 @@ pub(crate) struct Groups {
 
 /// What a delivery means for the groups.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Taken {
+pub(crate) struct GroupAssignment {
     /// The entry has given its group to the consumer.
     pub is_first: bool,
     /// Entries from this id on that were passed over may have no owner now.
@@ -155,11 +156,11 @@ impl Groups {
 
     /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the
     /// group can still be ready.
-    pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> Taken {
+    pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> GroupAssignment {
         let key = entry.group >> 1;
         let id = entry.message;
         if key == 0 {
-            return Taken::default();
+            return GroupAssignment::default();
         }
         let is_first = !self.all.contains_key(&key);
         *self.counts.entry(owner).or_default() += usize::from(is_first);
@@ -185,7 +186,7 @@ impl Groups {
             self.retain(&|group| group.delivered.0 >= times[GROUPS_MAX / 2]);
             freed_from = Some(0);
         }
-        Taken {
+        GroupAssignment {
             is_first,
             freed_from,
         }

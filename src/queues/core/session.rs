@@ -25,6 +25,7 @@ const PAGE_TAG: &str = "tabmq-page.";
 /// in them.
 const RUN_AHEAD: (usize, u64) = (256, 1 << 20);
 
+/// A client's connection, as the queues know it.
 #[derive(Debug, Clone)]
 pub(crate) struct Connection {
     pub client: Arc<Client>,
@@ -35,6 +36,7 @@ pub(crate) struct Connection {
     pub tuning: Option<Tuning>,
 }
 
+/// Whether a consumer takes the head of its queue, searches it, or only browses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConsumerKind {
     /// Its prefetch limits it.
@@ -45,6 +47,7 @@ pub(crate) enum ConsumerKind {
     Browser { before: MessageId },
 }
 
+/// A session's subscription to one queue.
 #[derive(Debug, Clone)]
 pub(crate) struct Consumer {
     pub kind: ConsumerKind,
@@ -111,7 +114,7 @@ impl Consumer {
 
 /// A delivery that is not settled. One without an ack is settled when it leaves.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Held {
+pub(crate) struct HeldDelivery {
     pub id: DeliveryId,
     pub queue: QueueId,
     pub message: MessageId,
@@ -123,7 +126,7 @@ pub(crate) struct Held {
     pub is_limited: bool,
 }
 
-impl Keyed for Held {
+impl Keyed for HeldDelivery {
     fn key(&self) -> u64 {
         self.id.0
     }
@@ -131,7 +134,7 @@ impl Keyed for Held {
 
 /// A delivery that has not left.
 #[derive(Debug, Clone)]
-pub(crate) struct Outgoing {
+pub(crate) struct OutgoingDelivery {
     /// `None` for a browse.
     pub id: Option<DeliveryId>,
     pub needs_ack: bool,
@@ -148,7 +151,7 @@ pub(crate) struct Outgoing {
     pub remaining: u64,
 }
 
-impl Outgoing {
+impl OutgoingDelivery {
     /// A subscriber learns how often the message was delivered, in any type of queue.
     pub fn for_subscriber(self, entry: &Entry) -> Self {
         Self {
@@ -162,7 +165,7 @@ impl Outgoing {
 
 /// An output that waits in a session.
 #[derive(Debug, Clone)]
-pub(crate) enum Pending {
+pub(crate) enum PendingOutput {
     /// It waits for the session's `requests` and `appends` up to these ids, and then for a mark.
     Barrier {
         mark: Mark,
@@ -171,7 +174,7 @@ pub(crate) enum Pending {
         requests: Option<u64>,
         appends: Option<u64>,
     },
-    Delivery(Outgoing),
+    Delivery(OutgoingDelivery),
     Cancelled(ConsumerId),
     Failed(Error),
 }
@@ -185,12 +188,14 @@ pub(crate) struct Link {
     pub unanswered: u32,
     /// Those of its stream that wait for credit or for the filter. A reader's credit can't be taken
     /// back.
-    pub records: VecDeque<Outgoing>,
+    pub records: VecDeque<OutgoingDelivery>,
     pub filter: Option<Arc<dyn MessageFilter>>,
     /// True while the filter waits for the clock to move.
     pub is_paused: bool,
 }
 
+/// An ordered stream of outputs, with its consumers and its unsettled deliveries. In AMQP 0-9-1 it
+/// is a channel.
 #[derive(Debug, Clone)]
 pub(crate) struct Session {
     /// Tells it from an earlier session with the same number.
@@ -202,7 +207,7 @@ pub(crate) struct Session {
     pub is_cut: bool,
     pub consumers: BTreeSet<ConsumerId>,
     pub reply_queue: Option<Name>,
-    pub held: IdMap<Held>,
+    pub held: IdMap<HeldDelivery>,
     /// Those of `held` that count towards `prefetch`.
     pub limited: u32,
     pub prefetch: u32,
@@ -220,7 +225,7 @@ pub(crate) struct Session {
     pub unconfirmed: u64,
     /// True once it has acknowledged a delivery outside a transaction.
     pub has_acked_outside_transaction: bool,
-    pub outputs: VecDeque<Pending>,
+    pub outputs: VecDeque<PendingOutput>,
     pub output_bytes: u64,
     /// True while it is in the list of sessions that may have an output.
     pub is_listed: bool,
@@ -289,7 +294,7 @@ impl Session {
     /// If the next output is a barrier whose other waits have ended, makes it wait for the records
     /// that these have led to.
     pub fn advance_barrier(&mut self) {
-        let Some(Pending::Barrier {
+        let Some(PendingOutput::Barrier {
             mark,
             requests,
             appends,
@@ -314,7 +319,7 @@ impl Session {
     /// Its held deliveries that have not left, oldest first.
     pub fn unsent(&self) -> impl Iterator<Item = DeliveryId> {
         self.outputs.iter().filter_map(|pending| {
-            if let Pending::Delivery(it) = pending {
+            if let PendingOutput::Delivery(it) = pending {
                 it.id
             } else {
                 None
@@ -345,7 +350,7 @@ impl Session {
         self.credit = self.credit.map(|credit| credit - 1);
         if is_first_of_group
             && self.has_subscribers()
-            && let Some(Pending::Delivery(outgoing)) = self.outputs.back_mut()
+            && let Some(PendingOutput::Delivery(outgoing)) = self.outputs.back_mut()
         {
             outgoing.is_first_of_group = true;
         }

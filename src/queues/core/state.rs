@@ -1,4 +1,4 @@
-//! All state of the queues, and the lists of what is to be done. The calls on it are in `calls`.
+//! The whole state of the queues, and the lists of pending work. The calls on it are in `calls`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,7 +11,7 @@ use crate::entry::{Entry, QueueId};
 use crate::faults::Faults;
 use crate::parameter::{Parameter, ParameterKey};
 use crate::queue::Queue;
-use crate::session::{Connection, Consumer, Pending, Session};
+use crate::session::{Connection, Consumer, PendingOutput, Session};
 use crate::shovel::Shovels;
 use crate::stats::{Meter, next_sample};
 use crate::store::{Loading, Mark, Store};
@@ -23,14 +23,15 @@ use crate::{
     SessionId, TopicRequest, User,
 };
 
-/// See the crate's head.
+/// All virtual hosts with their exchanges and queues, and all clients' connections, sessions and
+/// consumers. Every protocol works through the calls on this type.
 #[derive(Debug, Clone)]
 pub struct Queues {
     pub(crate) now: Instant,
     pub(crate) clients_skew: Skew,
-    /// That of the queues' own dates, which are `ahead` of it.
+    /// The skew of the queues' own dates, which are `ahead` of the clients'.
     pub(crate) skew: Skew,
-    /// See `Advancing`.
+    /// How far a test has moved the queues' clock ahead. See `Advancing`.
     pub(crate) ahead: Duration,
     pub(crate) read_ahead: ReadAhead,
     pub(crate) faults: Faults,
@@ -38,7 +39,7 @@ pub struct Queues {
     pub(crate) limits: Limits,
     pub(crate) store: Store,
     pub(crate) loading: Loading,
-    /// What loading has made in place of lost definitions, in words.
+    /// Describes, in words, what loading has created in place of lost definitions.
     pub(crate) repairs: Vec<String>,
     pub(crate) users: SortedMap<Name, User>,
     pub(crate) vhosts: SortedMap<Name, Vhost>,
@@ -50,7 +51,7 @@ pub struct Queues {
     pub(crate) shovels: Shovels,
     /// The bytes in the histories of all `x-recent-history` exchanges.
     pub(crate) history_bytes: usize,
-    pub(crate) agenda: Agenda,
+    pub(crate) work_list: WorkList,
     pub(crate) warnings: Warnings,
     pub(crate) topics: Topics,
     pub(crate) jms: crate::jms::State,
@@ -86,7 +87,7 @@ impl Queues {
             parameters: BTreeMap::new(),
             shovels: Shovels::default(),
             history_bytes: 0,
-            agenda: Agenda::default(),
+            work_list: WorkList::default(),
             warnings: Warnings::default(),
             topics: Topics::default(),
             jms: Default::default(),
@@ -111,66 +112,69 @@ pub(crate) enum Timer {
     Session(SessionId),
 }
 
-/// A confirm that has not left.
+/// A publisher confirm that has not been given to its protocol yet.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Confirm {
     pub session: SessionId,
-    /// The session's, since its number may be used again before the commit.
+    /// The session's serial, since its number may be used again before the commit.
     pub serial: u64,
     pub ticket: u64,
     pub accepted: bool,
     pub mark: Mark,
 }
 
-/// What is to be done, so that an input touches only what it concerns.
+/// The lists of pending work, which let an input touch only the queues and sessions that it
+/// concerns.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Agenda {
+pub(crate) struct WorkList {
     /// Queues that may have something to deliver or drop.
     pub dirty: VecDeque<QueueId>,
     /// Queues whose dead letters, due messages or selectors wait for the clock to move.
     pub deferred: VecDeque<QueueId>,
-    /// The copies of such messages that were made since it last moved, and the entries that were
-    /// passed over.
-    pub routed_on: usize,
+    /// The work since the clock last moved: the copies that were made of dead letters and due
+    /// messages, and the entries that were passed over.
+    pub work_done: usize,
     /// The number of all deliveries, whether they have left or not.
     pub dispatched: u64,
     /// The time of the last delivery.
     pub delivered_at: Instant,
     /// Sessions that may have an output.
     pub listed: VecDeque<SessionId>,
-    /// Those that wait for a commit, a read or a topic.
+    /// The queues and sessions that wait for a commit, a read or a topic.
     pub waiting_queues: BTreeSet<QueueId>,
     pub waiting_sessions: SortedSet<SessionId>,
     /// Links whose drain has not ended.
     pub draining: SortedSet<SessionId>,
     /// Queues whose dead letters are routed again when the topology changes.
     pub holding_dead_letters: BTreeSet<QueueId>,
-    /// Outputs of no session.
+    /// Outputs that belong to no session.
     pub outputs: VecDeque<Output>,
-    /// Those that wait for nothing.
+    /// The confirms that can be sent at once.
     pub due_confirms: VecDeque<Confirm>,
-    /// Those that wait for a commit. One that has waited for a stream may stand behind a later
-    /// mark.
+    /// The confirms that wait for a commit. One that has first waited for a stream may stand behind
+    /// one with a later mark.
     pub confirms: VecDeque<Confirm>,
     pub syncs: VecDeque<(Mark, SessionId)>,
     pub timers: BTreeSet<(Instant, Timer)>,
 }
 
-impl Agenda {
-    /// Has a queue served before the current call returns.
+impl WorkList {
+    /// Makes sure that a queue is served before the current call returns.
     pub fn touch(&mut self, queue: &mut Queue) {
         if !std::mem::replace(&mut queue.is_dirty, true) {
             self.dirty.push_back(queue.id);
         }
     }
 
-    /// Has a queue served when the clock has moved, after those that already wait for this.
+    /// Puts a queue off until the clock has moved. It is then served after those that were put off
+    /// earlier.
     pub fn defer(&mut self, queue: &mut Queue) {
         if !std::mem::replace(&mut queue.is_deferred, true) {
             self.deferred.push_back(queue.id);
         }
     }
 
+    /// Notes that a session may have an output.
     pub fn list(&mut self, id: SessionId, session: &mut Session) {
         if !std::mem::replace(&mut session.is_listed, true) {
             self.listed.push_back(id);
@@ -178,8 +182,8 @@ impl Agenda {
     }
 
     /// Adds an output to a session.
-    pub fn send(&mut self, id: SessionId, session: &mut Session, pending: Pending) {
-        if let Pending::Delivery(outgoing) = &pending {
+    pub fn send(&mut self, id: SessionId, session: &mut Session, pending: PendingOutput) {
+        if let PendingOutput::Delivery(outgoing) = &pending {
             session.output_bytes += u64::from(outgoing.body_bytes);
         }
         session.outputs.push_back(pending);
@@ -200,9 +204,9 @@ impl Agenda {
 
 /// What a topic request is for.
 #[derive(Debug, Clone)]
-pub(crate) enum Purpose {
+pub(crate) enum RequestPurpose {
     Create(QueueId, Name),
-    /// With the stream.
+    /// Appends this message to this stream.
     Append(MessageId, QueueId),
     /// See `Topics::is_listing`.
     FirstList,
@@ -212,8 +216,8 @@ pub(crate) enum Purpose {
 
 /// A message on its way into one or more streams.
 #[derive(Debug, Clone)]
-pub(crate) struct Appending {
-    /// The streams that have not answered.
+pub(crate) struct PendingAppend {
+    /// The number of streams that have not answered.
     pub left: u32,
     pub bytes: usize,
     pub is_refused: bool,
@@ -226,10 +230,10 @@ pub(crate) struct Appending {
     pub held_letter: Option<(QueueId, MessageId)>,
 }
 
-/// The work with Kafka's topics.
+/// The state of the requests to Kafka's topics, which back streams and `x-kafka-topic`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Topics {
-    /// Each with its number of records.
+    /// The topics that exist, each with its number of records.
     pub known: SortedMap<Name, u64>,
     /// `Some` if the queues are separate from Kafka. See `Separation::kept_topics`.
     pub kept: Option<tabmq_base::sorted::SortedSet<Name>>,
@@ -238,11 +242,11 @@ pub(crate) struct Topics {
     pub is_listing: bool,
     pub requests: VecDeque<TopicRequest>,
     /// The requests without an answer, each with the session that waits for it.
-    pub open: BTreeMap<u64, (Purpose, Option<SessionId>)>,
-    pub appending: BTreeMap<MessageId, Appending>,
+    pub open: BTreeMap<u64, (RequestPurpose, Option<SessionId>)>,
+    pub appending: BTreeMap<MessageId, PendingAppend>,
     pub appending_bytes: usize,
-    /// The readers of queues with `x-kafka-topic`. That of a stream's consumer has the consumer's
-    /// number.
+    /// The readers of queues with `x-kafka-topic`. The reader of a stream's consumer is not listed,
+    /// since it has the consumer's number.
     pub sources: SortedMap<ReaderId, QueueId>,
 }
 

@@ -78,6 +78,7 @@ impl Stat {
     }
 }
 
+/// One count for each `Stat`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Counts([u64; STATS]);
 

@@ -10,6 +10,7 @@ use crate::{Message, Table, Value};
 pub(crate) const FILTER: &str = "x-stream-filter";
 pub(crate) const MATCH_UNFILTERED: &str = "x-stream-match-unfiltered";
 
+/// The filter values that a stream's consumer asks for.
 #[derive(Debug, Clone)]
 pub(crate) struct StreamFilter {
     values: BTreeSet<Bytes>,

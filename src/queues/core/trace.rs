@@ -7,6 +7,7 @@ use crate::queue::Queue;
 use crate::traffic::{Appends, Recording, StepKind};
 use crate::{DeathReason, DropReason, Event, MessageId, Name};
 
+/// Collects the steps of messages for the events and for the recording.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Trace {
     pub is_on: bool,

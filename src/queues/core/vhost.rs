@@ -26,6 +26,7 @@ const BUILT_IN: [(&str, &str, ExchangeKind); 7] = [
     (TRACE, "topic", ExchangeKind::Topic),
 ];
 
+/// An exchange, with its settings and its bindings.
 #[derive(Debug, Clone)]
 pub(crate) struct Exchange {
     pub spec: ExchangeSpec,
@@ -79,7 +80,7 @@ impl Route {
     }
 }
 
-/// See the file's head.
+/// A virtual host, which is a namespace of exchanges and queues.
 #[derive(Debug, Clone)]
 pub(crate) struct Vhost {
     pub spec: VhostSpec,

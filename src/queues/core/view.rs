@@ -98,7 +98,7 @@ pub struct EntryView {
     pub expires_at: Option<Instant>,
 }
 
-/// See `EntryView`.
+/// The state of the message in an `EntryView`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EntryState {

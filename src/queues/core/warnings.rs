@@ -9,6 +9,7 @@ use crate::audit::{Place, Row};
 /// other.
 const PER_KIND_MAX: usize = 100;
 
+/// The warnings that were given, so that none is repeated.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Warnings {
     pub texts: Vec<String>,

@@ -19,6 +19,7 @@ pub(crate) fn control(connection: ConnectionId) -> SessionId {
     }
 }
 
+/// What the broker knows of one connection.
 #[derive(Debug, Clone)]
 struct Member {
     client_id: Name,
@@ -27,7 +28,7 @@ struct Member {
     temporary: SortedSet<Address>,
 }
 
-/// See the file's head.
+/// The state that all JMS connections of a server share.
 #[derive(Debug, Clone, Default)]
 pub struct Broker {
     members: SortedMap<ConnectionId, Member>,

@@ -8,6 +8,7 @@ use crate::limits::{DRAIN_TIMEOUT, HEARTBEAT_MIN};
 /// A shorter frame is copied, so that it holds on to no large buffer.
 const COPIED_BELOW: usize = 64 << 10;
 
+/// Whether a socket is open, draining or closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
     Open,

@@ -8,17 +8,19 @@ use tabmq_queues::ConnectionId;
 /// With more producers, the half that has sent longest ago is forgotten.
 const PRODUCERS_MAX: u64 = 10_000;
 
+/// The last send of one producer.
 #[derive(Debug, Clone, Copy)]
-struct Last {
+struct LastSend {
     sequence: i64,
     connection: ConnectionId,
     /// The number of all sends then.
     sent_at: u64,
 }
 
+/// Recognizes a send that a producer repeats after it has reconnected.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Producers {
-    last: SortedMap<Bytes, Last>,
+    last: SortedMap<Bytes, LastSend>,
     sends: u64,
 }
 
@@ -26,7 +28,7 @@ impl Producers {
     /// False if another connection has sent this message.
     pub fn admit(&mut self, producer: &[u8], sequence: i64, connection: ConnectionId) -> bool {
         self.sends += 1;
-        let new = Last {
+        let new = LastSend {
             sequence,
             connection,
             sent_at: self.sends,

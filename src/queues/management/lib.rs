@@ -32,7 +32,7 @@ use crate::request::login::Caller;
 use crate::request::rates::Rates;
 pub use crate::request::response::Response;
 use crate::request::url::Url;
-use crate::routes::Answer;
+use crate::routes::HandlerResult;
 
 /// The most requests that wait for the journal. Further ones that would change something get 503.
 const WAITING_MAX: usize = 10_000;
@@ -53,14 +53,15 @@ pub struct Request {
 /// The requests that are under way.
 #[derive(Debug, Clone, Default)]
 pub struct Management {
-    waiting: SortedMap<ConnectionId, Waiting>,
+    waiting: SortedMap<ConnectionId, PendingRequest>,
     responses: VecDeque<(ConnectionId, Response)>,
     blocked: Option<&'static str>,
     connection_states: SortedMap<ConnectionId, &'static str>,
 }
 
+/// A request that has no response yet, by what it waits for.
 #[derive(Debug, Clone)]
-enum Waiting {
+enum PendingRequest {
     /// For messages or a confirm. The request has a connection to the queues.
     Transfer(Transfer),
     /// For the commit of its changes.
@@ -79,20 +80,20 @@ impl Management {
         queues: &mut Queues,
     ) {
         match self.answer(id, &request, queues) {
-            Ok(Answer::Begun(transfer)) => {
-                drop(self.waiting.insert(id, Waiting::Transfer(transfer)))
+            Ok(HandlerResult::Begun(transfer)) => {
+                drop(self.waiting.insert(id, PendingRequest::Transfer(transfer)))
             }
-            Ok(Answer::Purged(response)) => {
+            Ok(HandlerResult::Purged(response)) => {
                 queues.barrier(session_of(id), true);
-                self.waiting.insert(id, Waiting::Purge(response));
+                self.waiting.insert(id, PendingRequest::Purge(response));
             }
-            Ok(Answer::Changed(response)) if queues.connection(id).is_some() => {
+            Ok(HandlerResult::Changed(response)) if queues.connection(id).is_some() => {
                 queues.barrier(session_of(id), true);
                 self.waiting
-                    .insert(id, Waiting::Transfer(Transfer::Declare(response)));
+                    .insert(id, PendingRequest::Transfer(Transfer::Declare(response)));
             }
-            Ok(Answer::Changed(response)) => self.finish(id, response, queues),
-            Ok(Answer::Read(response)) | Err(response) => {
+            Ok(HandlerResult::Changed(response)) => self.finish(id, response, queues),
+            Ok(HandlerResult::Read(response)) | Err(response) => {
                 queues.disconnect(id);
                 self.responses.push_back((id, response));
             }
@@ -103,7 +104,7 @@ impl Management {
     pub fn output(&mut self, output: Output, queues: &mut Queues) {
         let id = connection_of(&output);
         match self.waiting.get_mut(&id) {
-            Some(Waiting::Transfer(transfer)) => {
+            Some(PendingRequest::Transfer(transfer)) => {
                 let Some(response) = transfer.output(session_of(id), output, queues) else {
                     return;
                 };
@@ -114,8 +115,8 @@ impl Management {
                 queues.disconnect(id);
                 self.responses.push_back((id, response));
             }
-            Some(Waiting::Purge(_)) => {
-                let Some(Waiting::Purge(response)) = self.waiting.remove(&id) else {
+            Some(PendingRequest::Purge(_)) => {
+                let Some(PendingRequest::Purge(response)) = self.waiting.remove(&id) else {
                     return;
                 };
                 if self.blocked.is_some() && matches!(output, Output::Barrier(_)) {
@@ -125,8 +126,8 @@ impl Management {
                     self.finish(id, response, queues);
                 }
             }
-            Some(Waiting::Commit(_)) if matches!(output, Output::Barrier(it) if it == commit_of(id)) => {
-                if let Some(Waiting::Commit(response)) = self.waiting.remove(&id) {
+            Some(PendingRequest::Commit(_)) if matches!(output, Output::Barrier(it) if it == commit_of(id)) => {
+                if let Some(PendingRequest::Commit(response)) = self.waiting.remove(&id) {
                     self.responses.push_back((id, response));
                 }
             }
@@ -157,7 +158,7 @@ impl Management {
         id: ConnectionId,
         request: &Request,
         queues: &mut Queues,
-    ) -> Result<Answer, Response> {
+    ) -> Result<HandlerResult, Response> {
         let caller = Caller::log_in(request.login.as_ref(), queues)?;
         let url = Url::parse(&request.path)?;
         if request.method != "GET" && self.waiting.len() >= WAITING_MAX {
@@ -182,7 +183,7 @@ impl Management {
     fn finish(&mut self, id: ConnectionId, response: Response, queues: &mut Queues) {
         queues.disconnect(id);
         queues.sync(commit_of(id));
-        self.waiting.insert(id, Waiting::Commit(response));
+        self.waiting.insert(id, PendingRequest::Commit(response));
     }
 }
 

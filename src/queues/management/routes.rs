@@ -17,7 +17,8 @@ use crate::resources::bindings::Ends;
 use crate::resources::parameters::{self, SHOVEL};
 use crate::resources::{accounts, bindings, clients, health, status, topology, unsupported};
 
-pub enum Answer {
+/// What a handler has done, which decides when its response is sent.
+pub enum HandlerResult {
     /// Nothing was changed.
     Read(Response),
     /// The response waits for the commit.
@@ -28,22 +29,22 @@ pub enum Answer {
     Begun(Transfer),
 }
 
-pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
+pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<HandlerResult> {
     if let Some(transfer) = transfer(method, path, call) {
-        return transfer.map(Answer::Begun);
+        return transfer.map(HandlerResult::Begun);
     }
     if let ("GET", ["tabmq", "queues", vhost, name, "ids"]) = (method, path) {
-        return inspect::ids(call, vhost, name).map(Answer::Read);
+        return inspect::ids(call, vhost, name).map(HandlerResult::Read);
     }
     if let ("GET", ["auth", "hash_password", password]) = (method, path) {
-        return accounts::hash_password(call, password).map(Answer::Read);
+        return accounts::hash_password(call, password).map(HandlerResult::Read);
     }
     let answer = match method {
         "GET" => get(path, call).map(|found| read(found?, call)),
         "DELETE" if matches!(path, ["queues", _, _, "contents"]) => {
-            change(method, path, call).map(|response| response.map(Answer::Purged))
+            change(method, path, call).map(|response| response.map(HandlerResult::Purged))
         }
-        _ => change(method, path, call).map(|response| response.map(Answer::Changed)),
+        _ => change(method, path, call).map(|response| response.map(HandlerResult::Changed)),
     };
     if let (Some(Ok(_)), ("PUT", [list, ..]) | ("POST", [list @ "bindings", ..])) =
         (&answer, (method, path))
@@ -71,9 +72,9 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
     })
 }
 
-fn read(found: Json, call: &Call) -> Reply<Answer> {
+fn read(found: Json, call: &Call) -> Reply<HandlerResult> {
     call.rates.check()?;
-    listing::respond(found, call.url).map(Answer::Read)
+    listing::respond(found, call.url).map(HandlerResult::Read)
 }
 
 fn transfer(method: &str, path: &[&str], call: &mut Call) -> Option<Reply<Transfer>> {

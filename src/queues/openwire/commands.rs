@@ -9,11 +9,13 @@ use tabmq_queues::audit::Place;
 
 use crate::codec::{Broken, Reader};
 use crate::ids::{self, Id, MessageId};
-use crate::message::{self, Sent};
+use crate::message::{self, MessageCommand};
 use crate::server::{OpenWire, Reply};
 use crate::types;
 
-type Handled = Result<Result<(), Error>, Broken>;
+/// The result of a command. The outer error ends the connection, and the inner one refuses the
+/// command.
+type CommandResult = Result<Result<(), Error>, Broken>;
 
 /// The kinds of TransactionInfo that a local transaction has.
 const BEGIN: u8 = 0;
@@ -38,7 +40,7 @@ impl OpenWire {
         reply: &mut Reply,
         client: &mut Client,
         context: &mut Context,
-    ) -> Handled {
+    ) -> CommandResult {
         match kind {
             types::CONNECTION_INFO => self.connect(from, reply, client, context),
             types::SHUTDOWN_INFO => {
@@ -114,7 +116,7 @@ impl OpenWire {
         reply: &mut Reply,
         client: &mut Client,
         context: &mut Context,
-    ) -> Handled {
+    ) -> CommandResult {
         let id = Id::read(from, types::CONNECTION_ID)?.detached();
         let client_id = from.text()?.unwrap_or_default();
         let password = from.text()?.unwrap_or_default();
@@ -140,12 +142,12 @@ impl OpenWire {
 
     fn send(
         &mut self,
-        Sent {
+        MessageCommand {
             producer,
             transaction,
             size,
             sending,
-        }: Sent,
+        }: MessageCommand,
         wants_response: bool,
         reply: &mut Reply,
         client: &mut Client,
@@ -172,7 +174,7 @@ impl OpenWire {
         from: &mut Reader,
         client: &mut Client,
         context: &mut Context,
-    ) -> Handled {
+    ) -> CommandResult {
         from.skip("o")?;
         let transaction = ids::read_transaction(from)?;
         let consumer = Id::read(from, types::CONSUMER_ID)?;
@@ -218,7 +220,7 @@ impl OpenWire {
         from: &mut Reader,
         client: &mut Client,
         context: &mut Context,
-    ) -> Handled {
+    ) -> CommandResult {
         let id = Id::read(from, types::CONSUMER_ID)?.detached();
         let is_browser = from.bool()?;
         let parts = ids::read_destination(from)?;
@@ -269,7 +271,7 @@ impl OpenWire {
         from: &mut Reader,
         client: &mut Client,
         context: &mut Context,
-    ) -> Handled {
+    ) -> CommandResult {
         let id = Id::read(from, types::PRODUCER_ID)?;
         let parts = ids::read_destination(from)?;
         from.skip("ab")?;
@@ -337,7 +339,7 @@ impl OpenWire {
     }
 }
 
-fn transaction(from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
+fn transaction(from: &mut Reader, client: &mut Client, context: &mut Context) -> CommandResult {
     from.skip("o")?;
     let name = ids::read_transaction(from)?;
     let kind = from.byte()?;

@@ -16,8 +16,8 @@ use crate::{properties, text, types};
 /// What a client counts for a message beside its content and its properties.
 const OVERHEAD_BYTES: usize = 1024;
 
-/// A message as it was sent.
-pub(crate) struct Sent {
+/// A decoded message command, as a client has sent it.
+pub(crate) struct MessageCommand {
     pub producer: Id,
     pub transaction: Option<Result<String, Error>>,
     /// Its size in the producer's window.
@@ -26,7 +26,7 @@ pub(crate) struct Sent {
 }
 
 /// Reads the fields after the command's id and flag.
-pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Sent, Broken> {
+pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<MessageCommand, Broken> {
     let bytes = from.0.len();
     let producer = Id::read(from, types::PRODUCER_ID)?;
     let to = ids::read_destination(from)?;
@@ -81,7 +81,7 @@ pub(crate) fn read(from: &mut Reader, kind: u8) -> Result<Sent, Broken> {
             producer: id.origin(),
         })
     };
-    Ok(Sent {
+    Ok(MessageCommand {
         producer,
         transaction,
         size,

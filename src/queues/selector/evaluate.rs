@@ -8,6 +8,7 @@ use crate::{BYTES_MAX, Operand};
 /// So many bytes of a string cost one step.
 const STEP_BYTES: usize = 64;
 
+/// The state of one evaluation, which counts its steps.
 pub(crate) struct Evaluation<'a, 'f> {
     pub field: &'f dyn Fn(&str) -> Operand<'a>,
     pub converts: bool,

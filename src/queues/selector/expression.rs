@@ -8,6 +8,7 @@ use crate::like::Pattern;
 /// True for the orders of its operands that fulfil a comparison.
 pub(crate) type Relation = fn(Ordering) -> bool;
 
+/// A node of a selector's syntax tree.
 #[derive(Debug, Clone)]
 pub(crate) enum Expression {
     Literal(Operand<'static>),

@@ -2,6 +2,7 @@
 
 use crate::STEPS_MAX;
 
+/// A character or a wildcard of a pattern.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Piece {
     Char(char),
@@ -11,6 +12,7 @@ enum Piece {
     Many,
 }
 
+/// A parsed pattern of `LIKE`.
 #[derive(Debug, Clone)]
 pub(crate) struct Pattern(Vec<Piece>);
 

@@ -18,9 +18,12 @@ pub(crate) const RELATIONS: [(&str, Relation); 4] = [
 
 /// An expression, and the height of its tree.
 type Node = (Expression, usize);
+/// A parsed expression, or the reason why it is invalid.
 pub(crate) type Parsed = Result<Node, Invalid>;
+/// A function that parses one rule of the grammar.
 type Rule = fn(&mut Parser) -> Parsed;
 
+/// A recursive-descent parser for selectors.
 pub(crate) struct Parser<'a> {
     source: &'a str,
     /// The next one is the last.

@@ -11,6 +11,7 @@ const SIGNS: [&str; 14] = [
     "<>", "<=", ">=", "<", ">", "=", "+", "-", "*", "/", "%", "(", ")", ",",
 ];
 
+/// One token of a selector.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Token {
     /// A keyword in capitals, or a sign.

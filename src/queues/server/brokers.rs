@@ -23,7 +23,7 @@ pub enum Owner {
 const OWNERS: [Owner; 4] = [Owner::Journal, Owner::Topics, Owner::Producer, Owner::Group];
 const COUNT: u64 = OWNERS.len() as u64;
 
-/// See the file's head.
+/// Translates between the host's connection numbers and those of the server's Kafka clients.
 #[derive(Debug, Clone, Default)]
 pub struct Brokers {
     /// By the host's numbers.

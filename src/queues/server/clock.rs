@@ -6,7 +6,7 @@ use tabmq_queues::{Advancing, Commit, Queues};
 /// The most steps in one turn.
 const STEPS_MAX: u32 = 100;
 
-/// See the file's head.
+/// How far a test has asked to move the queues' clock, and the progress towards that.
 #[derive(Debug, Clone, Default)]
 pub struct Clock {
     /// How much later it is to be for the queues than for their clients.

@@ -16,7 +16,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 
 /// What a response has achieved.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,6 +29,7 @@ pub enum Progress {
     Unchanged,
 }
 
+/// The request that a creation is at.
 #[derive(Debug, Clone)]
 enum Step {
     Counting,
@@ -39,7 +40,7 @@ enum Step {
     LookingUp(Failure),
 }
 
-/// See the file's head.
+/// The state machine that creates one topic.
 #[derive(Debug, Clone)]
 pub struct Creation {
     name: String,
@@ -86,7 +87,7 @@ impl Creation {
     }
 
     /// Takes a response. After a failure, the next request begins a new try.
-    pub fn answered(&mut self, answer: Answer) -> Result<Progress, Failure> {
+    pub fn handle_response(&mut self, answer: RequestResult) -> Result<Progress, Failure> {
         let answer = answer.map_err(Failure::from);
         self.step = match (std::mem::replace(&mut self.step, Step::Counting), answer) {
             (_, Err(failure)) if failure.is_retriable() => return Err(failure),
@@ -187,7 +188,7 @@ mod tests {
 
     use super::*;
 
-    fn created(error: ErrorCode, sentence: &'static str) -> Answer {
+    fn created(error: ErrorCode, sentence: &'static str) -> RequestResult {
         let result = CreatableTopicResult::default()
             .with_error_code(error.code())
             .with_error_message(Some(sentence.into()));
@@ -196,7 +197,7 @@ mod tests {
             .into())
     }
 
-    fn metadata(error_code: i16) -> Answer {
+    fn metadata(error_code: i16) -> RequestResult {
         let body = MetadataResponse::default().with_brokers(vec![Default::default(); 3]);
         Ok(body
             .with_topics(vec![
@@ -207,7 +208,7 @@ mod tests {
 
     /// The end of a creation on a cluster without DescribeCluster, which gives each CreateTopics
     /// the same answer.
-    fn outcome(creation: &Answer, exists: bool) -> String {
+    fn outcome(creation: &RequestResult, exists: bool) -> String {
         let mut subject = Creation::new(
             "t",
             vec![vec![vec![("retention.ms".to_owned(), "-1".to_owned())]]],
@@ -222,7 +223,7 @@ mod tests {
                     ErrorCode::UnknownTopicOrPartition.code()
                 }),
             };
-            match subject.answered(answer) {
+            match subject.handle_response(answer) {
                 Ok(Progress::Continues) => {}
                 Ok(progress) => return format!("{progress:?}"),
                 Err(failure) if failure.is_retriable() => return "again".to_owned(),

@@ -21,7 +21,7 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{Aborted, ErrorCode, Request, Response, StrBytes};
 
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 
 /// The time for a request that waits for nothing.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -33,7 +33,11 @@ pub const TOPIC_ID_VERSION: i16 = 13;
 pub const LIST_OFFSETS_VERSION: i16 = 7;
 
 /// A leader and its epoch.
-pub type Term = (BrokerId, i32);
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LeaderAndEpoch {
+    pub leader: BrokerId,
+    pub epoch: i32,
+}
 
 /// Why a request has failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -123,12 +127,15 @@ pub struct Partition {
 
 impl Partition {
     /// The leader. Without one, asks for metadata, whose arrival starts the next turn.
-    pub fn term(&self, now: Instant, net: &mut Net) -> Option<Term> {
+    pub fn term(&self, now: Instant, net: &mut Net) -> Option<LeaderAndEpoch> {
         let leader = net.leader(&self.topic, self.index);
         if leader.is_none() {
             net.refresh_soon(now);
         }
-        Some((leader?, net.leader_epoch(&self.topic, self.index)))
+        Some(LeaderAndEpoch {
+            leader: leader?,
+            epoch: net.leader_epoch(&self.topic, self.index),
+        })
     }
 
     /// Appends a batch. `produced` reads the response.
@@ -184,7 +191,7 @@ impl Partition {
 
     /// Reads at least one batch, if there is one, without waiting. `fetched` reads the response.
     pub fn fetch(&self, now: Instant, net: &mut Net, from: i64, bytes_max: i32) -> Option<Tag> {
-        let (leader, epoch) = self.term(now, net)?;
+        let LeaderAndEpoch { leader, epoch } = self.term(now, net)?;
         let body =
             FetchRequest::default().with_topics(vec![self.fetch_topic(epoch, from, bytes_max)]);
         Some(net.send(
@@ -200,7 +207,10 @@ impl Partition {
     /// Asks for the committed offset at a timestamp, `EARLIEST` or `LATEST`. `listed` reads the
     /// response.
     pub fn list_offset(&self, now: Instant, net: &mut Net, timestamp: i64) -> Option<Tag> {
-        let (leader, current_leader_epoch) = self.term(now, net)?;
+        let LeaderAndEpoch {
+            leader,
+            epoch: current_leader_epoch,
+        } = self.term(now, net)?;
         let partition = ListOffsetsPartition {
             partition_index: self.index,
             current_leader_epoch,
@@ -223,7 +233,7 @@ impl Partition {
     /// Deletes the records before an offset, without waiting for the followers. `deleted` reads the
     /// response.
     pub fn delete_before(&self, now: Instant, net: &mut Net, offset: i64) -> Option<Tag> {
-        let (leader, _) = self.term(now, net)?;
+        let leader = self.term(now, net)?.leader;
         let partitions = vec![DeleteRecordsPartition {
             partition_index: self.index,
             offset,
@@ -252,7 +262,7 @@ pub fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
 }
 
 /// The base offset of the batch.
-pub fn produced(answer: Answer) -> Result<i64, Failure> {
+pub fn produced(answer: RequestResult) -> Result<i64, Failure> {
     let Response::Produce(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -266,7 +276,7 @@ pub fn produced(answer: Answer) -> Result<i64, Failure> {
 }
 
 /// The offset; -1 if no record is as late as the timestamp.
-pub fn listed(answer: Answer) -> Result<i64, Failure> {
+pub fn listed(answer: RequestResult) -> Result<i64, Failure> {
     let Response::ListOffsets(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -280,7 +290,7 @@ pub fn listed(answer: Answer) -> Result<i64, Failure> {
 }
 
 /// `Ok` if the leader has deleted the records.
-pub fn deleted(answer: Answer) -> Result<(), Failure> {
+pub fn deleted(answer: RequestResult) -> Result<(), Failure> {
     let Response::DeleteRecords(body) = answer? else {
         return Err(Failure::incomplete());
     };
@@ -297,7 +307,7 @@ pub fn deleted(answer: Answer) -> Result<(), Failure> {
 }
 
 /// The batches of the only partition, which was read at `from`.
-pub fn fetched(answer: Answer, from: i64) -> Result<Fetched, Failure> {
+pub fn fetched(answer: RequestResult, from: i64) -> Result<Fetched, Failure> {
     let Response::Fetch(body) = answer? else {
         return Err(Failure::incomplete());
     };

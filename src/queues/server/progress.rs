@@ -11,10 +11,10 @@ use crate::topics::{ReaderProgress, Topics};
 /// No HTTP request has such a path. The body is JSON, and may name a JMS `topic` or an `exchange`.
 const PATH: &str = "progress";
 
-/// `www/sdk/waits/progress.d.ts` describes the fields.
+/// The response to a request for the progress. `www/sdk/waits/progress.d.ts` describes the fields.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Answer<'a> {
+struct ProgressReport<'a> {
     started_at: u64,
     is_blocked: bool,
     work: Progress<'a>,
@@ -40,7 +40,7 @@ pub fn answer(
 
     let question: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let name = |key: &str| question[key].as_str().unwrap_or_default();
-    let answer = Answer {
+    let answer = ProgressReport {
         started_at: started_at.0,
         is_blocked: matches!(state, State::Blocked(_)),
         work: tabmq_queues::progress(queues, name("topic"), name("exchange")),

@@ -1,4 +1,4 @@
-//! The protocol of one socket. Only this file and `speaker.rs` name protocols.
+//! Chooses the protocol handler of a socket. Only this file and `handler.rs` name protocols.
 
 use std::ops::{Deref, DerefMut};
 
@@ -8,10 +8,10 @@ use tabmq_jms::{Context, Wire};
 use tabmq_queues::{ConnectionId, PortUsers};
 use tabmq_stomp::rabbitmq;
 
+use crate::handler::{Block, ProtocolHandler};
 use crate::jobs;
-use crate::speaker::{Block, Speaker};
 
-/// What a client speaks. The host says so, since only AMQP asks for a password.
+/// The protocol of a client. The host chooses it, since only AMQP asks for a password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ProtocolKind {
     /// AMQP 0-9-1, or AMQP 1.0 in RabbitMQ's dialect. The client's header tells them apart.
@@ -22,7 +22,8 @@ pub enum ProtocolKind {
     OpenWire,
 }
 
-/// All that a client can speak. `ProtocolKind` is released, and can't grow.
+/// Every protocol and dialect that the server speaks. It exists because `ProtocolKind` is released,
+/// and can't get new variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Dialect {
     RabbitMqAmqp,
@@ -43,7 +44,8 @@ pub struct Peer {
 }
 
 impl Peer {
-    /// A client of `amqp`, `rabbitmq-stomp`, `activemq-amqp`, `stomp`, `openwire` or `jobs`.
+    /// A client of the protocol `amqp`, `rabbitmq-stomp`, `activemq-amqp`, `stomp`, `openwire` or
+    /// `jobs`.
     pub fn speaking(protocol: &str, is_in_process: bool) -> Option<Self> {
         let dialect = match protocol {
             "amqp" => Dialect::RabbitMqAmqp,
@@ -60,7 +62,7 @@ impl Peer {
         })
     }
 
-    /// The port on which a broker serves it.
+    /// The port on which a broker usually serves the client's protocol.
     pub fn usual_port(&self) -> u16 {
         match self.dialect {
             Dialect::RabbitMqAmqp | Dialect::ActiveMqAmqp => 5672,
@@ -85,9 +87,10 @@ impl From<ProtocolKind> for Peer {
     }
 }
 
-/// What a socket of AMQP keeps until its protocol header is whole, in case that names version 1.0.
+/// What an AMQP socket keeps until its protocol header is complete. If the header names version
+/// 1.0, a new handler is made from this.
 #[derive(Debug, Clone)]
-pub struct Undecided {
+pub struct VersionDetection {
     id: ConnectionId,
     name: String,
     is_in_process: bool,
@@ -96,10 +99,10 @@ pub struct Undecided {
     header: Vec<u8>,
 }
 
-/// The `Speaker` of a socket.
+/// The `ProtocolHandler` of a socket.
 #[derive(Debug, Clone)]
 pub enum Protocol {
-    Amqp(Box<tabmq_amqp::Connection>, Option<Box<Undecided>>),
+    Amqp(Box<tabmq_amqp::Connection>, Option<Box<VersionDetection>>),
     Amqp1(Box<tabmq_amqp1::rabbitmq::Connection>),
     Jms(Box<tabmq_jms::Connection>),
     RabbitMqStomp(Box<rabbitmq::Connection>),
@@ -107,7 +110,7 @@ pub enum Protocol {
 }
 
 impl Deref for Protocol {
-    type Target = dyn Speaker;
+    type Target = dyn ProtocolHandler;
 
     fn deref(&self) -> &Self::Target {
         match self {
@@ -150,7 +153,7 @@ impl Protocol {
                 if is_in_process {
                     amqp.set_in_process();
                 }
-                let undecided = Undecided {
+                let detection = VersionDetection {
                     id,
                     name,
                     is_in_process,
@@ -158,7 +161,7 @@ impl Protocol {
                     block: None,
                     header: Vec::new(),
                 };
-                return Self::Amqp(Box::new(amqp), Some(Box::new(undecided)));
+                return Self::Amqp(Box::new(amqp), Some(Box::new(detection)));
             }
             Dialect::RabbitMqStomp => {
                 let stomp = rabbitmq::Connection::new(now, id, name, is_in_process);
@@ -171,18 +174,18 @@ impl Protocol {
         Self::Jms(Box::new(tabmq_jms::Connection::new(now, id, name, wire)))
     }
 
-    /// As the speaker's, also for one that replaces it.
+    /// Passes the users to the handler, and keeps them in case an AMQP 1.0 handler replaces it.
     pub fn set_port_users(&mut self, users: PortUsers) {
-        if let Self::Amqp(_, Some(undecided)) = self {
-            undecided.users = Some(users.clone());
+        if let Self::Amqp(_, Some(detection)) = self {
+            detection.users = Some(users.clone());
         }
         self.deref_mut().set_port_users(users);
     }
 
-    /// As the speaker's, also for one that replaces it.
+    /// Passes the block to the handler, and keeps it in case an AMQP 1.0 handler replaces it.
     pub fn set_block(&mut self, block: Option<Block>, context: &mut Context) {
-        if let Self::Amqp(_, Some(undecided)) = self {
-            undecided.block = block;
+        if let Self::Amqp(_, Some(detection)) = self {
+            detection.block = block;
         }
         self.deref_mut().set_block(block, context);
     }
@@ -193,25 +196,27 @@ impl Protocol {
         self.deref_mut().receive(bytes, context);
     }
 
-    /// Changes to AMQP 1.0 if these bytes complete its header. AMQP 0-9-1 does nothing before it
-    /// has a whole one.
+    /// Changes to AMQP 1.0 if these bytes complete that version's protocol header. Nothing is lost,
+    /// because the handler of AMQP 0-9-1 does nothing before it has a whole header.
     fn choose_version(&mut self, bytes: &[u8], context: &mut Context) {
         let Self::Amqp(_, slot) = self else { return };
-        let Some(undecided) = slot else { return };
-        let earlier = undecided.header.len();
-        undecided.header.extend(bytes.iter().take(8 - earlier));
-        let Some(undecided) = slot.take_if(|it| it.header.len() == 8) else {
+        let Some(detection) = slot else { return };
+
+        let earlier = detection.header.len();
+        detection.header.extend(bytes.iter().take(8 - earlier));
+        let Some(detection) = slot.take_if(|it| it.header.len() == 8) else {
             return;
         };
-        if let [b'A', b'M', b'Q', b'P', _, 1, 0, 0] = undecided.header[..] {
-            let Undecided {
+
+        if let [b'A', b'M', b'Q', b'P', _, 1, 0, 0] = detection.header[..] {
+            let VersionDetection {
                 id,
                 name,
                 is_in_process,
                 users,
                 block,
                 header,
-            } = *undecided;
+            } = *detection;
             let amqp = tabmq_amqp1::rabbitmq::Connection::new(
                 context.now,
                 id,
@@ -220,6 +225,7 @@ impl Protocol {
                 context.queues,
             );
             *self = Self::Amqp1(Box::new(amqp));
+
             users
                 .into_iter()
                 .for_each(|users| self.set_port_users(users));

@@ -16,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// The most requests under way. Another one gets 503.
 const REQUESTS_MAX: usize = 10_000;
 
-/// See the file's head.
+/// The requests of the management API that have no response yet.
 #[derive(Debug, Clone, Default)]
 pub struct Requests {
     management: Management,

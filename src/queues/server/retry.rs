@@ -5,8 +5,8 @@ use tabmq_client::NetError;
 use tabmq_client::net::{Backoff, Net, Pace, Tag};
 use tabmq_protocol::Response;
 
-/// How a request has ended.
-pub type Answer = Result<Response, NetError>;
+/// The response to a request to a broker, or the reason why there is none.
+pub type RequestResult = Result<Response, NetError>;
 
 /// At most one request in flight, and the pause after a failure.
 #[derive(Debug, Clone, Default)]

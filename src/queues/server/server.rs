@@ -1,4 +1,4 @@
-//! The server: its states, and the order of the work in a turn.
+//! The queue server's top level: its states, and the order of the work in a turn.
 //!
 //! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while publishers
 //! must wait. From any of these it ends as `Fenced`, `Failed` or, after `ShutDown`, `Stopped`; that
@@ -21,14 +21,14 @@ use tabmq_queues::{
 use crate::brokers::{Brokers, Owner, renumbered};
 use crate::clock::Clock;
 use crate::emptying::{self, Emptying};
+use crate::handler::Block;
 use crate::host::{Input, Options, Output, Sharing, SocketId, State};
-use crate::journal::{Damage, End, Journal, Stall};
+use crate::journal::{Damage, FatalError, Journal, Stall};
 use crate::progress;
 use crate::protocol::Peer;
 use crate::requests::{Requests, unavailable};
 use crate::sockets::Sockets;
-use crate::speaker::Block;
-use crate::standby::Succession;
+use crate::standby::Failover;
 use crate::topics::Topics;
 
 /// Above this many uncommitted bytes, publishers wait for the journal.
@@ -44,13 +44,14 @@ const SHUTDOWN_WAIT: Duration = Duration::from_secs(5);
 const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a server that has ended tries to leave its group.
 const LEAVE_WAIT: Duration = Duration::from_secs(1);
-/// The time between two looks for a successor while the group suggests one.
+/// How often the server polls the journal for a successor while the group suggests that there is
+/// one.
 const CONTESTED_CHECK: Duration = Duration::from_millis(400);
 const STANDBY: &str = "The queue server is a standby.";
 const LOW_ON_MEMORY: &str = "low on memory";
 const ENDED: &str = "The queue server has ended.";
 
-/// See the crate's head.
+/// The queue server, as a state machine that a host drives in turns.
 #[derive(Debug, Clone)]
 pub struct Server {
     now: Instant,
@@ -64,7 +65,7 @@ pub struct Server {
     /// The connections of the journal.
     net: Net,
     journal: Journal,
-    succession: Option<Box<Succession>>,
+    failover: Option<Box<Failover>>,
     /// The end of a pause in which a standby may have taken over. Outputs wait until that is ruled
     /// out, or for `BROKER_TIMEOUT`: transient messages are confirmed without the journal, so the
     /// fence alone would not stop them.
@@ -76,16 +77,17 @@ pub struct Server {
     sockets: Sockets,
     requests: Requests,
     emptying: Emptying,
-    /// The block that all sockets were told of.
+    /// The alarm that all sockets have been told of, if one is in force.
     alarm: Option<Block>,
-    /// Sockets get odd connection ids, and requests even ones.
+    /// Counts sockets and management requests. Sockets get odd connection ids, and requests even
+    /// ones.
     connections: u64,
     limits: Limits,
     is_tracing: bool,
     is_recording: bool,
     is_separate: bool,
     has_open_jms: bool,
-    /// Until the queues are loaded.
+    /// The injected faults, which are kept here until the queues are loaded.
     fault_rules: Vec<Rule>,
     clock: Clock,
     outputs: VecDeque<Output>,
@@ -105,7 +107,8 @@ impl Separation for Server {
     }
 }
 
-/// For hosts. It is a trait so that the released types get no new methods.
+/// Lets a host admit JMS clients without a login. It is a trait so that the released types get no
+/// new methods.
 pub trait OpenJms {
     /// Says that JMS clients need no login, unlike all others. Those of other processes then get
     /// only the virtual host of `JmsSeparation`, or are refused. Call it before the first turn.
@@ -118,16 +121,17 @@ impl OpenJms for Server {
     }
 }
 
-/// For hosts that run a user's tests. It is a trait so that the released types get no new methods.
+/// Fault injection and a movable clock, for hosts that run a user's tests. It is a trait so that
+/// the released types get no new methods.
 pub trait UnderTest {
     /// Replaces the injected faults.
     fn set_faults(&mut self, rules: Vec<Rule>);
-    /// The calls that they have hit since the last time.
+    /// Returns the calls that the faults have hit since this was last called.
     fn take_hits(&mut self) -> Vec<Hit>;
-    /// Makes it so much later for the queues than for their clients. Before they are loaded, that
-    /// takes no steps.
+    /// Moves the queues' clock until it is `ahead` of their clients' clock. Before the queues are
+    /// loaded, it jumps there in one step.
     fn advance_to(&mut self, ahead: Duration);
-    /// True until all that has become due by that has happened.
+    /// True until all timers that `advance_to` has made due have fired.
     fn is_advancing(&self) -> bool;
 }
 
@@ -190,6 +194,7 @@ impl Server {
             request_timeout: BROKER_TIMEOUT,
         };
         net.forbid_creation();
+
         Self {
             now,
             started_at: now,
@@ -198,7 +203,7 @@ impl Server {
             stop_at: None,
             journal: Journal::new(now, &mut net, tabmq_queues::Options { seed, cache_bytes }),
             net,
-            succession: None,
+            failover: None,
             resumed_at: None,
             leaving_until: None,
             brokers: Brokers::default(),
@@ -224,7 +229,7 @@ impl Server {
     /// fences one of them, and then waits for `admit`.
     pub fn sharing(now: Instant, options: Options, sharing: Sharing) -> Self {
         let mut server = Self::new(now, options.clone());
-        server.succession = Some(Box::new(Succession::new(
+        server.failover = Some(Box::new(Failover::new(
             now,
             &mut server.net,
             &options,
@@ -235,21 +240,22 @@ impl Server {
 
     /// True while a sharing server would take the journal, and waits for `admit` or `decline`.
     pub fn is_asking(&self) -> bool {
-        self.is_open() && self.succession.as_ref().is_some_and(|it| it.is_asking())
+        self.is_open() && self.failover.as_ref().is_some_and(|it| it.is_asking())
     }
 
-    /// Lets it take the journal. Standbys show `label` as the place of the active server.
+    /// Lets the server take the journal. Standbys show `label` as the location of the active
+    /// server.
     pub fn admit(&mut self, now: Instant, label: String) {
         self.set_time(now);
-        self.succession
+        self.failover
             .iter_mut()
             .for_each(|it| it.admit(now, label.clone()));
     }
 
-    /// Lets a standby wait on, for this reason. It asks again unless another one takes over.
+    /// Keeps a standby waiting, for this reason. It asks again unless another server takes over.
     pub fn decline(&mut self, now: Instant, reason: String) {
         self.set_time(now);
-        self.succession
+        self.failover
             .iter_mut()
             .for_each(|it| it.decline(now, reason.clone()));
     }
@@ -258,7 +264,7 @@ impl Server {
     /// sends no heartbeats.
     pub fn set_host_stalled(&mut self, now: Instant, is_stalled: bool) {
         self.set_time(now);
-        self.succession
+        self.failover
             .iter_mut()
             .for_each(|it| it.set_suspended(is_stalled));
         if !is_stalled {
@@ -268,7 +274,7 @@ impl Server {
 
     /// Why a standby waits, while it does.
     pub fn standby_reason(&self) -> Option<&str> {
-        self.succession
+        self.failover
             .as_ref()
             .filter(|_| !self.has_ended())?
             .reason()
@@ -276,8 +282,8 @@ impl Server {
 
     /// The next warning that does not concern the queues.
     pub fn pop_warning(&mut self) -> Option<String> {
-        let early = self.succession.as_mut().and_then(|it| it.pop_warning());
-        early
+        let before_start = self.failover.as_mut().and_then(|it| it.pop_warning());
+        before_start
             .or_else(|| self.journal.pop_warning())
             .or_else(|| self.topics.pop_warning())
     }
@@ -286,6 +292,7 @@ impl Server {
     pub fn take(&mut self, now: Instant, input: Input) {
         self.set_time(now);
         let is_open = self.is_open();
+
         match input {
             Input::Kafka(input) => match self.brokers.route(&input) {
                 Some((Owner::Journal, conn)) => {
@@ -296,8 +303,8 @@ impl Server {
                     self.topics.take_for_producer(now, renumbered(input, conn))
                 }
                 Some((Owner::Group, conn)) => {
-                    if let Some(succession) = &mut self.succession {
-                        succession.take(now, renumbered(input, conn));
+                    if let Some(failover) = &mut self.failover {
+                        failover.take(now, renumbered(input, conn));
                     }
                 }
                 None => {}
@@ -360,6 +367,7 @@ impl Server {
     pub fn accept(&mut self, now: Instant, socket: SocketId, name: String, peer: Peer) {
         self.set_time(now);
         self.connections += 1;
+
         if !(self.is_open()
             && !self.refuses_clients()
             && self
@@ -368,6 +376,7 @@ impl Server {
         {
             self.outputs.push_back(Output::Close(socket));
         }
+
         self.start_waiting();
     }
 
@@ -394,9 +403,10 @@ impl Server {
         if self.has_ended() {
             return self.leave();
         }
+
         match self.work() {
-            Err(End::Fenced) => self.end(State::Fenced),
-            Err(End::Failed(reason)) => self.end(State::Failed(reason)),
+            Err(FatalError::Fenced) => self.end(State::Fenced),
+            Err(FatalError::Failed(reason)) => self.end(State::Failed(reason)),
             Ok(()) if self.may_stop() => self.end(State::Stopped),
             Ok(()) => self.wake_at = self.deadline(),
         }
@@ -421,14 +431,14 @@ impl Server {
         &self.state
     }
 
-    /// Why it stays `Loading`, if a broker has told.
+    /// The reason why the server is still `Loading`, if a broker has given one.
     pub fn obstacle(&self) -> Option<String> {
-        let early = self
-            .succession
+        let before_start = self
+            .failover
             .as_ref()
-            .and_then(|it| it.obstacle(self.now));
-        early
-            .or_else(|| self.journal.obstacle(self.now))
+            .and_then(|it| it.pending_reason(self.now));
+        before_start
+            .or_else(|| self.journal.pending_reason(self.now))
             .filter(|_| !self.has_ended())
     }
 
@@ -442,13 +452,14 @@ impl Server {
     }
 
     fn refuses_clients(&self) -> bool {
-        self.succession
+        self.failover
             .as_ref()
             .is_some_and(|it| it.refuses_clients())
     }
 
+    /// Holds the outputs back after a pause, because a standby may have taken over meanwhile.
     fn resume(&mut self) {
-        if self.succession.is_some() && self.queues.is_some() {
+        if self.failover.is_some() && self.queues.is_some() {
             self.resumed_at = Some(self.now);
         }
     }
@@ -460,22 +471,24 @@ impl Server {
         )
     }
 
-    /// After a pause, the deadlines of clients are not all due at once. Messages have grown older
-    /// all the same.
+    /// Sets the clock. After a pause of the process, the deadlines of clients move back, so that
+    /// they don't all expire at once. Messages still age by the full time.
     fn set_time(&mut self, now: Instant) {
         let before = std::mem::replace(&mut self.now, now);
         let late = self
             .wake_at
             .map_or(Duration::ZERO, |at| now.since(at.max(before)));
+
         if late >= PAUSE_MIN {
             self.sockets.postpone(late);
             self.requests.postpone(late);
             self.journal.postpone(late);
             self.stop_at = self.stop_at.map(|at| at + late);
         }
-        if late >= PAUSE_MIN || self.succession.as_ref().is_some_and(|it| it.is_long(late)) {
+        if late >= PAUSE_MIN || self.failover.as_ref().is_some_and(|it| it.is_long(late)) {
             self.resume();
         }
+
         if let Some(queues) = &mut self.queues {
             if late >= PAUSE_MIN {
                 queues.postpone(late);
@@ -488,7 +501,7 @@ impl Server {
         let Some(queues) = &mut self.queues else {
             return self.sockets.keep(id, bytes);
         };
-        let block = block(&self.journal, queues, self.alarm);
+        let block = current_block(&self.journal, queues, self.alarm);
         self.sockets.receive(self.now, id, bytes, block, queues);
     }
 
@@ -498,6 +511,7 @@ impl Server {
             return;
         };
         self.requests.start(self.now, queues, &self.sockets);
+
         let refuses_jms = self.has_open_jms && !queues.is_jms_separate();
         while let Some(queues) = &mut self.queues
             && let Some((id, received)) = self.sockets.start(self.now, refuses_jms, queues)
@@ -508,16 +522,18 @@ impl Server {
         }
     }
 
-    fn work(&mut self) -> Result<(), End> {
+    /// Does the work of one turn: takes the brokers' responses, loads the queues if they are not
+    /// loaded yet, and serves them.
+    fn work(&mut self) -> Result<(), FatalError> {
         let now = self.now;
         loop {
             self.net.tick(now);
             while let Some((tag, answer)) = self.net.pop_result(now) {
-                match &mut self.succession {
-                    Some(early) if !early.is_active() => {
-                        early.answered(now, &mut self.net, tag, answer)?
+                match &mut self.failover {
+                    Some(failover) if !failover.is_active() => {
+                        failover.handle_response(now, &mut self.net, tag, answer)?
                     }
-                    _ => self.journal.answered(
+                    _ => self.journal.handle_response(
                         now,
                         &mut self.net,
                         tag,
@@ -526,7 +542,8 @@ impl Server {
                     )?,
                 }
             }
-            if self.advance_succession()?
+
+            if self.advance_failover()?
                 && self.queues.is_none()
                 && let Some(queues) = self.journal.load(now, &mut self.net)?
             {
@@ -544,46 +561,52 @@ impl Server {
                 }
                 self.start_waiting();
             }
+
             self.serve()?;
             self.requests.flush(now, &mut self.outputs);
             while let Some(output) = self.net.pop_output() {
                 self.brokers.push(Owner::Journal, output);
             }
-            // A request that can't be sent has its result at once.
+            // A request that can't be sent fails at once, and this turn must handle that result
+            // too.
             if !self.net.has_results() {
                 return Ok(());
             }
         }
     }
 
-    /// True if the server may have the journal.
-    fn advance_succession(&mut self) -> Result<bool, End> {
-        let (now, Some(succession)) = (self.now, &mut self.succession) else {
+    /// Advances the failover, if the journal is shared. True if this server may use the journal.
+    fn advance_failover(&mut self) -> Result<bool, FatalError> {
+        let now = self.now;
+        let Some(failover) = &mut self.failover else {
             return Ok(true);
         };
-        succession.advance(now, &mut self.net, &mut self.brokers, &mut self.journal)?;
-        if succession.is_contested() {
+        failover.advance(now, &mut self.net, &mut self.brokers, &mut self.journal)?;
+        if failover.is_contested() {
             self.journal.check_within(now, CONTESTED_CHECK);
         }
         self.resumed_at
             .take_if(|at| now.since(*at) >= BROKER_TIMEOUT || self.journal.was_own_at(*at));
-        Ok(succession.is_active())
+        Ok(failover.is_active())
     }
 
-    /// Passes on what the queues have for clients and for brokers.
-    fn serve(&mut self) -> Result<(), End> {
-        let (now, Some(queues)) = (self.now, &mut self.queues) else {
+    /// Passes the queues' outputs to clients and their records to brokers, until none are left.
+    fn serve(&mut self) -> Result<(), FatalError> {
+        let now = self.now;
+        let Some(queues) = &mut self.queues else {
             return Ok(());
         };
         self.journal.commit(now, &mut self.net, queues)?;
-        // First, so that the host hears of the state before any client does.
-        report(
+
+        // The state is reported first, so that the host learns of a change before any client does.
+        report_state(
             &mut self.state,
             self.journal.stall(),
             self.alarm,
             &mut self.requests,
             &mut self.outputs,
         );
+
         if self
             .emptying
             .start(now, queues, &mut self.topics, &mut self.sockets)
@@ -592,6 +615,7 @@ impl Server {
             self.clock = Clock::default();
             queues.jump_to(Duration::ZERO);
         }
+
         self.sockets.tick(now, queues);
         loop {
             self.topics.advance(now, queues, &mut self.brokers);
@@ -603,15 +627,18 @@ impl Server {
                     _ => self.requests.output(output, queues),
                 }
             }
+
             queues.maintain();
-            let alarm = block(&self.journal, queues, self.alarm).filter(|block| block.is_alarm);
+            let alarm =
+                current_block(&self.journal, queues, self.alarm).filter(|block| block.is_alarm);
             queues.block_repetitions(alarm.is_some());
             if std::mem::replace(&mut self.alarm, alarm) != alarm
                 && let Some(alarm) = alarm
             {
                 self.sockets.block_all(now, alarm, queues);
             }
-            let is_blocked = block(&self.journal, queues, self.alarm).is_some();
+
+            let is_blocked = current_block(&self.journal, queues, self.alarm).is_some();
             let is_full = matches!(self.journal.stall(), Some(Stall::DiskFull));
             if self.topics.serve(now, queues)
                 || self.sockets.serve_notices(queues)
@@ -620,20 +647,24 @@ impl Server {
             {
                 continue;
             }
-            // Each may have a window of publishes waiting, so they go on one by one.
-            let has_unblocked = block(&self.journal, queues, self.alarm).is_none()
+
+            // Each blocked socket may have a whole window of publishes waiting, so they are
+            // unblocked one at a time.
+            let has_unblocked = current_block(&self.journal, queues, self.alarm).is_none()
                 && self.sockets.unblock_next(now, queues);
             if !has_unblocked && !self.sockets.flush(now, queues, &mut self.outputs) {
                 break;
             }
         }
-        report(
+
+        report_state(
             &mut self.state,
             self.journal.stall(),
             self.alarm,
             &mut self.requests,
             &mut self.outputs,
         );
+
         if self.sockets.take_awaited_removal()
             || self.clock.is_moving()
             || self.emptying.is_storing()
@@ -641,12 +672,14 @@ impl Server {
             self.journal.hurry();
         }
         self.journal.send(now, &mut self.net, queues);
+
         self.emptying.flush(queues, &self.topics, &mut self.outputs);
         self.outputs
             .extend(std::iter::from_fn(|| queues.pop_event()).map(Output::Event));
         Ok(())
     }
 
+    /// True after `ShutDown`, once the journal has stored what it can, or the time is up.
     fn may_stop(&self) -> bool {
         let Some(stop_at) = self.stop_at else {
             return false;
@@ -659,6 +692,7 @@ impl Server {
             Some(Stall::DiskFull) => !queues.has_removals(),
             Some(Stall::Unavailable) => true,
         };
+
         stop_at <= self.now || self.queues.as_ref().is_none_or(is_done)
     }
 
@@ -668,7 +702,10 @@ impl Server {
             .close_all(self.now, reason, self.queues.as_mut(), &mut self.outputs);
     }
 
+    /// Closes all clients, and begins to leave the group. `leave` then reports the final state.
     fn end(&mut self, state: State) {
+        // Another server may have taken over during the pause, so the outputs that were held back
+        // must not reach the clients.
         if self.resumed_at.take().is_some() && state != State::Stopped {
             self.outputs.retain_mut(|output| {
                 if let Output::Response(call, _) = output {
@@ -677,11 +714,15 @@ impl Server {
                 !matches!(output, Output::Send(..))
             });
         }
+
         self.close_sockets();
         self.requests.refuse_all(ENDED, &mut self.outputs);
         self.emptying.refuse_all(ENDED, &mut self.outputs);
-        (self.queues, self.state, self.leaving_until) = (None, state, Some(self.now + LEAVE_WAIT));
-        self.succession.iter_mut().for_each(|it| it.begin_leaving());
+
+        self.queues = None;
+        self.state = state;
+        self.leaving_until = Some(self.now + LEAVE_WAIT);
+        self.failover.iter_mut().for_each(|it| it.begin_leaving());
         self.leave();
     }
 
@@ -690,8 +731,9 @@ impl Server {
         let Some(until) = self.leaving_until else {
             return;
         };
+
         self.wake_at = self
-            .succession
+            .failover
             .as_mut()
             .and_then(|it| it.leave(self.now, &mut self.brokers, until));
         if self.wake_at.is_none() {
@@ -705,9 +747,7 @@ impl Server {
         let deadlines = [
             self.net.next_deadline(),
             self.journal.deadline(self.now),
-            self.succession
-                .as_ref()
-                .and_then(|it| it.deadline(self.now)),
+            self.failover.as_ref().and_then(|it| it.deadline(self.now)),
             self.resumed_at.map(|at| at + BROKER_TIMEOUT),
             self.queues.as_ref().and_then(Queues::deadline),
             self.queues
@@ -717,6 +757,7 @@ impl Server {
             self.requests.deadline(),
             self.clock.is_interrupted.then_some(self.now),
         ];
+
         deadlines
             .into_iter()
             .fold(self.stop_at, earliest)
@@ -725,7 +766,7 @@ impl Server {
 }
 
 /// Tells the host and the health checks whether publishers are blocked, and why.
-fn report(
+fn report_state(
     state: &mut State,
     stall: Option<Stall>,
     alarm: Option<Block>,
@@ -739,22 +780,24 @@ fn report(
         None => None,
     };
     requests.set_blocked(reason);
-    let new = reason.map_or(State::Running, State::Blocked);
-    if *state != new {
-        *state = new.clone();
-        outputs.push_back(Output::State(new));
+
+    let new_state = reason.map_or(State::Running, State::Blocked);
+    if *state != new_state {
+        *state = new_state.clone();
+        outputs.push_back(Output::State(new_state));
     }
 }
 
-/// Why publishers must wait now. `alarm` is the one in force: it ends well below its bound, or each
-/// message would raise it anew.
-fn block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Option<Block> {
+/// Returns the reason why publishers must wait, if there is one. `alarm` is the alarm in force. A
+/// memory alarm ends well below the bound that raises it, or each message would raise it again.
+fn current_block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Option<Block> {
     let is_low = alarm.is_some_and(|alarm| alarm.reason == LOW_ON_MEMORY);
     let transient_bytes_max = if is_low {
         TRANSIENT_BYTES_MAX / 8 * 7
     } else {
         TRANSIENT_BYTES_MAX
     };
+
     let is_behind = queues.uncommitted_bytes() > UNCOMMITTED_BYTES_MAX;
     let (reason, is_alarm) = match journal.stall() {
         Some(Stall::DiskFull) => ("low on disk", true),

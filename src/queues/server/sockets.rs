@@ -1,5 +1,5 @@
-//! The sockets of clients: their protocols, timers and windows. A turn touches only the sockets
-//! that it concerns.
+//! The clients' sockets, each with its protocol handler, its timer and its send window. A turn
+//! touches only the sockets that it concerns.
 
 use std::collections::VecDeque;
 
@@ -10,38 +10,39 @@ use tabmq_jms::{Broker, Context};
 use tabmq_queues::faults::{Disruption, Faulted};
 use tabmq_queues::{ConnectionId, PortUsers, Queues, SessionId};
 
+use crate::handler::Block;
 use crate::host::{Output, SocketId, WINDOW_BYTES};
 use crate::jobs::Roster;
 use crate::protocol::{Peer, Protocol};
-use crate::speaker::Block;
 
 /// The most sockets. Another one is closed at once.
 pub const CONNECTIONS_MAX: usize = 10_000;
 const NOT_SEPARATE: &str = "This port asks for no login, and the stored data does not keep ActiveMQ's destinations apart from RabbitMQ's queues";
 
+/// A client's socket that is being served.
 #[derive(Debug, Clone)]
 struct Socket {
     id: SocketId,
     protocol: Protocol,
     /// The bytes that were sent, and not reported as `Input::Written`.
     unwritten: usize,
-    /// What the queues were last told.
+    /// The value that `Queues::set_writable` was last given.
     is_writable: bool,
-    /// What the protocol was last told.
+    /// The value that `ProtocolHandler::set_block` was last given.
     block: Option<Block>,
     /// Its entry in `Sockets::timers`, which may be earlier than the protocol's deadline.
     timer: Option<Instant>,
     /// True while it is in `Sockets::touched`.
     is_touched: bool,
-    /// A fault keeps its new bytes back until then.
+    /// An injected fault delays the socket's new outgoing bytes until this time.
     delayed_until: Instant,
-    /// Those bytes, each with the time at which they leave.
+    /// The delayed bytes, each with the time at which they are sent.
     delayed: VecDeque<(Instant, Bytes)>,
 }
 
 /// A socket that was accepted before the queues were loaded.
 #[derive(Debug, Clone)]
-struct Waiting {
+struct PendingSocket {
     id: SocketId,
     name: String,
     peer: Peer,
@@ -49,24 +50,25 @@ struct Waiting {
     received: Vec<Bytes>,
 }
 
-/// See the file's head.
+/// All sockets of clients.
 #[derive(Debug, Clone, Default)]
 pub struct Sockets {
     connections: SortedMap<SocketId, ConnectionId>,
-    waiting: SortedMap<ConnectionId, Waiting>,
+    waiting: SortedMap<ConnectionId, PendingSocket>,
     open: SortedMap<ConnectionId, Socket>,
     timers: SortedSet<(Instant, ConnectionId)>,
-    /// Those that may have something for the host.
+    /// The sockets that may have something for the host.
     touched: Vec<ConnectionId>,
-    /// Those that were told of a block, in that order.
+    /// The sockets that are blocked, in the order in which they were blocked.
     blocked: VecDeque<ConnectionId>,
-    /// Those of `tabmq/jobs`.
+    /// The connections of `tabmq/jobs`.
     jobs: Roster,
-    /// True if one of them has asked for a removal since `take_awaited_removal`.
+    /// True if a connection of jobs has asked for a removal since `take_awaited_removal`.
     awaits_removal: bool,
-    /// Those that a fault has cut. Each closes when what its client has done is committed.
+    /// The sockets that an injected fault has cut off. Each closes when its client's writes are
+    /// committed.
     cut: SortedMap<ConnectionId, SocketId>,
-    /// Those of them that are to be closed now.
+    /// The sockets that were cut off and whose writes are committed. The next `flush` closes them.
     closing: Vec<SocketId>,
     broker: Broker,
 }
@@ -85,7 +87,7 @@ impl Sockets {
             self.connections.insert(id, connection);
             self.waiting.insert(
                 connection,
-                Waiting {
+                PendingSocket {
                     id,
                     name,
                     peer,
@@ -109,8 +111,8 @@ impl Sockets {
         }
     }
 
-    /// Begins to serve the oldest waiting socket. Returns it with the bytes that it has received.
-    /// `refuses_jms`: a JMS client of another process is told why, and closed.
+    /// Begins to serve the oldest waiting socket, and returns it with the bytes that it has
+    /// received. With `refuses_jms`, a JMS client of another process is told the reason and closed.
     pub fn start(
         &mut self,
         now: Instant,
@@ -118,17 +120,19 @@ impl Sockets {
         queues: &mut Queues,
     ) -> Option<(SocketId, Vec<Bytes>)> {
         let connection = *self.waiting.keys().next()?;
-        let Waiting {
+        let PendingSocket {
             id,
             name,
             peer,
             users,
             received,
         } = self.waiting.remove(&connection)?;
+
         let mut protocol = Protocol::new(now, connection, name, peer);
         if let Some(users) = users {
             protocol.set_port_users(users);
         }
+
         if refuses_jms && !peer.is_in_process && matches!(protocol, Protocol::Jms(_)) {
             let evicted = tabmq_queues::Output::Evicted {
                 connection,
@@ -143,6 +147,7 @@ impl Sockets {
                 },
             );
         }
+
         let socket = Socket {
             id,
             protocol,
@@ -170,9 +175,10 @@ impl Sockets {
         }
     }
 
+    /// Returns an open socket, and marks it for the next `flush`.
     fn touch(&mut self, connection: ConnectionId) -> Option<(&mut Socket, &mut Broker)> {
         let socket = self.open.get_mut(&connection)?;
-        socket.list(connection, &mut self.touched);
+        socket.mark_touched(connection, &mut self.touched);
         if matches!(socket.protocol, Protocol::Jobs(_)) {
             self.jobs.wake(connection);
         }
@@ -191,9 +197,11 @@ impl Sockets {
         let Some(&connection) = self.connections.get(&id) else {
             return;
         };
+
         if let Some(block) = block {
             self.block(now, connection, block, queues);
         }
+
         if let Some((socket, broker)) = self.touch(connection) {
             socket.protocol.receive(
                 bytes,
@@ -247,7 +255,7 @@ impl Sockets {
         }
     }
 
-    /// Lets the socket go on that has been blocked longest. False if there is none.
+    /// Unblocks the socket that has been blocked longest. False if there is none.
     pub fn unblock_next(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let Some(connection) = self.blocked.pop_front() else {
             return false;
@@ -266,7 +274,7 @@ impl Sockets {
         true
     }
 
-    /// This many more bytes have reached a client.
+    /// Notes that this many more bytes have reached a client, which makes room in its window.
     pub fn written(&mut self, id: SocketId, bytes: usize, queues: &mut Queues) {
         let Some(&connection) = self.connections.get(&id) else {
             return;
@@ -311,6 +319,7 @@ impl Sockets {
                 socket.delayed_until = socket.delayed_until.max(until);
                 continue;
             }
+
             let id = socket.id;
             self.remove(now, id, Some(queues));
             self.cut.insert(connection, id);
@@ -363,7 +372,7 @@ impl Sockets {
             let Some(socket) = self.open.get_mut(&connection) else {
                 continue;
             };
-            socket.list(connection, &mut self.touched);
+            socket.mark_touched(connection, &mut self.touched);
             let Protocol::Jobs(jobs) = &mut socket.protocol else {
                 continue;
             };
@@ -409,12 +418,14 @@ impl Sockets {
             return;
         };
         self.waiting.remove(&connection);
+
         if let (Some(mut socket), Some(queues)) = (self.open.remove(&connection), queues) {
             if let Protocol::Jobs(jobs) = &socket.protocol
                 && let Some(name) = jobs.jobs_name()
             {
                 self.jobs.remove(name, connection);
             }
+
             socket.protocol.end(&mut Context {
                 now,
                 broker: &mut self.broker,
@@ -443,8 +454,8 @@ impl Sockets {
         }
     }
 
-    /// Hands the host what the sockets have for it. True if one has closed, so that the queues may
-    /// have new outputs.
+    /// Gives the host the outputs of the touched sockets. True if a socket has closed, because the
+    /// queues may then have new outputs.
     pub fn flush(
         &mut self,
         now: Instant,
@@ -453,13 +464,16 @@ impl Sockets {
     ) -> bool {
         let mut has_closed = self.disrupt(now, queues);
         outputs.extend(self.closing.drain(..).map(Output::Close));
+
         for connection in std::mem::take(&mut self.touched) {
             let Some(socket) = self.open.get_mut(&connection) else {
                 continue;
             };
+
             socket.is_touched = false;
             let (read, sent) = socket.flush(now, socket.protocol.is_closed(), outputs);
             queues.count_bytes(connection, read, sent);
+
             if socket.protocol.is_closed() && socket.delayed.is_empty() {
                 let id = socket.id;
                 outputs.push_back(Output::Close(id));
@@ -468,19 +482,20 @@ impl Sockets {
                 continue;
             }
             socket.check_window(connection, queues);
-            // Each frame moves the heartbeat's deadline back. The timer stays, and finds nothing
-            // due.
+
+            // Each frame postpones the heartbeat's deadline. The timer is only ever moved forward,
+            // so it may fire and find nothing due.
             let deadline = socket
                 .protocol
                 .deadline()
                 .filter(|_| !socket.protocol.is_closed());
             if let Some(at) = earliest(deadline, socket.delayed.front().map(|(at, _)| *at))
-                .filter(|at| socket.timer.is_none_or(|set| *at < set))
+                .filter(|at| socket.timer.is_none_or(|current| *at < current))
             {
                 socket
                     .timer
                     .replace(at)
-                    .map(|set| self.timers.remove(&(set, connection)));
+                    .map(|old| self.timers.remove(&(old, connection)));
                 self.timers.insert((at, connection));
             }
         }
@@ -496,6 +511,7 @@ impl Sockets {
         outputs: &mut VecDeque<Output>,
     ) {
         let mut all = std::mem::take(self);
+
         if let Some(queues) = queues {
             for (&connection, socket) in &mut all.open {
                 let evicted = tabmq_queues::Output::Evicted {
@@ -513,6 +529,7 @@ impl Sockets {
                 queues.disconnect(connection);
             }
         }
+
         let cut = all.cut.into_values().chain(all.closing);
         outputs.extend(all.connections.into_keys().chain(cut).map(Output::Close));
     }
@@ -531,14 +548,14 @@ impl Sockets {
 }
 
 impl Socket {
-    /// Adds it to `Sockets::touched`, once.
-    fn list(&mut self, connection: ConnectionId, touched: &mut Vec<ConnectionId>) {
+    /// Adds the socket to `Sockets::touched`, unless it is there.
+    fn mark_touched(&mut self, connection: ConnectionId, touched: &mut Vec<ConnectionId>) {
         if !std::mem::replace(&mut self.is_touched, true) {
             touched.push(connection);
         }
     }
 
-    /// Deliveries stop at a full window, and go on at half of it.
+    /// Stops deliveries when the window is full, and resumes them when it is half empty.
     fn check_window(&mut self, connection: ConnectionId, queues: &mut Queues) {
         let bound = if self.is_writable {
             WINDOW_BYTES
@@ -551,8 +568,9 @@ impl Socket {
         }
     }
 
-    /// Beyond the window the bytes stay with the protocol, which stops reading a client that only
-    /// sends requests. Returns the numbers of bytes that were read and sent.
+    /// Sends the protocol's bytes while the window has room. Otherwise they stay with the protocol,
+    /// which then stops reading from a client that only sends requests. Returns the numbers of
+    /// bytes that were read and sent.
     fn flush(
         &mut self,
         now: Instant,
@@ -560,9 +578,11 @@ impl Socket {
         outputs: &mut VecDeque<Output>,
     ) -> (usize, usize) {
         let unwritten = self.unwritten;
+
         while let Some((_, bytes)) = self.delayed.pop_front_if(|(at, _)| *at <= now) {
             outputs.push_back(Output::Send(self.id, bytes));
         }
+
         if self.protocol.unsent_bytes() > 0 && (is_last || self.unwritten < WINDOW_BYTES) {
             let bytes = self.protocol.take_bytes();
             self.unwritten += bytes.len();
@@ -572,6 +592,7 @@ impl Socket {
                 outputs.push_back(Output::Send(self.id, bytes.into()));
             }
         }
+
         let read = self.protocol.take_read();
         if read > 0 {
             outputs.push_back(Output::Read(self.id, read));

@@ -3,7 +3,7 @@
 
 const WARNINGS_MAX: usize = 100;
 
-/// See the file's head.
+/// The warnings about the cluster, kept so that none is repeated.
 #[derive(Debug, Clone, Default)]
 pub struct Warnings {
     texts: Vec<String>,

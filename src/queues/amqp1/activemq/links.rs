@@ -16,6 +16,7 @@ use crate::types::{Fields, Value, code};
 const SELECTOR: (u64, &str) = (0x468c_0000_0004, "apache.org:selector-filter:string");
 const NO_LOCAL: (u64, &str) = (0x468c_0000_0003, "apache.org:no-local-filter:list");
 
+/// What ActiveMQ's dialect keeps of a link.
 #[derive(Debug, Clone)]
 pub struct Link {
     pub role: Role,
@@ -23,6 +24,7 @@ pub struct Link {
     temporary: Option<Address>,
 }
 
+/// What the client uses a link for.
 #[derive(Debug, Clone)]
 pub enum Role {
     /// Without a destination, each message names its own.
@@ -32,6 +34,7 @@ pub enum Role {
     Coordinator(Vec<Bytes>),
 }
 
+/// The state of a link on which the client receives.
 #[derive(Debug, Clone)]
 pub struct Consumer {
     pub number: ConsumerNumber,

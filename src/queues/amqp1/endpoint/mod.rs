@@ -77,6 +77,7 @@ pub enum Request {
     Close,
 }
 
+/// How far a connection has got in its handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
     SaslHeader,
@@ -88,7 +89,8 @@ enum Phase {
     Closed,
 }
 
-/// See the file's head.
+/// The server's end of an AMQP 1.0 connection. It turns frames into `Request`s for a dialect, and
+/// the dialect's calls into frames.
 #[derive(Debug, Clone)]
 pub struct Endpoint {
     offer: Offer,

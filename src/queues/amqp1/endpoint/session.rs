@@ -12,6 +12,7 @@ use crate::types::{Value, code};
 /// The server's windows. Credit limits what a client sends, so they only have to stay open.
 pub const WINDOW: u32 = i32::MAX as u32;
 
+/// An AMQP 1.0 session: its links, its windows and its unsettled deliveries.
 #[derive(Debug, Clone, Default)]
 pub struct Session {
     pub channel: u16,
@@ -29,6 +30,7 @@ pub struct Session {
     pub waiting: VecDeque<Outgoing>,
 }
 
+/// A delivery to the client whose frames are not all sent.
 #[derive(Debug, Clone)]
 pub struct Outgoing {
     pub link: LinkId,
@@ -39,6 +41,7 @@ pub struct Outgoing {
     pub rest: Bytes,
 }
 
+/// An AMQP 1.0 link, with its delivery count and its credit.
 #[derive(Debug, Clone, Default)]
 pub struct Link {
     pub channel: u16,

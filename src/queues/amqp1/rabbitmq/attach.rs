@@ -8,7 +8,7 @@ use tabmq_queues::{Binding, Destination, Message, Name, QueueSpec, Queues, Sessi
 use super::address::Address;
 use super::consume;
 use super::lenient::{warn_of_mode_second, warn_of_unescaped};
-use super::link::{Link, Role};
+use super::link::{Link, Pair, Role};
 use super::management::REPLY_TO;
 use super::publish::Publisher;
 use super::refusal::{Refusal, lacks_permission, unless_locked};
@@ -28,8 +28,8 @@ const OUTCOMES: [&str; 4] = [
     "amqp:modified:list",
 ];
 
-/// One attach, on its way to its answer.
-pub struct Attaching<'a> {
+/// Checks one attach frame, and sets up its link.
+pub struct AttachHandler<'a> {
     pub session: SessionId,
     pub vhost: &'a str,
     pub link: &'a mut Link,
@@ -53,7 +53,7 @@ pub fn needed_queue(attach: &Attach) -> Option<Name> {
     }
 }
 
-impl Attaching<'_> {
+impl AttachHandler<'_> {
     /// Gives the link its role, and turns the attach into its answer.
     pub fn run(mut self, attach: &mut Attach) -> Result<(), Refusal> {
         let terminus = if attach.is_receiver {
@@ -272,7 +272,10 @@ fn pair(attach: &mut Attach) -> Result<Role, Error> {
         ));
     }
     attach.answer_properties = std::mem::take(&mut attach.properties);
-    let pair = (attach.channel, consume::name(attach));
+    let pair = Pair {
+        channel: attach.channel,
+        name: consume::name(attach),
+    };
     if !attach.is_receiver {
         return Ok(Role::Requests(pair));
     }

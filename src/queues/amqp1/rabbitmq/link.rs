@@ -10,17 +10,19 @@ use crate::endpoint::{LinkId, Request};
 use crate::error::Error;
 use crate::performatives::Attach;
 
+/// What RabbitMQ's dialect keeps of a link.
 #[derive(Debug, Clone, Default)]
 pub struct Link {
     pub role: Role,
     /// One for each barrier that its session has asked for, in their order.
-    pub waits: VecDeque<Wait>,
+    pub waits: VecDeque<PendingAction>,
     /// The queue that ends with it.
     pub temporary: Option<Name>,
-    /// True once its last wait is `Wait::Detach`.
+    /// True once its last wait is `PendingAction::Detach`.
     pub is_ending: bool,
 }
 
+/// What the client uses a link for.
 #[derive(Debug, Clone, Default)]
 pub enum Role {
     #[default]
@@ -34,11 +36,15 @@ pub enum Role {
 }
 
 /// The channel and the name that two links to `/management` share.
-pub type Pair = (u16, Bytes);
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pair {
+    pub channel: u16,
+    pub name: Bytes,
+}
 
-/// What follows a barrier.
+/// What a link does when its next barrier returns.
 #[derive(Debug, Clone)]
-pub enum Wait {
+pub enum PendingAction {
     /// The request names a queue that may be a new Kafka topic. The connection is not read until it
     /// is handled.
     Topic(Request),

@@ -14,8 +14,8 @@ use tabmq_queues::{
     ConnectionId, ErrorKind, Links as _, Name, Output, Queues, SessionId, Table, Termini,
 };
 
-use super::attach::{self, Attaching};
-use super::link::{Link, Role, Wait};
+use super::attach::{self, AttachHandler};
+use super::link::{Link, PendingAction, Role};
 use super::management::{self, Call};
 use super::refusal::{INTERNAL_ERROR, PRECONDITION_FAILED, RESOURCE_DELETED, Refusal};
 use super::{consume, convert};
@@ -34,6 +34,7 @@ pub struct Context<'a> {
     pub queues: &'a mut Queues,
 }
 
+/// The links of an open connection.
 #[derive(Debug, Clone)]
 pub struct Links {
     pub connection: ConnectionId,
@@ -41,7 +42,7 @@ pub struct Links {
     all: SortedMap<LinkId, Link>,
     /// The number of all links' waits.
     waits: usize,
-    /// The link that has a `Wait::Topic`.
+    /// The link that has a `PendingAction::Topic`.
     finding: Option<LinkId>,
     /// When links stop waiting for their last commit. Some may have ended.
     timeouts: VecDeque<(Instant, LinkId)>,
@@ -103,7 +104,7 @@ impl Links {
         };
         if needed.is_some_and(|queue| context.queues.find_topic(self.session(id), &queue)) {
             self.finding = Some(id);
-            self.wait(id, Wait::Topic(request), context.queues);
+            self.wait(id, PendingAction::Topic(request), context.queues);
         } else {
             self.handle(request, context);
         }
@@ -221,7 +222,7 @@ impl Links {
         let Some(link) = self.all.get_mut(&id) else {
             return;
         };
-        match (Attaching {
+        match (AttachHandler {
             session,
             vhost: &self.vhost,
             link,
@@ -229,7 +230,7 @@ impl Links {
         })
         .run(&mut attach)
         {
-            Ok(()) => self.wait(id, Wait::Attach(attach), context.queues),
+            Ok(()) => self.wait(id, PendingAction::Attach(attach), context.queues),
             Err(refusal) => self.refuse(id, refusal, context),
         }
     }
@@ -263,7 +264,7 @@ impl Links {
             {
                 Ok(answer) => {
                     self.answer_bytes += answer.len();
-                    self.wait(link, Wait::Answer(answer), queues);
+                    self.wait(link, PendingAction::Answer(answer), queues);
                     (Some(accepted()), None)
                 }
                 Err(refusal) => (
@@ -301,7 +302,7 @@ impl Links {
             Some(Role::Consumer(_)) => {
                 queues.set_credit(session, endpoint.credit(id));
                 if endpoint.is_draining(id) {
-                    self.wait(id, Wait::Drain, queues);
+                    self.wait(id, PendingAction::Drain, queues);
                 }
             }
             Some(Role::Answers(_, ready)) => {
@@ -351,7 +352,11 @@ impl Links {
     /// failure of its request.
     fn deleted(&mut self, id: LinkId, after: LinkId, context: &mut Context) {
         let is_answering = |link: &Link| {
-            !link.is_ending && link.waits.iter().any(|it| matches!(it, Wait::Answer(_)))
+            !link.is_ending
+                && link
+                    .waits
+                    .iter()
+                    .any(|it| matches!(it, PendingAction::Answer(_)))
         };
         let others = self.all.iter().take_while(|_| self.answer_bytes > 0);
         match others
@@ -359,7 +364,7 @@ impl Links {
             .map(|(other, _)| *other)
             .find(|it| *it > after)
         {
-            Some(other) => self.wait(other, Wait::Deleted(id), context.queues),
+            Some(other) => self.wait(other, PendingAction::Deleted(id), context.queues),
             None => self.end(
                 id,
                 Some(RESOURCE_DELETED.because("the queue was deleted")),
@@ -368,14 +373,14 @@ impl Links {
         }
     }
 
-    fn wait(&mut self, id: LinkId, wait: Wait, queues: &mut Queues) {
+    fn wait(&mut self, id: LinkId, wait: PendingAction, queues: &mut Queues) {
         let session = self.session(id);
         let Some(link) = self.all.get_mut(&id) else {
             return;
         };
         match wait {
-            Wait::Drain => queues.drain(session),
-            _ => queues.barrier(session, matches!(wait, Wait::Detach(_))),
+            PendingAction::Drain => queues.drain(session),
+            _ => queues.barrier(session, matches!(wait, PendingAction::Detach(_))),
         }
         link.waits.push_back(wait);
         self.waits += 1;
@@ -393,33 +398,33 @@ impl Links {
         let is_management = matches!(link.role, Role::Requests(_));
         self.forget(&wait);
         match wait {
-            Wait::Detach(error) => self.remove(id, error, context),
-            Wait::Deleted(other) => self.deleted(other, id, context),
+            PendingAction::Detach(error) => self.remove(id, error, context),
+            PendingAction::Deleted(other) => self.deleted(other, id, context),
             _ if is_ending => {}
-            Wait::Topic(request) => self.handle(request, context),
-            Wait::Attach(attach) => {
+            PendingAction::Topic(request) => self.handle(request, context),
+            PendingAction::Attach(attach) => {
                 context
                     .endpoint
                     .accept(id, *attach, is_management, context.socket)
             }
-            Wait::Answer(answer) => self.answer(id, answer, context),
+            PendingAction::Answer(answer) => self.answer(id, answer, context),
             // Only the last drain has seen the client's last flow, which may also have ended the
             // draining.
-            Wait::Drain if is_last => {
+            PendingAction::Drain if is_last => {
                 context.endpoint.drained(id, context.socket);
                 context
                     .queues
                     .set_credit(self.session(id), context.endpoint.credit(id));
             }
-            Wait::Drain => {}
+            PendingAction::Drain => {}
         }
     }
 
-    fn forget(&mut self, wait: &Wait) {
+    fn forget(&mut self, wait: &PendingAction) {
         self.waits -= 1;
         match wait {
-            Wait::Topic(_) => self.finding = None,
-            Wait::Answer(answer) => self.answer_bytes -= answer.len(),
+            PendingAction::Topic(_) => self.finding = None,
+            PendingAction::Answer(answer) => self.answer_bytes -= answer.len(),
             _ => {}
         }
     }
@@ -466,7 +471,7 @@ impl Links {
             queues.delete_queue(session, &queue, false, false).ok();
         }
         self.timeouts.push_back((context.now + DRAIN_TIMEOUT, id));
-        self.wait(id, Wait::Detach(error), queues);
+        self.wait(id, PendingAction::Detach(error), queues);
     }
 
     fn remove(&mut self, id: LinkId, error: Option<Error>, context: &mut Context) {
@@ -477,7 +482,7 @@ impl Links {
             .unwrap_or_default()
         {
             self.forget(&wait);
-            if let Wait::Deleted(other) = wait {
+            if let PendingAction::Deleted(other) = wait {
                 self.deleted(other, id, context);
             }
         }

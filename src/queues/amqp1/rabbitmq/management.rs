@@ -19,7 +19,7 @@ pub const NODE: &str = "rabbit@tabmq";
 /// The queue that a session consumes for direct replies. The name of its own queue begins so.
 pub const REPLY_TO: &str = "amq.rabbitmq.reply-to";
 
-/// The status and the body.
+/// The status and the body of a response.
 type Answer = Result<(&'static str, Value), Error>;
 
 /// One request.

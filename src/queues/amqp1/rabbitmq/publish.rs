@@ -14,6 +14,7 @@ use crate::performatives::{accepted, rejected};
 use crate::sections::{Sections, property};
 use crate::types::{Value, code};
 
+/// The state of a link on which the client publishes.
 #[derive(Debug, Clone)]
 pub struct Publisher {
     /// As `Address::into_route`. `None` if each message has its own address.

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::Value;
 use super::error::{Condition, Error};
 
-/// A field that is missing is null.
+/// The fields of a composite type, such as a performative. A field that is missing is null.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct Fields {

@@ -5,7 +5,8 @@ use bytes::Bytes;
 
 use super::code;
 
-/// Strings and binaries share the bytes that they were read from.
+/// A value of AMQP 1.0's type system. Strings and binaries share the bytes that they were read
+/// from.
 #[derive(Debug, Clone, Default, PartialEq)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the types of the specification")]

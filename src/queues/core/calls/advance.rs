@@ -7,7 +7,8 @@ use crate::Queues;
 use crate::entry::NEVER;
 use crate::shovel::ShovelId;
 
-/// It is a trait so that the released `Queues` gets no new methods.
+/// Lets a test move the queues' clock ahead of their clients'. It is a trait so that the released
+/// types get no new methods.
 pub trait Advancing {
     /// How much later it is for the queues than for their clients.
     fn ahead(&self) -> Duration;
@@ -74,7 +75,7 @@ impl Queues {
 
     /// True while the server itself has a message on its way to the next queue or stream.
     fn is_passing_on(&self) -> bool {
-        !self.agenda.deferred.is_empty()
+        !self.work_list.deferred.is_empty()
             || self
                 .topics
                 .appending

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tabmq_base::time::Duration;
 
-use super::dispatch::{ROUTED_ON_BYTES, ROUTED_ON_MAX};
+use super::dispatch::{BYTES_PER_WORK_UNIT, WORK_PER_TICK_MAX};
 use super::publish::Origin;
 use crate::dead_letters::Letter;
 use crate::death::{Death, dead_letter_under, is_cycle};
 use crate::entry::QueueId;
-use crate::queue::{Leaving, Queue};
+use crate::queue::{LeavingEntry, Queue};
 use crate::state::Timer;
 use crate::store::Fetched;
 use crate::vhost::Route;
@@ -49,7 +49,7 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
         };
-        while let Some(&Leaving {
+        while let Some(&LeavingEntry {
             entry,
             reason: Some(reason),
             is_leased,
@@ -90,25 +90,25 @@ impl Queues {
                 .filter(|at| *at > self.now)
                 .min()
             {
-                self.agenda
+                self.work_list
                     .advance_timer(Timer::Queue(id), &mut queue.timer, at);
             }
             queue.dead.window = window;
-            self.agenda.holding_dead_letters.insert(id);
+            self.work_list.holding_dead_letters.insert(id);
         }
     }
 
     /// Has the held letters routed again, because a queue, an exchange, a binding or a policy has
     /// changed.
     pub(super) fn topology_changed(&mut self) {
-        for id in std::mem::take(&mut self.agenda.holding_dead_letters) {
+        for id in std::mem::take(&mut self.work_list.holding_dead_letters) {
             if let Some(queue) = self.queues.get_mut(&id) {
                 queue
                     .dead
                     .window
                     .iter_mut()
                     .for_each(|letter| letter.targets = None);
-                self.agenda.touch(queue);
+                self.work_list.touch(queue);
             }
         }
     }
@@ -121,7 +121,7 @@ impl Queues {
         {
             target.awaited_by.pop_first();
             if let Some(source) = self.queues.get_mut(&source) {
-                self.agenda.touch(source);
+                self.work_list.touch(source);
             }
         }
     }
@@ -145,7 +145,7 @@ impl Queues {
             letter.taken_by.remove(&stream);
             letter.retry_at = self.now + STREAM_RETRY;
         }
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
         if let Some(why) = refusal {
             self.warn_of_held(id, &format!("a stream's topic refuses them: {why}"));
         }
@@ -236,12 +236,12 @@ impl Queues {
         if let Some(queue) = self
             .queues
             .get_mut(&id)
-            .filter(|_| self.agenda.routed_on >= ROUTED_ON_MAX)
+            .filter(|_| self.work_list.work_done >= WORK_PER_TICK_MAX)
         {
-            self.agenda.defer(queue);
+            self.work_list.defer(queue);
             return Err(Attempt::Paused);
         }
-        let fetched = if self.may_route_on() {
+        let fetched = if self.may_republish() {
             if !std::mem::replace(&mut letter.is_leased, true) {
                 self.store.lease(letter.entry.message);
             }
@@ -250,11 +250,11 @@ impl Queues {
             None
         };
         let Some(fetched) = fetched else {
-            self.agenda.waiting_queues.insert(id);
+            self.work_list.waiting_queues.insert(id);
             return Err(Attempt::Paused);
         };
         letter.is_leased = false;
-        self.agenda.routed_on += 1 + letter.entry.body_bytes as usize / ROUTED_ON_BYTES;
+        self.work_list.work_done += 1 + letter.entry.body_bytes as usize / BYTES_PER_WORK_UNIT;
         let Fetched::Message(message) = fetched else {
             self.discard(id, &letter.entry, DropReason::Lost);
             return Err(self.forget_letter(id, letter));
@@ -373,7 +373,7 @@ impl Queues {
             ..Origin::default()
         };
         let vhost = queue.vhost.clone();
-        self.agenda.routed_on += targets.len() - 1;
+        self.work_list.work_done += targets.len() - 1;
         letter.taken_by.extend(&targets);
         let placed = self.place(
             &vhost,

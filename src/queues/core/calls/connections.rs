@@ -8,7 +8,7 @@ use tabmq_base::time::Dated;
 
 use super::checks::detach;
 use crate::mutation::{Mutation, mutated};
-use crate::session::{Connection, Pending, Session};
+use crate::session::{Connection, PendingOutput, Session};
 use crate::state::Timer;
 use crate::stats::Stat;
 use crate::{Client, ConnectionId, Error, ErrorKind, Name, Queues, SessionId};
@@ -138,12 +138,12 @@ impl Queues {
             return;
         };
         self.count_closed(&session);
-        self.agenda
+        self.work_list
             .timers
             .remove(&(session.timer, Timer::Session(id)));
         let mut unsent = BTreeSet::new();
         for pending in &session.outputs {
-            if let Pending::Delivery(outgoing) = pending {
+            if let PendingOutput::Delivery(outgoing) = pending {
                 unsent.extend(outgoing.id);
                 if outgoing.message.is_none() {
                     self.store.end_lease(outgoing.message_id);

@@ -8,7 +8,7 @@ use super::checks::{REPLY_TO, detach, refuse, unsupported};
 use super::dispatch::outgoing;
 use crate::entry::QueueId;
 use crate::queue::{LastReader, Queue, Role};
-use crate::session::{Consumer, ConsumerKind, Pending, Session};
+use crate::session::{Consumer, ConsumerKind, PendingOutput, Session};
 use crate::settings::{ConsumerSettings, QueueType};
 use crate::stats::Stat;
 use crate::{
@@ -109,7 +109,7 @@ impl Queues {
             return Ok(false);
         };
         queue.used_at = self.now;
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
         let entry = queue.ready.first(|entry| self.store.can_deliver(entry));
 
         // A get through the management API has no protocol, and only looks. And no get may hide a
@@ -182,8 +182,8 @@ impl Queues {
             shown += 1;
             let remaining = queue.ready.len() - skip - u64::from(shown);
             let outgoing = outgoing(&mut self.store, queue, &entry, remaining);
-            self.agenda
-                .send(session, state, Pending::Delivery(outgoing));
+            self.work_list
+                .send(session, state, PendingOutput::Delivery(outgoing));
         }
         Ok(shown)
     }
@@ -288,7 +288,7 @@ impl Queues {
         }
         queue.has_exclusive_consumer = false;
         queue.used_at = self.now;
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
         if queue.topic().is_some() {
             self.topics
                 .requests

@@ -11,7 +11,7 @@ use crate::audit::Place;
 use crate::entry::{Entry, QueueId};
 use crate::jms::{Filter, Notice};
 use crate::queue::{Queue, Role};
-use crate::session::Pending;
+use crate::session::PendingOutput;
 use crate::settings::{QueueType, sets_delivery_limit};
 use crate::state::Timer;
 use crate::stats::Stat;
@@ -121,7 +121,7 @@ impl Queues {
             if let Some(mut queue) = queues.queues.remove(&id) {
                 let entries = queue.ready.drain();
                 queues.drop_entries(&queue, entries, DropReason::Purged);
-                queues.agenda.touch(&mut queue);
+                queues.work_list.touch(&mut queue);
                 queues.queues.insert(id, queue);
             }
         });
@@ -242,7 +242,7 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
         };
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
         if let Some(vhost) = self
             .vhosts
             .get(&queue.vhost)
@@ -301,7 +301,9 @@ impl Queues {
         let Some(mut queue) = self.queues.remove(&id) else {
             return;
         };
-        self.agenda.timers.remove(&(queue.timer, Timer::Queue(id)));
+        self.work_list
+            .timers
+            .remove(&(queue.timer, Timer::Queue(id)));
         if !queue.is_delay() {
             self.churn.counts[Stat::QueueDeleted] +=
                 u64::from(queue.is_declared() && queue.role != Role::Reply);
@@ -331,8 +333,8 @@ impl Queues {
                 && let Some(session) = self.sessions.get_mut(&consumer.session)
             {
                 session.consumers.remove(id);
-                self.agenda
-                    .send(consumer.session, session, Pending::Cancelled(*id));
+                self.work_list
+                    .send(consumer.session, session, PendingOutput::Cancelled(*id));
             }
         }
         self.drop_all_entries(&mut queue, DropReason::Deleted);

@@ -3,51 +3,52 @@
 use bytes::Bytes;
 
 use super::jobs::keep_place;
-use super::publish::{Origin, Placed};
+use super::publish::{Origin, Placement};
 use crate::death::{Death, dead_letter_under, is_cycle, unrejected_deaths};
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::jms::{SCHEDULER, fields};
 use crate::mutation::{Mutation, mutated};
-use crate::queue::{Leaving, Queue};
-use crate::session::{ConsumerKind, Held, Outgoing, Pending};
+use crate::queue::{DeliveryRun, LeavingEntry, Queue};
+use crate::session::{ConsumerKind, HeldDelivery, OutgoingDelivery, PendingOutput};
 use crate::settings::{Overflow, QueueType};
 use crate::state::Timer;
 use crate::store::{Fetched, Mark, Store};
-use crate::traffic::Occasion;
+use crate::traffic::Trigger;
 use crate::vhost::delay;
 use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Message, Queues, SessionId, Value};
 
-/// The most copies of dead letters and due messages that are made, and entries that are passed
-/// over, at one time of the clock, by all calls together. The rest follows when the clock has
-/// moved, so that other clients get their turns.
-pub(super) const ROUTED_ON_MAX: usize = 4096;
-/// So many bytes of a body count as one more copy.
-pub(super) const ROUTED_ON_BYTES: usize = 8 << 10;
-/// The most copies, and bytes of their bodies, that one message may become in one round of a cycle
-/// of dead letters.
-const CYCLE_COPIES_MAX: (usize, usize) = (10_000, 256 << 20);
-/// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that
-/// expires would fill memory.
+/// The most units of work that all calls together do at one time of the clock. A unit is one copy
+/// of a dead letter or a due message, or one entry that is passed over. The rest follows when the
+/// clock has moved, so that other clients get their turns.
+pub(super) const WORK_PER_TICK_MAX: usize = 4096;
+/// This many bytes of a body count as one more unit of work.
+pub(super) const BYTES_PER_WORK_UNIT: usize = 8 << 10;
+/// The most copies that one message may become in one round of a cycle of dead letters.
+const CYCLE_COPIES_MAX: usize = 10_000;
+/// The most bytes that the bodies of those copies may have.
+const CYCLE_BYTES_MAX: usize = 256 << 20;
+/// No message is republished while this many bytes wait for a commit or a stream. Otherwise a
+/// backlog that expires would fill the memory.
 const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
 
 impl Queues {
     /// Serves all queues that were touched.
     pub(super) fn run(&mut self) {
-        while let Some(id) = self.agenda.dirty.pop_front() {
+        while let Some(id) = self.work_list.dirty.pop_front() {
             self.serve(id);
         }
     }
 
-    /// Goes on with the queues that `ROUTED_ON_MAX` or a selector's pause has stopped. They take
+    /// Serves the queues that `WORK_PER_TICK_MAX` or a selector's pause has stopped. They take
     /// turns.
     pub(super) fn run_deferred(&mut self) {
-        for _ in 0..self.agenda.deferred.len() {
-            if self.agenda.routed_on < ROUTED_ON_MAX
-                && let Some(id) = self.agenda.deferred.pop_front()
+        for _ in 0..self.work_list.deferred.len() {
+            if self.work_list.work_done < WORK_PER_TICK_MAX
+                && let Some(id) = self.work_list.deferred.pop_front()
                 && let Some(queue) = self.queues.get_mut(&id)
             {
                 queue.is_deferred = false;
-                self.agenda.touch(queue);
+                self.work_list.touch(queue);
                 if queue.topic().is_some() {
                     queue
                         .consumers
@@ -60,17 +61,20 @@ impl Queues {
         }
     }
 
+    /// Does all that is due in one queue, and sets its timer.
     fn serve(&mut self, id: QueueId) {
         let now = self.now;
         let skew = self.skew;
         let Some(mut queue) = self.queues.get_mut(&id) else {
             return;
         };
+
         queue.is_dirty = false;
         self.store.changes.note(id);
         if queue.expires_at() <= now {
             return self.remove_queue(id, None);
         }
+
         let mut may_deliver = true;
         while queue.ready.len() > 0 {
             if let Some(entry) = queue.pop_overdue(skew.date(now)) {
@@ -92,6 +96,7 @@ impl Queues {
             };
             queue = again;
         }
+
         if queue.selection.sweep_at(skew) <= now
             || !queue.selection.browsers.is_empty()
             || !queue.selection.reads.is_empty()
@@ -105,9 +110,11 @@ impl Queues {
             };
             queue = again;
         }
+
         let deadline = queue.deadline(skew);
-        self.agenda
+        self.work_list
             .advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
+
         let has_leaving = !queue.leaving.is_empty();
         let has_source = queue.source.is_some();
         let is_awaited = !queue.awaited_by.is_empty();
@@ -117,6 +124,7 @@ impl Queues {
             self.route_leaving(id);
             self.store_deaths(id);
         }
+
         if is_awaited {
             self.offer_room(id);
         }
@@ -137,8 +145,9 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&consumer.queue) else {
             return;
         };
+
         if let ConsumerKind::Browser { .. } = consumer.kind {
-            return self.agenda.touch(queue);
+            return self.work_list.touch(queue);
         }
         if !queue.is_active(id) {
             return;
@@ -146,21 +155,23 @@ impl Queues {
         if queue.topic().is_some() {
             return self.ask_stream(id);
         }
+
         consumer.has_turn = true;
         queue.add_turn(consumer.priority, id);
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
     }
 
-    /// Looks again at all consumers and queues that wait for this session.
+    /// Schedules all consumers and queues that have waited for this session.
     pub(super) fn resume(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
         for queue in std::mem::take(&mut session.stalled) {
             if let Some(queue) = self.queues.get_mut(&queue) {
-                self.agenda.touch(queue);
+                self.work_list.touch(queue);
             }
         }
+
         if session.is_writable {
             for (_, consumer) in std::mem::take(&mut session.passed_over) {
                 self.offer(consumer);
@@ -173,12 +184,14 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&id) else {
             return false;
         };
+
         if queue.job_pause.as_ref().is_some_and(|pause| pause.holds()) {
             return false;
         }
         if queue.selection.subscribers > 0 {
             return self.deliver_selected(id);
         }
+
         let can_deliver = |entry: &Entry| self.store.can_deliver(entry);
         let next = match queue.next_job.filter(|_| self.store.is_disk_full()) {
             Some(from) => [from, 0].into_iter().find_map(|from| {
@@ -190,9 +203,10 @@ impl Queues {
             None => queue.ready.first(can_deliver),
         };
         let Some(entry) = next else {
-            self.agenda.waiting_queues.insert(id);
+            self.work_list.waiting_queues.insert(id);
             return false;
         };
+
         while let Some(mut turns) = queue.turns.last_entry() {
             let Some(&next) = turns.get().front() else {
                 return false;
@@ -206,15 +220,15 @@ impl Queues {
                 if !session.is_writable || is_limited && session.is_full() {
                     session.passed_over.insert((consumer.served_at, next));
                 } else if !consumer.is_full() {
-                    // The queue waits, so that the order of turns holds. A sole message is no
-                    // backlog, and may expire at once.
+                    // The whole queue waits for this session, so that the order of turns holds. A
+                    // sole message does not wait: it is no backlog, and may expire at once.
                     if session.is_far_ahead() && queue.ready.len() > 1 {
                         session.stalled.insert(id);
                         return false;
                     }
                     turns.get_mut().rotate_left(1);
                     consumer.unacked += u32::from(needs_ack);
-                    consumer.served_at = self.agenda.dispatched + 1;
+                    consumer.served_at = self.work_list.dispatched + 1;
                     session.use_credit(false);
                     let session = consumer.session;
                     self.deliver(id, entry, session, Some(next), needs_ack);
@@ -244,15 +258,20 @@ impl Queues {
         else {
             return;
         };
+
         let message = entry.message;
         queue.hold(entry);
         self.store.changes.note(id);
         queue.last_run = queue
             .last_run
-            .filter(|(last, _)| *last == to)
-            .or(Some((to, delivery)));
-        self.agenda.delivered_at = self.now;
-        self.agenda.dispatched += 1;
+            .filter(|run| run.session == to)
+            .or(Some(DeliveryRun {
+                session: to,
+                first: delivery,
+            }));
+        self.work_list.delivered_at = self.now;
+        self.work_list.dispatched += 1;
+
         let timeout = queue
             .settings
             .consumer_timeout
@@ -265,7 +284,7 @@ impl Queues {
         let is_limited =
             needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
         session.limited += u32::from(is_limited);
-        session.held.insert(Held {
+        session.held.insert(HeldDelivery {
             id: delivery,
             queue: id,
             message,
@@ -274,18 +293,21 @@ impl Queues {
             needs_ack,
             is_limited,
         });
-        self.agenda
+        self.work_list
             .advance_timer(Timer::Session(to), &mut session.timer, deadline);
+
         let outgoing = outgoing(&mut self.store, queue, &entry, queue.ready.len());
         let mut outgoing = if session.has_subscribers() {
             outgoing.for_subscriber(&entry)
         } else {
             outgoing
         };
+
         if self.store.is_disk_full() {
             outgoing.mark = outgoing.mark.min(self.store.first_mark_of(&entry));
             queue.next_job = queue.next_job.and(Some(message.0 + 1));
         }
+
         if session.runs_jobs && entry.is_redelivered {
             outgoing.header = Some((fields::RETURNS, entry.returns.into()));
             // A job may crash the tab that runs this server, so its return is stored beforehand.
@@ -300,10 +322,11 @@ impl Queues {
                 outgoing.mark = self.store.journal.mark();
             }
         }
-        self.agenda.send(
+
+        self.work_list.send(
             to,
             session,
-            Pending::Delivery(Outgoing {
+            PendingOutput::Delivery(OutgoingDelivery {
                 id: Some(delivery),
                 needs_ack,
                 consumer,
@@ -312,21 +335,23 @@ impl Queues {
         );
     }
 
-    /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any
-    /// more.
+    /// Drops or schedules for republishing an entry that has died. Without a reason, it is a
+    /// delayed message that is due. The entry must be neither ready nor held any more.
     pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
-        self.record_message(id, entry.message, None, Occasion::Failed);
+        self.record_message(id, entry.message, None, Trigger::Failed);
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
         };
+
         if let Some(reason) = reason.filter(|it| {
             queue.settings.dead_letter_exchange.is_none()
                 && !has_default(queue, &entry, *it, self.jms.vhost())
         }) {
             return self.discard(id, &entry, DropReason::Died(reason));
         }
-        queue.leaving.push_back(Leaving::new(entry, reason));
-        self.agenda.touch(queue);
+
+        queue.leaving.push_back(LeavingEntry::new(entry, reason));
+        self.work_list.touch(queue);
     }
 
     /// Deletes an entry that is neither ready nor held any more.
@@ -338,22 +363,23 @@ impl Queues {
     }
 
     /// False while dead letters and due messages wait for writes, or for the list of topics.
-    pub(super) fn may_route_on(&self) -> bool {
+    pub(super) fn may_republish(&self) -> bool {
         let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
         unwritten <= UNWRITTEN_BYTES_MAX && !self.topics.is_listing
     }
 
-    /// Routes a queue's dead letters or due messages on, in order, as far as they are in memory.
+    /// Republishes a queue's dead letters or due messages, in order, as far as they are in memory.
     fn route_leaving(&mut self, id: QueueId) {
-        while let may_route_on = self.may_route_on()
+        while let may_republish = self.may_republish()
             && let Some(queue) = self.queues.get_mut(&id)
             && let Some(next) = queue.leaving.front_mut()
         {
-            if self.agenda.routed_on >= ROUTED_ON_MAX {
-                return self.agenda.defer(queue);
+            if self.work_list.work_done >= WORK_PER_TICK_MAX {
+                return self.work_list.defer(queue);
             }
+
             let message = next.entry.message;
-            let fetched = if !may_route_on {
+            let fetched = if !may_republish {
                 None
             } else if next.is_leased {
                 self.store.redeem(message)
@@ -367,25 +393,21 @@ impl Queues {
                 fetched
             };
             let (leaving, Some(fetched)) = (*next, fetched) else {
-                self.agenda.waiting_queues.insert(id);
+                self.work_list.waiting_queues.insert(id);
                 return;
             };
+
             queue.leaving.pop_front();
             let cause = queue.selection.causes.remove(&message);
-            self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
+            self.work_list.work_done += 1 + leaving.entry.body_bytes as usize / BYTES_PER_WORK_UNIT;
             match fetched {
                 Fetched::Message(message) => {
                     let message = self
                         .store
                         .amendments
                         .apply(id, leaving.entry.message, message);
-                    self.record_message(
-                        id,
-                        leaving.entry.message,
-                        Some(&message),
-                        Occasion::Failed,
-                    );
-                    self.route_on(id, leaving, &message, cause);
+                    self.record_message(id, leaving.entry.message, Some(&message), Trigger::Failed);
+                    self.republish(id, leaving, &message, cause);
                 }
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Lost),
             }
@@ -408,17 +430,19 @@ impl Queues {
         }
     }
 
-    /// Replaces an entry by a new message, in one batch.
-    fn route_on(
+    /// Replaces an entry by its dead letter or its due message. Both changes go into one batch, so
+    /// that a crash neither loses nor doubles the message.
+    fn republish(
         &mut self,
         id: QueueId,
-        Leaving { entry, reason, .. }: Leaving,
+        LeavingEntry { entry, reason, .. }: LeavingEntry,
         old: &Message,
         cause: Option<Bytes>,
     ) {
         let Some(queue) = self.queues.get(&id) else {
             return;
         };
+
         let (exchange, mut message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
             (None, _) if entry.is_jms && &*queue.name == SCHEDULER => {
                 return self.fire(id, &entry, old);
@@ -444,19 +468,22 @@ impl Queues {
                 (exchange, dead_letter_under(self.limits.version, old, death))
             }
         };
+
         let is_job = old.header(fields::JOB_OPTIONS).is_some();
         if is_job {
             keep_place(&mut message, entry.message);
         }
+
         let vhost = queue.vhost.clone();
         let has_one_key = entry.has_one_key || queue.settings.dead_letter_key.is_some();
         let route = self
             .vhosts
             .get(&vhost)
             .map(|vhost| vhost.route(&exchange, &message, has_one_key, self.trace.is_watched()));
-        self.agenda.routed_on += route
+        self.work_list.work_done += route
             .as_ref()
             .map_or(0, |route| route.queues.len().saturating_sub(1));
+
         let cause = Some(entry.message);
         let is_dead_letter = reason.is_some();
         let origin = Origin {
@@ -472,12 +499,14 @@ impl Queues {
                 }),
             ..Origin::default()
         };
+
         if mutated(Mutation::DeadLetterInTwoBatches) {
             self.store.remove_entry(id, &entry);
             self.store.journal.seal();
             self.place(&vhost, &message, route.unwrap_or_default(), origin);
             return;
         }
+
         self.store.journal.begin();
         self.store.moving_job = (reason.is_none() && is_job).then_some((id, entry.message));
         let placed = self.place(&vhost, &message, route.unwrap_or_default(), origin);
@@ -486,13 +515,14 @@ impl Queues {
         self.store.journal.end();
     }
 
-    /// Deletes the entry from which a message was made, as soon as no stream is still to take that.
+    /// Deletes the entry from which a new message was made, as soon as all streams have taken that
+    /// message.
     pub(super) fn replace_entry(
         &mut self,
         id: QueueId,
         entry: Entry,
         reason: Option<DeathReason>,
-        by: Placed,
+        by: Placement,
     ) {
         match self.topics.appending.get_mut(&by.id) {
             Some(appending) => {
@@ -525,12 +555,13 @@ impl Queues {
                 &mut new
             } += 1;
         }
+
         let earlier = (1..=unrejected_deaths(letter).count()).map(|round| new + round.min(visited));
         let copies = earlier.fold(new, usize::saturating_mul);
+
         visited > 0
             && new > 1
-            && (copies > CYCLE_COPIES_MAX.0
-                || copies.saturating_mul(body_bytes) > CYCLE_COPIES_MAX.1)
+            && (copies > CYCLE_COPIES_MAX || copies.saturating_mul(body_bytes) > CYCLE_BYTES_MAX)
     }
 }
 
@@ -540,18 +571,19 @@ fn has_default(queue: &Queue, entry: &Entry, reason: DeathReason, jms_vhost: &st
     entry.is_jms && reason != DeathReason::Maxlen && &*queue.vhost == jms_vhost
 }
 
-/// A delivery of this entry as a browse makes it. A message that is not in memory is leased.
+/// Makes a delivery of this entry without an id or a consumer, as for a browse. A message that is
+/// not in memory is leased, so that it is read from the journal.
 pub(super) fn outgoing(
     store: &mut Store,
     queue: &Queue,
     entry: &Entry,
     remaining: u64,
-) -> Outgoing {
+) -> OutgoingDelivery {
     let message = store.message(entry.message).cloned();
     if message.is_none() {
         store.lease(entry.message);
     }
-    Outgoing {
+    OutgoingDelivery {
         id: None,
         needs_ack: false,
         consumer: None,

@@ -4,7 +4,7 @@
 use crate::entry::QueueId;
 use crate::exchange_types::Router;
 use crate::queue::Role;
-use crate::session::Pending;
+use crate::session::PendingOutput;
 use crate::{DropReason, Queues, SessionId};
 
 /// Also deletes the messages that clients hold. Settling one of those later has no effect. The
@@ -47,7 +47,7 @@ impl Queues {
         // as the last reader.
         queue.expects_consumer = false;
 
-        self.agenda.touch(&mut queue);
+        self.work_list.touch(&mut queue);
         self.queues.insert(id, queue);
     }
 
@@ -68,7 +68,9 @@ impl Queues {
         // A get or a browse was promised its delivery.
         let mut unsent = 0;
         session.outputs.retain(|pending| match pending {
-            Pending::Delivery(outgoing) if outgoing.consumer.is_some() && outgoing.id.is_some() => {
+            PendingOutput::Delivery(outgoing)
+                if outgoing.consumer.is_some() && outgoing.id.is_some() =>
+            {
                 if outgoing.message.is_none() {
                     self.store.end_lease(outgoing.message_id);
                 }
@@ -79,7 +81,7 @@ impl Queues {
             _ => true,
         });
         session.refund(unsent);
-        self.agenda.list(id, session);
+        self.work_list.list(id, session);
 
         for delivery in Vec::from_iter(session.held.iter().map(|held| held.id)) {
             self.take_delivery(id, delivery);

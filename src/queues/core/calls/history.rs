@@ -2,7 +2,7 @@
 
 use super::checks::exchange_named;
 use super::publish::Origin;
-use crate::exchange_types::{Remembered, Router};
+use crate::exchange_types::{HistoryEntry, Router};
 use crate::vhost::Route;
 use crate::{Destination, Message, Name, Queues};
 
@@ -23,7 +23,7 @@ impl Queues {
             .headers
             .as_ref()
             .map_or(0, |headers| headers.0.len());
-        let remembered = Remembered {
+        let remembered = HistoryEntry {
             message,
             bytes: value.len() + 320 + 48 * headers,
             has_one_key,
@@ -69,7 +69,7 @@ impl Queues {
             return;
         };
         let is_traced = self.trace.is_watched();
-        for Remembered {
+        for HistoryEntry {
             message,
             has_one_key,
             ..

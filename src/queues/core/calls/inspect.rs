@@ -7,9 +7,9 @@ use super::dispatch::outgoing;
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::id_map::{IdMap, Keyed};
 use crate::queue::Queue;
-use crate::session::{Held, Outgoing, Pending};
+use crate::session::{HeldDelivery, OutgoingDelivery, PendingOutput};
 use crate::store::{Mark, Store};
-use crate::traffic::Occasion;
+use crate::traffic::Trigger;
 use crate::{
     ConnectionId, ConsumerId, DropReason, EntryState, EntryView, Error, Event, Message, MessageId,
     Queues, SessionId,
@@ -50,11 +50,18 @@ impl Queues {
         for (id, session) in &self.sessions {
             let all = session.held.iter().filter(|held| held.queue == queue.id);
             all.filter(|held| !unsent.iter().any(|other| other.id == held.id))
-                .for_each(|held| holders.insert(Holder(held.message, id.connection)));
+                .for_each(|held| {
+                    holders.insert(Holder {
+                        message: held.message,
+                        connection: id.connection,
+                    })
+                });
         }
-        let view = |Holder(message, holder)| {
-            Some(self.entry_view(&queue.held.get(message.0)?, Some(holder)))
-        };
+        let view =
+            |Holder {
+                 message,
+                 connection: holder,
+             }| { Some(self.entry_view(&queue.held.get(message.0)?, Some(holder))) };
         holders.iter().filter_map(view).collect()
     }
 
@@ -109,7 +116,7 @@ impl Queues {
             .get(&state.session)
             .into_iter()
             .flat_map(|session| &session.outputs);
-        let is_own = |pending: &&Pending| matches!(pending, Pending::Delivery(it) if it.consumer == Some(consumer) && it.needs_ack);
+        let is_own = |pending: &&PendingOutput| matches!(pending, PendingOutput::Delivery(it) if it.consumer == Some(consumer) && it.needs_ack);
         state
             .unacked
             .saturating_sub(outputs.filter(is_own).count() as u32)
@@ -153,13 +160,13 @@ impl Queues {
             }
             views.push(view);
             // Looking at a message does not wait for its commit.
-            let outgoing = Outgoing {
+            let outgoing = OutgoingDelivery {
                 mark: Mark::default(),
                 ..outgoing(&mut self.store, queue, &entry, 0)
             };
             if let Some(state) = self.sessions.get_mut(&session) {
-                self.agenda
-                    .send(session, state, Pending::Delivery(outgoing));
+                self.work_list
+                    .send(session, state, PendingOutput::Delivery(outgoing));
             }
         }
         Ok((views, false))
@@ -180,7 +187,7 @@ impl Queues {
             let Some(entry) = queue.take_ready(message) else {
                 return false;
             };
-            queues.agenda.touch(queue);
+            queues.work_list.touch(queue);
             queues.discard(id, &entry, DropReason::Purged);
             true
         }))
@@ -197,7 +204,7 @@ impl Queues {
     ) -> Option<bool> {
         let id = self.inspected(session, queue).ok()?.id;
         let entry = self.queues.get_mut(&id)?.take_ready(message)?;
-        self.record_message(id, message, None, Occasion::Failed);
+        self.record_message(id, message, None, Trigger::Failed);
         let is_replaced = self.atomically(|queues| {
             let is_replaced = queues.moving(message, publish);
             if is_replaced {
@@ -219,7 +226,7 @@ impl Queues {
         self.queues
             .get_mut(&id)
             .into_iter()
-            .for_each(|queue| self.agenda.touch(queue));
+            .for_each(|queue| self.work_list.touch(queue));
         self.run();
         Some(is_replaced)
     }
@@ -240,14 +247,14 @@ impl Queues {
 
     /// The deliveries of a queue that have not left, oldest first. There are few, since dispatch
     /// runs only a bounded way ahead.
-    fn unsent(&self, queue: QueueId) -> Vec<Held> {
+    fn unsent(&self, queue: QueueId) -> Vec<HeldDelivery> {
         let mut all = IdMap::default();
         // A session with outputs is in one of these lists.
         for id in self
-            .agenda
+            .work_list
             .waiting_sessions
             .iter()
-            .chain(&self.agenda.listed)
+            .chain(&self.work_list.listed)
         {
             let Some(session) = self.sessions.get(id) else {
                 continue;
@@ -278,12 +285,16 @@ impl Queues {
     }
 }
 
+/// The connection that holds an unacknowledged message.
 #[derive(Clone, Copy)]
-struct Holder(MessageId, ConnectionId);
+struct Holder {
+    message: MessageId,
+    connection: ConnectionId,
+}
 
 impl Keyed for Holder {
     fn key(&self) -> u64 {
-        self.0.0
+        self.message.0
     }
 }
 

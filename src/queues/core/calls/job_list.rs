@@ -7,7 +7,7 @@ use tabmq_base::sorted::SortedMap;
 use super::dispatch::outgoing;
 use super::jobs::{JobQueue, PAGE_BYTES};
 use crate::entry::Entry;
-use crate::session::{Outgoing, Pending};
+use crate::session::{OutgoingDelivery, PendingOutput};
 use crate::store::Mark;
 use crate::{DeliveryId, MessageId, Queues, SessionId};
 
@@ -152,13 +152,13 @@ impl JobQueue {
         if let Some(queue) = id.and_then(|id| queues.queues.get(&id))
             && let Some(session) = queues.sessions.get_mut(&reader)
         {
-            let shown = Outgoing {
+            let shown = OutgoingDelivery {
                 mark: Mark::default(),
                 ..outgoing(&mut queues.store, queue, entry, 0)
             };
             queues
-                .agenda
-                .send(reader, session, Pending::Delivery(shown));
+                .work_list
+                .send(reader, session, PendingOutput::Delivery(shown));
         }
     }
 }

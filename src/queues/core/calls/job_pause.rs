@@ -9,7 +9,8 @@ use crate::jms::VHOST;
 /// The shortest backoff, and the one at which it stops doubling, in ms.
 const BACKOFF_MS: (u64, u64) = (100, 60_000);
 
-/// No job is delivered while `is_manual`, or while there is a `refusal`.
+/// Whether the jobs of one name are paused. No job is delivered while `is_manual`, or while there
+/// is a `refusal`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JobPause {
@@ -84,7 +85,7 @@ impl JobQueue {
             .map(|queue| queue.id);
         if let Some(queue) = id.and_then(|id| queues.queues.get_mut(&id)) {
             queue.job_pause = Some(Box::new(pause));
-            queues.agenda.touch(queue);
+            queues.work_list.touch(queue);
             queues.run();
         }
     }

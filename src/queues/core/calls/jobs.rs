@@ -10,7 +10,7 @@ use super::checks::refuse;
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::jms::{VHOST, fields};
 use crate::queue::Queue;
-use crate::session::Held;
+use crate::session::HeldDelivery;
 use crate::store::Mark;
 use crate::{
     Binding, ConsumerId, ConsumerSpec, Delivery, DeliveryId, Destination, DropReason, Error,
@@ -360,7 +360,7 @@ impl JobQueue {
         let entry = queue.take_ready(entry.message)?;
         queue.hold(entry);
         queues.store.changes.note(at);
-        session.held.insert(Held {
+        session.held.insert(HeldDelivery {
             id: delivery,
             queue: at,
             message: entry.message,
@@ -457,7 +457,7 @@ impl JobQueue {
 
     /// False while so much waits for the disk that a move must not add to it.
     pub fn may_move(queues: &Queues) -> bool {
-        queues.may_route_on()
+        queues.may_republish()
     }
 
     /// True while the session holds a job.
@@ -584,7 +584,7 @@ fn delete(queues: &mut Queues, at: QueueId, message: MessageId, also_running: bo
         });
     let Some(entry) = entry else { return false };
     queue.removed_while_held.remove(&message);
-    queues.agenda.touch(queue);
+    queues.work_list.touch(queue);
     queues.discard(at, &entry, DropReason::Purged);
     true
 }

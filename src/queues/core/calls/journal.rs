@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 
 use crate::entry::{Entry, QueueId};
-use crate::session::Pending;
+use crate::session::PendingOutput;
 use crate::state::Rewrite;
 use crate::store::Fetched;
 use crate::store::record::Key;
@@ -38,9 +38,9 @@ impl Queues {
     /// True if a response or a delivery waits for a commit, a read or a topic.
     #[doc(hidden)]
     pub fn has_waiting_outputs(&self) -> bool {
-        !(self.agenda.waiting_sessions.is_empty()
-            && self.agenda.syncs.is_empty()
-            && self.agenda.confirms.is_empty())
+        !(self.work_list.waiting_sessions.is_empty()
+            && self.work_list.syncs.is_empty()
+            && self.work_list.confirms.is_empty())
     }
 
     /// True if `next_removals` would give some.
@@ -98,7 +98,7 @@ impl Queues {
             queue,
             message: entry.message,
         });
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
         self.store.remove_acked(id, entry);
     }
 
@@ -173,7 +173,7 @@ impl Queues {
         let mut recalled = Vec::new();
         let mut consumers = SortedSet::new();
         session.outputs.retain(|pending| match pending {
-            Pending::Delivery(outgoing)
+            PendingOutput::Delivery(outgoing)
                 if outgoing.consumer.is_some_and(|consumer| {
                     outgoing.id.is_some() && consumers.contains(&consumer)
                         || !self.store.journal.is_committed(outgoing.mark)
@@ -190,7 +190,7 @@ impl Queues {
             .map(|outgoing| u64::from(outgoing.body_bytes))
             .sum::<u64>();
         session.refund(recalled.len());
-        self.agenda.list(id, session);
+        self.work_list.list(id, session);
         for outgoing in recalled {
             if outgoing.message.is_none() {
                 self.store.end_lease(outgoing.message_id);

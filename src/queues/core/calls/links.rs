@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::checks::detach;
-use super::dispatch::ROUTED_ON_MAX;
+use super::dispatch::WORK_PER_TICK_MAX;
 use crate::amqp1::TYPED;
-use crate::session::{Held, Link, Pending};
+use crate::session::{HeldDelivery, Link, PendingOutput};
 use crate::store::{AMENDED_BYTES_MAX, ANNOTATIONS_MAX};
 use crate::{
     ConsumerId, DeliveryId, Links, MessageFilter, Outcome, Queues, ReaderId, SessionId, Table,
@@ -42,7 +42,7 @@ impl Links for Queues {
             return self.barrier(id, false);
         };
         link.drains += 1;
-        self.agenda.draining.insert(id);
+        self.work_list.draining.insert(id);
         if let Some(consumer) = session.consumers.first()
             && let Some(queue) = self
                 .consumers
@@ -136,7 +136,7 @@ impl Links for Queues {
 
 impl Queues {
     /// Call it before the entry returns or dies, which stores the count.
-    pub(super) fn count_failure(&mut self, held: &Held) {
+    pub(super) fn count_failure(&mut self, held: &HeldDelivery) {
         if self
             .queues
             .get(&held.queue)
@@ -152,9 +152,9 @@ impl Queues {
     /// waiting to be served.
     pub(super) fn end_drains(&mut self) -> bool {
         let mut has_ended = false;
-        for id in std::mem::take(&mut self.agenda.draining) {
+        for id in std::mem::take(&mut self.work_list.draining) {
             if self.expects_more(id) == Some(true) {
-                self.agenda.draining.insert(id);
+                self.work_list.draining.insert(id);
             } else if let Some(link) = self.sessions.get_mut(&id).and_then(|it| it.link.as_mut()) {
                 has_ended = true;
                 (0..std::mem::take(&mut link.drains)).for_each(|_| self.barrier(id, false));
@@ -181,11 +181,11 @@ impl Queues {
             if let (Some(filter), Some(message)) = (&link.filter, &record.message) {
                 let mut steps = 0;
                 is_wanted = filter.matches(message, self.clients_skew.date(self.now), &mut steps);
-                self.agenda.routed_on +=
-                    1 + (steps / STEPS_PER_ENTRY).min(ROUTED_ON_MAX as u64) as usize;
-                if self.agenda.routed_on >= ROUTED_ON_MAX {
+                self.work_list.work_done +=
+                    1 + (steps / STEPS_PER_ENTRY).min(WORK_PER_TICK_MAX as u64) as usize;
+                if self.work_list.work_done >= WORK_PER_TICK_MAX {
                     link.is_paused = true;
-                    self.agenda.defer(self.queues.get_mut(&consumer.queue)?);
+                    self.work_list.defer(self.queues.get_mut(&consumer.queue)?);
                 }
             }
             if is_wanted {
@@ -239,12 +239,12 @@ impl Queues {
         let last = session
             .outputs
             .iter()
-            .rposition(|pending| matches!(pending, Pending::Delivery(_)))?;
-        let Pending::Delivery(outgoing) = session.outputs.remove(last)? else {
+            .rposition(|pending| matches!(pending, PendingOutput::Delivery(_)))?;
+        let PendingOutput::Delivery(outgoing) = session.outputs.remove(last)? else {
             return None;
         };
         session.output_bytes -= u64::from(outgoing.body_bytes);
-        self.agenda.list(id, session);
+        self.work_list.list(id, session);
         if outgoing.message.is_none() {
             self.store.end_lease(outgoing.message_id);
         }
@@ -263,7 +263,7 @@ impl Queues {
         // limit.
         entry.is_redelivered |= queue
             .last_run
-            .is_none_or(|(last, since)| last != id || since > delivery)
+            .is_none_or(|run| run.session != id || run.first > delivery)
             || queue.refuses(entry.body_bytes as usize);
         self.make_ready(held.queue, entry, false);
         Some(())

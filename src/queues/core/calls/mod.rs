@@ -1,7 +1,7 @@
 //! The calls on `Queues`, by subject.
 //!
 //! A call checks all before it changes anything. It marks the queues that it concerns in the
-//! `Agenda`, and ends with `run`, which serves them: so no chain of dead letters recurses.
+//! `WorkList`, and ends with `run`, which serves them: so no chain of dead letters recurses.
 
 pub(crate) mod advance;
 mod at_least_once;

@@ -237,10 +237,12 @@ impl Queues {
     /// Makes an `Output::Evicted`. False if there is no such connection.
     pub fn evict(&mut self, connection: ConnectionId, reason: &str) -> bool {
         let exists = self.connections.contains_key(&connection);
-        self.agenda.outputs.extend(exists.then(|| Output::Evicted {
-            connection,
-            reason: reason.into(),
-        }));
+        self.work_list
+            .outputs
+            .extend(exists.then(|| Output::Evicted {
+                connection,
+                reason: reason.into(),
+            }));
         exists
     }
 
@@ -299,7 +301,7 @@ impl Queues {
             .connections
             .iter()
             .filter(|(_, connection)| is_concerned(&connection.client));
-        self.agenda
+        self.work_list
             .outputs
             .extend(concerned.map(|(id, _)| Output::Evicted {
                 connection: *id,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::jms::fields::{FIRST_OF_GROUP, TRACE_ID};
-use crate::session::{Consumer, Held, Outgoing, Pending};
+use crate::session::{Consumer, HeldDelivery, OutgoingDelivery, PendingOutput};
 use crate::shovel::ShovelId;
 use crate::state::Confirm;
 use crate::stats::Stat;
@@ -35,10 +35,10 @@ impl Queues {
         };
         let requests = state.requests.last().copied();
         let appends = state.appends.last().copied().filter(|_| all);
-        self.agenda.send(
+        self.work_list.send(
             session,
             state,
-            Pending::Barrier {
+            PendingOutput::Barrier {
                 mark,
                 removed,
                 requests,
@@ -50,7 +50,7 @@ impl Queues {
     /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was
     /// done until now is committed.
     pub fn sync(&mut self, session: SessionId) {
-        self.agenda
+        self.work_list
             .syncs
             .push_back((self.store.journal.mark(), session));
     }
@@ -72,7 +72,7 @@ impl Queues {
 
     fn next_output(&mut self) -> Option<Output> {
         if let Some(output) = self
-            .agenda
+            .work_list
             .outputs
             .pop_front()
             .or_else(|| self.pop_confirm())
@@ -80,18 +80,18 @@ impl Queues {
             return Some(output);
         }
         loop {
-            while let Some(&session) = self.agenda.listed.front() {
+            while let Some(&session) = self.work_list.listed.front() {
                 if let Some(output) = self.pop_of(session) {
                     return Some(output);
                 }
-                self.agenda.listed.pop_front();
+                self.work_list.listed.pop_front();
             }
-            if self.agenda.dirty.is_empty() {
-                if !self.agenda.draining.is_empty() && self.end_drains() {
+            if self.work_list.dirty.is_empty() {
+                if !self.work_list.draining.is_empty() && self.end_drains() {
                     continue;
                 }
                 let sync = self
-                    .agenda
+                    .work_list
                     .syncs
                     .pop_front_if(|(mark, _)| self.store.journal.is_committed(*mark));
                 return sync.map(|(_, session)| Output::Barrier(session));
@@ -113,21 +113,21 @@ impl Queues {
     /// Tells a session to close, ahead of its other outputs.
     pub(super) fn fail(&mut self, id: SessionId, error: Error) {
         if let Some(session) = self.sessions.get_mut(&id) {
-            session.outputs.push_front(Pending::Failed(error));
-            self.agenda.list(id, session);
+            session.outputs.push_front(PendingOutput::Failed(error));
+            self.work_list.list(id, session);
         }
     }
 
     /// Looks again at all that waits for a commit, a read or a topic.
     pub(super) fn wake(&mut self) {
-        for id in std::mem::take(&mut self.agenda.waiting_sessions) {
+        for id in std::mem::take(&mut self.work_list.waiting_sessions) {
             if let Some(session) = self.sessions.get_mut(&id) {
-                self.agenda.list(id, session);
+                self.work_list.list(id, session);
             }
         }
-        for id in std::mem::take(&mut self.agenda.waiting_queues) {
+        for id in std::mem::take(&mut self.work_list.waiting_queues) {
             if let Some(queue) = self.queues.get_mut(&id) {
-                self.agenda.touch(queue);
+                self.work_list.touch(queue);
             }
         }
         self.run();
@@ -136,10 +136,10 @@ impl Queues {
     fn pop_confirm(&mut self) -> Option<Output> {
         loop {
             let committed = self
-                .agenda
+                .work_list
                 .confirms
                 .pop_front_if(|confirm| self.store.journal.is_committed(confirm.mark));
-            let confirm = committed.or_else(|| self.agenda.due_confirms.pop_front())?;
+            let confirm = committed.or_else(|| self.work_list.due_confirms.pop_front())?;
             let Confirm {
                 session,
                 serial,
@@ -175,7 +175,7 @@ impl Queues {
             let store = &self.store;
             let is_cut = session.is_cut;
             let pending = session.outputs.pop_front_if(|pending| match pending {
-                Pending::Barrier {
+                PendingOutput::Barrier {
                     mark,
                     removed,
                     requests,
@@ -186,29 +186,29 @@ impl Queues {
                         && store.journal.is_committed(*mark)
                         && store.is_removed(*removed)
                 }
-                Pending::Delivery(outgoing) => {
+                PendingOutput::Delivery(outgoing) => {
                     !is_cut
                         && store.journal.is_committed(outgoing.mark)
                         && (outgoing.message.is_some()
                             || store.fetched(outgoing.message_id).is_some())
                 }
-                Pending::Cancelled(_) | Pending::Failed(_) => true,
+                PendingOutput::Cancelled(_) | PendingOutput::Failed(_) => true,
             });
             let output = match pending {
                 None => {
                     session.is_listed = false;
                     if !session.outputs.is_empty() {
-                        self.agenda.waiting_sessions.insert(id);
+                        self.work_list.waiting_sessions.insert(id);
                     }
                     if !session.is_far_ahead() {
                         self.resume(id);
                     }
                     return None;
                 }
-                Some(Pending::Barrier { .. }) => Some(Output::Barrier(id)),
-                Some(Pending::Cancelled(consumer)) => Some(Output::Cancelled(id, consumer)),
-                Some(Pending::Failed(error)) => Some(Output::Failed(id, error)),
-                Some(Pending::Delivery(outgoing)) => {
+                Some(PendingOutput::Barrier { .. }) => Some(Output::Barrier(id)),
+                Some(PendingOutput::Cancelled(consumer)) => Some(Output::Cancelled(id, consumer)),
+                Some(PendingOutput::Failed(error)) => Some(Output::Failed(id, error)),
+                Some(PendingOutput::Delivery(outgoing)) => {
                     session.output_bytes -= u64::from(outgoing.body_bytes);
                     self.send_off(id, outgoing)
                         .map(|delivery| Output::Delivery(id, delivery))
@@ -222,8 +222,8 @@ impl Queues {
 
     /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a
     /// delivery, and gets an empty message with the header `x-tabmq-lost`.
-    fn send_off(&mut self, session: SessionId, outgoing: Outgoing) -> Option<Delivery> {
-        let Outgoing {
+    fn send_off(&mut self, session: SessionId, outgoing: OutgoingDelivery) -> Option<Delivery> {
+        let OutgoingDelivery {
             id,
             needs_ack,
             consumer,
@@ -305,7 +305,7 @@ impl Queues {
     }
 
     /// A delivery counts when it leaves, since it may wait long for the journal.
-    fn report_delivery(&mut self, session: SessionId, held: &Held, redelivered: bool) {
+    fn report_delivery(&mut self, session: SessionId, held: &HeldDelivery, redelivered: bool) {
         self.store.changes.note(held.queue);
         let of_queue = self.queues.get_mut(&held.queue).map(|queue| {
             queue.meter.counts[Stat::of_delivery(held.consumer.is_some(), held.needs_ack)] += 1;

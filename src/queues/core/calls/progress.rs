@@ -25,6 +25,7 @@ pub struct Progress<'a> {
     queues: Vec<QueueProgress<'a>>,
 }
 
+/// The work that is left in one queue, and who reads from it.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct QueueProgress<'a> {
@@ -45,6 +46,7 @@ struct QueueProgress<'a> {
     delivered: u64,
 }
 
+/// What one consumer has done so far.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct ConsumerProgress<'a> {
@@ -55,6 +57,7 @@ struct ConsumerProgress<'a> {
     has_acked_outside_transaction: bool,
 }
 
+/// The reported form of a queue's `LastReader`.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct LastReaderProgress<'a> {
@@ -66,6 +69,7 @@ struct LastReaderProgress<'a> {
     has_auto_acked: bool,
 }
 
+/// Identifies a client in a progress report.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct ClientProgress<'a> {

@@ -8,7 +8,7 @@ use crate::access::Access;
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
-use crate::queue::{Leaving, Queue};
+use crate::queue::{LeavingEntry, Length, Queue};
 use crate::session::Session;
 use crate::settings::{Overflow, expiration};
 use crate::shovel::ShovelId;
@@ -33,19 +33,20 @@ pub(super) struct Origin {
     pub cause: Option<MessageId>,
     pub has_died: bool,
     pub has_one_key: bool,
-    /// It has just died, so it enters no queue that would close a cycle.
+    /// True if the message has just died. It then enters no queue that would close a cycle.
     pub is_dead_letter: bool,
-    /// Nor does it enter one in which it would multiply further.
+    /// True if the dead letter has too many copies. It then enters no queue in which it would
+    /// multiply further.
     pub has_too_many_copies: bool,
-    /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes
-    /// only once.
+    /// True for a record of `x-kafka-topic`. It counts as persistent, and is never refused, since
+    /// it comes only once.
     pub is_record: bool,
     /// The caller has checked the length limits.
     pub has_room: bool,
     pub is_jms: bool,
     /// The failed deliveries that a dead letter has had.
     pub failures: u32,
-    /// Of a scheduled message.
+    /// When a scheduled message is due.
     pub due: Option<Instant>,
 }
 
@@ -60,14 +61,14 @@ impl Origin {
     }
 }
 
-/// What has become of a message.
+/// The result of putting a message into the queues of its route.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Placed {
+pub(super) struct Placement {
     pub id: MessageId,
     pub is_routed: bool,
     /// False if a queue has refused it.
     pub accepted: bool,
-    /// What its confirm waits for.
+    /// The point in the journal whose commit the confirm waits for.
     pub mark: Mark,
 }
 
@@ -76,20 +77,22 @@ pub(super) struct Placed {
 enum Admission {
     Enqueue,
     Append,
-    /// It refuses the message, and makes a dead letter of it.
+    /// The queue refuses the message, and makes a dead letter of it.
     Bounce,
     Drop(DropReason),
 }
 
 impl Queues {
-    /// The checks of `publish` alone, for a transaction.
+    /// Makes the checks of `publish` without publishing, for a message that a transaction holds
+    /// back.
     pub fn check_publish(&self, session: SessionId, message: &Message) -> Result<(), Error> {
         let (state, vhost) = self.scope(session)?;
         self.check_message(session, state, vhost, message)
     }
 
-    /// Returns the message if it has no route. With a ticket, one `Output::Confirm` follows.
-    /// Handles CC, BCC, user_id and direct reply-to.
+    /// Checks a message, routes it, and puts it into its queues. Returns the message if it has no
+    /// route. With a ticket, one `Output::Confirm` follows. CC, BCC, user_id and direct reply-to
+    /// are handled here.
     pub fn publish(
         &mut self,
         session: SessionId,
@@ -98,6 +101,7 @@ impl Queues {
     ) -> Result<Option<Message>, Error> {
         let (state, vhost) = self.scope(session)?;
         self.check_message(session, state, vhost, &message)?;
+
         if let Some(name) = state
             .reply_queue
             .as_ref()
@@ -105,6 +109,7 @@ impl Queues {
         {
             message.properties.reply_to = Some(Bytes::copy_from_slice(name.as_bytes()));
         }
+
         let route = vhost.route(&message.exchange, &message, false, self.trace.is_watched());
         // A reply counts as routed even if its requester has gone.
         let is_reply = || {
@@ -114,6 +119,7 @@ impl Queues {
                 .is_some_and(|rest| rest.starts_with(b"."))
         };
         let is_routed = !route.queues.is_empty() || message.exchange.is_empty() && is_reply();
+
         let vhost = state.client.vhost.clone();
         let has_died = self.limits.version.counts_published_deaths()
             && matches!(message.header("x-death"), Some(Value::Array(_)));
@@ -122,11 +128,12 @@ impl Queues {
             has_died,
             ..Origin::default()
         };
+
         if self.refuses_publish(session, &message.exchange, &route.queues) {
             let id = MessageId(self.next_id());
             self.published(
                 session,
-                Placed {
+                Placement {
                     id,
                     is_routed,
                     accepted: false,
@@ -136,7 +143,9 @@ impl Queues {
             );
             return Ok(None);
         }
+
         let placed = self.place(&vhost, &message, route, origin);
+        // The permission is remembered, so that the next publish to this exchange needs no check.
         if let Some(state) = self
             .sessions
             .get_mut(&session)
@@ -144,6 +153,7 @@ impl Queues {
         {
             state.permitted = Some(message.exchange.clone());
         }
+
         self.count_publish(&vhost, &message.exchange, is_routed);
         if !is_routed {
             self.count(session, Stat::Unroutable);
@@ -152,8 +162,8 @@ impl Queues {
         Ok((!is_routed).then_some(message))
     }
 
-    /// Puts a message into one queue, as it is and past all exchanges. Its `x-death` goes on
-    /// counting. False if the queue is full and has refused it; then it makes no dead letter.
+    /// Puts a message into one queue unchanged, bypassing all exchanges. Its `x-death` goes on
+    /// counting. False if the queue is full and has refused it, which makes no dead letter.
     pub fn publish_to_queue(
         &mut self,
         session: SessionId,
@@ -165,9 +175,11 @@ impl Queues {
         let queue = self
             .lookup(&client.vhost, queue)
             .ok_or_else(|| not_found(queue_named(&client.vhost, queue)))?;
+
         if queue.topic().is_none() && queue.refuses(message.body.len()) {
             return Ok(false);
         }
+
         let has_died = message.header("x-death").is_some();
         let origin = Origin {
             connection: Some(session.connection),
@@ -205,6 +217,7 @@ impl Queues {
         let client = &session.client;
         let properties = &message.properties;
         let resource = exchange_named(&client.vhost, &message.exchange);
+
         // A shovel moves messages that the server has accepted, perhaps under the higher limit of
         // another version.
         let is_shovel = ShovelId::of(id.connection).is_some();
@@ -217,6 +230,7 @@ impl Queues {
             },
         )?;
         check_length("the routing key", &message.routing_key)?;
+
         if session.permitted.as_ref() != Some(&message.exchange) {
             vhost.permit(client, Access::Write, resource)?;
         }
@@ -231,6 +245,7 @@ impl Queues {
                 ErrorKind::AccessRefused.because(format!("cannot publish to internal {resource}"))
             );
         }
+
         properties
             .expiration
             .as_deref()
@@ -239,6 +254,7 @@ impl Queues {
         if asks_for_reply(message) && session.reply_queue.is_none() {
             return refuse("fast reply consumer does not exist");
         }
+
         for name in ["CC", "BCC"] {
             // In AMQP 1.0 these are ordinary properties, which a shovel must pass on too.
             if let Some(value) = message
@@ -253,6 +269,7 @@ impl Queues {
                 ));
             }
         }
+
         if let Some(claimed) = properties
             .user_id
             .as_ref()
@@ -271,8 +288,8 @@ impl Queues {
         Ok(())
     }
 
-    /// Has the session wait for its message, and serves the queues.
-    pub(super) fn published(&mut self, id: SessionId, placed: Placed, ticket: Option<u64>) {
+    /// Ends a publish: notes what the session and the confirm must wait for, and serves the queues.
+    pub(super) fn published(&mut self, id: SessionId, placed: Placement, ticket: Option<u64>) {
         self.counters.published += 1;
         self.last_published = (placed.id, placed.is_routed);
         if let Some(session) = self.sessions.get_mut(&id) {
@@ -280,6 +297,7 @@ impl Queues {
             session.written = session.written.max(placed.mark);
             session.unconfirmed += u64::from(ticket.is_some());
             let serial = session.serial;
+
             let mark = if mutated(Mutation::ConfirmBeforeCommit) {
                 Mark::default()
             } else {
@@ -292,8 +310,10 @@ impl Queues {
                 accepted: placed.accepted,
                 mark,
             });
+
             if let Some(appending) = self.topics.appending.get_mut(&placed.id) {
-                (appending.session, appending.confirm) = (Some(id), confirm);
+                appending.session = Some(id);
+                appending.confirm = confirm;
                 session.appends.insert(placed.id.0);
             } else if let Some(confirm) = confirm {
                 self.confirm(confirm);
@@ -302,12 +322,13 @@ impl Queues {
         self.run();
     }
 
+    /// Queues a confirm, which is sent once its mark is committed.
     pub(super) fn confirm(&mut self, confirm: Confirm) {
         let is_due = self.store.journal.is_committed(confirm.mark);
         if is_due {
-            &mut self.agenda.due_confirms
+            &mut self.work_list.due_confirms
         } else {
-            &mut self.agenda.confirms
+            &mut self.work_list.confirms
         }
         .push_back(confirm);
     }
@@ -320,12 +341,14 @@ impl Queues {
         message: &Message,
         mut route: Route,
         origin: Origin,
-    ) -> Placed {
+    ) -> Placement {
         let id = MessageId(self.next_id());
         let mut steps = 0;
+
         if !route.histories.is_empty() {
             self.remember(vhost, &route.histories, message, origin.has_one_key);
         }
+
         route.queues.retain(|queue| {
             self.queues
                 .get(queue)
@@ -340,7 +363,11 @@ impl Queues {
                 })
         });
         self.jms.filter_steps += steps as u64;
+
         self.trace_route(vhost, id, message, &route, origin);
+
+        // The store must know the number of entries before the first is made, since that one may be
+        // delivered at once.
         let is_persistent = origin.is_record || message.properties.is_persistent();
         let mut users = 0;
         let mut is_stored = false;
@@ -353,17 +380,19 @@ impl Queues {
             users += u32::from(matches!(admission, Admission::Enqueue | Admission::Bounce));
             is_stored |= admission == Admission::Enqueue && queue.stores(is_persistent);
         }
+
         self.store.journal.begin();
         if users > 0 {
             self.store.add_message(id, message, users, is_stored);
         }
         self.record_route(vhost, id, message, &route, origin);
+
         let ttl = message
             .properties
             .expiration
             .as_deref()
             .and_then(|text| expiration(text).ok());
-        // It is by the sender's clock.
+        // A JMS expiration is a date by the sender's clock, so it moves with the queues' clock.
         let expiry = Some(fields::expiration(message))
             .filter(|ms| origin.is_jms && *ms > 0)
             .map(|ms| Instant(ms as u64) + self.ahead);
@@ -373,6 +402,7 @@ impl Queues {
             }
             None => fields::group(message),
         };
+
         let is_routed = !route.queues.is_empty();
         let mut accepted = true;
         let mut streams = Vec::new();
@@ -420,8 +450,8 @@ impl Queues {
                     };
                     queue
                         .leaving
-                        .push_back(Leaving::new(entry, Some(DeathReason::Maxlen)));
-                    self.agenda.touch(queue);
+                        .push_back(LeavingEntry::new(entry, Some(DeathReason::Maxlen)));
+                    self.work_list.touch(queue);
                 }
                 Admission::Drop(reason) => {
                     accepted = false;
@@ -429,9 +459,11 @@ impl Queues {
                 }
             }
         }
+
         self.store.journal.end();
         self.append(id, message, streams);
-        Placed {
+
+        Placement {
             id,
             is_routed,
             accepted,
@@ -447,11 +479,14 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
         };
+
         self.store.write_entry(id, &entry);
         queue.counters.published += 1;
         queue.add(entry);
-        self.agenda.touch(queue);
-        // Before expiry and length limits are looked at: a time to live of 0 means now or never.
+        self.work_list.touch(queue);
+
+        // The delivery is tried before expiry and length limits apply, because a time to live of 0
+        // means now or never.
         if queue.ready.len() == 1 && entry.deadline >= self.skew.date(self.now) {
             self.deliver_next(id);
         }
@@ -468,6 +503,7 @@ impl Queues {
         if !self.trace.is_on {
             return;
         }
+
         let queues = route
             .queues
             .iter()
@@ -495,6 +531,7 @@ pub(super) fn check_body(message: &Message, most: usize) -> Result<(), Error> {
     }
 }
 
+/// Decides what one queue does with a message.
 fn admit(queue: &Queue, message: &Message, origin: Origin) -> Admission {
     if queue.topic().is_some() {
         Admission::Append
@@ -518,7 +555,10 @@ fn warn_of_uncounted_bytes(queue: &Queue, message: &Message, warnings: &mut Warn
     let Some(most) = queue.settings.max_bytes else {
         return;
     };
-    let (count, bytes) = queue.length();
+    let Length {
+        messages: count,
+        bytes,
+    } = queue.length();
     let counted = bytes + message.body.len() as u64;
     if counted <= most && counted + (count + 1) * amqp1::bytes_outside_body(message) as u64 > most {
         let resource = queue.resource();

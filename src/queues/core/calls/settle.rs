@@ -1,9 +1,9 @@
-//! Acks, requeues and rejections.
+//! Settling deliveries: acks, requeues and rejections.
 
 use crate::entry::{Entry, QueueId};
 use crate::mutation::{Mutation, mutated};
 
-use crate::session::Held;
+use crate::session::HeldDelivery;
 use crate::stats::Stat;
 use crate::{DeathReason, DeliveryId, Event, MessageId, Outcome, Queues, SessionId};
 
@@ -24,7 +24,8 @@ impl Queues {
         self.settle_with(session, deliveries, outcome, is_jms);
     }
 
-    /// `keeps_position`: also in a quorum queue without a delivery limit.
+    /// Settles deliveries without the injected faults. With `keeps_position`, a requeued entry
+    /// keeps its position even in a quorum queue without a delivery limit.
     pub(super) fn settle_with(
         &mut self,
         session: SessionId,
@@ -58,6 +59,7 @@ impl Queues {
                 }
             }
         }
+
         if was_full {
             self.resume(session);
         }
@@ -71,17 +73,19 @@ impl Queues {
         &mut self,
         session: SessionId,
         delivery: DeliveryId,
-    ) -> Option<Held> {
+    ) -> Option<HeldDelivery> {
         let session = self.sessions.get_mut(&session)?;
         let held = session.held.remove(delivery.0)?;
         let was_full = session.is_full();
         session.limited -= u32::from(held.is_limited);
+
         if let Some(id) = held.consumer.filter(|_| held.needs_ack)
             && let Some(consumer) = self.consumers.get_mut(&id)
         {
             consumer.unacked -= 1;
             if !consumer.has_turn && was_full {
-                // It shares the room with the session's other consumers, at the next `resume`.
+                // The consumer shares the room with the session's other consumers, at the next
+                // `resume`.
                 session.passed_over.insert((consumer.served_at, id));
             } else if !consumer.has_turn {
                 self.offer(id);
@@ -90,17 +94,20 @@ impl Queues {
         Some(held)
     }
 
-    /// `None` for a record of a stream, and if the queue was deleted.
+    /// Takes a held entry from its queue. `None` for a record of a stream, and if the queue was
+    /// deleted.
     pub(super) fn take_entry(&mut self, queue: QueueId, message: MessageId) -> Option<Entry> {
         self.queues.get_mut(&queue)?.take_held(message)
     }
 
-    pub(super) fn acknowledge(&mut self, held: &Held) {
+    pub(super) fn acknowledge(&mut self, held: &HeldDelivery) {
         let Some(queue) = self.queues.get_mut(&held.queue) else {
             return;
         };
+
         queue.counters.acked += u64::from(held.needs_ack);
         self.counters.acked += u64::from(held.needs_ack);
+
         let entry = queue.take_held(held.message);
         if entry.is_some() || queue.topic().is_some() {
             self.trace.emit(queue, |vhost, queue| Event::Acked {
@@ -109,6 +116,7 @@ impl Queues {
                 message: held.message,
             });
         }
+
         if let Some(entry) = entry.filter(|_| !mutated(Mutation::AckNotStored)) {
             self.store.remove_acked(held.queue, &entry);
         }
@@ -117,7 +125,7 @@ impl Queues {
     /// Requeues at a client's wish. As in RabbitMQ, a quorum queue without a delivery limit puts
     /// the entry at the back, because it could block the others for ever. Subscribers of JMS search
     /// by id, so with them it keeps its position.
-    fn give_back(&mut self, held: &Held) {
+    fn give_back(&mut self, held: &HeldDelivery) {
         let queue = self
             .queues
             .get(&held.queue)
@@ -127,6 +135,7 @@ impl Queues {
             let is_unlimited = queue.is_quorum() && queue.delivery_limit(&entry).is_none();
             (is_unlimited || mutated(Mutation::RequeueAtTail)).then_some(entry)
         });
+
         self.requeue(held.queue, held.message, true);
         if let Some(entry) = moved {
             let newest = MessageId(self.next_id());
@@ -145,6 +154,7 @@ impl Queues {
         let Some(mut entry) = queue.take_held(message) else {
             return;
         };
+
         let limit = queue.delivery_limit(&entry);
         entry.is_redelivered = true;
         entry.returns = entry.returns.saturating_add(was_sent.into());
@@ -154,20 +164,23 @@ impl Queues {
             }
             self.store.write_entry(id, &entry);
         }
+
         self.make_ready(id, entry, was_sent);
     }
 
-    /// Puts an entry that was held back at its position.
+    /// Returns an entry that was held to its position among the ready ones.
     pub(super) fn make_ready(&mut self, id: QueueId, entry: Entry, was_sent: bool) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
         };
+
         if queue.removed_while_held.remove(&entry.message) {
             return self.remove_settled_elsewhere(id, &entry);
         }
         if was_sent {
             self.trace.requeued(queue, entry.message);
         }
+
         for consumer in queue
             .consumers
             .iter()
@@ -177,7 +190,8 @@ impl Queues {
                 .entry(*consumer)
                 .and_modify(|consumer| consumer.search.returned(&entry));
         }
+
         queue.add(entry);
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
     }
 }

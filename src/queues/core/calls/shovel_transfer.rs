@@ -4,7 +4,7 @@
 use tabmq_base::time::{Duration, Instant};
 
 use super::checks::{exchange_named, not_found, queue_named};
-use super::dispatch::ROUTED_ON_BYTES;
+use super::dispatch::BYTES_PER_WORK_UNIT;
 use crate::shovel::{AckMode, Hold, Phase, Shovel, ShovelId};
 use crate::traffic::StepKind;
 use crate::{DeliveryId, Error, Message, Outcome, Output, Queues, Value};
@@ -198,7 +198,7 @@ impl Queues {
             .1
             .route(&message.exchange, &message, false, false)
             .queues;
-        self.shovels.work += route.len().max(1) + bytes / ROUTED_ON_BYTES;
+        self.shovels.work += route.len().max(1) + bytes / BYTES_PER_WORK_UNIT;
         let full = route.into_iter().find(|queue| {
             mode == AckMode::OnConfirm
                 && self

@@ -6,10 +6,10 @@ use super::checks::refuse;
 use super::outputs::{STREAM_OFFSET, without_bcc};
 use super::publish::Origin;
 use crate::entry::{NEVER, QueueId};
-use crate::queue::{Positions, Queue, Role, Source};
-use crate::session::{Held, Outgoing, Pending};
+use crate::queue::{Length, Positions, Queue, Role, Source};
+use crate::session::{HeldDelivery, OutgoingDelivery, PendingOutput};
 use crate::settings::{Overflow, QueueType, Resource};
-use crate::state::{Appending, Confirm, Purpose, Timer};
+use crate::state::{Confirm, PendingAppend, RequestPurpose, Timer};
 use crate::store::{Mark, Store, record};
 use crate::vhost::Route;
 use crate::{
@@ -57,8 +57,10 @@ impl Queues {
             session.requests.remove(&id);
         }
         match purpose {
-            Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
-            Purpose::Append(message, stream) => {
+            RequestPurpose::Create(queue, topic) => {
+                self.topic_created(queue, topic, session, result)
+            }
+            RequestPurpose::Append(message, stream) => {
                 let letter = self
                     .topics
                     .appending
@@ -79,8 +81,8 @@ impl Queues {
                 }
                 self.appended(message, result.is_err());
             }
-            Purpose::FirstList => self.topics.is_listing = false,
-            Purpose::Other => {}
+            RequestPurpose::FirstList => self.topics.is_listing = false,
+            RequestPurpose::Other => {}
         }
         self.wake();
     }
@@ -168,8 +170,8 @@ impl Queues {
                     && !vhost.queues.contains_key(name)
             });
         if is_possible {
-            self.request(Purpose::Other, Some(session), |id| TopicRequest::List {
-                id,
+            self.request(RequestPurpose::Other, Some(session), |id| {
+                TopicRequest::List { id }
             });
         }
         is_possible
@@ -200,7 +202,9 @@ impl Queues {
             vhost == "/" && is_plain_topic(name) && self.lookup("/", name).is_none()
         });
         if self.topics.is_listing {
-            self.request(Purpose::FirstList, None, |id| TopicRequest::List { id });
+            self.request(RequestPurpose::FirstList, None, |id| TopicRequest::List {
+                id,
+            });
         }
     }
 
@@ -327,9 +331,11 @@ impl Queues {
             .segment_bytes
             .map(|bytes| bytes.clamp(1 << 20, i32::MAX as u64));
         configs.extend(segment_bytes.map(|bytes| ("segment.bytes", bytes.to_string())));
-        self.request(Purpose::Create(queue, topic.clone()), session, |id| {
-            TopicRequest::Create { id, topic, configs }
-        });
+        self.request(
+            RequestPurpose::Create(queue, topic.clone()),
+            session,
+            |id| TopicRequest::Create { id, topic, configs },
+        );
     }
 
     fn topic_created(
@@ -387,7 +393,7 @@ impl Queues {
 
     fn delete_topic(&mut self, topic: Name, session: Option<SessionId>) {
         self.topics.known.remove(&topic);
-        self.request(Purpose::Other, session, |id| TopicRequest::Delete {
+        self.request(RequestPurpose::Other, session, |id| TopicRequest::Delete {
             id,
             topic,
         });
@@ -423,7 +429,7 @@ impl Queues {
 
     fn request(
         &mut self,
-        purpose: Purpose,
+        purpose: RequestPurpose,
         session: Option<SessionId>,
         request: impl FnOnce(u64) -> TopicRequest,
     ) {
@@ -432,7 +438,7 @@ impl Queues {
         self.topics.requests.push_back(request(id));
     }
 
-    fn await_request(&mut self, id: u64, purpose: Purpose, session: Option<SessionId>) {
+    fn await_request(&mut self, id: u64, purpose: RequestPurpose, session: Option<SessionId>) {
         self.topics.open.insert(id, (purpose, session));
         if let Some(session) = session.and_then(|session| self.sessions.get_mut(&session)) {
             session.requests.insert(id);
@@ -453,7 +459,7 @@ impl Queues {
         let message = without_bcc(message);
         let bytes = content.len() + 320;
         self.topics.appending_bytes += bytes;
-        let appending = Appending {
+        let appending = PendingAppend {
             left: topics.len() as u32,
             bytes,
             is_refused: false,
@@ -468,7 +474,7 @@ impl Queues {
                 self.trace.appends.begin(stream, id, &message);
             }
             let message = message.clone();
-            self.request(Purpose::Append(id, stream), None, |id| {
+            self.request(RequestPurpose::Append(id, stream), None, |id| {
                 TopicRequest::Append { id, topic, message }
             });
         }
@@ -514,7 +520,7 @@ impl Queues {
         session: Option<SessionId>,
     ) {
         if session.is_some() {
-            self.await_request(reader.0, Purpose::Other, session);
+            self.await_request(reader.0, RequestPurpose::Other, session);
         }
         self.topics.requests.push_back(TopicRequest::Open {
             reader,
@@ -576,7 +582,7 @@ impl Queues {
                     .appends
                     .identify(queue, (partition, offset), message, message_id);
         }
-        let record = Outgoing {
+        let record = OutgoingDelivery {
             is_first_of_group: false,
             id: None,
             needs_ack: !consumer.spec.no_ack,
@@ -598,7 +604,7 @@ impl Queues {
         self.ask_stream(id);
     }
 
-    pub(super) fn send_record(&mut self, id: ConsumerId, record: Outgoing) {
+    pub(super) fn send_record(&mut self, id: ConsumerId, record: OutgoingDelivery) {
         let delivery = DeliveryId(self.next_id());
         let Some(consumer) = self.consumers.get_mut(&id) else {
             return;
@@ -616,7 +622,7 @@ impl Queues {
             .consumer_timeout
             .unwrap_or(self.limits.consumer_timeout);
         let deadline = if needs_ack { self.now + timeout } else { NEVER };
-        session.held.insert(Held {
+        session.held.insert(HeldDelivery {
             id: delivery,
             queue: record.queue,
             message: record.message_id,
@@ -626,12 +632,12 @@ impl Queues {
             is_limited: false,
         });
         session.use_credit(false);
-        self.agenda
+        self.work_list
             .advance_timer(Timer::Session(to), &mut session.timer, deadline);
-        self.agenda.send(
+        self.work_list.send(
             to,
             session,
-            Pending::Delivery(Outgoing {
+            PendingOutput::Delivery(OutgoingDelivery {
                 id: Some(delivery),
                 ..record
             }),
@@ -653,7 +659,7 @@ impl Queues {
             topic_id: positions.topic_id,
             positions,
         });
-        self.agenda.touch(queue);
+        self.work_list.touch(queue);
         self.topics.sources.insert(reader, id);
         self.open_reader(reader, topic, StreamOffset::First, None);
     }
@@ -666,7 +672,7 @@ impl Queues {
         if self.store.is_disk_full()
             || self.store.journal.uncommitted_bytes() > SOURCE_UNCOMMITTED_BYTES
         {
-            self.agenda.waiting_queues.insert(id);
+            self.work_list.waiting_queues.insert(id);
             return;
         }
         // A queue that would refuse messages leaves them in the topic. It takes one at a time if
@@ -675,7 +681,10 @@ impl Queues {
             |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
         let max_length = limit(queue.settings.max_length);
         let max_bytes = limit(queue.settings.max_bytes);
-        let (length, bytes) = queue.length();
+        let Length {
+            messages: length,
+            bytes,
+        } = queue.length();
         if bytes >= max_bytes.unwrap_or(u64::MAX).min(SOURCE_WINDOW.1) {
             return;
         }

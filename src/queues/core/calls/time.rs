@@ -23,7 +23,7 @@ impl Skewed for Queues {
             // The deadlines of messages are dates, so the timers must be set again.
             self.queues
                 .values_mut()
-                .for_each(|queue| self.agenda.touch(queue));
+                .for_each(|queue| self.work_list.touch(queue));
             self.trace
                 .recording
                 .iter_mut()
@@ -44,22 +44,22 @@ impl Queues {
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             self.sample(now);
-            (self.now, self.agenda.routed_on, self.shovels.work) = (now, 0, 0);
+            (self.now, self.work_list.work_done, self.shovels.work) = (now, 0, 0);
             self.trace
                 .recording
                 .iter_mut()
                 .for_each(|recording| recording.set_time(now, self.clients_skew));
         }
-        while let Some(&(at, timer)) = self.agenda.timers.first()
+        while let Some(&(at, timer)) = self.work_list.timers.first()
             && at <= self.now
         {
-            self.agenda.timers.pop_first();
+            self.work_list.timers.pop_first();
             match timer {
                 Timer::Session(id) => self.check_acks(id),
                 Timer::Queue(id) => {
                     if let Some(queue) = self.queues.get_mut(&id) {
                         queue.timer = NEVER;
-                        self.agenda.touch(queue);
+                        self.work_list.touch(queue);
                     }
                 }
             }
@@ -72,15 +72,15 @@ impl Queues {
     /// When `tick` is due. That is the next ms while long work goes on in steps.
     pub fn deadline(&self) -> Option<Instant> {
         let timer = earliest(
-            self.agenda.timers.first().map(|(at, _)| *at),
+            self.work_list.timers.first().map(|(at, _)| *at),
             self.next_late_ack(),
         );
         let step = self
-            .agenda
+            .work_list
             .deferred
             .front()
             .map(|_| self.now + Duration::from_millis(1));
-        if self.agenda.dirty.is_empty() {
+        if self.work_list.dirty.is_empty() {
             earliest(earliest(timer, step), self.shovel_deadline())
         } else {
             Some(self.now)
@@ -122,7 +122,7 @@ impl Queues {
             return;
         };
         if first.deadline > self.now {
-            return self.agenda.advance_timer(
+            return self.work_list.advance_timer(
                 Timer::Session(id),
                 &mut session.timer,
                 first.deadline,

@@ -6,9 +6,9 @@ use super::publish::Origin;
 use crate::entry::QueueId;
 use crate::jms::{ADVISORIES, State, TOPICS};
 use crate::queue::Queue;
-use crate::session::Held;
-use crate::state::Purpose;
-use crate::traffic::{Content, Counts, Occasion, Party, Place, Recording, Routing, StepKind};
+use crate::session::HeldDelivery;
+use crate::state::RequestPurpose;
+use crate::traffic::{Content, Counts, Endpoint, Party, Recording, Routing, StepKind, Trigger};
 use crate::vhost::Route;
 use crate::{Message, MessageId, Name, Outcome, Queues, SessionId, Value};
 
@@ -44,7 +44,7 @@ impl Queues {
     /// id of the published message.
     pub fn topic_appended(&mut self, id: u64, partition: i32, offset: i64) {
         if self.trace.is_watched()
-            && let Some((Purpose::Append(message, stream), _)) = self.topics.open.get(&id)
+            && let Some((RequestPurpose::Append(message, stream), _)) = self.topics.open.get(&id)
         {
             self.trace
                 .appends
@@ -83,7 +83,7 @@ impl Queues {
         if let Some((connection, client)) = client {
             let is_named = origin.is_jms || message.exchange.is_empty();
             let name: &[u8] = if is_named { &message.routing_key } else { &[] };
-            let place = Place {
+            let place = Endpoint {
                 exchange: Some(&message.exchange),
                 name,
                 is_jms: origin.is_jms,
@@ -98,13 +98,13 @@ impl Queues {
         }
         let cause = origin.cause.or_else(|| recording.moved.take());
         let has_failed = route.queues.is_empty() || origin.is_dead_letter;
-        let occasion = if has_failed {
-            Occasion::Failed
+        let trigger = if has_failed {
+            Trigger::Failed
         } else {
-            Occasion::Published
+            Trigger::Published
         };
         let is_successor = cause.is_some_and(|cause| recording.message(cause).is_some());
-        if !has_share && !is_successor && !recording.sampler.admits(self.now, occasion) {
+        if !has_share && !is_successor && !recording.sampler.admits(self.now, trigger) {
             return;
         }
         let routing = Routing {
@@ -138,7 +138,7 @@ impl Queues {
         queue: QueueId,
         id: MessageId,
         message: Option<&Arc<Message>>,
-        occasion: Occasion,
+        trigger: Trigger,
     ) -> bool {
         let Some(recording) = &mut self.trace.recording else {
             return false;
@@ -147,7 +147,7 @@ impl Queues {
             .message(id)
             .map(|recorded| recorded.content.is_some());
         if recorded == Some(true)
-            || recorded.is_none() && !recording.sampler.admits(self.now, occasion)
+            || recorded.is_none() && !recording.sampler.admits(self.now, trigger)
         {
             return recorded.is_some();
         }
@@ -176,7 +176,7 @@ impl Queues {
     pub(super) fn record_delivery(
         &mut self,
         session: SessionId,
-        held: &Held,
+        held: &HeldDelivery,
         message: &Arc<Message>,
         redelivered: bool,
         offset: Option<i64>,
@@ -185,7 +185,7 @@ impl Queues {
             return;
         }
         let is_recorded =
-            self.record_message(held.queue, held.message, Some(message), Occasion::Seen);
+            self.record_message(held.queue, held.message, Some(message), Trigger::Seen);
         let needs_ack = held.needs_ack;
         let kind = |client, _| StepKind::Delivered {
             client,
@@ -201,16 +201,21 @@ impl Queues {
         );
     }
 
-    pub(super) fn record_settlement(&mut self, session: SessionId, held: &Held, outcome: Outcome) {
+    pub(super) fn record_settlement(
+        &mut self,
+        session: SessionId,
+        held: &HeldDelivery,
+        outcome: Outcome,
+    ) {
         if self.trace.recording.is_none() {
             return;
         }
-        let occasion = if outcome == Outcome::Ack {
-            Occasion::Seen
+        let trigger = if outcome == Outcome::Ack {
+            Trigger::Seen
         } else {
-            Occasion::Failed
+            Trigger::Failed
         };
-        let is_recorded = self.record_message(held.queue, held.message, None, occasion);
+        let is_recorded = self.record_message(held.queue, held.message, None, trigger);
         let kind = |client, is_kept| match outcome {
             Outcome::Ack => StepKind::Acked {
                 client: Some(client),
@@ -236,7 +241,7 @@ impl Queues {
     fn record_step(
         &mut self,
         session: SessionId,
-        held: &Held,
+        held: &HeldDelivery,
         count: &dyn Fn(&mut Counts),
         kind: Option<&dyn Fn(Arc<Party>, bool) -> StepKind>,
     ) {
@@ -245,7 +250,7 @@ impl Queues {
             && let Some(state) = self.sessions.get(&session)
             && (kind.is_some() || !has_advisories(queue))
         {
-            let place = Place {
+            let place = Endpoint {
                 exchange: None,
                 name: queue.name.as_bytes(),
                 is_jms: false,

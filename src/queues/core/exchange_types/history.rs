@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use crate::Message;
 
+/// One message in an exchange's history.
 #[derive(Debug, Clone)]
-pub(crate) struct Remembered {
+pub(crate) struct HistoryEntry {
     pub message: Arc<Message>,
     /// About what it takes in memory.
     pub bytes: usize,
@@ -14,11 +15,12 @@ pub(crate) struct Remembered {
     pub has_one_key: bool,
 }
 
+/// The latest messages of one exchange.
 #[derive(Debug, Clone)]
 pub(crate) struct History {
     length: usize,
     /// Oldest first.
-    pub messages: VecDeque<Remembered>,
+    pub messages: VecDeque<HistoryEntry>,
     pub bytes: usize,
 }
 
@@ -33,7 +35,7 @@ impl History {
 
     /// Adds a message, and forgets the oldest beyond the length or `bytes_max`. False if
     /// `bytes_max` has cost one.
-    pub fn push(&mut self, message: Remembered, bytes_max: usize) -> bool {
+    pub fn push(&mut self, message: HistoryEntry, bytes_max: usize) -> bool {
         self.bytes += message.bytes;
         self.messages.push_back(message);
         let length = self.messages.len().min(self.length);

@@ -10,6 +10,7 @@ use crate::{Message, Table, Value};
 
 const ARGUMENT: &str = "rjms_erlang_selector";
 
+/// The parsed selector of one binding.
 #[derive(Debug, Clone)]
 pub(crate) struct TopicSelector {
     selector: Selector,
@@ -50,6 +51,7 @@ pub(crate) fn parse(arguments: &Table) -> Result<TopicSelector, String> {
     })
 }
 
+/// An Erlang term.
 enum Term {
     /// An atom or a number.
     Word(String),

@@ -7,7 +7,7 @@ mod jms_topic;
 mod router;
 mod slots;
 
-pub(crate) use history::Remembered;
+pub(crate) use history::HistoryEntry;
 pub(crate) use router::Router;
 
 /// The name and the description of each exchange type.

@@ -21,7 +21,7 @@ const DEFAULT_HISTORY_LENGTH: usize = 20;
 
 /// What a consistent-hash exchange hashes.
 #[derive(Debug, Clone)]
-pub(crate) enum Hashed {
+pub(crate) enum HashInput {
     RoutingKey,
     Header(Bytes),
     CorrelationId,
@@ -29,9 +29,10 @@ pub(crate) enum Hashed {
     Timestamp,
 }
 
+/// The routing state of an exchange whose type comes from one of RabbitMQ's plugins.
 #[derive(Debug, Clone)]
 pub(crate) enum Router {
-    ConsistentHash(Hashed, Slots),
+    ConsistentHash(HashInput, Slots),
     ModulusHash(Slots),
     Random {
         is_local: bool,
@@ -72,7 +73,9 @@ impl Router {
             slots: Slots::default(),
         };
         Ok(Some(match kind {
-            "x-consistent-hash" => Self::ConsistentHash(Hashed::of(arguments)?, Slots::weighted()),
+            "x-consistent-hash" => {
+                Self::ConsistentHash(HashInput::of(arguments)?, Slots::weighted())
+            }
             "x-modulus-hash" => Self::ModulusHash(Slots::default()),
             "x-random" => random(false),
             "x-local-random" => random(true),
@@ -211,7 +214,7 @@ impl Router {
     }
 }
 
-impl Hashed {
+impl HashInput {
     fn of(arguments: &Table) -> Result<Self, Error> {
         match (arguments.get(HASH_HEADER), arguments.get(HASH_PROPERTY)) {
             (None, None) => Ok(Self::RoutingKey),

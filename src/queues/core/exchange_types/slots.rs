@@ -7,6 +7,7 @@ use tabmq_base::sorted::SortedSet;
 
 use crate::{Binding, Destination};
 
+/// Maps the number of a bucket to the binding that owns it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Slots {
     /// True for a consistent-hash exchange: a destination has as many buckets as the key of its

@@ -7,7 +7,7 @@ const MINUTES_PER_DAY: u64 = 24 * 60;
 /// The 29th of February falls on each day of the week within so many days.
 const SEARCHED_DAYS: u64 = 40 * 366;
 
-/// A bit for each value of each field.
+/// A cron expression, with a bit for each value of each field.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Cron([u64; 5]);
 

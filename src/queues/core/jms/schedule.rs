@@ -13,6 +13,7 @@ const CRON: &str = "AMQ_SCHEDULED_CRON";
 /// The most repetitions, as in ActiveMQ. A negative number repeats for ever.
 const REPEAT_MAX: i64 = 1000;
 
+/// When and how often a scheduled message is sent.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Schedule {
     delay: Duration,

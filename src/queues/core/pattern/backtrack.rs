@@ -10,6 +10,7 @@ const STEPS_MAX: usize = 250_000;
 const SIZE_MAX: usize = 20_000;
 const UNSET: usize = usize::MAX;
 
+/// One instruction of a compiled expression.
 #[derive(Debug, Clone)]
 enum Instruction {
     Class(usize),
@@ -42,6 +43,7 @@ enum Instruction {
     Match,
 }
 
+/// A compiled expression.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Program {
     instructions: Vec<Instruction>,
@@ -54,7 +56,7 @@ pub(super) struct Program {
 }
 
 /// A search has reached its step limit.
-pub(super) struct GaveUp;
+pub(super) struct StepLimitReached;
 
 impl Program {
     pub fn new(text: &str) -> Result<Self, &'static str> {
@@ -72,7 +74,7 @@ impl Program {
     }
 
     /// True if the expression is found in this name. It adds the steps that it takes to `steps`.
-    pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, GaveUp> {
+    pub fn search(&self, name: &str, steps: &mut usize) -> Result<bool, StepLimitReached> {
         let text = Vec::from_iter(name.chars());
         let places = if self.has_references {
             0
@@ -257,6 +259,7 @@ enum Undo {
     Slot { slot: usize, old: usize },
 }
 
+/// The state of one run of a program on a text.
 struct Search<'a> {
     program: &'a Program,
     text: &'a [char],
@@ -279,12 +282,12 @@ impl Search<'_> {
         mut next: usize,
         mut at: usize,
         end: Option<usize>,
-    ) -> Result<Option<usize>, GaveUp> {
+    ) -> Result<Option<usize>, StepLimitReached> {
         let base = self.stack.len();
         loop {
             self.steps += 1;
             if self.steps > self.limit {
-                return Err(GaveUp);
+                return Err(StepLimitReached);
             }
             if matches!(self.program.instructions[next], Instruction::Match)
                 && end.is_none_or(|end| end == at)
@@ -305,7 +308,11 @@ impl Search<'_> {
     }
 
     /// The next instruction and position, or `None` for a failure.
-    fn step(&mut self, current: usize, at: usize) -> Result<Option<(usize, usize)>, GaveUp> {
+    fn step(
+        &mut self,
+        current: usize,
+        at: usize,
+    ) -> Result<Option<(usize, usize)>, StepLimitReached> {
         let next = current + 1;
         let text = self.text;
         Ok(match self.program.instructions[current] {
@@ -374,7 +381,7 @@ impl Search<'_> {
         next: usize,
         at: usize,
         end: Option<usize>,
-    ) -> Result<Option<usize>, GaveUp> {
+    ) -> Result<Option<usize>, StepLimitReached> {
         self.depth += 1;
         let found = self.run(next, at, end);
         self.depth -= 1;

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use regex_lite::{Regex, RegexBuilder};
 
-use backtrack::{GaveUp, Program};
+use backtrack::{Program, StepLimitReached};
 
 /// The most bytes of a compiled expression.
 const COMPILED_BYTES_MAX: usize = 1 << 20;
@@ -24,6 +24,7 @@ pub struct Pattern {
     matcher: Matcher,
 }
 
+/// The algorithm with which a pattern is searched.
 #[derive(Debug, Clone)]
 enum Matcher {
     /// For most expressions, also with lookaheads at the beginning, as in `^(?!amq\.)`. It takes
@@ -109,10 +110,12 @@ impl Pattern {
             Matcher::Backtracking {
                 program,
                 has_given_up,
-            } => program.search(name, steps).unwrap_or_else(|GaveUp| {
-                has_given_up.store(true, Ordering::Relaxed);
-                false
-            }),
+            } => program
+                .search(name, steps)
+                .unwrap_or_else(|StepLimitReached| {
+                    has_given_up.store(true, Ordering::Relaxed);
+                    false
+                }),
         }
     }
 

@@ -4,9 +4,12 @@
 /// The most groups within each other.
 const DEPTH_MAX: usize = 50;
 
+/// Ranges of code points.
 type Ranges = Vec<(u32, u32)>;
+/// The result of parsing, or the reason why the syntax is refused.
 type Parsed<T = Node> = Result<T, &'static str>;
 
+/// A character class.
 #[derive(Debug, Clone)]
 pub(super) struct Class {
     pub ranges: Ranges,
@@ -14,6 +17,7 @@ pub(super) struct Class {
     pub ignores_case: bool,
 }
 
+/// An assertion about a position, such as `^`.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Anchor {
     Start,
@@ -25,6 +29,7 @@ pub(super) enum Anchor {
     WordBoundary(bool),
 }
 
+/// A node of the syntax tree.
 #[derive(Debug)]
 pub(super) enum Node {
     Class(Class),
@@ -51,6 +56,7 @@ pub(super) enum Node {
     },
 }
 
+/// The options that are in force, such as `(?i)`.
 #[derive(Clone, Copy, Default)]
 struct Flags {
     ignores_case: bool,
@@ -59,6 +65,7 @@ struct Flags {
     ignores_space: bool,
 }
 
+/// The state of the parser within one expression.
 struct Parser<'a> {
     rest: &'a str,
     flags: Flags,

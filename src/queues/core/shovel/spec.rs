@@ -11,6 +11,7 @@ use crate::{Error, ErrorKind, Name, Properties, Table, Value};
 /// The most messages that a shovel holds, if its prefetch is 0 or higher.
 const PREFETCH_MAX: u32 = 65_535;
 
+/// When a shovel acknowledges a message at its source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AckMode {
     OnConfirm,
@@ -18,6 +19,7 @@ pub(crate) enum AckMode {
     OnPublish,
 }
 
+/// When a shovel deletes itself.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum DeleteAfter {
     Never,
@@ -25,6 +27,7 @@ pub(crate) enum DeleteAfter {
     Count(u64),
 }
 
+/// The queue or exchange that a shovel reads.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Source {
     Queue(Name),
@@ -41,6 +44,7 @@ pub(crate) struct End {
     pub is_predeclared: bool,
 }
 
+/// The checked definition of a shovel.
 #[derive(Debug, Clone)]
 pub(crate) struct ShovelSpec {
     pub from: End,

@@ -11,13 +11,14 @@ use tabmq_base::time::{Instant, Skew};
 
 use super::spec::ShovelSpec;
 use crate::entry::QueueId;
-use crate::session::Held;
+use crate::session::HeldDelivery;
 use crate::{ConnectionId, Delivery, Name, SessionId};
 
 /// The ids of the shovels' connections. No server counts that far, and JavaScript can still tell
 /// them apart.
 const CONNECTIONS: Range<u64> = 1 << 52..1 << 53;
 
+/// Identifies a shovel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ShovelId(pub u64);
 
@@ -38,6 +39,7 @@ impl ShovelId {
     }
 }
 
+/// All shovels of the server.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shovels {
     pub all: BTreeMap<ShovelId, Shovel>,
@@ -46,13 +48,14 @@ pub(crate) struct Shovels {
     pub active: VecDeque<ShovelId>,
     /// What stopped shovels have published, by ticket. It stays held in its source queue until its
     /// confirm comes.
-    pub unconfirmed: BTreeMap<u64, Held>,
+    pub unconfirmed: BTreeMap<u64, HeldDelivery>,
     /// The work that they have done since the clock last moved.
     pub work: usize,
     /// True while the server shuts down.
     pub are_paused: bool,
 }
 
+/// One shovel, which moves messages from a source to a destination.
 #[derive(Debug, Clone)]
 pub(crate) struct Shovel {
     pub vhost: Name,
@@ -66,6 +69,7 @@ pub(crate) struct Shovel {
     pub is_active: bool,
 }
 
+/// Whether a shovel is starting, running or terminated.
 #[derive(Debug, Clone)]
 pub(crate) enum Phase {
     Starting,
@@ -73,7 +77,8 @@ pub(crate) enum Phase {
     Terminated(String),
 }
 
-/// The deliveries are keyed by their ids, which rise, and are the tickets of their confirms.
+/// The state of a running shovel. The deliveries are keyed by their ids, which rise, and are the
+/// tickets of their confirms.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Transfer {
     pub waiting: BTreeMap<u64, Delivery>,

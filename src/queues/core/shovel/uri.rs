@@ -7,6 +7,7 @@ use crate::Name;
 /// The ports that mean this server on a loopback address, whichever ports it listens on.
 const STANDARD_PORTS: [u16; 2] = [5672, 5671];
 
+/// The parts of an AMQP URI.
 #[derive(Clone)]
 pub(crate) struct Uri {
     /// Without the login and the query, which may have secrets.

@@ -18,7 +18,7 @@ pub(crate) const ANNOTATIONS_MAX: (usize, usize) = (64, 16 << 10);
 /// They are never paged out, so no annotations are added beyond this many bytes.
 pub(crate) const AMENDED_BYTES_MAX: usize = 64 << 20;
 
-/// See the file's head.
+/// The failure counts and annotations that AMQP 1.0 links have added to entries.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Amendments {
     by_key: BTreeMap<Bytes, Bytes>,

@@ -3,7 +3,7 @@
 
 use crate::entry::QueueId;
 
-/// What has changed since `JobQueue::take_changes`.
+/// The queues that have changed since `JobQueue::take_changes`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Changes {
     /// False until somebody opens jobs, because nothing would empty the list.

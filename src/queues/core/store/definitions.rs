@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::journal::{Mark, Note};
+use super::journal::{CommitAction, Mark};
 use super::state::Store;
 use crate::Record;
 
@@ -52,7 +52,7 @@ impl Store {
     }
 
     pub(super) fn write_definition(&mut self, key: Bytes, value: Option<Bytes>) {
-        let note = Note::Defined {
+        let note = CommitAction::Defined {
             key: key.clone(),
             exists: value.is_some(),
         };

@@ -1,4 +1,5 @@
-//! Records on their way into the journal: how they are cut into batches, and which are committed.
+//! Buffers the records for the journal: cuts them into batches, and tracks which of them are
+//! committed.
 
 use std::collections::VecDeque;
 
@@ -18,11 +19,11 @@ const OVERTAKING_GROUP_MAX: usize = 16_384;
 /// What Kafka's format adds to a record, at most.
 const RECORD_OVERHEAD: usize = 16;
 
-/// What the commit of a record means for the store.
+/// What the store must do when a record is committed.
 #[derive(Debug, Clone)]
-pub(super) enum Note {
+pub(super) enum CommitAction {
     /// A content begins at this record.
-    Placed(MessageId),
+    ContentWritten(MessageId),
     /// A content that is paged out begins at this record.
     PagingOut,
     /// That content ends at this record, and may leave memory.
@@ -44,20 +45,22 @@ pub(super) struct Batch {
     records: Vec<Record>,
     pub count: u32,
     pub bytes: usize,
-    /// Its commit is also that of this mark.
+    /// All writes up to this mark are committed when this batch is.
     covers: Mark,
-    /// Each with the index of its record.
-    pub notes: Vec<(u32, Note)>,
+    /// The actions for the commit, each with the index of its record.
+    pub actions: Vec<(u32, CommitAction)>,
 }
 
-/// See the file's head.
+/// The records that are not committed yet, in the batches in which the server writes them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Journal {
+    /// The batches that the server has taken and not yet committed, oldest first.
     taken: VecDeque<Batch>,
+    /// The complete batches that the server has not taken.
     sealed: VecDeque<Batch>,
     open: Batch,
     /// The records since the outermost `begin`, except contents.
-    group: Vec<(Record, Option<Note>)>,
+    group: Vec<(Record, Option<CommitAction>)>,
     /// The tombstones of messages in `group`.
     group_removals: Vec<(Mark, Key)>,
     /// True if the group removes an entry for another reason than an ack.
@@ -130,6 +133,7 @@ impl Journal {
         if self.depth > 0 || self.group.is_empty() {
             return;
         }
+
         let mut group = std::mem::take(&mut self.group);
         let has_only_acks =
             !std::mem::take(&mut self.group_moves) && group.len() == self.group_removals.len();
@@ -140,15 +144,17 @@ impl Journal {
         }
         self.group_removals.clear();
         self.group_removals.shrink_to(64);
+
         if self.open.bytes + group.iter().map(|(record, _)| size(record)).sum::<usize>()
             > BATCH_BYTES
         {
             self.seal();
         }
-        for (record, note) in group.drain(..) {
-            self.append(record, note);
+        for (record, action) in group.drain(..) {
+            self.append(record, action);
         }
         self.open.covers = self.written;
+
         group.shrink_to(64);
         self.group = group;
     }
@@ -164,13 +170,14 @@ impl Journal {
         if self.sealed.is_empty() {
             self.seal();
         }
+
         let mut batch = self.sealed.pop_front()?;
         let records = std::mem::take(&mut batch.records);
         self.taken.push_back(batch);
         Some(records)
     }
 
-    /// The oldest batch that was taken is committed.
+    /// Notes that the oldest batch that was taken is committed, and returns it.
     pub(super) fn commit(&mut self) -> Option<Batch> {
         let batch = self.taken.pop_front()?;
         self.committed = self.committed.max(batch.covers);
@@ -179,10 +186,12 @@ impl Journal {
         Some(batch)
     }
 
-    /// The notes of all uncommitted batches.
-    pub(super) fn notes(&self) -> impl Iterator<Item = &Note> {
+    /// The commit actions of all uncommitted batches.
+    pub(super) fn actions(&self) -> impl Iterator<Item = &CommitAction> {
         let batches = self.taken.iter().chain(&self.sealed).chain([&self.open]);
-        batches.flat_map(|batch| &batch.notes).map(|(_, note)| note)
+        batches
+            .flat_map(|batch| &batch.actions)
+            .map(|(_, action)| action)
     }
 
     /// A copy of a few bytes that live no longer than their batch.
@@ -194,12 +203,12 @@ impl Journal {
         self.arena.split().freeze()
     }
 
-    pub(super) fn write(&mut self, record: Record, note: Option<Note>) {
+    pub(super) fn write(&mut self, record: Record, action: Option<CommitAction>) {
         if self.is_in_group() {
             self.count(&record);
-            self.group.push((record, note));
+            self.group.push((record, action));
         } else {
-            self.write_ahead(record, note);
+            self.write_ahead(record, action);
         }
     }
 
@@ -213,13 +222,15 @@ impl Journal {
     }
 
     /// Writes the tombstone of a content or an entry, which may overtake other records.
-    pub(super) fn remove(&mut self, key: Key, note: Option<Note>) {
+    pub(super) fn remove(&mut self, key: Key, action: Option<CommitAction>) {
         let record = self.tombstone(key);
         let ordered = self.ordered;
-        self.write(record, note);
+
+        self.write(record, action);
         if !self.removals.is_rewritten(key) {
             self.ordered = ordered;
         }
+
         if self.is_in_group() {
             self.group_removals.push((self.written, key));
         } else {
@@ -230,39 +241,40 @@ impl Journal {
     /// Writes a record before those of the open group, and maybe into an earlier batch. That is for
     /// contents, which mean nothing without an entry, so that bodies don't count towards the size
     /// of a group.
-    pub(super) fn write_ahead(&mut self, record: Record, note: Option<Note>) {
+    pub(super) fn write_ahead(&mut self, record: Record, action: Option<CommitAction>) {
         if self.open.bytes + size(&record) > USUAL_BATCH_BYTES {
             self.seal();
         }
         self.count(&record);
-        self.append(record, note);
+        self.append(record, action);
         if !self.is_in_group() {
             self.open.covers = self.written;
         }
     }
 
-    /// Adds a note to the record that was just written, outside a group.
-    pub(super) fn note(&mut self, note: Note) {
+    /// Adds a commit action to the record that was just written, outside a group.
+    pub(super) fn note(&mut self, action: CommitAction) {
         debug_assert!(self.open.count > 0 && !self.is_in_group());
         self.open
-            .notes
-            .push((self.open.count.saturating_sub(1), note));
+            .actions
+            .push((self.open.count.saturating_sub(1), action));
     }
 
+    /// Gives a new record its mark, and counts its bytes as uncommitted.
     fn count(&mut self, record: &Record) {
         self.written = Mark(self.next_id());
         self.ordered = self.written;
         self.uncommitted_bytes += size(record);
     }
 
-    fn append(&mut self, record: Record, note: Option<Note>) {
+    fn append(&mut self, record: Record, action: Option<CommitAction>) {
         let bytes = size(&record);
         if self.open.bytes + bytes > BATCH_BYTES {
             self.seal();
         }
         let batch = &mut self.open;
-        if let Some(note) = note {
-            batch.notes.push((batch.count, note));
+        if let Some(action) = action {
+            batch.actions.push((batch.count, action));
         }
         batch.records.push(record);
         batch.count += 1;

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tabmq_journal::jobs;
 
 use super::definitions::journal_bytes;
-use super::journal::{self, Mark, Note};
+use super::journal::{self, CommitAction, Mark};
 use super::record::{self, Definition, Key};
 use super::state::{Content, Store};
 use crate::entry::{Entry, NEVER, QueueId};
@@ -259,7 +259,7 @@ impl Store {
                     // this entry.
                     self.extent.pin(offset);
                     self.write_entry(queue, &entry);
-                    self.journal.note(Note::Unpin(offset));
+                    self.journal.note(CommitAction::Unpin(offset));
                 }
             }
         }

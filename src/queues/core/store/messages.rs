@@ -1,10 +1,13 @@
-//! Writing and deleting contents and entries, and what a commit changes.
+//! Writes and deletes messages in the store, and applies what a commit changes.
+//!
+//! A message has one *content*, which holds its properties and its body, and one *entry* in each of
+//! its queues.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::journal::{Mark, Note};
+use super::journal::{CommitAction, Mark};
 use super::record::{self, Key, PIECE_BYTES};
 use super::state::{Content, Store, TRANSIENT, UNCOMMITTED};
 use crate::entry::{Entry, QueueId};
@@ -12,8 +15,8 @@ use crate::mutation::{Mutation, mutated};
 use crate::{DeathReason, Message, MessageId, Record};
 
 impl Store {
-    /// A copy of a message in one buffer of its own, so that it holds on to no large input. That
-    /// buffer is its content.
+    /// Copies a message into one buffer of its own, so that it keeps no large input alive. Returns
+    /// the copy, and that buffer, which is the message's content.
     pub fn detach(&mut self, message: &Message) -> (Arc<Message>, Bytes) {
         let value = record::content(message, &mut self.scratch);
         let copy = record::read_content(value.clone(), Some(&message.exchange));
@@ -33,24 +36,27 @@ impl Store {
             moves: 0,
             message: Some(message),
         };
+
         if is_stored {
             self.live_bytes += content.journal_bytes();
-            self.write_content(id, value, Note::Placed(id));
+            self.write_content(id, value, CommitAction::ContentWritten(id));
         } else {
             self.transient_bytes += content.memory();
         }
+
         self.users += u64::from(users);
         self.contents.insert(content);
         self.note_move(id, is_stored && users == 1);
     }
 
-    /// `note` is for the first piece.
-    pub(super) fn write_content(&mut self, id: MessageId, mut value: Bytes, note: Note) {
-        let mut note = Some(note);
+    /// Writes a content, in as many pieces as it needs. `action` is for the first piece.
+    pub(super) fn write_content(&mut self, id: MessageId, mut value: Bytes, action: CommitAction) {
+        let mut action = Some(action);
         for piece in 0..record::pieces(value.len() as u32) {
             let key = self.journal.copy(&record::content_key(id.0, piece));
             let value = Some(value.split_to(PIECE_BYTES.min(value.len())));
-            self.journal.write_ahead(Record { key, value }, note.take());
+            self.journal
+                .write_ahead(Record { key, value }, action.take());
         }
     }
 
@@ -67,6 +73,7 @@ impl Store {
                     .concat()
                     .into(),
             });
+
             self.journal.write(Record { key, value }, None);
             if self.journal.is_committed(Self::mark_of(entry)) {
                 self.journal
@@ -76,8 +83,9 @@ impl Store {
         }
     }
 
-    /// Writes that an entry has died, when its dead letter has to wait. That keeps a client's
-    /// rejection, and its transaction whole. Other reasons arise again after a restart.
+    /// Writes that an entry has died, when its dead letter has to wait. That preserves a client's
+    /// rejection, and keeps its transaction whole. Other reasons need no record, because they arise
+    /// again after a restart.
     pub fn write_death(&mut self, queue: QueueId, entry: Entry, death: Option<DeathReason>) {
         if matches!(
             death,
@@ -107,11 +115,12 @@ impl Store {
         self.remove_acked(queue, entry);
     }
 
-    /// The same for an entry that nothing replaces, even in a group.
+    /// Like `remove_entry`, for an entry that nothing replaces, even in a group.
     pub fn remove_acked(&mut self, queue: QueueId, entry: &Entry) {
         let id = entry.message;
         self.changes.note(queue);
         self.amendments.set(queue, id, &[]);
+
         if entry.is_stored {
             let is_moved = self.journal.is_in_group();
             if is_moved && let Some(content) = self.contents.get_mut(id.0) {
@@ -119,12 +128,15 @@ impl Store {
             } else {
                 self.free_old_places(id);
             }
-            self.journal
-                .remove(Key::Entry(queue, id), is_moved.then_some(Note::Moved(id)));
+            self.journal.remove(
+                Key::Entry(queue, id),
+                is_moved.then_some(CommitAction::Moved(id)),
+            );
             if mutated(Mutation::SharedContentDeleted) {
                 self.journal.remove(Key::Content(id, 0), None);
             }
         }
+
         self.release(id);
     }
 
@@ -139,7 +151,7 @@ impl Store {
             || self.is_disk_full && self.journal.removals.is_stored(mark)
     }
 
-    /// The same without the removals that belong to a move.
+    /// Like `is_removed`, but without the removals that belong to a move.
     pub fn is_deleted(&self, mark: Mark) -> bool {
         self.journal.is_committed(mark)
             || self.is_disk_full && self.journal.removals.have_overtaken(mark)
@@ -167,27 +179,31 @@ impl Store {
         let Some(content) = self.contents.get_mut(id.0) else {
             return;
         };
+
         content.users -= 1;
         self.users -= 1;
         if content.users > 0 {
             return;
         }
+
         self.first_messages.remove(&id);
         if content.offset == TRANSIENT {
             self.transient_bytes -= content.memory();
             self.contents.remove(id.0);
             return;
         }
+
         if content.offset != UNCOMMITTED && content.message.is_some() {
             self.cache_bytes -= content.memory();
             self.cache_count -= 1;
         }
         content.message = None;
         self.live_bytes -= content.journal_bytes();
+
         for piece in 0..record::pieces(content.bytes) {
             self.journal.remove(
                 Key::Content(id, piece),
-                (piece == 0).then_some(Note::Freed(id)),
+                (piece == 0).then_some(CommitAction::Freed(id)),
             );
         }
         self.free_early(id);
@@ -215,8 +231,8 @@ impl Store {
 
     pub fn set_disk_full(&mut self, is_full: bool) {
         self.is_disk_full = is_full;
-        let freed = self.journal.notes().filter_map(|note| {
-            if let Note::Freed(id) = note {
+        let freed = self.journal.actions().filter_map(|action| {
+            if let CommitAction::Freed(id) = action {
                 Some(*id)
             } else {
                 None
@@ -231,34 +247,37 @@ impl Store {
         self.extent.start()
     }
 
-    /// The oldest batch that was taken is committed, from this offset on.
+    /// Applies the commit of the oldest batch that was taken, whose first record is at
+    /// `base_offset`.
     pub fn committed(&mut self, base_offset: i64) {
         let Some(batch) = self.journal.commit() else {
             return;
         };
+
         self.forget_committed_moves();
         self.extent.grow(base_offset, batch.count, batch.bytes);
-        for (index, note) in batch.notes {
+
+        for (index, action) in batch.actions {
             let offset = base_offset + i64::from(index);
-            match note {
-                Note::Placed(id) => self.place(id, offset),
-                Note::PagingOut => {
+            match action {
+                CommitAction::ContentWritten(id) => self.place(id, offset),
+                CommitAction::PagingOut => {
                     self.extent.pin(offset);
                     self.paging_out_at = offset;
                 }
-                Note::PagedOut(id) => {
+                CommitAction::PagedOut(id) => {
                     self.extent.unpin(self.paging_out_at);
                     self.place(id, self.paging_out_at);
                 }
-                Note::Moved(id) => {
+                CommitAction::Moved(id) => {
                     if let Some(content) = self.contents.get_mut(id.0) {
                         content.moves = content.moves.saturating_sub(1);
                         self.free_early(id);
                     }
                 }
-                Note::Freed(id) => self.free(id),
-                Note::Unpin(old) => self.extent.unpin(old),
-                Note::Defined { key, exists } => {
+                CommitAction::Freed(id) => self.free(id),
+                CommitAction::Unpin(old) => self.extent.unpin(old),
+                CommitAction::Defined { key, exists } => {
                     let old = if exists {
                         self.extent.pin(offset);
                         self.uncopied
@@ -275,12 +294,13 @@ impl Store {
         }
     }
 
-    /// A content that was written again keeps its old pin until `Note::Unpin`, since its entries
-    /// follow it.
+    /// Notes the offset of a committed content. One that was written again keeps its old pin until
+    /// `CommitAction::Unpin`, since its entries follow it.
     fn place(&mut self, id: MessageId, offset: i64) {
         let Some(content) = self.contents.get_mut(id.0) else {
             return;
         };
+
         self.extent.pin(offset);
         if std::mem::replace(&mut content.offset, offset) == UNCOMMITTED
             && content.message.is_some()

@@ -2,7 +2,7 @@
 //! written: without entries, the next server deletes them when it loads. No confirm or delivery
 //! waits for these writes.
 
-use super::journal::Note;
+use super::journal::CommitAction;
 use super::record;
 use super::state::{Store, TRANSIENT, UNCOMMITTED};
 
@@ -44,8 +44,8 @@ impl Store {
                 let value = record::content(&message, &mut self.scratch);
                 (content.offset, content.bytes) = (UNCOMMITTED, value.len() as u32);
                 self.live_bytes += content.journal_bytes();
-                self.write_content(id, value, Note::PagingOut);
-                self.journal.note(Note::PagedOut(id));
+                self.write_content(id, value, CommitAction::PagingOut);
+                self.journal.note(CommitAction::PagedOut(id));
                 self.journal.removals.written(id, self.journal.mark());
             }
             // Tells the next server that no entries follow: see `delete_leftover`.

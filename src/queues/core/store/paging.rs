@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 
 use super::record::{self, Key};
-use super::state::{Fetched, Store, Wanted};
+use super::state::{Fetched, PendingRead, Store};
 use crate::{MessageId, Record};
 
 impl Store {
@@ -29,7 +29,7 @@ impl Store {
         });
         let wanted = self.wanted.entry(id).or_insert_with(|| {
             self.wanted_order.extend(result.is_none().then_some(id));
-            Wanted {
+            PendingRead {
                 leases: 0,
                 cursor,
                 pieces: SortedMap::new(),

@@ -23,7 +23,7 @@ struct Changes {
     moved: Mark,
 }
 
-/// See the file's head.
+/// Tracks which uncommitted tombstones may be written ahead of other records, and which have been.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Removals {
     committed: Mark,

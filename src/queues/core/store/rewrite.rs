@@ -1,6 +1,6 @@
 //! Writing old live records again, so that the journal's start can move past them.
 
-use super::journal::Note;
+use super::journal::CommitAction;
 use super::record;
 use super::state::Store;
 use crate::entry::{Entry, QueueId};
@@ -113,12 +113,12 @@ impl Store {
         }
         let old = content.offset;
         let value = record::content(message, &mut self.scratch);
-        self.write_content(id, value, Note::Placed(id));
+        self.write_content(id, value, CommitAction::ContentWritten(id));
         self.journal.removals.written(id, self.journal.mark());
         entries
             .iter()
             .for_each(|(queue, entry)| self.write_entry(*queue, entry));
-        self.journal.note(Note::Unpin(old));
+        self.journal.note(CommitAction::Unpin(old));
         self.rewritten = self.journal.mark();
     }
 }

@@ -110,7 +110,7 @@ pub(crate) enum Fetched {
 
 /// A message that is leased: it is read from the journal, and then kept for those who wait for it.
 #[derive(Debug, Clone)]
-pub(super) struct Wanted {
+pub(super) struct PendingRead {
     pub leases: u32,
     /// Where reading goes on.
     pub cursor: i64,
@@ -154,7 +154,7 @@ pub(crate) struct Store {
     pub(super) ahead_bytes: usize,
     /// The order in which committed contents leave memory. It also has some that were deleted.
     pub(super) cache_order: VecDeque<MessageId>,
-    pub(super) wanted: BTreeMap<MessageId, Wanted>,
+    pub(super) wanted: BTreeMap<MessageId, PendingRead>,
     /// The order in which they are read, so that nobody waits for ever behind one who reads an
     /// older part.
     pub(super) wanted_order: VecDeque<MessageId>,

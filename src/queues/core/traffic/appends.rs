@@ -12,6 +12,7 @@ const APPENDS_MAX: usize = 1024;
 /// So many bytes of a body tell it from those that are appended at the same time.
 const COMPARED_BYTES: usize = 256;
 
+/// One message that was appended to a stream.
 #[derive(Debug, Clone)]
 struct Append {
     stream: QueueId,
@@ -21,7 +22,7 @@ struct Append {
     position: Option<(i32, i64)>,
 }
 
-/// See the file's head. Oldest first.
+/// The latest appends to streams, oldest first.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Appends(VecDeque<Append>);
 

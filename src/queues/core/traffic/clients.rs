@@ -94,7 +94,7 @@ pub struct Clients {
 
 /// Where a counted message has gone or has come from.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Place<'a> {
+pub(crate) struct Endpoint<'a> {
     pub exchange: Option<&'a Name>,
     pub name: &'a [u8],
     /// Counts only for the management API. Other clients have a protocol.
@@ -160,7 +160,7 @@ impl Clients {
         &mut self,
         connection: ConnectionId,
         client: &Client,
-        place: Place,
+        place: Endpoint,
         count: &dyn Fn(&mut Counts),
     ) -> &mut ClientTraffic {
         let connection = client.protocol.map_or(MANAGEMENT, |_| connection);

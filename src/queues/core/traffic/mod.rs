@@ -15,10 +15,10 @@ use std::collections::VecDeque;
 use tabmq_base::time::{Instant, Skew};
 
 pub(crate) use self::appends::Appends;
-pub(crate) use self::clients::Place;
+pub(crate) use self::clients::Endpoint;
 pub use self::clients::{ClientTraffic, Clients, Counts, Flow, Party};
 pub use self::recorded::{BODY_BYTES_MAX, Content, Recorded, Routing, Step, StepKind};
-pub(crate) use self::sampler::{Occasion, Sampler};
+pub(crate) use self::sampler::{Sampler, Trigger};
 use crate::id_map::{IdMap, Keyed};
 use crate::{MessageId, Name};
 
@@ -27,7 +27,7 @@ pub const MESSAGES_MAX: usize = 5000;
 /// The most bytes of their contents and steps.
 pub const BYTES_MAX: usize = 8 << 20;
 
-/// See the file's head.
+/// The recent messages with their steps, and the counts of each client.
 #[derive(Debug, Clone)]
 pub struct Recording {
     date: Instant,
@@ -47,11 +47,14 @@ pub struct Recording {
 
 /// A message, and the number of those that were recorded before it.
 #[derive(Debug, Clone, Copy)]
-struct Position(MessageId, u64);
+struct Position {
+    message: MessageId,
+    number: u64,
+}
 
 impl Keyed for Position {
     fn key(&self) -> u64 {
-        self.0.0
+        self.message.0
     }
 }
 
@@ -134,7 +137,10 @@ impl Recording {
         let mut recorded = Recorded::new(id, number, vhost, self.date, content, origin);
         recorded.version = self.version;
         self.bytes += recorded.bytes;
-        self.positions.insert(Position(id, number));
+        self.positions.insert(Position {
+            message: id,
+            number,
+        });
         self.messages.push_back(recorded);
         self.make_room();
     }
@@ -167,7 +173,7 @@ impl Recording {
     fn index_of(&self, id: MessageId) -> Option<usize> {
         self.positions
             .get_unpacked(id.0)
-            .map(|Position(_, number)| (number - self.forgotten) as usize)
+            .map(|Position { number, .. }| (number - self.forgotten) as usize)
     }
 
     fn make_room(&mut self) {

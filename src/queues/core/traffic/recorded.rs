@@ -84,7 +84,7 @@ pub struct Step {
     pub kind: StepKind,
 }
 
-/// See `Step`.
+/// What has happened to a message in one `Step`.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the variants describe their fields")]

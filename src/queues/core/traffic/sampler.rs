@@ -12,7 +12,7 @@ const CALM: Duration = Duration::from_secs(1);
 
 /// Why a message might be recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Occasion {
+pub(crate) enum Trigger {
     Published,
     /// It is unroutable, or dies. These have a budget of their own, so that a flood does not hide
     /// them.
@@ -21,7 +21,7 @@ pub(crate) enum Occasion {
     Seen,
 }
 
-/// See the file's head.
+/// A rate limiter that decides which messages are recorded.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sampler {
     /// For each budget, the time at which it is whole again.
@@ -32,16 +32,16 @@ pub(crate) struct Sampler {
 }
 
 impl Sampler {
-    pub fn admits(&mut self, now: Instant, occasion: Occasion) -> bool {
+    pub fn admits(&mut self, now: Instant, trigger: Trigger) -> bool {
         let is_busy =
-            occasion == Occasion::Seen && self.publish_skipped_at.is_some_and(|at| now < at + CALM);
-        let whole_at = &mut self.whole_at[usize::from(occasion == Occasion::Failed)];
+            trigger == Trigger::Seen && self.publish_skipped_at.is_some_and(|at| now < at + CALM);
+        let whole_at = &mut self.whole_at[usize::from(trigger == Trigger::Failed)];
         if !is_busy && *whole_at < now.0 + BURST * EVERY_MS {
             *whole_at = now.0.max(*whole_at) + EVERY_MS;
             return true;
         }
         self.skipped_at = Some(now);
-        if occasion == Occasion::Published {
+        if trigger == Trigger::Published {
             self.publish_skipped_at = Some(now);
         }
         false

@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use super::{Client, ConsumerNumber, Context, Event, control};
 use crate::{Error, Exception};
 
+/// The pending answer to one request.
 #[derive(Debug, Clone, Default)]
 struct Answer {
     /// Its confirms and its barrier that have not come.
@@ -15,6 +16,7 @@ struct Answer {
     starts: Option<ConsumerNumber>,
 }
 
+/// The pending answers of a client, in the order of its requests.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Answers {
     waiting: VecDeque<Answer>,

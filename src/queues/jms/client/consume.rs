@@ -28,6 +28,7 @@ pub(super) struct Unacked {
     pub has_credit: bool,
 }
 
+/// A JMS consumer, with its unacknowledged messages.
 #[derive(Debug, Clone)]
 pub(super) struct Consumer {
     pub spec: SubscriberSpec,

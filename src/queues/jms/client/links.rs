@@ -18,7 +18,8 @@ use crate::Error;
 /// Gives the bytes of a dispatch, from its message in the queues and the date.
 pub type Encode = fn(&Dispatch, &Message, Instant) -> Bytes;
 
-/// It is a trait so that the released types get no new methods.
+/// The calls that only a client of AMQP 1.0 needs. It is a trait so that the released types get no
+/// new methods.
 pub trait Linked {
     /// Call it before `subscribe`. From then on, a dispatch has the result of `encode` as its body,
     /// and `Wire::read` follows each event and each change of `Link::is_blocked`.
@@ -67,6 +68,7 @@ pub trait Linked {
     fn subscription(&self, name: &str, queues: &Queues) -> Option<Subscription>;
 }
 
+/// The link credit of an AMQP 1.0 consumer.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Credit {
     pub left: u32,

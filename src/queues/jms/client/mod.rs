@@ -79,7 +79,7 @@ pub struct Dispatch {
     pub is_first_of_group: bool,
 }
 
-/// For the protocol.
+/// What a `Client` reports to its protocol.
 #[derive(Debug, Clone)]
 pub enum Event {
     /// The oldest request that is to be answered has ended, and what it has stored is committed.
@@ -92,7 +92,7 @@ pub enum Event {
     Closed(String),
 }
 
-/// See the file's head.
+/// One JMS connection, independent of its protocol.
 #[derive(Debug, Clone)]
 pub struct Client {
     id: ConnectionId,

@@ -32,7 +32,7 @@ pub struct Sending {
 
 /// A send that has passed its checks.
 #[derive(Debug, Clone)]
-pub(super) struct Checked {
+pub(super) struct CheckedSend {
     pub to: Vec<Address>,
     message: Message,
     producer: Option<(Bytes, i64)>,
@@ -79,7 +79,7 @@ impl Client {
         if to[0].name.eq_ignore_ascii_case(SCHEDULER_MANAGEMENT) {
             return self.manage_schedules(&message, context);
         }
-        let checked = Checked {
+        let checked = CheckedSend {
             to,
             message,
             producer,
@@ -123,11 +123,11 @@ impl Client {
 
     pub(super) fn route(
         &mut self,
-        Checked {
+        CheckedSend {
             to,
             message,
             producer,
-        }: Checked,
+        }: CheckedSend,
         context: &mut Context,
     ) {
         let session = control(self.id);
@@ -175,7 +175,7 @@ impl Client {
     }
 }
 
-impl Checked {
+impl CheckedSend {
     pub(super) fn copies(&self) -> impl Iterator<Item = (&Address, &Message)> {
         self.to.iter().map(|part| (part, &self.message))
     }

@@ -7,7 +7,7 @@ use tabmq_queues::faults::{Faulted, REFUSAL};
 use tabmq_queues::{ConnectionId, DeathReason, Outcome, SessionId};
 
 use super::consume::Unacked;
-use super::send::Checked;
+use super::send::CheckedSend;
 use super::{Client, ConsumerNumber, Context, control};
 use crate::limits::{NAME_BYTES_MAX, OBJECTS_MAX, TRANSACTION_STEPS_MAX};
 use crate::{Error, Exception};
@@ -15,7 +15,7 @@ use crate::{Error, Exception};
 /// The most bytes of a rejection's cause that a dead letter gets.
 const CAUSE_BYTES_MAX: usize = 4096;
 
-/// What a client says of messages.
+/// How a client settles messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     /// They count no more towards the prefetch, but are not settled.
@@ -36,9 +36,10 @@ pub(super) struct Settlement {
     verdict: Verdict,
 }
 
+/// The sends and acknowledgements that wait for a commit.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Transaction {
-    pub sends: Vec<Checked>,
+    pub sends: Vec<CheckedSend>,
     pub settlements: Vec<Settlement>,
     pub bytes: usize,
     steps: usize,
@@ -54,7 +55,7 @@ impl Transaction {
     }
 
     /// Why it can't be committed.
-    fn obstacle(&self, connection: ConnectionId, context: &mut Context) -> Option<String> {
+    fn commit_error(&self, connection: ConnectionId, context: &mut Context) -> Option<String> {
         let is_lost = |it: &Settlement| {
             let deliveries = it
                 .messages
@@ -79,7 +80,7 @@ impl Transaction {
         }
         (!context
             .queues
-            .has_room(self.sends.iter().flat_map(Checked::copies)))
+            .has_room(self.sends.iter().flat_map(CheckedSend::copies)))
         .then(|| Error::no_room().text)
     }
 
@@ -211,7 +212,7 @@ impl Client {
     /// Applies a transaction, in one batch of the journal. One that has failed is rolled back.
     pub fn commit(&mut self, name: &[u8], context: &mut Context) -> Result<(), Error> {
         let id = self.id;
-        if let Some(failure) = self.transaction(name)?.obstacle(id, context) {
+        if let Some(failure) = self.transaction(name)?.commit_error(id, context) {
             self.rollback(name, context)?;
             return Err(Exception::TransactionRolledBack
                 .because(format!("The transaction was rolled back: {failure}")));

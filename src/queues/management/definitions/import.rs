@@ -25,6 +25,7 @@ use crate::resources::parameters::{self, SHOVEL};
 use crate::resources::unsupported::lacking_component;
 use crate::resources::{accounts, bindings, topology};
 
+/// Imports one item of a list in the definitions.
 type Load = fn(&mut Import, Fields) -> Result<(), Error>;
 
 /// The lists, in the order in which they are loaded. The first `GLOBAL_LISTS` are not for a single
@@ -198,6 +199,7 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
     scratch
 }
 
+/// The state of one import, with what it has skipped and ignored.
 struct Import<'a> {
     queues: &'a mut Queues,
     definitions: Fields<'a>,

@@ -50,6 +50,7 @@ pub enum Inspection {
     },
 }
 
+/// Where a message is moved to.
 #[derive(Debug, Clone)]
 pub enum Target {
     Queue(Name),

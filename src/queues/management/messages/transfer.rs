@@ -26,6 +26,7 @@ const RETRY_WINDOW: u64 = 16;
 /// Writes a message as an item of a response.
 type Item = fn(&Delivery, Format) -> Json;
 
+/// A request that waits for outputs of the queues.
 #[derive(Debug, Clone)]
 pub enum Transfer {
     /// A declaration can still fail: a stream needs its topic.
@@ -52,6 +53,7 @@ pub struct List {
     items: String,
 }
 
+/// A request that takes messages from a queue.
 #[derive(Debug, Clone)]
 pub struct Get {
     queue: Name,
@@ -62,6 +64,7 @@ pub struct Get {
     list: List,
 }
 
+/// A request that moves dead letters back.
 #[derive(Debug, Clone)]
 pub struct Retry {
     vhost: Name,

@@ -14,6 +14,7 @@ use crate::request::url::Url;
 const BODY_BYTES_MAX: usize = 10_000_000;
 const NO_ACCESS: &str = "User not authorised to access virtual host";
 
+/// The context of a request's handler: the caller, the URL, the body and the queues.
 pub struct Call<'a> {
     pub queues: &'a mut Queues,
     /// Open after `open`.

@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 
 use crate::request::url::Url;
 
+/// What the process with the management port says about itself.
 pub struct Host(Json);
 
 /// An open port.

@@ -11,6 +11,7 @@ use tabmq_queues::{Name, Queues};
 
 use crate::request::response::{Reply, Response, not_authorised};
 
+/// The user who has sent a request.
 pub struct Caller {
     /// `None` for the program that runs the server.
     pub user: Option<Name>,

@@ -8,6 +8,7 @@ use tabmq_queues::JobRow;
 /// Tabs of different releases may meet. Raise it when a frame changes.
 pub const VERSION: u32 = 3;
 
+/// The operation that a request asks for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Op {
@@ -41,7 +42,7 @@ pub enum Op {
     Pong,
 }
 
-/// Each operation uses some of the fields.
+/// The head of a client's frame. Each operation uses some of the fields.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Request {
@@ -98,6 +99,7 @@ pub struct PauseFacts {
     rename_all = "camelCase",
     rename_all_fields = "camelCase"
 )]
+/// The head of a frame that the server sends.
 pub enum Response<'a> {
     Reply {
         call: u64,

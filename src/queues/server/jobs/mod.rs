@@ -39,7 +39,7 @@ enum Write {
     Moved(bool),
 }
 
-/// See the file's head.
+/// The server's side of one connection of `tabmq/jobs`.
 #[derive(Debug, Clone, Default)]
 pub struct Connection {
     id: u64,

@@ -58,6 +58,7 @@ impl Notice {
     }
 }
 
+/// What a connection has been told, and when its next counts and ping are due.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Watch {
     pub listens: bool,

@@ -14,11 +14,11 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::end::End;
+use super::fatal::FatalError;
 use super::records::Producer;
 use crate::JOURNAL_TOPIC;
 use crate::partition::{Failure, REQUEST_TIMEOUT};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 const TRANSACTIONAL_ID: &str = "tabmq-queues";
 /// FindCoordinator's `key_type` for a transactional id.
@@ -43,7 +43,7 @@ pub enum Reply {
     IsOutsider(Option<bool>),
 }
 
-/// See the file's head.
+/// The state machine that gets a producer id and an epoch from the transaction coordinator.
 #[derive(Debug, Clone, Default)]
 pub struct Identity {
     /// True if this server is a member of the group.
@@ -59,7 +59,7 @@ impl Identity {
     /// Asks for a new epoch. With `current`, the coordinator refuses if another server has got one
     /// since (KIP-360).
     pub fn request(&mut self, now: Instant, net: &mut Net, current: Option<Producer>) {
-        let (id, epoch) = current.map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
+        let (id, epoch) = current.map_or((-1, -1), |Producer { id, epoch }| (id.0, epoch.0));
         let body = InitProducerIdRequest::default()
             .with_transactional_id(Some(transactional_id()))
             .with_transaction_timeout_ms(if self.is_in_group {
@@ -118,23 +118,23 @@ impl Identity {
     }
 
     /// Takes a response. Returns the coordinator's reply once there is one.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<Option<Reply>, End> {
+        answer: RequestResult,
+    ) -> Result<Option<Reply>, FatalError> {
         if !self.retry.ends(tag) {
             return Ok(None);
         }
         match self.read(net, answer) {
             Ok(reply) => Ok(reply),
             Err(Failure::Code(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch)) => {
-                Err(End::Fenced)
+                Err(FatalError::Fenced)
             }
             Err(failure @ Failure::Code(ErrorCode::TransactionalIdAuthorizationFailed)) => {
-                Err(End::Failed(format!(
+                Err(FatalError::Failed(format!(
                     "Can't get a producer id for the topic {JOURNAL_TOPIC}: {failure}. The user needs the permission Write on the transactional id {TRANSACTIONAL_ID}."
                 )))
             }
@@ -144,13 +144,13 @@ impl Identity {
                 }
                 self.coordinator = None;
                 self.retry.failed(now, net);
-                End::unless_retriable(&failure, "get a producer id for").map(|()| None)
+                FatalError::unless_retriable(&failure, "get a producer id for").map(|()| None)
             }
         }
     }
 
     /// Why there is no reply, if brokers have refused for unusually long.
-    pub fn obstacle(&self, now: Instant) -> Option<String> {
+    pub fn pending_reason(&self, now: Instant) -> Option<String> {
         let (error, _) = self
             .refusal
             .filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL)?;
@@ -161,7 +161,7 @@ impl Identity {
         ))
     }
 
-    fn read(&mut self, net: &mut Net, answer: Answer) -> Result<Option<Reply>, Failure> {
+    fn read(&mut self, net: &mut Net, answer: RequestResult) -> Result<Option<Reply>, Failure> {
         let response = match answer {
             Err(NetError::Unsupported(ApiKey::EndTxn)) => return Ok(Some(Reply::Allowed)),
             Err(NetError::Unsupported(ApiKey::DescribeTransactions)) => {
@@ -179,10 +179,10 @@ impl Identity {
             }
             Response::InitProducerId(body) => {
                 Failure::check(body.error_code)?;
-                Ok(Some(Reply::Epoch((
-                    ProducerId(body.producer_id.0),
-                    ProducerEpoch(body.producer_epoch),
-                ))))
+                Ok(Some(Reply::Epoch(Producer {
+                    id: ProducerId(body.producer_id.0),
+                    epoch: ProducerEpoch(body.producer_epoch),
+                })))
             }
             Response::EndTxn(body) => match Failure::check(body.error_code) {
                 Err(failure @ Failure::Code(ErrorCode::TransactionalIdAuthorizationFailed)) => {

@@ -14,15 +14,15 @@ use tabmq_protocol::ApiKey;
 use tabmq_queues::{LoadError, Options, Queues};
 
 use super::damage::Reports;
-use super::end::{End, SALVAGE};
+use super::fatal::{FatalError, SALVAGE};
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::JOURNAL_TOPIC;
-use crate::partition::{Partition, Term, listed};
-use crate::retry::{Answer, Retry};
+use crate::partition::{LeaderAndEpoch, Partition, listed};
+use crate::retry::{RequestResult, Retry};
 
 const FETCH_BYTES: i32 = 4 << 20;
 
-/// See the file's head.
+/// The state machine that replays the journal at a start.
 #[derive(Debug, Clone)]
 pub struct Load {
     options: Options,
@@ -34,7 +34,7 @@ pub struct Load {
     /// True if another server may be writing. Then `until` is the high watermark of the last
     /// response.
     is_following: bool,
-    term: Option<Term>,
+    term: Option<LeaderAndEpoch>,
     pass: Option<Pass>,
     /// The number of records that the last whole pass has seen at this leader.
     last_count: Option<u64>,
@@ -43,6 +43,7 @@ pub struct Load {
     pub retry: Retry,
 }
 
+/// One attempt to read the journal from its beginning.
 #[derive(Debug, Clone)]
 struct Pass {
     queues: Queues,
@@ -96,7 +97,7 @@ impl Load {
         now: Instant,
         net: &mut Net,
         partition: &Partition,
-    ) -> Result<Option<(Queues, i64, Reports)>, End> {
+    ) -> Result<Option<(Queues, i64, Reports)>, FatalError> {
         let until = self.until.unwrap_or(i64::MAX);
         if let Some(Pass {
             mut queues,
@@ -141,13 +142,13 @@ impl Load {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         if !self.retry.ends(tag) {
             return Ok(());
         }
@@ -162,7 +163,12 @@ impl Load {
         Ok(())
     }
 
-    fn begin(&mut self, now: Instant, skew: Skew, answer: Answer) -> Result<bool, End> {
+    fn begin(
+        &mut self,
+        now: Instant,
+        skew: Skew,
+        answer: RequestResult,
+    ) -> Result<bool, FatalError> {
         if self.is_following {
             self.until = Some(i64::MAX);
         }
@@ -172,7 +178,7 @@ impl Load {
                 Ok(true)
             }
             // Only a successor trims beyond the fence.
-            Ok(start) if self.until.is_some_and(|until| start > until) => Err(End::Fenced),
+            Ok(start) if self.until.is_some_and(|until| start > until) => Err(FatalError::Fenced),
             Ok(next) => {
                 let queues = Queues::new(now, self.options.clone());
                 self.pass = Some(Pass {
@@ -187,11 +193,11 @@ impl Load {
                 });
                 Ok(true)
             }
-            Err(failure) => End::unless_retriable(&failure, "read").map(|()| false),
+            Err(failure) => FatalError::unless_retriable(&failure, "read").map(|()| false),
         }
     }
 
-    fn read(&mut self, net: &Net, answer: Answer) -> Result<bool, End> {
+    fn read(&mut self, net: &Net, answer: RequestResult) -> Result<bool, FatalError> {
         let (Some(pass), Some(until)) = (&mut self.pass, self.until) else {
             return Ok(false);
         };
@@ -245,15 +251,15 @@ impl Load {
     }
 }
 
-fn half_moved() -> End {
-    End::Failed(format!(
+fn half_moved() -> FatalError {
+    FatalError::Failed(format!(
         "The topic {JOURNAL_TOPIC} has only a part of the queues, because a migration is still running or was interrupted. \
          Wait for `tabmq migrate` to finish, or run it again. To start without these queues, delete the topic."
     ))
 }
 
-fn unreadable(LoadError(reason): LoadError) -> End {
-    End::Failed(format!(
+fn unreadable(LoadError(reason): LoadError) -> FatalError {
+    FatalError::Failed(format!(
         "Can't load the topic {JOURNAL_TOPIC}: {reason}. {SALVAGE}"
     ))
 }

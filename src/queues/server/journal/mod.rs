@@ -1,4 +1,5 @@
-//! The journal: one partition, in which the latest value of each key is the state of the queues.
+//! The journal, which is the topic `__queues`. It has one partition, in which the latest value of
+//! each key is the state of the queues.
 //!
 //! 1. The server gets a new producer epoch (`identity`), and finds or creates the topic (`topic`).
 //! 2. It writes a fence in that epoch (`writer`). From then on the leader refuses the writes of all
@@ -15,7 +16,7 @@
 //! Damaged records, and those of other programs, are skipped and reported (`damage`).
 
 mod damage;
-mod end;
+mod fatal;
 mod identity;
 mod load;
 mod paging;
@@ -38,7 +39,7 @@ use tabmq_queues::mutation::{Mutation, mutated};
 use tabmq_queues::{Options, Queues};
 
 use crate::partition::Partition;
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 use damage::Reports;
 use identity::{Identity, Reply};
 use load::Load;
@@ -48,11 +49,11 @@ use removals::Removals;
 use tail::Tail;
 use topic::Topic;
 use trim::Trim;
-use writer::{Writer, Written};
+use writer::{CommittedBatch, Writer};
 
 pub use damage::Damage;
-pub use end::End;
-pub use predecessor::{Inquiry, Predecessor};
+pub use fatal::FatalError;
+pub use predecessor::{Predecessor, PredecessorQuery};
 pub use preflight::Preflight;
 
 /// A storage that refuses for this long is full. One failed write is repeated after a second.
@@ -71,7 +72,7 @@ pub enum Stall {
     Unavailable,
 }
 
-/// See the module's head.
+/// The Kafka client that loads, writes and trims the journal.
 #[derive(Debug, Clone)]
 pub struct Journal {
     options: Options,
@@ -81,20 +82,22 @@ pub struct Journal {
     fence: Bytes,
     writer: Option<Writer>,
     /// Committed batches that the queues have not been told of.
-    written: VecDeque<Written>,
+    written: VecDeque<CommittedBatch>,
     phase: Phase,
 }
 
+/// How far the start has got.
 #[derive(Debug, Clone)]
 enum Phase {
     Fencing,
-    /// With true if the fence is committed.
+    /// The flag is true if the fence is committed.
     Loading(Box<Load>, bool),
-    Open(Box<Open>),
+    Open(Box<OpenJournal>),
 }
 
+/// The state of a journal that is loaded and in use.
 #[derive(Debug, Clone)]
-struct Open {
+struct OpenJournal {
     partition: Partition,
     tail: Tail,
     paging: Paging,
@@ -109,42 +112,41 @@ struct Open {
 impl Journal {
     /// A journal for queues with these options.
     pub fn new(now: Instant, net: &mut Net, options: Options) -> Self {
-        let (identity, fence, written) = Default::default();
         Self {
             options,
-            identity,
+            identity: Identity::default(),
             topic: Topic::new(now, net),
-            fence,
+            fence: Bytes::new(),
             writer: None,
-            written,
+            written: VecDeque::new(),
             phase: Phase::Fencing,
         }
     }
 
     /// Takes the response to a request of the journal. `queues` are those that `load` has returned.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
+        answer: RequestResult,
         queues: Option<&mut Queues>,
-    ) -> Result<(), End> {
+    ) -> Result<(), FatalError> {
         match (tag.api, &mut self.phase) {
             (_, Phase::Open(open)) if open.removals.has_sent(tag) => {
-                open.removals.answered(now, net, tag, answer)
+                open.removals.handle_response(now, net, tag, answer)
             }
             (ApiKey::Produce, _) => {
                 let Some(writer) = &mut self.writer else {
                     return Ok(());
                 };
-                writer.answered(now, net, tag, answer)?;
+                writer.handle_response(now, net, tag, answer)?;
                 self.written
                     .extend(std::iter::from_fn(|| writer.pop_written(now)));
             }
             (ApiKey::FindCoordinator | ApiKey::InitProducerId, _) => {
                 match (
-                    self.identity.answered(now, net, tag, answer)?,
+                    self.identity.handle_response(now, net, tag, answer)?,
                     &mut self.writer,
                 ) {
                     (Some(Reply::Epoch(producer)), Some(writer)) => writer.renew(producer),
@@ -158,32 +160,42 @@ impl Journal {
                     _ => {}
                 }
             }
-            (_, Phase::Fencing) => self.topic.answered(now, net, tag, answer)?,
-            (_, Phase::Loading(load, _)) => load.answered(now, net, tag, answer)?,
-            (ApiKey::DeleteRecords, Phase::Open(open)) => open.trim.answered(now, tag, answer),
+            (_, Phase::Fencing) => self.topic.handle_response(now, net, tag, answer)?,
+            (_, Phase::Loading(load, _)) => load.handle_response(now, net, tag, answer)?,
+            (ApiKey::DeleteRecords, Phase::Open(open)) => {
+                open.trim.handle_response(now, tag, answer)
+            }
             (_, Phase::Open(open)) => {
                 let Some(queues) = queues else { return Ok(()) };
                 if open.tail.ends(tag) {
                     open.tail
-                        .answered(now, net, answer, queues, &mut open.reports)?;
+                        .handle_response(now, net, answer, queues, &mut open.reports)?;
                 } else {
-                    open.paging
-                        .answered(now, net, tag, answer, queues, &mut open.reports)?;
+                    open.paging.handle_response(
+                        now,
+                        net,
+                        tag,
+                        answer,
+                        queues,
+                        &mut open.reports,
+                    )?;
                 }
             }
         }
         Ok(())
     }
 
-    /// Goes on with steps 1 to 3. Returns the queues when they are loaded.
-    pub fn load(&mut self, now: Instant, net: &mut Net) -> Result<Option<Queues>, End> {
+    /// Advances the start, which is steps 1 to 3 above. Returns the queues when they are loaded.
+    pub fn load(&mut self, now: Instant, net: &mut Net) -> Result<Option<Queues>, FatalError> {
         self.topic.watch(now, net)?;
-        // The coordinator's topic waits until enough brokers have registered. So the journal's
-        // replicas are counted later.
+
+        // The producer id comes first, because the coordinator's topic waits until enough brokers
+        // have registered. Only then are the brokers counted for the journal's replicas.
         let Some(writer) = &mut self.writer else {
             self.identity.request(now, net, None);
             return Ok(None);
         };
+
         if let Some(refused) = writer.refused_producer() {
             self.identity.request(now, net, Some(refused));
         }
@@ -191,7 +203,8 @@ impl Journal {
             return Ok(None);
         };
         writer.send(now, net, &partition);
-        let pages = Pages::new(writer.producer().0);
+
+        let pages = Pages::new(writer.producer().id);
         if matches!(self.phase, Phase::Fencing) {
             let fence = self.written.pop_front();
             let has_fenced = fence.is_some() || mutated(Mutation::LoadBeforeFence);
@@ -203,21 +216,24 @@ impl Journal {
                 self.phase = Phase::Loading(Box::new(load), has_fenced);
             }
         }
+
         let Phase::Loading(load, has_fenced) = &mut self.phase else {
             return Ok(None);
         };
         let Some((queues, end, reports)) = load.advance(now, net, &partition)? else {
             return Ok(None);
         };
+
         let tail = Tail::new(self.fence.clone(), *has_fenced, end, pages.clone());
         let paging = Paging::new(pages);
         let removals = Removals::default();
         let mut trim = Trim::default();
         trim.schedule(now);
+
         // Until the fence is committed the predecessor may write, whatever the brokers answer
         // meanwhile.
         let stall = (!*has_fenced).then_some(Stall::DiskFull);
-        self.phase = Phase::Open(Box::new(Open {
+        self.phase = Phase::Open(Box::new(OpenJournal {
             partition,
             tail,
             paging,
@@ -231,11 +247,17 @@ impl Journal {
     }
 
     /// Tells the queues what is committed, and whether the disk is full.
-    pub fn commit(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) -> Result<(), End> {
+    pub fn commit(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        queues: &mut Queues,
+    ) -> Result<(), FatalError> {
         self.topic.watch(now, net)?;
         let (Phase::Open(open), Some(writer)) = (&mut self.phase, &self.writer) else {
             return Ok(());
         };
+
         while let Some(written) = self.written.front() {
             let mut offset = written.base_offset.unwrap_or(open.tail.end());
             if !open.tail.follows(now, offset, written.count)? {
@@ -249,6 +271,7 @@ impl Journal {
             open.trim.schedule(now);
         }
         open.removals.commit(queues, &mut open.tail);
+
         let stall = match writer.refusal(now) {
             Some((ErrorCode::KafkaStorageError, time)) if time >= DISK_FULL_AFTER => {
                 Some(Stall::DiskFull)
@@ -257,6 +280,7 @@ impl Journal {
         };
         // A stall ends with a commit, not with another error.
         open.stall = stall.or(open.stall.filter(|_| !writer.waited(now).is_zero()));
+
         let lacks_space = lacks_space(writer, now) || (open.lacks_space && open.stall.is_some());
         if std::mem::replace(&mut open.lacks_space, lacks_space) != lacks_space {
             queues.set_disk_full(lacks_space);
@@ -267,11 +291,12 @@ impl Journal {
         Ok(())
     }
 
-    /// Sends what is due in step 4.
+    /// Sends the requests of step 4 that are due.
     pub fn send(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
         let (Phase::Open(open), Some(writer)) = (&mut self.phase, &mut self.writer) else {
             return;
         };
+
         if let Some(refused) = writer.refused_producer() {
             self.identity.request(now, net, Some(refused));
         }
@@ -279,10 +304,12 @@ impl Journal {
             open.removals
                 .send(now, net, &open.partition, queues, &mut open.tail);
         }
+
         writer.fill(now, queues);
         if self.written.is_empty() && open.tail.was_checked_within(now, SILENCE_MAX) {
             writer.send(now, net, &open.partition);
         }
+
         open.paging
             .advance(now, net, &open.partition, queues, open.tail.end());
         open.trim
@@ -290,7 +317,8 @@ impl Journal {
         open.tail.advance(now, net, &open.partition);
     }
 
-    /// Somebody waits for all that was written so far, so the next `send` lets no tombstone linger.
+    /// Makes the next `send` write tombstones without lingering, because a client waits for all
+    /// that was written so far.
     pub fn hurry(&mut self) {
         self.writer.iter_mut().for_each(Writer::hurry);
     }
@@ -319,9 +347,11 @@ impl Journal {
         })
     }
 
-    /// Why step 1 does not end.
-    pub fn obstacle(&self, now: Instant) -> Option<String> {
-        self.identity.obstacle(now).filter(|_| !self.has_epoch())
+    /// The reason why step 1 gets no producer epoch, if a broker has given one.
+    pub fn pending_reason(&self, now: Instant) -> Option<String> {
+        self.identity
+            .pending_reason(now)
+            .filter(|_| !self.has_epoch())
     }
 
     /// True once step 1 has an epoch.
@@ -334,8 +364,8 @@ impl Journal {
         self.identity.is_in_group = is_in_group;
     }
 
-    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise that is
-    /// checked.
+    /// True if a Fetch that was sent at `time` or later has found no successor. Otherwise such a
+    /// Fetch is scheduled.
     pub fn was_own_at(&mut self, time: Instant) -> bool {
         match &mut self.phase {
             Phase::Open(open) => open.tail.was_own_at(time),
@@ -343,7 +373,7 @@ impl Journal {
         }
     }
 
-    /// Looks for a successor, unless that was done within this time.
+    /// Polls the journal for a successor, unless that was done within this time.
     pub fn check_within(&mut self, now: Instant, time: Duration) {
         if let Phase::Open(open) = &mut self.phase {
             open.tail.was_checked_within(now, time);
@@ -355,7 +385,7 @@ impl Journal {
         self.written.is_empty() && self.writer.as_ref().is_none_or(Writer::is_idle)
     }
 
-    /// The process was paused for this long.
+    /// Moves the timeouts back after the process was paused for this long.
     pub fn postpone(&mut self, by: Duration) {
         if let Some(writer) = &mut self.writer {
             writer.postpone(by);
@@ -372,6 +402,7 @@ impl Journal {
                 earliest(open.paging.retry.deadline(now), open.removals.deadline(now)),
             ),
         };
+
         let writer = self.writer.as_ref().and_then(|writer| writer.deadline(now));
         earliest(earliest(own, writer), self.identity.retry.deadline(now))
     }

@@ -8,14 +8,14 @@ use tabmq_protocol::ApiKey;
 use tabmq_queues::Queues;
 
 use super::damage::Reports;
-use super::end::End;
+use super::fatal::FatalError;
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::partition::{Partition, listed};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 const FETCH_BYTES: i32 = 1 << 20;
 
-/// See the file's head.
+/// Fetches the contents of messages that have left memory.
 #[derive(Debug, Clone)]
 pub struct Paging {
     /// The offsets that the request may give to the queues.
@@ -62,15 +62,15 @@ impl Paging {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
+        answer: RequestResult,
         queues: &mut Queues,
         reports: &mut Reports,
-    ) -> Result<(), End> {
+    ) -> Result<(), FatalError> {
         if !self.retry.ends(tag) {
             return Ok(());
         }

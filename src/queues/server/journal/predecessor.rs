@@ -5,11 +5,11 @@ use tabmq_base::time::{Instant, earliest};
 use tabmq_client::LATEST;
 use tabmq_client::net::{Net, Tag};
 
-use super::end::End;
+use super::fatal::FatalError;
 use super::identity::{Identity, Reply};
 use crate::JOURNAL_TOPIC;
 use crate::partition::{Partition, listed};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 /// The server with the last epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,16 +22,16 @@ pub enum Predecessor {
     Unknown { end: i64 },
 }
 
-/// One question about the predecessor.
+/// One request for the state of the predecessor.
 #[derive(Debug, Clone, Default)]
-pub struct Inquiry {
+pub struct PredecessorQuery {
     identity: Identity,
     needs_end: bool,
     listing: Retry,
     found: Option<Predecessor>,
 }
 
-impl Inquiry {
+impl PredecessorQuery {
     /// Sends what is due. Returns the result once there is one.
     pub fn advance(&mut self, now: Instant, net: &mut Net) -> Option<Predecessor> {
         if self.found.is_some() {
@@ -57,23 +57,23 @@ impl Inquiry {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         if self.listing.ends(tag) {
             match listed(answer) {
                 Ok(end) => self.found = Some(Predecessor::Unknown { end }),
                 Err(failure) => {
                     self.listing.failed(now, net);
-                    End::unless_retriable(&failure, "describe")?;
+                    FatalError::unless_retriable(&failure, "describe")?;
                 }
             }
         } else if let Some(Reply::IsOutsider(known)) =
-            self.identity.answered(now, net, tag, answer)?
+            self.identity.handle_response(now, net, tag, answer)?
         {
             self.needs_end = known.is_none();
             self.found = known.map(|is_outsider| {

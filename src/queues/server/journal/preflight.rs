@@ -13,19 +13,20 @@ use tabmq_protocol::messages::{MetadataRequest, MetadataResponse};
 use tabmq_protocol::{ErrorCode, Response};
 use tabmq_queues::{ConnectionId, Name, Options, Queues};
 
-use super::end::End;
+use super::fatal::FatalError;
 use super::identity::Identity;
 use super::load::Load;
 use super::records::Pages;
 use super::topic::Topic;
 use crate::JOURNAL_TOPIC;
 use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 /// The bits of Kafka's authorized operations (KIP-430).
 const NEEDED: [(i32, &str, &str); 2] = [(1 << 3, "Read", "read"), (1 << 4, "Write", "write to")];
 const DESCRIBE: i32 = 1 << 8;
 
+/// The check that is under way.
 #[derive(Debug, Clone)]
 enum Step {
     /// First, because the coordinator's topic waits until enough brokers have registered, and the
@@ -37,7 +38,7 @@ enum Step {
     Load(Box<Load>),
 }
 
-/// See the file's head.
+/// A dry run of the start, which writes no fence.
 #[derive(Debug, Clone)]
 pub struct Preflight {
     definitions: Option<String>,
@@ -72,7 +73,7 @@ impl Preflight {
     }
 
     /// Sends what is due. True when all checks have passed.
-    pub fn advance(&mut self, now: Instant, net: &mut Net) -> Result<bool, End> {
+    pub fn advance(&mut self, now: Instant, net: &mut Net) -> Result<bool, FatalError> {
         self.topic.watch(now, net)?;
         if matches!(self.step, Step::TransactionalId) {
             self.identity.probe(now, net);
@@ -101,13 +102,13 @@ impl Preflight {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         if self.metadata.ends(tag) {
             let is_read = match answer {
                 Ok(Response::Metadata(body)) => self.read(body)?,
@@ -120,18 +121,22 @@ impl Preflight {
         }
         match &mut self.step {
             Step::TransactionalId => {
-                if self.identity.answered(now, net, tag, answer)?.is_some() {
+                if self
+                    .identity
+                    .handle_response(now, net, tag, answer)?
+                    .is_some()
+                {
                     self.step = Step::Permissions;
                 }
                 Ok(())
             }
-            Step::Load(load) => load.answered(now, net, tag, answer),
-            Step::Permissions | Step::Topics => self.topic.answered(now, net, tag, answer),
+            Step::Load(load) => load.handle_response(now, net, tag, answer),
+            Step::Permissions | Step::Topics => self.topic.handle_response(now, net, tag, answer),
         }
     }
 
     /// False if the broker does not know the journal yet.
-    fn read(&mut self, body: MetadataResponse) -> Result<bool, End> {
+    fn read(&mut self, body: MetadataResponse) -> Result<bool, FatalError> {
         if matches!(self.step, Step::Permissions) {
             let Some(topic) = body.topics.first().filter(|topic| topic.error_code == 0) else {
                 return Ok(false);
@@ -160,7 +165,7 @@ impl Preflight {
         Ok(true)
     }
 
-    fn rehearse(&mut self, now: Instant, mut queues: Queues) -> Result<(), End> {
+    fn rehearse(&mut self, now: Instant, mut queues: Queues) -> Result<(), FatalError> {
         if let Some(body) = self.definitions.take() {
             queues.set_topics(std::mem::take(&mut self.topics));
             let request = Request {
@@ -175,11 +180,16 @@ impl Preflight {
             if let Some((_, response)) =
                 management.pop_response().filter(|(_, it)| it.status >= 300)
             {
-                return Err(End::Failed(format!("definitions: {}", response.body)));
+                return Err(FatalError::Failed(format!(
+                    "definitions: {}",
+                    response.body
+                )));
             }
         }
         if self.refuses_guest && queues.authenticate("guest", b"guest") {
-            return Err(End::Failed("guest: it has the password guest".to_owned()));
+            return Err(FatalError::Failed(
+                "guest: it has the password guest".to_owned(),
+            ));
         }
         Ok(())
     }
@@ -190,9 +200,9 @@ impl Preflight {
     }
 
     /// Why the checks do not end.
-    pub fn obstacle(&self, now: Instant) -> Option<String> {
+    pub fn pending_reason(&self, now: Instant) -> Option<String> {
         self.identity
-            .obstacle(now)
+            .pending_reason(now)
             .filter(|_| matches!(self.step, Step::TransactionalId))
     }
 
@@ -209,7 +219,7 @@ impl Preflight {
 }
 
 /// The response itself proves Describe. A broker that does not list it does not report operations.
-fn check_permissions(allowed: i32) -> Result<(), End> {
+fn check_permissions(allowed: i32) -> Result<(), FatalError> {
     let missing = NEEDED
         .iter()
         .find(|(bit, ..)| allowed & DESCRIBE != 0 && allowed & bit == 0);
@@ -217,7 +227,7 @@ fn check_permissions(allowed: i32) -> Result<(), End> {
         return Ok(());
     };
     let failure = Failure::Code(ErrorCode::TopicAuthorizationFailed);
-    Err(End::Failed(format!(
+    Err(FatalError::Failed(format!(
         "Can't {action} the topic {JOURNAL_TOPIC}: {failure}. The user needs the permission {operation} on the topic {JOURNAL_TOPIC}."
     )))
 }

@@ -19,18 +19,22 @@ use tabmq_protocol::records::decode_records;
 use tabmq_protocol::{ErrorCode, Response};
 use tabmq_queues::Record;
 
-use super::end::End;
+use super::fatal::FatalError;
 use crate::JOURNAL_TOPIC;
 use crate::partition::{Failure, Fetched, Partition, fetched};
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 
 pub use tabmq_files::journal::FENCE_KEY;
 
-/// An idempotent producer.
-pub type Producer = (ProducerId, ProducerEpoch);
+/// The identity of an idempotent producer.
+#[derive(Debug, Clone, Copy)]
+pub struct Producer {
+    pub id: ProducerId,
+    pub epoch: ProducerEpoch,
+}
 
 /// The value of the fence of the server that has begun as this producer.
-pub fn fence_value((id, epoch): Producer) -> Bytes {
+pub fn fence_value(Producer { id, epoch }: Producer) -> Bytes {
     [&[0][..], &id.0.to_be_bytes(), &epoch.0.to_be_bytes()]
         .concat()
         .into()
@@ -115,7 +119,12 @@ impl Pages {
     }
 
     /// The records from the start of `wanted` on, which `fetch` was given.
-    pub fn read(&mut self, net: &Net, answer: Answer, wanted: Range<i64>) -> Result<Page, End> {
+    pub fn read(
+        &mut self,
+        net: &Net,
+        answer: RequestResult,
+        wanted: Range<i64>,
+    ) -> Result<Page, FatalError> {
         let search = self.search.take();
         let told_end = damage_end(&answer);
         let offset = search.map_or(wanted.start, Search::probe);
@@ -141,7 +150,7 @@ impl Pages {
                 }
             }
             (Err(failure), _) => {
-                return End::unless_retriable(&failure, "read").map(|()| Page::Failed);
+                return FatalError::unless_retriable(&failure, "read").map(|()| Page::Failed);
             }
         };
         if search.damaged + 1 >= search.readable {
@@ -222,7 +231,7 @@ fn is_fence(record: &Record) -> bool {
 }
 
 /// Where the brokers of tabmq 0.4 say that damage ends; -1 if they don't.
-fn damage_end(answer: &Answer) -> i64 {
+fn damage_end(answer: &RequestResult) -> i64 {
     let Ok(Response::Fetch(body)) = answer else {
         return -1;
     };

@@ -14,14 +14,14 @@ use tabmq_queues::Queues;
 use super::tail::Tail;
 use super::trim::CHECK_AGE_MAX;
 use crate::partition::{Partition, produced};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 /// A batch with fewer tombstones is followed by a pause. The header of a batch is as large as a
 /// small message.
 const FEW: usize = 16;
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// See the file's head.
+/// The writer of the tombstones that overtake refused batches.
 #[derive(Debug, Clone, Default)]
 pub struct Removals {
     /// The offset of the committed batch that the queues have not been told of.
@@ -45,7 +45,7 @@ impl Removals {
         if is_free
             && queues.has_removals()
             && tail.was_checked_within(now, CHECK_AGE_MAX)
-            && let Some((leader, _)) = partition.term(now, net)
+            && let Some(leader) = partition.term(now, net).map(|term| term.leader)
         {
             let mut batch = BatchBuilder::new(BatchOptions::default());
             for record in queues.next_removals() {
@@ -76,7 +76,13 @@ impl Removals {
         self.retry.has_sent(tag)
     }
 
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) {
+    pub fn handle_response(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: RequestResult,
+    ) {
         self.retry.ends(tag);
         self.written_at = produced(answer).ok();
         if self.written_at.is_none() {

@@ -12,16 +12,16 @@ use tabmq_client::net::{Net, Tag};
 use tabmq_queues::Queues;
 
 use super::damage::Reports;
-use super::end::End;
+use super::fatal::FatalError;
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::partition::Partition;
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 /// The time between two checks of an idle server.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const FETCH_BYTES: i32 = 1 << 20;
 
-/// See the file's head.
+/// Polls the end of the journal for the records of a successor.
 #[derive(Debug, Clone)]
 pub struct Tail {
     /// The value of this server's fence.
@@ -38,7 +38,7 @@ pub struct Tail {
     /// When the last Fetch was sent that has found only this server's records.
     proven_at: Option<Instant>,
     /// The offset and the time of the Fetch in flight.
-    asked: (i64, Instant),
+    in_flight: (i64, Instant),
     is_wanted: bool,
     pages: Pages,
     retry: Retry,
@@ -47,7 +47,7 @@ pub struct Tail {
 impl Tail {
     /// The tail of a journal that was loaded up to `end`.
     pub fn new(fence: Bytes, has_fenced: bool, end: i64, pages: Pages) -> Self {
-        let (asked, retry) = Default::default();
+        let (in_flight, retry) = Default::default();
         Self {
             fence,
             has_fenced,
@@ -55,7 +55,7 @@ impl Tail {
             checked_to: end,
             checked_at: None,
             proven_at: None,
-            asked,
+            in_flight,
             is_wanted: false,
             pages,
             retry,
@@ -68,10 +68,15 @@ impl Tail {
     }
 
     /// Takes a committed batch. False if the records before it must be read first.
-    pub fn follows(&mut self, now: Instant, base_offset: i64, count: i32) -> Result<bool, End> {
+    pub fn follows(
+        &mut self,
+        now: Instant,
+        base_offset: i64,
+        count: i32,
+    ) -> Result<bool, FatalError> {
         if base_offset < self.end {
             // The log has lost committed records.
-            return Err(End::Fenced);
+            return Err(FatalError::Fenced);
         }
         if base_offset > self.checked_to {
             self.is_wanted = true;
@@ -108,7 +113,7 @@ impl Tail {
     pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
         self.was_checked_within(now, CHECK_INTERVAL);
         if std::mem::take(&mut self.is_wanted) && self.retry.is_free(now) {
-            self.asked = (self.checked_to, now);
+            self.in_flight = (self.checked_to, now);
             self.retry.sent(
                 self.pages
                     .fetch(now, net, partition, self.checked_to, FETCH_BYTES),
@@ -122,18 +127,18 @@ impl Tail {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
-        answer: Answer,
+        answer: RequestResult,
         queues: &mut Queues,
         reports: &mut Reports,
-    ) -> Result<(), End> {
-        let (from, asked_at) = self.asked;
+    ) -> Result<(), FatalError> {
+        let (from, sent_at) = self.in_flight;
         match self.pages.read(net, answer, from..i64::MAX)? {
             // A successor's fence may have been there. A new server reports the damage.
-            Page::Damaged(_) => return Err(End::Fenced),
+            Page::Damaged(_) => return Err(FatalError::Fenced),
             Page::Searching => self.is_wanted = true,
             Page::Records {
                 records,
@@ -148,7 +153,7 @@ impl Tail {
                 if fences.any(|(_, fence)| fence.value.as_ref() != Some(&self.fence))
                     || has_ordered && !self.has_fenced
                 {
-                    return Err(End::Fenced);
+                    return Err(FatalError::Fenced);
                 }
                 queues.removals_found(&removals);
                 foreign
@@ -156,18 +161,18 @@ impl Tail {
                     .for_each(|offsets| reports.foreign(offsets));
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {
-                    self.proven_at = Some(asked_at);
+                    self.proven_at = Some(sent_at);
                     // On a slow link the time of the response counts, but not across a pause of
                     // this process.
                     self.checked_at = self
                         .checked_at
-                        .max(Some(now.min(asked_at + 2 * CHECK_INTERVAL)));
+                        .max(Some(now.min(sent_at + 2 * CHECK_INTERVAL)));
                 } else if offsets.is_empty() {
                     self.retry.failed(now, net);
                 }
             }
             // A successor has trimmed the log, or the log has lost committed records.
-            Page::OutOfRange if from >= self.end => return Err(End::Fenced),
+            Page::OutOfRange if from >= self.end => return Err(FatalError::Fenced),
             Page::OutOfRange | Page::Failed => self.retry.failed(now, net),
         }
         Ok(())

@@ -9,11 +9,11 @@ use tabmq_protocol::messages::DescribeConfigsRequest;
 use tabmq_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
-use super::end::End;
+use super::fatal::FatalError;
 use crate::JOURNAL_TOPIC;
 use crate::creation::{Creation, Progress, has_topic, lookup};
 use crate::partition::{Failure, Partition, REQUEST_TIMEOUT};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 use crate::warnings::Warnings;
 
 /// A broker that lags behind may not know the topic. If none has known it for this long, it is
@@ -22,7 +22,7 @@ const UNKNOWN_MAX: Duration = Duration::from_secs(2);
 /// DescribeConfigs' `resource_type` for a topic.
 const TOPIC: i8 = 2;
 
-/// See the file's head.
+/// Finds, creates and watches the topic `__queues`.
 #[derive(Debug, Clone)]
 pub struct Topic {
     name: TopicName,
@@ -61,22 +61,24 @@ impl Topic {
     }
 
     /// Looks at new metadata.
-    pub fn watch(&mut self, now: Instant, net: &mut Net) -> Result<(), End> {
+    pub fn watch(&mut self, now: Instant, net: &mut Net) -> Result<(), FatalError> {
         if std::mem::replace(&mut self.metadata_version, net.metadata_version())
             == self.metadata_version
         {
             return Ok(());
         }
         match net.topic(&self.name).map(|topic| (topic.error, topic.id)) {
-            Some((None, id)) if *self.id.get_or_insert(id) != id => return Err(End::Fenced),
+            Some((None, id)) if *self.id.get_or_insert(id) != id => return Err(FatalError::Fenced),
             Some((Some(ErrorCode::UnknownTopicOrPartition), _)) => {
                 let since = *self.unknown_since.get_or_insert(now);
                 if self.id.is_some() && now.since(since) >= UNKNOWN_MAX {
-                    return Err(End::Fenced);
+                    return Err(FatalError::Fenced);
                 }
                 net.refresh_soon(now);
             }
-            Some((Some(error), _)) => End::unless_retriable(&Failure::Code(error), "describe")?,
+            Some((Some(error), _)) => {
+                FatalError::unless_retriable(&Failure::Code(error), "describe")?
+            }
             _ => self.unknown_since = None,
         }
         Ok(())
@@ -118,13 +120,13 @@ impl Topic {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         if !self.retry.ends(tag) {
             return Ok(());
         }
@@ -146,7 +148,7 @@ impl Topic {
                 }
                 Err(failure) => (failure, "describe the configs of"),
             },
-            _ => match self.creation.answered(answer) {
+            _ => match self.creation.handle_response(answer) {
                 Ok(Progress::Continues) => return Ok(()),
                 Ok(progress) => {
                     if let Progress::Created(warnings) = progress {
@@ -162,12 +164,12 @@ impl Topic {
             },
         };
         self.retry.failed(now, net);
-        End::unless_retriable(&failure, action)
+        FatalError::unless_retriable(&failure, action)
     }
 
     /// Somebody else may have created the topic, and a policy may have left it with the cluster's
     /// defaults.
-    fn check(&mut self, net: &Net, configs: &[(String, String)]) -> Result<(), End> {
+    fn check(&mut self, net: &Net, configs: &[(String, String)]) -> Result<(), FatalError> {
         let config = |name: &str| {
             configs
                 .iter()
@@ -177,7 +179,7 @@ impl Topic {
         let partitions = net
             .topic(&self.name)
             .map_or(1, |topic| topic.partitions.len());
-        for text in check_topic(partitions, config).map_err(End::Failed)? {
+        for text in check_topic(partitions, config).map_err(FatalError::Failed)? {
             self.warnings.add(text);
         }
         let kept = config("delete.retention.ms").and_then(|value| value.parse().ok());
@@ -186,7 +188,7 @@ impl Topic {
     }
 }
 
-fn configs(answer: Answer) -> Result<Vec<(String, String)>, Failure> {
+fn configs(answer: RequestResult) -> Result<Vec<(String, String)>, Failure> {
     let Response::DescribeConfigs(body) = answer? else {
         return Err(Failure::incomplete());
     };

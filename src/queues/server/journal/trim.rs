@@ -9,7 +9,7 @@ use tabmq_queues::mutation::{Mutation, mutated};
 use super::tail::Tail;
 use crate::JOURNAL_TOPIC;
 use crate::partition::{Failure, Partition, deleted};
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 use crate::warnings::Warnings;
 
 /// The time between two trims. Each is a write on every replica.
@@ -20,7 +20,7 @@ const REFUSED_INTERVAL: Duration = Duration::from_secs(60);
 /// request that has one within this time.
 pub const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
 
-/// See the file's head.
+/// Sends the DeleteRecords requests that move the journal's start.
 #[derive(Debug, Clone, Default)]
 pub struct Trim {
     /// The records before this offset are deleted.
@@ -28,7 +28,7 @@ pub struct Trim {
     /// When to look at the queues again; `None` until they change.
     due_at: Option<Instant>,
     /// The request in flight, and its offset.
-    asked: Option<(Tag, i64)>,
+    in_flight: Option<(Tag, i64)>,
     /// That the cluster refuses.
     pub warnings: Warnings,
 }
@@ -48,7 +48,7 @@ impl Trim {
         queues: &Queues,
         tail: &mut Tail,
     ) {
-        if self.asked.is_some() || self.due_at.is_none_or(|at| at > now) {
+        if self.in_flight.is_some() || self.due_at.is_none_or(|at| at > now) {
             return;
         }
         let offset = queues
@@ -60,13 +60,13 @@ impl Trim {
         } else if tail.was_checked_within(now, CHECK_AGE_MAX)
             && let Some(tag) = partition.delete_before(now, net, offset)
         {
-            (self.asked, self.due_at) = (Some((tag, offset)), None);
+            (self.in_flight, self.due_at) = (Some((tag, offset)), None);
         }
     }
 
     /// Takes a response. No failure ends the server: compaction frees space too.
-    pub fn answered(&mut self, now: Instant, tag: Tag, answer: Answer) {
-        let Some((_, offset)) = self.asked.take_if(|(own, _)| *own == tag) else {
+    pub fn handle_response(&mut self, now: Instant, tag: Tag, answer: RequestResult) {
+        let Some((_, offset)) = self.in_flight.take_if(|(own, _)| *own == tag) else {
             return;
         };
         match deleted(answer) {

@@ -18,10 +18,10 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_queues::Queues;
 use tabmq_queues::mutation::{Mutation, mutated};
 
-use super::end::End;
+use super::fatal::FatalError;
 use super::records::{FENCE_KEY, Producer};
-use crate::partition::{Failure, Partition, Term, produced};
-use crate::retry::Answer;
+use crate::partition::{Failure, LeaderAndEpoch, Partition, produced};
+use crate::retry::RequestResult;
 
 const IN_FLIGHT_MAX: usize = 5;
 /// With this many bytes in flight, the next batch waits. A follower whose disk is full must fit
@@ -35,15 +35,16 @@ const PIPELINE_IDLE_MAX: Duration = Duration::from_secs(1);
 const TOMBSTONE_LINGER: Duration = Duration::from_millis(10);
 /// A batch of this many bytes takes no more records, and does not wait.
 const FULL_BYTES: usize = 64 * 1024;
-/// While a batch waits for its response, the metadata is refreshed this often: the leader may be
-/// gone without a word.
+/// While a batch waits for its response, the metadata is refreshed this often, because the leader
+/// may be gone without having closed its connection.
 const LEADER_CHECK: Duration = Duration::from_millis(500);
-/// If a batch is refused with so many new dates, the clocks of the server and the broker disagree.
+/// If a batch is still refused after this many new timestamps, the clocks of the server and the
+/// broker disagree.
 const REDATINGS_MAX: u8 = 5;
 
 /// A batch that is committed.
 #[derive(Debug, Clone)]
-pub struct Written {
+pub struct CommittedBatch {
     /// The offset of its first record; `None` only under a mutation.
     pub base_offset: Option<i64>,
     /// The number of its records.
@@ -52,45 +53,60 @@ pub struct Written {
     pub parts: Vec<usize>,
 }
 
+/// A batch that has its sequence numbers, and waits for its commit.
 #[derive(Debug, Clone)]
 struct Batch {
     bytes: Bytes,
-    written: Written,
+    written: CommittedBatch,
     tag: Option<Tag>,
     is_committed: bool,
 }
 
-/// See the file's head.
+/// The idempotent producer that writes the journal.
 #[derive(Debug, Clone)]
 pub struct Writer {
     producer: Producer,
     next_sequence: i32,
-    /// The batch that takes records, and its `Written::parts`.
-    open: (BatchBuilder, Vec<usize>),
+    /// The batch that still takes records.
+    open: OpenBatch,
     /// When `open` is sent; `None` while it is empty.
     open_until: Option<Instant>,
     /// True from `hurry` until the queues have no more records.
     is_hurried: bool,
     /// The batches that have sequence numbers, oldest first.
     batches: VecDeque<Batch>,
-    /// The leader that has got the batches in flight.
-    term: Option<Term>,
+    /// The leader to which the batches in flight were sent.
+    term: Option<LeaderAndEpoch>,
     backoff: Backoff,
     retry_at: Instant,
     leader_check_at: Instant,
+    /// Until this time, several batches may be in flight. See `PIPELINE_IDLE_MAX`.
     pipelines_until: Instant,
     needs_epoch: bool,
-    /// Since when the oldest batch waits for its commit.
+    /// The time since which the oldest batch has waited for its commit.
     waiting_since: Instant,
-    /// The last error that a broker has given for the oldest batch, and since when it gives that
-    /// one.
+    /// The last error that a broker has given for the oldest batch, and the time when it first gave
+    /// it.
     refusal: Option<(ErrorCode, Instant)>,
-    /// How often the oldest batch has got a new date.
+    /// How often the oldest batch has been given a new timestamp.
     redatings: u8,
 }
 
-fn no_records() -> (BatchBuilder, Vec<usize>) {
-    (BatchBuilder::new(BatchOptions::default()), Vec::new())
+/// A batch that still takes records.
+#[derive(Debug, Clone)]
+struct OpenBatch {
+    builder: BatchBuilder,
+    /// See `CommittedBatch::parts`.
+    parts: Vec<usize>,
+}
+
+impl OpenBatch {
+    fn new() -> Self {
+        Self {
+            builder: BatchBuilder::new(BatchOptions::default()),
+            parts: Vec::new(),
+        }
+    }
 }
 
 impl Writer {
@@ -99,7 +115,7 @@ impl Writer {
         Self {
             producer,
             next_sequence: 0,
-            open: no_records(),
+            open: OpenBatch::new(),
             open_until: None,
             is_hurried: false,
             batches: VecDeque::new(),
@@ -118,12 +134,12 @@ impl Writer {
     /// Adds a batch with only a fence.
     pub fn fence(&mut self, now: Instant, date: Instant, value: &[u8]) {
         self.open
-            .0
+            .builder
             .push(date.as_timestamp(), Some(FENCE_KEY), Some(value), &[]);
         self.seal(now);
     }
 
-    /// Lets the records that the queues have now leave without lingering.
+    /// Lets the records that the queues currently have be sent without lingering.
     pub fn hurry(&mut self) {
         self.is_hurried = true;
     }
@@ -139,34 +155,41 @@ impl Writer {
                 .sum::<usize>()
                 < IN_FLIGHT_BYTES
         {
-            while self.open.0.size_in_bytes() < FULL_BYTES
-                && (self.open.0.is_empty() || !mutated(Mutation::DeadLetterInTwoBatches))
+            while self.open.builder.size_in_bytes() < FULL_BYTES
+                && (self.open.builder.is_empty() || !mutated(Mutation::DeadLetterInTwoBatches))
                 && let Some(records) = queues.take_batch()
             {
                 let timestamp = queues.date().as_timestamp();
                 for record in &records {
-                    self.open
-                        .0
-                        .push(timestamp, Some(&record.key), record.value.as_deref(), &[]);
+                    self.open.builder.push(
+                        timestamp,
+                        Some(&record.key),
+                        record.value.as_deref(),
+                        &[],
+                    );
                 }
-                self.open.1.push(records.len());
-                let lingers = self.open.0.size_in_bytes() < FULL_BYTES
-                    && records.iter().all(|one| one.value.is_none());
+                self.open.parts.push(records.len());
+                let lingers = self.open.builder.size_in_bytes() < FULL_BYTES
+                    && records.iter().all(|record| record.value.is_none());
                 self.open_until = earliest(
                     self.open_until,
                     Some(if lingers { now + TOMBSTONE_LINGER } else { now }),
                 );
             }
-            self.is_hurried &= !self.open.0.is_empty();
+
+            self.is_hurried &= !self.open.builder.is_empty();
             let is_awaited =
                 self.is_hurried || self.batches.is_empty() && queues.has_waiting_outputs();
-            if self.open.0.is_empty() || !is_awaited && self.open_until.is_some_and(|at| at > now) {
+            if self.open.builder.is_empty()
+                || !is_awaited && self.open_until.is_some_and(|at| at > now)
+            {
                 return;
             }
             self.seal(now);
         }
     }
 
+    /// The most batches that may be in flight.
     fn window(&self, now: Instant) -> usize {
         if now < self.pipelines_until {
             IN_FLIGHT_MAX
@@ -175,16 +198,19 @@ impl Writer {
         }
     }
 
+    /// Closes the open batch, and gives it its sequence numbers.
     fn seal(&mut self, now: Instant) {
-        let (mut builder, parts) = std::mem::replace(&mut self.open, no_records());
+        let OpenBatch { mut builder, parts } = std::mem::replace(&mut self.open, OpenBatch::new());
         self.open_until = None;
+
         let count = builder.record_count() as i32;
-        builder.set_producer(self.producer.0, self.producer.1, self.next_sequence);
+        builder.set_producer(self.producer.id, self.producer.epoch, self.next_sequence);
         self.next_sequence = sequence_after(self.next_sequence, count);
+
         if self.batches.is_empty() {
             self.waiting_since = now;
         }
-        let written = Written {
+        let written = CommittedBatch {
             base_offset: None,
             count,
             parts,
@@ -202,21 +228,26 @@ impl Writer {
         if self.batches.is_empty() || self.needs_epoch {
             return;
         }
+
         if self.leader_check_at.max(self.waiting_since + LEADER_CHECK) <= now {
             self.leader_check_at = now + LEADER_CHECK;
             net.refresh(now);
         }
+
         let Some(term) = partition.term(now, net) else {
             return;
         };
         if self.term.replace(term) != Some(term) {
             // A new leader gets the batches at once.
             self.give_up_requests(now);
-            (self.backoff, self.retry_at) = (Backoff::default(), now);
+            self.backoff = Backoff::default();
+            self.retry_at = now;
         }
+
         if self.retry_at > now {
             return;
         }
+
         let window = self.window(now);
         let acks = if mutated(Mutation::JournalAcksOne) {
             1
@@ -229,31 +260,38 @@ impl Writer {
             .take(window)
             .filter(|batch| batch.tag.is_none())
         {
-            batch.tag = Some(partition.produce(now, net, term.0, batch.bytes.clone(), acks));
+            batch.tag = Some(partition.produce(now, net, term.leader, batch.bytes.clone(), acks));
         }
     }
 
+    /// Forgets the requests in flight, so that all batches are sent again, the oldest alone at
+    /// first.
     fn give_up_requests(&mut self, now: Instant) {
         self.pipelines_until = now;
         for batch in &mut self.batches {
-            (batch.tag, batch.is_committed) = (None, false);
+            batch.tag = None;
+            batch.is_committed = false;
         }
     }
 
     /// Takes the response to a Produce.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         let mut batches = self.batches.iter_mut().enumerate();
-        let Some((at, batch)) = batches.find(|(_, batch)| batch.tag == Some(tag)) else {
+        let Some((index, batch)) = batches.find(|(_, batch)| batch.tag == Some(tag)) else {
             return Ok(());
         };
+
         match produced(answer) {
-            Ok(offset) => (batch.is_committed, batch.written.base_offset) = (true, Some(offset)),
+            Ok(offset) => {
+                batch.is_committed = true;
+                batch.written.base_offset = Some(offset);
+            }
             Err(
                 Failure::Net(NetError::TimedOut | NetError::Disconnected)
                 | Failure::Code(ErrorCode::RequestTimedOut),
@@ -265,7 +303,7 @@ impl Writer {
                 self.retry_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
                 net.refresh(now);
                 // A later batch may have failed only because of an earlier one.
-                if at == 0 {
+                if index == 0 {
                     return self.oldest_failed(now, net.skew().date(now), &failure);
                 }
             }
@@ -273,10 +311,15 @@ impl Writer {
         Ok(())
     }
 
-    fn oldest_failed(&mut self, now: Instant, date: Instant, failure: &Failure) -> Result<(), End> {
+    fn oldest_failed(
+        &mut self,
+        now: Instant,
+        date: Instant,
+        failure: &Failure,
+    ) -> Result<(), FatalError> {
         use ErrorCode::*;
         match *failure {
-            Failure::Code(InvalidProducerEpoch | ProducerFenced) => return Err(End::Fenced),
+            Failure::Code(InvalidProducerEpoch | ProducerFenced) => return Err(FatalError::Fenced),
             Failure::Code(
                 OutOfOrderSequenceNumber | DuplicateSequenceNumber | UnknownProducerId,
             ) => {
@@ -292,10 +335,11 @@ impl Writer {
             }
             _ => {}
         }
-        End::unless_retriable(failure, "write to")
+        FatalError::unless_retriable(failure, "write to")
     }
 
-    /// The sequence numbers stay, so a broker still recognizes a batch that it has stored.
+    /// Gives all batches the current date. Their sequence numbers stay, so a broker still
+    /// recognizes a batch that it has stored.
     fn redate(&mut self, date: Instant) {
         self.redatings += 1;
         for batch in &mut self.batches {
@@ -309,10 +353,12 @@ impl Writer {
     }
 
     /// The oldest batch, if it is committed.
-    pub fn pop_written(&mut self, now: Instant) -> Option<Written> {
+    pub fn pop_written(&mut self, now: Instant) -> Option<CommittedBatch> {
         let batch = self.batches.pop_front_if(|batch| batch.is_committed)?;
         self.pipelines_until = now + PIPELINE_IDLE_MAX;
-        (self.backoff, self.refusal, self.waiting_since) = (Backoff::default(), None, now);
+        self.backoff = Backoff::default();
+        self.refusal = None;
+        self.waiting_since = now;
         self.redatings = 0;
         Some(batch.written)
     }
@@ -326,14 +372,17 @@ impl Writer {
         self.needs_epoch.then_some(self.producer)
     }
 
-    /// Numbers the batches anew.
+    /// Takes a new producer epoch, and numbers the batches again from 0.
     pub fn renew(&mut self, producer: Producer) {
-        (self.producer, self.next_sequence, self.needs_epoch) = (producer, 0, false);
+        self.producer = producer;
+        self.next_sequence = 0;
+        self.needs_epoch = false;
+
         for batch in &mut self.batches {
             let mut bytes = batch.bytes.to_vec();
             set_producer(
                 &mut bytes,
-                (producer.0, producer.1, self.next_sequence),
+                (producer.id, producer.epoch, self.next_sequence),
                 false,
             );
             batch.bytes = bytes.into();
@@ -343,7 +392,7 @@ impl Writer {
 
     /// True if all that was taken is committed.
     pub fn is_idle(&self) -> bool {
-        self.batches.is_empty() && self.open.0.is_empty()
+        self.batches.is_empty() && self.open.builder.is_empty()
     }
 
     /// For how long the oldest batch has waited.
@@ -360,7 +409,7 @@ impl Writer {
         self.refusal.map(|(error, since)| (error, now.since(since)))
     }
 
-    /// A pause of this process is no failure of the brokers.
+    /// Moves the timeouts back, because a pause of this process is no failure of the brokers.
     pub fn postpone(&mut self, by: Duration) {
         self.waiting_since = self.waiting_since + by;
         self.refusal = self.refusal.map(|(error, since)| (error, since + by));

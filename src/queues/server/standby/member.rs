@@ -28,7 +28,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use super::roles::{Role, Status, assign};
 use crate::brokers::{Brokers, Owner};
 use crate::partition::Failure;
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 /// The group's id, its protocol type, and the members' client id.
 pub const GROUP: &str = "tabmq-queues";
@@ -41,8 +41,10 @@ const SESSION_TIMEOUTS: [u64; 13] = [1, 3, 6, 10, 15, 20, 30, 45, 60, 120, 300, 
 /// The pause after a refusal that only an administrator can end.
 const REFUSED_PAUSE: Duration = Duration::from_secs(5);
 
+/// A host and a port.
 type Address = (String, u16);
 
+/// How far a member has got in joining or leaving the group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
     Out,
@@ -53,6 +55,7 @@ enum Phase {
     Leaving(Option<Tag>),
 }
 
+/// A heartbeat that is in flight.
 #[derive(Debug, Clone, Copy)]
 struct Heartbeat {
     tag: Tag,
@@ -61,7 +64,7 @@ struct Heartbeat {
     generation: Option<i32>,
 }
 
-/// See the file's head.
+/// This server's membership in the group of all servers that share the journal.
 #[derive(Debug, Clone)]
 pub struct Member {
     /// What it says about itself. After a change it joins again.
@@ -209,7 +212,7 @@ impl Member {
         self.net.tick(now);
         loop {
             while let Some((tag, answer)) = self.net.pop_result(now) {
-                self.answered(now, tag, answer);
+                self.handle_response(now, tag, answer);
             }
             self.flush(now, brokers);
             self.send(now);
@@ -326,7 +329,7 @@ impl Member {
         2 * self.session_timeout + Duration::from_secs(5)
     }
 
-    fn answered(&mut self, now: Instant, tag: Tag, answer: Answer) {
+    fn handle_response(&mut self, now: Instant, tag: Tag, answer: RequestResult) {
         let result = if self.finding.ends(tag) {
             self.found(answer)
                 .inspect_err(|_| self.finding.failed(now, &mut self.net))
@@ -337,7 +340,7 @@ impl Member {
             self.left(answer)
         } else if self.phase == Phase::Joining(tag) || self.phase == Phase::Syncing(tag) {
             self.phase = Phase::Unjoined;
-            self.rebalance_answered(now, answer)
+            self.handle_rebalance_response(now, answer)
         } else {
             Ok(())
         };
@@ -346,7 +349,7 @@ impl Member {
         }
     }
 
-    fn found(&mut self, answer: Answer) -> Result<(), Failure> {
+    fn found(&mut self, answer: RequestResult) -> Result<(), Failure> {
         let Response::FindCoordinator(body) = answer? else {
             return Err(Failure::incomplete());
         };
@@ -358,7 +361,7 @@ impl Member {
         Ok(())
     }
 
-    fn left(&mut self, answer: Answer) -> Result<(), Failure> {
+    fn left(&mut self, answer: RequestResult) -> Result<(), Failure> {
         let Response::LeaveGroup(body) = answer? else {
             return Err(Failure::incomplete());
         };
@@ -372,7 +375,7 @@ impl Member {
         &mut self,
         now: Instant,
         heartbeat: Heartbeat,
-        answer: Answer,
+        answer: RequestResult,
     ) -> Result<(), Failure> {
         let Response::Heartbeat(body) = answer? else {
             return Err(Failure::incomplete());
@@ -395,7 +398,11 @@ impl Member {
         Ok(())
     }
 
-    fn rebalance_answered(&mut self, now: Instant, answer: Answer) -> Result<(), Failure> {
+    fn handle_rebalance_response(
+        &mut self,
+        now: Instant,
+        answer: RequestResult,
+    ) -> Result<(), Failure> {
         let response = answer?;
         let code = match &response {
             Response::JoinGroup(body) => body.error_code,

@@ -31,9 +31,9 @@ use tabmq_protocol::ErrorCode;
 
 use crate::brokers::Brokers;
 use crate::host::{Options, Sharing};
-use crate::journal::{End, Inquiry, Journal, Predecessor, Preflight};
+use crate::journal::{FatalError, Journal, Predecessor, PredecessorQuery, Preflight};
 use crate::partition::Failure;
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 use member::{GROUP, Member};
 use roles::Role;
 
@@ -46,6 +46,7 @@ const CUT_OFF: &str = "it can't reach the coordinator of the group tabmq-queues"
 const OUTSIDER: &str = "the last queue server is not in the group tabmq-queues, and may still be running. It is of an older \
     release, part of a tabmq cluster, or lacks the permission. To replace it, start a server that is no standby";
 
+/// How far a server has got in taking the journal.
 #[derive(Debug, Clone)]
 enum Stage {
     Checking(Box<Preflight>),
@@ -59,16 +60,16 @@ enum Stage {
 /// The steps of a standby that is next.
 #[derive(Debug, Clone, Default)]
 struct Candidacy {
-    inquiry: Option<Inquiry>,
+    query: Option<PredecessorQuery>,
     /// What the first inquiry has found, and when the second one is due.
     first: Option<(Predecessor, Instant)>,
     /// When the inquiries allowed the takeover. A later heartbeat must confirm the generation.
     cleared_at: Option<Instant>,
 }
 
-/// See the module's head.
+/// The state machine that takes a server from its start, through being a standby, to being active.
 #[derive(Debug, Clone)]
-pub struct Succession {
+pub struct Failover {
     is_standby: bool,
     wanted_timeout: Duration,
     member: Member,
@@ -92,7 +93,7 @@ pub struct Succession {
     warnings: VecDeque<String>,
 }
 
-impl Succession {
+impl Failover {
     /// `net` is that of the journal.
     pub fn new(now: Instant, net: &mut Net, options: &Options, sharing: Sharing) -> Self {
         let Sharing {
@@ -158,9 +159,9 @@ impl Succession {
     }
 
     /// Why the start does not go on, if a broker has told.
-    pub fn obstacle(&self, now: Instant) -> Option<String> {
+    pub fn pending_reason(&self, now: Instant) -> Option<String> {
         match &self.stage {
-            Stage::Checking(preflight) => preflight.obstacle(now),
+            Stage::Checking(preflight) => preflight.pending_reason(now),
             Stage::Waiting(_) if now.since(self.began_at) >= GROUP_WAIT => self
                 .member
                 .failure()
@@ -203,24 +204,24 @@ impl Succession {
     }
 
     /// Takes a response on the journal's connections.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         match &mut self.stage {
             Stage::Checking(preflight) => {
-                let result = preflight.answered(now, net, tag, answer);
+                let result = preflight.handle_response(now, net, tag, answer);
                 self.warnings
                     .extend(std::iter::from_fn(|| preflight.pop_warning()));
                 result
             }
             Stage::Waiting(Some((_, candidacy))) => candidacy
-                .inquiry
+                .query
                 .as_mut()
-                .map_or(Ok(()), |inquiry| inquiry.answered(now, net, tag, answer)),
+                .map_or(Ok(()), |query| query.handle_response(now, net, tag, answer)),
             _ => Ok(()),
         }
     }
@@ -232,7 +233,7 @@ impl Succession {
         net: &mut Net,
         brokers: &mut Brokers,
         journal: &mut Journal,
-    ) -> Result<(), End> {
+    ) -> Result<(), FatalError> {
         if let Stage::Checking(preflight) = &mut self.stage
             && preflight.advance(now, net)?
         {
@@ -264,14 +265,14 @@ impl Succession {
         }
     }
 
-    fn watch_membership(&mut self) -> Result<(), End> {
+    fn watch_membership(&mut self) -> Result<(), FatalError> {
         if let Some(failure) = self.member.take_refusal() {
             let mut text = format!("Can't join the group {GROUP}: {failure}.");
             if failure == Failure::Code(ErrorCode::GroupAuthorizationFailed) {
                 text += &format!(" The user needs the permission Read on the group {GROUP}.");
             }
             if self.refuses_clients() {
-                return Err(End::Failed(text));
+                return Err(FatalError::Failed(text));
             }
             if !std::mem::replace(&mut self.is_refused, true) {
                 let effect = if self.was_member {
@@ -297,7 +298,7 @@ impl Succession {
         Ok(())
     }
 
-    fn claim(&mut self, now: Instant, journal: &mut Journal) -> Result<(), End> {
+    fn claim(&mut self, now: Instant, journal: &mut Journal) -> Result<(), FatalError> {
         if matches!(self.stage, Stage::Claiming) {
             let is_settled = self.is_standby || self.member.is_known() || self.is_refused;
             if !is_settled && now.since(self.began_at) < GROUP_WAIT {
@@ -324,7 +325,7 @@ impl Succession {
         } else if self.member.in_contact_since(now) != Some(elected_in)
             || matches!(self.member.role(), Some((_, Role::Follower(_))))
         {
-            return Err(End::Fenced);
+            return Err(FatalError::Fenced);
         }
         Ok(())
     }
@@ -359,10 +360,10 @@ impl Succession {
         if candidacy.first.is_some_and(|(_, again_at)| again_at > now) || self.ask_at > now {
             return;
         }
-        let Some(found) = candidacy.inquiry.get_or_insert_default().advance(now, net) else {
+        let Some(found) = candidacy.query.get_or_insert_default().advance(now, net) else {
             return;
         };
-        candidacy.inquiry = None;
+        candidacy.query = None;
         let session_timeout = self.member.session_timeout();
         let again_at = match (candidacy.first, found) {
             (_, Predecessor::Outsider) => None,
@@ -463,8 +464,8 @@ impl Succession {
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
         let own = match &self.stage {
             Stage::Checking(preflight) => preflight.deadline(now),
-            Stage::Waiting(Some((_, candidacy))) => match &candidacy.inquiry {
-                Some(inquiry) => inquiry.deadline(now),
+            Stage::Waiting(Some((_, candidacy))) => match &candidacy.query {
+                Some(query) => query.deadline(now),
                 None => Some(
                     candidacy
                         .first

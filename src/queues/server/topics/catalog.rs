@@ -15,7 +15,7 @@ use tabmq_queues::{Name, Queues};
 
 use crate::JOURNAL_TOPIC;
 use crate::partition::{LIST_OFFSETS_VERSION, list_offsets};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 
 /// The time between two rounds that nobody has asked for.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -44,7 +44,8 @@ struct Count {
     offsets_missing: usize,
 }
 
-/// See the file's head. A round is one Metadata, and then two ListOffsets for each leader.
+/// Polls the list of topics and their sizes. A round is one Metadata, and then two ListOffsets for
+/// each leader.
 #[derive(Debug, Clone, Default)]
 pub struct Catalog {
     /// What the queues were told.
@@ -135,7 +136,13 @@ impl Catalog {
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) {
+    pub fn handle_response(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: RequestResult,
+    ) {
         let sign = self.lookups.remove(&tag);
         if self.metadata.ends(tag) {
             self.asks_any = answer.is_err();

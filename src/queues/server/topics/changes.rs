@@ -21,7 +21,7 @@ use super::catalog::Catalog;
 use super::convert::to_record;
 use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
-use crate::retry::{Answer, Retry};
+use crate::retry::{RequestResult, Retry};
 use crate::warnings::Warnings;
 
 /// After this long, a change fails. It may still take effect.
@@ -56,7 +56,7 @@ struct Topic {
     is_new: bool,
 }
 
-/// See the file's head.
+/// The pending creations, deletions and appends of all topics.
 #[derive(Clone)]
 pub struct Changes {
     topics: SortedMap<Name, Topic>,
@@ -265,11 +265,11 @@ impl Changes {
     }
 
     /// Takes the response to a request of `advance`. A change is done when the catalog shows it.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
-        (tag, answer): (Tag, Answer),
+        (tag, answer): (Tag, RequestResult),
         catalog: &mut Catalog,
         queues: &mut Queues,
     ) {
@@ -281,7 +281,9 @@ impl Changes {
         };
         topic.retry.ends(tag);
         let (id, operation, result) = match topic.waiting.front_mut() {
-            Some((id, Change::Create(creation))) => (*id, "Create", creation.answered(answer)),
+            Some((id, Change::Create(creation))) => {
+                (*id, "Create", creation.handle_response(answer))
+            }
             Some((id, _)) => (*id, "Delete", deleted(answer).map(|()| Progress::Unchanged)),
             None => return,
         };
@@ -321,7 +323,7 @@ impl Changes {
     }
 }
 
-fn deleted(answer: Answer) -> Result<(), Failure> {
+fn deleted(answer: RequestResult) -> Result<(), Failure> {
     let Response::DeleteTopics(body) = answer? else {
         return Err(Failure::incomplete());
     };

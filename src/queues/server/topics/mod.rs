@@ -28,7 +28,7 @@ pub(crate) use readers::LogStart;
 use readers::Readers;
 use settings::stream_settings;
 
-/// See the module's head.
+/// The Kafka client that backs streams and `x-kafka-topic`.
 #[derive(Debug, Clone)]
 pub struct Topics {
     net: Net,
@@ -130,12 +130,12 @@ impl Topics {
         loop {
             while let Some((tag, answer)) = net.pop_result(now) {
                 match tag.api {
-                    _ if catalog.has_sent(tag) => catalog.answered(now, net, tag, answer),
+                    _ if catalog.has_sent(tag) => catalog.handle_response(now, net, tag, answer),
                     ApiKey::Fetch | ApiKey::ListOffsets => {
-                        readers.answered(now, net, tag, answer, queues)
+                        readers.handle_response(now, net, tag, answer, queues)
                     }
                     _ => {
-                        changes.answered(now, net, (tag, answer), catalog, queues);
+                        changes.handle_response(now, net, (tag, answer), catalog, queues);
                         readers.wake(now);
                     }
                 }

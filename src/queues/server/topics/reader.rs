@@ -130,7 +130,7 @@ pub fn timestamp_of(start: StreamOffset) -> i64 {
     }
 }
 
-/// See the file's head.
+/// Reads all partitions of one topic, for a stream's consumer or a queue.
 #[derive(Debug, Clone)]
 pub struct Reader {
     /// The topic's name.
@@ -154,7 +154,7 @@ pub struct Reader {
     decoded: (i32, VecDeque<Record>),
 }
 
-/// `www/sdk/waits/progress.d.ts` describes the fields.
+/// How far a reader has got. `www/sdk/waits/progress.d.ts` describes the fields.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ReaderProgress<'a> {
@@ -165,6 +165,7 @@ pub struct ReaderProgress<'a> {
     positions: Vec<NextOffset>,
 }
 
+/// The next offset that is read in one partition.
 #[derive(Debug, Serialize)]
 struct NextOffset {
     partition: i32,

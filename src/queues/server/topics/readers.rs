@@ -17,7 +17,7 @@ use tabmq_queues::{Queues, ReaderId, StreamOffset};
 
 use super::reader::{Cursor, Goal, Position, Reader, ReaderProgress, timestamp_of};
 use crate::partition::{Failure, Fetched, Partition, REQUEST_TIMEOUT, TOPIC_ID_VERSION, listed};
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 use crate::warnings::Warnings;
 
 /// How long a leader holds a Fetch without records. A cursor that reaches the end joins the next
@@ -41,26 +41,32 @@ pub struct LogStart {
     pub offset: i64,
 }
 
-/// A leader, and true for the Fetch that waits.
-type Route = (BrokerId, bool);
+/// One of the two connections to a leader, each of which has at most one Fetch in flight.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Route {
+    leader: BrokerId,
+    /// True for the Fetch that waits for new records.
+    waits: bool,
+}
 
 /// One partition in a request.
 #[derive(Debug, Clone)]
-struct Asked {
+struct PartitionRequest {
     partition: Partition,
     position: Position,
     readers: Vec<ReaderId>,
 }
 
-type Plan = SortedMap<(TopicName, i32), Asked>;
+/// The partitions of one Fetch.
+type Plan = SortedMap<(TopicName, i32), PartitionRequest>;
 
-/// See the file's head.
+/// All readers of topics, whose Fetches it combines for each leader.
 #[derive(Debug, Clone, Default)]
 pub struct Readers {
     readers: SortedMap<ReaderId, Reader>,
     /// The number of readers of each topic.
     topics: SortedMap<TopicName, usize>,
-    lookups: SortedMap<Tag, Asked>,
+    lookups: SortedMap<Tag, PartitionRequest>,
     fetches: SortedMap<Tag, (Route, Plan)>,
     /// When the cursors are looked at next.
     due_at: Option<Instant>,
@@ -240,29 +246,42 @@ impl Readers {
                 topic_id,
                 index,
             };
-            let asked = Asked {
+            let requested = PartitionRequest {
                 partition,
                 position: cursor.position,
                 readers: Vec::new(),
             };
             if let Position::Sought(start) = cursor.position {
-                let Some(tag) = asked.partition.list_offset(now, net, timestamp_of(start)) else {
+                let Some(tag) = requested
+                    .partition
+                    .list_offset(now, net, timestamp_of(start))
+                else {
                     continue;
                 };
                 self.lookups.insert(
                     tag,
-                    Asked {
+                    PartitionRequest {
                         readers: vec![id],
-                        ..asked
+                        ..requested
                     },
                 );
                 cursor.is_asking = true;
-            } else if !taken.contains(&(leader, cursor.is_at_end)) {
-                let plan = plans.entry((leader, cursor.is_at_end)).or_default();
-                let asked = plan.entry((reader.topic.clone(), index)).or_insert(asked);
-                cursor.is_asking =
-                    asked.position == cursor.position && asked.partition.topic_id == topic_id;
-                asked.readers.extend(cursor.is_asking.then_some(id));
+            } else if !taken.contains(&Route {
+                leader,
+                waits: cursor.is_at_end,
+            }) {
+                let plan = plans
+                    .entry(Route {
+                        leader,
+                        waits: cursor.is_at_end,
+                    })
+                    .or_default();
+                let requested = plan
+                    .entry((reader.topic.clone(), index))
+                    .or_insert(requested);
+                cursor.is_asking = requested.position == cursor.position
+                    && requested.partition.topic_id == topic_id;
+                requested.readers.extend(cursor.is_asking.then_some(id));
                 is_planned &= cursor.is_asking;
                 // Of two offsets, at most one is the end.
                 if !cursor.is_asking && std::mem::take(&mut cursor.is_at_end) {
@@ -275,7 +294,7 @@ impl Readers {
 
     fn fetch(&mut self, now: Instant, net: &mut Net, route: Route, plan: Plan) {
         let mut topics: Vec<FetchTopic> = Vec::new();
-        for Asked {
+        for PartitionRequest {
             partition,
             position,
             ..
@@ -294,7 +313,7 @@ impl Readers {
                 None => topics.push(topic),
             }
         }
-        let (lane, wait) = if route.1 {
+        let (lane, wait) = if route.waits {
             (Lane::Join, FETCH_WAIT)
         } else {
             (Lane::Fetch, Duration::ZERO)
@@ -307,7 +326,7 @@ impl Readers {
             .with_topics(topics);
         let tag = net.send(
             now,
-            route.0,
+            route.leader,
             lane,
             body.into(),
             TOPIC_ID_VERSION,
@@ -317,19 +336,19 @@ impl Readers {
     }
 
     /// Takes the response to a ListOffsets or a Fetch.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
+        answer: RequestResult,
         queues: &mut Queues,
     ) {
         self.wake(now);
-        if let Some(asked) = self.lookups.remove(&tag) {
+        if let Some(requested) = self.lookups.remove(&tag) {
             let found = listed(answer);
-            return self.each_cursor(now, net, &asked, found.as_ref().err(), |reader, _| {
-                let cursor = reader.cursors.get_mut(&asked.partition.index);
+            return self.each_cursor(now, net, &requested, found.as_ref().err(), |reader, _| {
+                let cursor = reader.cursors.get_mut(&requested.partition.index);
                 cursor
                     .into_iter()
                     .zip(&found)
@@ -340,10 +359,12 @@ impl Readers {
             return;
         };
         let mut names = SortedMap::new();
-        names.extend(
-            plan.values()
-                .map(|asked| (asked.partition.topic_id, asked.partition.topic.clone())),
-        );
+        names.extend(plan.values().map(|requested| {
+            (
+                requested.partition.topic_id,
+                requested.partition.topic.clone(),
+            )
+        }));
         let topics = if let Ok(Response::Fetch(body)) = answer {
             body.responses
         } else {
@@ -356,25 +377,31 @@ impl Readers {
                 .filter(|_| topic.topic.is_empty());
             let name = name.cloned().unwrap_or_else(|| topic.topic.as_str().into());
             for data in topic.partitions {
-                let Some(asked) = plan.remove(&(name.clone(), data.partition_index)) else {
+                let Some(requested) = plan.remove(&(name.clone(), data.partition_index)) else {
                     continue;
                 };
-                let from = if let Position::At(offset) = asked.position {
+                let from = if let Position::At(offset) = requested.position {
                     offset
                 } else {
                     0
                 };
                 let fetched = Fetched::new(data, from);
-                self.each_cursor(now, net, &asked, fetched.as_ref().err(), |reader, id| {
-                    fetched
-                        .iter()
-                        .for_each(|fetched| reader.fetched(asked.partition.index, fetched));
-                    reader.give(now, id, queues);
-                });
+                self.each_cursor(
+                    now,
+                    net,
+                    &requested,
+                    fetched.as_ref().err(),
+                    |reader, id| {
+                        fetched
+                            .iter()
+                            .for_each(|fetched| reader.fetched(requested.partition.index, fetched));
+                        reader.give(now, id, queues);
+                    },
+                );
             }
         }
-        for asked in plan.values() {
-            self.each_cursor(now, net, asked, Some(&Failure::incomplete()), |_, _| ());
+        for requested in plan.values() {
+            self.each_cursor(now, net, requested, Some(&Failure::incomplete()), |_, _| ());
         }
     }
 
@@ -384,17 +411,17 @@ impl Readers {
         &mut self,
         now: Instant,
         net: &mut Net,
-        asked: &Asked,
+        requested: &PartitionRequest,
         failure: Option<&Failure>,
         mut succeeded: impl FnMut(&mut Reader, ReaderId),
     ) {
-        for id in &asked.readers {
+        for id in &requested.readers {
             let reader = self
                 .readers
                 .get_mut(id)
-                .filter(|reader| reader.topic_id == Some(asked.partition.topic_id));
+                .filter(|reader| reader.topic_id == Some(requested.partition.topic_id));
             let Some(reader) = reader else { continue };
-            let Some(cursor) = reader.cursors.get_mut(&asked.partition.index) else {
+            let Some(cursor) = reader.cursors.get_mut(&requested.partition.index) else {
                 continue;
             };
             cursor.is_asking = false;
@@ -407,7 +434,7 @@ impl Readers {
                     cursor.not_before = now + FAILURE_PAUSE;
                     if *failure == Failure::Code(ErrorCode::TopicAuthorizationFailed) {
                         (cursor.not_before, cursor.goal) = (now + DENIED_PAUSE, Goal::Reached);
-                        self.warnings.add(denied(&asked.partition.topic));
+                        self.warnings.add(denied(&requested.partition.topic));
                     }
                     net.refresh(now);
                 }

@@ -15,6 +15,7 @@ use crate::frame::{Frame, Splitter, Version, Writer};
 /// The most bytes of a refusal, which may quote what the client has sent.
 const ERROR_BYTES_MAX: usize = 2000;
 
+/// The `ack` header of a SUBSCRIBE frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AckMode {
     Auto,
@@ -23,6 +24,7 @@ pub(crate) enum AckMode {
     Individual,
 }
 
+/// One subscription of the connection.
 #[derive(Debug, Clone)]
 pub(crate) struct Subscriber {
     /// Only 1.0 may leave it out.

@@ -17,6 +17,7 @@ use crate::frame::{Frame, Splitter, Version};
 /// RabbitMQ's `stomp.login_timeout`.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Whether a connection has logged in, or has closed.
 #[derive(Debug, Clone)]
 enum State {
     Connecting(Login),

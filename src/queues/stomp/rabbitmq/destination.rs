@@ -10,6 +10,7 @@ const REPLY_QUEUE: &str = "/reply-queue/";
 /// Those that another connection can send to.
 const PREFIXES: [&str; 5] = ["/exchange", "/topic", "/queue", "/amq/queue", REPLY_QUEUE];
 
+/// A parsed `destination` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Destination {
     /// `/exchange/NAME/KEY`.

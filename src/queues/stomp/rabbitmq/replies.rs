@@ -21,6 +21,7 @@ pub enum Reply {
     Subscribe(Frame),
 }
 
+/// The pending receipts and errors of one connection.
 #[derive(Debug, Clone)]
 pub struct Replies {
     session: SessionId,

@@ -32,6 +32,7 @@ pub enum End {
     Error(Refusal),
 }
 
+/// The state of a connection that has logged in.
 #[derive(Debug, Clone)]
 pub struct Session {
     id: SessionId,

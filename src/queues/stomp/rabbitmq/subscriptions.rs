@@ -21,6 +21,7 @@ const BY_DESTINATION: &str = "Q_";
 /// The most names in `Subscriptions::declared`. A forgotten queue is declared again.
 const DECLARED_MAX: usize = 100_000;
 
+/// The `ack` header of a SUBSCRIBE frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AckMode {
     Auto,
@@ -29,6 +30,7 @@ pub enum AckMode {
     Individual,
 }
 
+/// One subscription, with the queue that it consumes.
 #[derive(Debug, Clone)]
 pub struct Subscription {
     /// The consumer tag, which is also the first part of each message id.
@@ -55,6 +57,7 @@ impl Subscription {
     }
 }
 
+/// All subscriptions of one connection.
 #[derive(Debug, Clone)]
 pub struct Subscriptions {
     session: SessionId,

@@ -25,12 +25,14 @@ pub enum Step {
     },
 }
 
+/// The steps that wait for a COMMIT.
 #[derive(Debug, Clone, Default)]
 struct Transaction {
     steps: Vec<Step>,
     bytes: usize,
 }
 
+/// The open transactions of one connection.
 #[derive(Debug, Clone, Default)]
 pub struct Transactions {
     open: SortedMap<Bytes, Transaction>,

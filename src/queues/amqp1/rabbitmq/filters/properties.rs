@@ -23,6 +23,7 @@ pub(super) struct ByProperties {
     application: Vec<(Bytes, Test)>,
 }
 
+/// One condition on a property.
 enum Test {
     Prefix(Bytes),
     Suffix(Bytes),

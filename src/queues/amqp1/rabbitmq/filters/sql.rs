@@ -11,6 +11,7 @@ use crate::types::Value;
 /// The priority of a message that has none.
 const PRIORITY: u8 = 4;
 
+/// A filter that evaluates an SQL expression.
 pub(super) struct BySql(Sql);
 
 impl BySql {

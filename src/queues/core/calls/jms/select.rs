@@ -4,24 +4,24 @@
 use tabmq_base::time::Instant;
 use tabmq_selector::Selector;
 
-use crate::calls::dispatch::{ROUTED_ON_MAX, outgoing};
+use crate::calls::dispatch::{WORK_PER_TICK_MAX, outgoing};
 use crate::entry::{Entry, QueueId};
 use crate::id_map::IdMap;
 use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
 use crate::queue::Selection;
-use crate::session::{ConsumerKind, Outgoing, Pending};
+use crate::session::{ConsumerKind, OutgoingDelivery, PendingOutput};
 use crate::settings::QueueType;
-use crate::state::Agenda;
+use crate::state::WorkList;
 use crate::store::{Fetched, Store};
 use crate::{ConsumerId, DeathReason, Queues};
 
 /// So many steps of a selector count as one more entry that was passed over.
 const STEPS_PER_ENTRY: usize = 64;
 
-/// What a look at the entries gives.
+/// The result of a search for the next entry that a consumer may take.
 #[derive(Debug, Clone, Copy)]
-enum Found {
+enum SearchResult {
     Entry(Entry),
     Nothing,
     /// The next entry waits for a read or a commit.
@@ -30,8 +30,8 @@ enum Found {
     Later,
 }
 
-/// What a consumer's turn gives.
-enum Turn {
+/// The result of a consumer's turn.
+enum TurnResult {
     Took,
     /// It keeps its place.
     Passed,
@@ -69,14 +69,14 @@ impl Queues {
                 return false;
             };
             match turn {
-                Turn::Took => {
+                TurnResult::Took => {
                     turns.remove(at);
                     queue.add_turn(priority, next);
                     return true;
                 }
-                Turn::Passed => at += 1,
-                Turn::Stalled => return false,
-                Turn::Ended => {
+                TurnResult::Passed => at += 1,
+                TurnResult::Stalled => return false,
+                TurnResult::Ended => {
                     self.consumers
                         .entry(next)
                         .and_modify(|consumer| consumer.has_turn = false);
@@ -89,13 +89,13 @@ impl Queues {
         }
     }
 
-    fn take_turn(&mut self, id: QueueId, next: ConsumerId) -> Turn {
+    fn take_turn(&mut self, id: QueueId, next: ConsumerId) -> TurnResult {
         let (Some(queue), Some(consumer)) = (self.queues.get(&id), self.consumers.get(&next))
         else {
-            return Turn::Ended;
+            return TurnResult::Ended;
         };
         let Some(session) = self.sessions.get_mut(&consumer.session) else {
-            return Turn::Ended;
+            return TurnResult::Ended;
         };
         let to = consumer.session;
         let needs_ack = !consumer.spec.no_ack;
@@ -103,36 +103,36 @@ impl Queues {
         let is_limited =
             session.credit.is_some() || needs_ack && queue.settings.kind == QueueType::Classic;
         if !queue.is_active(next) || consumer.is_full() {
-            return Turn::Ended;
+            return TurnResult::Ended;
         }
         if !session.is_writable || is_limited && session.is_full() {
             session.passed_over.insert((consumer.served_at, next));
-            return Turn::Ended;
+            return TurnResult::Ended;
         }
         if session.is_far_ahead() && queue.ready.len() > 1 {
             session.stalled.insert(id);
             return if has_selector {
-                Turn::Passed
+                TurnResult::Passed
             } else {
-                Turn::Stalled
+                TurnResult::Stalled
             };
         }
         let found = self.find(id, next);
         let Some(entry) = self.entry_or_wait(id, found) else {
-            return Turn::Passed;
+            return TurnResult::Passed;
         };
         let (Some(queue), Some(consumer)) =
             (self.queues.get_mut(&id), self.consumers.get_mut(&next))
         else {
-            return Turn::Ended;
+            return TurnResult::Ended;
         };
         if has_expired(&entry, self.skew.date(self.now)) {
             queue.ready.remove(entry.level, entry.message);
             self.leave(id, entry, Some(DeathReason::Expired));
-            return Turn::Took;
+            return TurnResult::Took;
         }
         consumer.unacked += u32::from(needs_ack);
-        consumer.served_at = self.agenda.dispatched + 1;
+        consumer.served_at = self.work_list.dispatched + 1;
         let taken = queue.selection.groups.take(
             next,
             &entry,
@@ -145,21 +145,21 @@ impl Queues {
         taken
             .freed_from
             .inspect(|first| self.group_freed(id, *first));
-        Turn::Took
+        TurnResult::Took
     }
 
     /// The first ready entry that a consumer may take, or that has expired.
-    fn find(&mut self, id: QueueId, consumer: ConsumerId) -> Found {
+    fn find(&mut self, id: QueueId, consumer: ConsumerId) -> SearchResult {
         let (Some(queue), Some(state)) =
             (self.queues.get_mut(&id), self.consumers.get_mut(&consumer))
         else {
-            return Found::Nothing;
+            return SearchResult::Nothing;
         };
         let search = &mut state.search;
         let selection = &mut queue.selection;
-        let mut result = Found::Nothing;
+        let mut result = SearchResult::Nothing;
         if self.now < search.paused_until {
-            return Found::Later;
+            return SearchResult::Later;
         }
         for (level, entries) in queue.ready.by_level().rev() {
             let mut onward = None;
@@ -181,10 +181,10 @@ impl Queues {
                     }
                 };
                 if has_expired(&entry, self.skew.date(self.now)) {
-                    return Found::Entry(entry);
+                    return SearchResult::Entry(entry);
                 }
                 if !self.store.can_deliver(&entry) {
-                    result = Found::Waits;
+                    result = SearchResult::Waits;
                     break;
                 }
                 if !selection.groups.allow(consumer, &entry) {
@@ -195,21 +195,21 @@ impl Queues {
                         &entry,
                         &mut self.store,
                         selection,
-                        &mut self.agenda,
+                        &mut self.work_list,
                     ) {
                         Some(true) => {
                             search.refused = 0;
-                            return Found::Entry(entry);
+                            return SearchResult::Entry(entry);
                         }
                         Some(false) => {
-                            search.pass_refused(&entry, self.now, self.agenda.delivered_at)
+                            search.pass_refused(&entry, self.now, self.work_list.delivered_at)
                         }
-                        None => return Found::Waits,
+                        None => return SearchResult::Waits,
                     }
                 }
-                self.agenda.routed_on += 1;
-                if self.agenda.routed_on >= ROUTED_ON_MAX || self.now < search.paused_until {
-                    return Found::Later;
+                self.work_list.work_done += 1;
+                if self.work_list.work_done >= WORK_PER_TICK_MAX || self.now < search.paused_until {
+                    return SearchResult::Later;
                 }
             }
         }
@@ -218,12 +218,12 @@ impl Queues {
     }
 
     /// Has the queue served again when it can go on.
-    fn entry_or_wait(&mut self, id: QueueId, found: Found) -> Option<Entry> {
+    fn entry_or_wait(&mut self, id: QueueId, found: SearchResult) -> Option<Entry> {
         match found {
-            Found::Entry(entry) => return Some(entry),
-            Found::Nothing => {}
-            Found::Waits => drop(self.agenda.waiting_queues.insert(id)),
-            Found::Later => self.agenda.defer(self.queues.get_mut(&id)?),
+            SearchResult::Entry(entry) => return Some(entry),
+            SearchResult::Nothing => {}
+            SearchResult::Waits => drop(self.work_list.waiting_queues.insert(id)),
+            SearchResult::Later => self.work_list.defer(self.queues.get_mut(&id)?),
         }
         None
     }
@@ -245,7 +245,7 @@ impl Queues {
             .reads
             .retain(|message| self.store.redeem(*message).is_none());
         if !queue.selection.reads.is_empty() {
-            self.agenda.waiting_queues.insert(id);
+            self.work_list.waiting_queues.insert(id);
         }
     }
 
@@ -267,7 +267,8 @@ impl Queues {
             .filter_map(next_of)
             .min_by_key(|entry| entry.message);
         let Some(entry) = next.filter(|entry| entry.message < before) else {
-            self.agenda.send(to, session, Pending::Cancelled(browser));
+            self.work_list
+                .send(to, session, PendingOutput::Cancelled(browser));
             self.remove_consumer(browser);
             return None;
         };
@@ -284,29 +285,29 @@ impl Queues {
             &entry,
             &mut self.store,
             selection,
-            &mut self.agenda,
+            &mut self.work_list,
         ) else {
-            return self.entry_or_wait(id, Found::Waits).map(drop);
+            return self.entry_or_wait(id, SearchResult::Waits).map(drop);
         };
         search.pass(0, entry.message.0);
         if is_shown && is_selected {
-            let outgoing = Outgoing {
+            let outgoing = OutgoingDelivery {
                 consumer: Some(browser),
                 ..outgoing(&mut self.store, queue, &entry, 0)
             };
-            self.agenda.send(
+            self.work_list.send(
                 to,
                 session,
-                Pending::Delivery(outgoing.for_subscriber(&entry)),
+                PendingOutput::Delivery(outgoing.for_subscriber(&entry)),
             );
             session.use_credit(false);
             return Some(());
         }
-        self.agenda.routed_on += 1;
-        if self.agenda.routed_on < ROUTED_ON_MAX {
+        self.work_list.work_done += 1;
+        if self.work_list.work_done < WORK_PER_TICK_MAX {
             Some(())
         } else {
-            self.entry_or_wait(id, Found::Later).map(drop)
+            self.entry_or_wait(id, SearchResult::Later).map(drop)
         }
     }
 }
@@ -322,7 +323,7 @@ fn selects(
     entry: &Entry,
     store: &mut Store,
     selection: &mut Selection,
-    agenda: &mut Agenda,
+    work_list: &mut WorkList,
 ) -> Option<bool> {
     let Some(selector) = selector else {
         return Some(true);
@@ -344,6 +345,6 @@ fn selects(
     };
     let mut steps = 0;
     let is_selected = fields::is_selected(selector, message, entry.deliveries(), &mut steps);
-    agenda.routed_on += steps / STEPS_PER_ENTRY;
+    work_list.work_done += steps / STEPS_PER_ENTRY;
     Some(is_selected)
 }

@@ -7,7 +7,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 
 use crate::calls::checks::no_vhost;
-use crate::calls::publish::{Origin, Placed, check_body};
+use crate::calls::publish::{Origin, Placement, check_body};
 use crate::entry::{Entry, QueueId};
 use crate::jms::schedule::Schedule;
 use crate::jms::{Address, AddressKind, fields};
@@ -188,7 +188,7 @@ impl Queues {
                 deadline: self.skew.date(self.now) + RETRY,
                 ..*entry
             });
-            return self.agenda.touch(queue);
+            return self.work_list.touch(queue);
         }
         let origin = Origin {
             cause: Some(entry.message),
@@ -214,7 +214,7 @@ impl Queues {
         self.store.journal.end();
     }
 
-    fn place_job(&mut self, scheduler: QueueId, job: &Message, origin: Origin) -> Placed {
+    fn place_job(&mut self, scheduler: QueueId, job: &Message, origin: Origin) -> Placement {
         let due = fields::integer(job, fields::DUE).map(|ms| Instant(ms as u64));
         let route = Route::to(Some(scheduler));
         self.place(
@@ -225,7 +225,7 @@ impl Queues {
         )
     }
 
-    pub(super) fn place_at_destination(&mut self, message: &Message, origin: Origin) -> Placed {
+    pub(super) fn place_at_destination(&mut self, message: &Message, origin: Origin) -> Placement {
         if !message.exchange.is_empty()
             && let Address {
                 kind: AddressKind::Topic,

@@ -7,7 +7,8 @@
 use crate::jms::{Address, OWN_VHOST, VHOST};
 use crate::{Queues, VhostSpec};
 
-/// For hosts and protocols. It is a trait so that the released types get no new methods.
+/// Keeps the destinations of JMS apart from RabbitMQ's queues, for hosts and protocols. It is a
+/// trait so that the released types get no new methods.
 pub trait JmsSeparation {
     /// Creates that virtual host, unless `/` has data of JMS or the name is taken. Call it before
     /// any client connects.

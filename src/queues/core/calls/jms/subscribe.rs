@@ -7,7 +7,7 @@ use crate::calls::consume::check_consumer;
 use crate::entry::QueueId;
 use crate::jms::{Release, SCHEDULER, SELECTOR, SubscriberSpec};
 use crate::search::Search;
-use crate::session::{Consumer, ConsumerKind, Pending};
+use crate::session::{Consumer, ConsumerKind, PendingOutput};
 use crate::{
     ConsumerId, ConsumerSpec, DeliveryId, Error, MessageId, Name, Queues, SessionId, Value,
 };
@@ -163,7 +163,7 @@ impl Queues {
         };
         let first_unsent = session.unsent().next();
         for pending in std::mem::take(&mut session.outputs) {
-            if let Pending::Delivery(outgoing) = pending
+            if let PendingOutput::Delivery(outgoing) = pending
                 && outgoing.message.is_none()
             {
                 self.store.end_lease(outgoing.message_id);

@@ -8,16 +8,16 @@ use crate::partition::Failure;
 /// Ends an error about a journal that can't be read.
 pub const SALVAGE: &str = "Its records are unchanged. To save all that is readable, run `tabmq salvage DIR OUT.zip`, or call salvage() in a browser.";
 
-/// See the file's head.
+/// An error after which the server can't use its journal, and ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum End {
+pub enum FatalError {
     /// The journal no longer is what the server has in memory. A new server can load it.
     Fenced,
     /// The journal can't be used, for this reason.
     Failed(String),
 }
 
-impl End {
+impl FatalError {
     /// `Ok` if the request is to be repeated. `action` completes "Can't … the topic".
     pub fn unless_retriable(failure: &Failure, action: &str) -> Result<(), Self> {
         if failure.is_retriable() {

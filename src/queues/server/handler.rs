@@ -1,4 +1,5 @@
-//! What a socket needs of its protocol, and the connections of all protocols in that shape.
+//! The interface through which a socket drives its protocol, and its implementation for each
+//! protocol.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
@@ -10,27 +11,28 @@ use crate::jobs;
 /// Why publishers must wait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Block {
-    /// For clients, in RabbitMQ's words where it has any.
+    /// The reason that clients are given, in RabbitMQ's words where it has any.
     pub reason: &'static str,
-    /// True if it may last, so that clients are told.
+    /// True if the block may last long, so that clients are told of it.
     pub is_alarm: bool,
 }
 
-/// A state machine: bytes in; bytes and calls on the queues out.
-pub trait Speaker {
+/// The server's side of one connection in some protocol. It is a state machine that turns received
+/// bytes into calls on the queues, and their outputs into bytes to send.
+pub trait ProtocolHandler {
     /// Sets who may log in.
     fn set_port_users(&mut self, users: PortUsers);
     /// Takes bytes of the client.
     fn receive(&mut self, bytes: Bytes, context: &mut Context);
     /// Takes an output of the queues.
     fn output(&mut self, output: Output, context: &mut Context);
-    /// Stops at the next publish, or goes on.
+    /// With a block, the handler stops reading at the next publish. With `None`, it reads on.
     fn set_block(&mut self, _: Option<Block>, _: &mut Context) {}
     /// True if it has stopped at a publish.
     fn is_held_up(&self) -> bool {
         false
     }
-    /// Does what is due.
+    /// Handles the timers that are due.
     fn tick(&mut self, _: &mut Context) {}
     /// A reset has deleted all messages, also those that the client holds.
     fn messages_deleted(&mut self, _: &mut Context) {}
@@ -50,7 +52,7 @@ pub trait Speaker {
     fn is_closed(&self) -> bool;
 }
 
-/// The methods that a connection has itself, with the same signatures.
+/// Implements the trait's methods that each connection type has itself, with the same signatures.
 macro_rules! own_methods {
     () => {
         own_methods! {
@@ -73,7 +75,7 @@ fn is_alarm(block: Option<Block>) -> bool {
     block.is_some_and(|block| block.is_alarm)
 }
 
-impl Speaker for tabmq_amqp::Connection {
+impl ProtocolHandler for tabmq_amqp::Connection {
     own_methods!();
 
     fn receive(&mut self, bytes: Bytes, context: &mut Context) {
@@ -98,7 +100,7 @@ impl Speaker for tabmq_amqp::Connection {
     }
 }
 
-impl Speaker for tabmq_amqp1::rabbitmq::Connection {
+impl ProtocolHandler for tabmq_amqp1::rabbitmq::Connection {
     own_methods!();
 
     fn receive(&mut self, bytes: Bytes, context: &mut Context) {
@@ -127,7 +129,7 @@ impl Speaker for tabmq_amqp1::rabbitmq::Connection {
     }
 }
 
-impl Speaker for tabmq_stomp::rabbitmq::Connection {
+impl ProtocolHandler for tabmq_stomp::rabbitmq::Connection {
     own_methods!();
 
     fn receive(&mut self, bytes: Bytes, context: &mut Context) {
@@ -151,7 +153,7 @@ impl Speaker for tabmq_stomp::rabbitmq::Connection {
     }
 }
 
-impl Speaker for tabmq_jms::Connection {
+impl ProtocolHandler for tabmq_jms::Connection {
     own_methods!();
 
     fn receive(&mut self, bytes: Bytes, context: &mut Context) {
@@ -179,9 +181,9 @@ impl Speaker for tabmq_jms::Connection {
     }
 }
 
-/// `Sockets::serve_jobs` does the rest.
-impl Speaker for jobs::Connection {
-    /// No port speaks it.
+/// The requests of jobs are not handled here, but in `Sockets::serve_jobs`.
+impl ProtocolHandler for jobs::Connection {
+    /// No port serves this protocol, so a connection that comes through one is closed.
     fn set_port_users(&mut self, _: PortUsers) {
         self.is_closed = true;
     }
