@@ -5,12 +5,12 @@ use tabmq_protocol::acl::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequ
 use tabmq_protocol::any::enveloped;
 use tabmq_protocol::{ErrorCode, Refuse, Serve};
 
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 macro_rules! refuse {
     ($($request:ty),*) => {$(
-        impl Serve<$request, Asked, ()> for Broker {
-            fn serve(&mut self, request: $request, Asked { token, version, .. }: Asked) {
+        impl Serve<$request, RequestContext, ()> for Broker {
+            fn serve(&mut self, request: $request, RequestContext { token, version, .. }: RequestContext) {
                 let message = "No Authorizer is configured on the broker: tabmq has no ACLs";
                 let response = request.refuse(version, ErrorCode::SecurityDisabled, message);
                 self.fx.reply(token, enveloped(version, response.into()));

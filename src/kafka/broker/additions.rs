@@ -9,19 +9,19 @@ use tabmq_effects::{Call, Turn};
 use tabmq_protocol::Serve;
 use tabmq_protocol::messages::AddPartitionsToTxnRequest;
 
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 /// The longest wait. It is short, because the responses for other producers queue behind this one.
 const WAIT_MAX: Duration = Duration::from_millis(50);
 
 /// The requests that wait, oldest first.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Additions(Vec<(Asked, AddPartitionsToTxnRequest)>);
+pub(super) struct Additions(Vec<(RequestContext, AddPartitionsToTxnRequest)>);
 
 impl Additions {
     /// When `Broker::add_waiting_partitions` must be called next.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.0.first().map(|(asked, _)| asked.now + WAIT_MAX)
+        self.0.first().map(|(context, _)| context.now + WAIT_MAX)
     }
 }
 
@@ -35,15 +35,20 @@ impl Broker {
     pub(super) fn add_waiting_partitions(&mut self, now: Instant) -> bool {
         let waiting = std::mem::take(&mut self.additions.0);
         let count = waiting.len();
-        for (asked, request) in waiting {
-            self.add_partitions(now, asked, request);
+        for (context, request) in waiting {
+            self.add_partitions(now, context, request);
         }
         self.additions.0.len() < count
     }
 
-    fn add_partitions(&mut self, now: Instant, asked: Asked, request: AddPartitionsToTxnRequest) {
-        if now < asked.now + WAIT_MAX && must_wait(&self.coordinators.transactions, &request) {
-            return self.additions.0.push((asked, request));
+    fn add_partitions(
+        &mut self,
+        now: Instant,
+        context: RequestContext,
+        request: AddPartitionsToTxnRequest,
+    ) {
+        if now < context.now + WAIT_MAX && must_wait(&self.coordinators.transactions, &request) {
+            return self.additions.0.push((context, request));
         }
         let exists = |tp: &TopicPartition| {
             let topic = self.image.topic_named(&tp.topic);
@@ -54,8 +59,8 @@ impl Broker {
                 now,
                 fx: &mut self.fx,
             },
-            token: asked.token,
-            version: asked.version,
+            token: context.token,
+            version: context.version,
         };
         self.coordinators
             .transactions
@@ -63,8 +68,8 @@ impl Broker {
     }
 }
 
-impl Serve<AddPartitionsToTxnRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: AddPartitionsToTxnRequest, asked: Asked) {
-        self.add_partitions(asked.now, asked, request);
+impl Serve<AddPartitionsToTxnRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: AddPartitionsToTxnRequest, context: RequestContext) {
+        self.add_partitions(context.now, context, request);
     }
 }

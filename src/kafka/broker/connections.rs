@@ -33,7 +33,7 @@ use tabmq_protocol::{
 };
 
 use super::api_versions;
-use super::endpoints::{Endpoints, Reached};
+use super::endpoints::{Endpoints, ListenerAddress};
 use super::held_clients::Hold;
 
 /// While a client has more bytes of responses than this still to take, its next request waits.
@@ -48,7 +48,8 @@ const CONNECTIONS_MAX: usize = 10_000;
 /// Maximum bytes of requests that are incomplete or wait, over all clients. Above it the client
 /// with the most is closed.
 const HELD_BYTES_MAX: usize = 512 * 1024 * 1024;
-/// These bytes are added up each time that this many have arrived.
+/// `HELD_BYTES_MAX` is checked each time that this many bytes have arrived, because the check
+/// visits every connection.
 const HELD_CHECK_BYTES: usize = 16 * 1024 * 1024;
 
 /// One end of a connection, as the host and the broker name it.
@@ -76,9 +77,10 @@ pub enum ConnOutput {
     Close(Conn),
 }
 
-/// Identifies a request that waits for its reply.
+/// Identifies a request that waits for its reply, and so its position among its connection's
+/// responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct RequestSlot {
     /// The connection.
     pub conn: Conn,
     /// Unique over all connections. If a peer closes its connection and opens another, a late reply
@@ -99,6 +101,7 @@ pub struct Request<'a> {
     pub is_produce: bool,
 }
 
+/// A connection on which this broker receives requests, from a client or a peer.
 #[derive(Clone)]
 struct Inbound {
     host: String,
@@ -106,12 +109,12 @@ struct Inbound {
     software: String,
     user: StrBytes,
     /// For a client that came through TCP.
-    reached: Option<Reached>,
+    reached: Option<ListenerAddress>,
     reader: FrameReader,
     /// A whole request that may not be served yet.
     next: Option<Bytes>,
     /// Requests that are being served.
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<PendingRequest>,
     /// Bytes of responses that the client still has to take.
     untaken: usize,
     throttled_until: Option<Instant>,
@@ -143,23 +146,25 @@ impl Inbound {
 
     /// True when a client's request may be served now.
     fn may_serve(&self, frame: &Bytes) -> bool {
-        let is_produce = is(ApiKey::Produce, frame);
-        let beside =
-            |last: &Waiting| is_produce && last.is_produce && self.waiting.len() < PRODUCES_MAX;
+        let is_produce = is_request_of(ApiKey::Produce, frame);
+        let may_join = |last: &PendingRequest| {
+            is_produce && last.is_produce && self.waiting.len() < PRODUCES_MAX
+        };
         self.untaken <= SEND_BUFFER_BYTES
             && self.throttled_until.is_none()
             && !self.is_held
-            && self.waiting.back().is_none_or(beside)
+            && self.waiting.back().is_none_or(may_join)
     }
 }
 
 /// True if `frame` is a request of the API `key`.
-fn is(key: ApiKey, frame: &Bytes) -> bool {
+fn is_request_of(key: ApiKey, frame: &Bytes) -> bool {
     frame.starts_with(&(key as i16).to_be_bytes())
 }
 
+/// A request that has been decoded, and whose response has not been sent.
 #[derive(Debug, Clone)]
-struct Waiting {
+struct PendingRequest {
     number: u64,
     is_produce: bool,
     client_id: Option<StrBytes>,
@@ -167,14 +172,17 @@ struct Waiting {
     bytes: usize,
     version: i16,
     correlation_id: i32,
+    /// The reply, while it waits for those of earlier requests.
     reply: Option<Reply>,
 }
 
+/// A connection on which this broker sends requests to a peer.
 #[derive(Debug, Clone, Default)]
 struct Outbound {
     in_flight: VecDeque<InFlight>,
 }
 
+/// A request to a peer that waits for its response.
 #[derive(Debug, Clone)]
 struct InFlight {
     correlation_id: i32,
@@ -203,13 +211,14 @@ pub struct Connections {
     pub(super) endpoints: Endpoints,
     /// Inbound connections that may have a request to serve.
     ready: VecDeque<Conn>,
-    /// `Place::number` of the next request.
+    /// `RequestSlot::number` of the next request.
     next_number: u64,
     next_correlation_id: i32,
     /// The earliest deadline of a request in flight, or the earliest end of throttling. Stored
     /// because it is read after each turn.
     next_deadline: Option<Instant>,
     outputs: VecDeque<ConnOutput>,
+    /// The reasons for refusals that the broker has not reported yet.
     refusals: VecDeque<String>,
     /// Bytes received since `limit_held`.
     unchecked_bytes: usize,
@@ -262,7 +271,7 @@ impl Connections {
     /// A client has reached this broker through a listener, at the address `host`. See `endpoints`.
     pub fn reached(&mut self, conn: Conn, listener: u8, host: String) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
-            inbound.reached = Some(Reached {
+            inbound.reached = Some(ListenerAddress {
                 listener,
                 host: host.into(),
             });
@@ -332,9 +341,9 @@ impl Connections {
                 lane,
                 outbound: true,
             } => {
-                let gone = self.outbound.remove(&(broker, lane)).unwrap_or_default();
+                let outbound = self.outbound.remove(&(broker, lane)).unwrap_or_default();
                 self.find_next_deadline();
-                gone.in_flight.iter().map(|flight| flight.id).collect()
+                outbound.in_flight.iter().map(|flight| flight.id).collect()
             }
             Conn::Peer { .. } => {
                 self.inbound.remove(&conn);
@@ -357,13 +366,17 @@ impl Connections {
             inbound.reader.push(bytes);
             self.ready.push_back(conn);
         }
+
         if self.unchecked_bytes >= HELD_CHECK_BYTES {
             self.limit_held();
         }
     }
 
+    /// Closes the client with the most buffered bytes, if all clients together exceed
+    /// `HELD_BYTES_MAX`.
     fn limit_held(&mut self) {
         self.unchecked_bytes = 0;
+
         let clients = self
             .inbound
             .iter()
@@ -375,10 +388,11 @@ impl Connections {
                 *conn,
             )
         });
-        let (total, most) = held.fold((0, None), |(total, most), one| {
-            (total + one.0, most.max(Some(one)))
+
+        let (total, largest) = held.fold((0, None), |(total, largest), (bytes, conn)| {
+            (total + bytes, largest.max(Some((bytes, conn))))
         });
-        if let Some((_, conn)) = most.filter(|_| total > HELD_BYTES_MAX) {
+        if let Some((_, conn)) = largest.filter(|_| total > HELD_BYTES_MAX) {
             self.refuse(
                 conn,
                 format!(
@@ -406,11 +420,11 @@ impl Connections {
 
     /// The next request that may be served. A request that can't be decoded closes its client's
     /// connection; `pop_refusal` says why.
-    pub fn next_request(&mut self) -> Option<(Place, AnyFrame)> {
+    pub fn next_request(&mut self) -> Option<(RequestSlot, AnyFrame)> {
         while let Some(&conn) = self.ready.front() {
             match self.next_frame(conn) {
                 Some(Ok(frame)) => {
-                    if let Some(request) = self.request(conn, frame) {
+                    if let Some(request) = self.decode_request(conn, frame) {
                         return Some(request);
                     }
                 }
@@ -430,6 +444,7 @@ impl Connections {
         None
     }
 
+    /// The next whole frame of a connection, unless it has to wait.
     fn next_frame(&mut self, conn: Conn) -> Option<Result<Bytes, FrameError>> {
         let inbound = self.inbound.get_mut(&conn)?;
         let frame = match inbound.next.take() {
@@ -439,6 +454,7 @@ impl Connections {
                 Err(error) => return Some(Err(error)),
             },
         };
+
         let is_held = self.hold.as_ref().is_some_and(|hold| hold.stops(&frame));
         if matches!(conn, Conn::Client(_))
             && (is_held || !inbound.is_closed && !inbound.may_serve(&frame))
@@ -449,12 +465,15 @@ impl Connections {
         Some(Ok(frame))
     }
 
-    fn request(&mut self, conn: Conn, frame: Bytes) -> Option<(Place, AnyFrame)> {
-        if is(ApiKey::Fetch, &frame) && self.inbound.get(&conn)?.is_closed {
+    /// Decodes a frame, and reserves its turn among the responses. Returns `None` if the broker has
+    /// nothing to serve.
+    fn decode_request(&mut self, conn: Conn, frame: Bytes) -> Option<(RequestSlot, AnyFrame)> {
+        if is_request_of(ApiKey::Fetch, &frame) && self.inbound.get(&conn)?.is_closed {
             return None;
         }
+
         let bytes = frame.len();
-        let waiting = |version, correlation_id| Waiting {
+        let waiting = |version, correlation_id| PendingRequest {
             number: 0,
             is_produce: false,
             client_id: None,
@@ -463,15 +482,16 @@ impl Connections {
             correlation_id,
             reply: None,
         };
+
         match AnyFrame::decode(frame.clone()) {
             Ok(request) => {
-                let waiting = Waiting {
+                let waiting = PendingRequest {
                     is_produce: request.api.key == ApiKey::Produce as i16,
                     client_id: request.client_id.clone(),
                     ..waiting(request.version, request.correlation_id)
                 };
                 let number = self.wait_for_reply(conn, waiting)?;
-                Some((Place { conn, number }, request))
+                Some((RequestSlot { conn, number }, request))
             }
             Err(DecodeError::UnsupportedVersion {
                 key: ApiKey::ApiVersions,
@@ -482,7 +502,7 @@ impl Connections {
                 // the ranges, so that the client can fall back (KIP-511).
                 let number = self.wait_for_reply(conn, waiting(0, correlation_id))?;
                 self.reply(
-                    Place { conn, number },
+                    RequestSlot { conn, number },
                     Reply::Response(api_versions::unsupported().into()),
                 );
                 None
@@ -498,18 +518,23 @@ impl Connections {
         }
     }
 
-    fn wait_for_reply(&mut self, conn: Conn, waiting: Waiting) -> Option<u64> {
+    fn wait_for_reply(&mut self, conn: Conn, waiting: PendingRequest) -> Option<u64> {
         let inbound = self.inbound.get_mut(&conn)?;
         let number = self.next_number;
         self.next_number += 1;
-        inbound.waiting.push_back(Waiting { number, ..waiting });
+        inbound
+            .waiting
+            .push_back(PendingRequest { number, ..waiting });
         Some(number)
     }
 
     /// A client's request that is being served. `None` for a peer's request.
-    pub fn asked(&self, place: Place) -> Option<Request<'_>> {
-        let inbound = self.inbound.get(&place.conn)?;
-        let waiting = inbound.waiting.iter().find(|w| w.number == place.number)?;
+    pub fn client_request(&self, slot: RequestSlot) -> Option<Request<'_>> {
+        let inbound = self.inbound.get(&slot.conn)?;
+        let waiting = inbound
+            .waiting
+            .iter()
+            .find(|waiting| waiting.number == slot.number)?;
         let client_id = waiting
             .client_id
             .as_ref()
@@ -521,7 +546,7 @@ impl Connections {
             bytes: waiting.bytes,
             is_produce: waiting.is_produce,
         };
-        matches!(place.conn, Conn::Client(_)).then_some(request)
+        matches!(slot.conn, Conn::Client(_)).then_some(request)
     }
 
     /// Serves no request of a connection before `until`.
@@ -551,11 +576,11 @@ impl Connections {
         self.hold.is_some()
     }
 
-    /// Answers the request at `place`. A reply to a closed connection is dropped.
-    pub fn reply(&mut self, place: Place, reply: Reply) {
+    /// Answers a request. A reply to a closed connection is dropped.
+    pub fn reply(&mut self, slot: RequestSlot, reply: Reply) {
         let Some(inbound) = self
             .inbound
-            .get_mut(&place.conn)
+            .get_mut(&slot.conn)
             .filter(|inbound| !inbound.is_closed)
         else {
             return;
@@ -563,11 +588,11 @@ impl Connections {
         if let Some(waiting) = inbound
             .waiting
             .iter_mut()
-            .find(|waiting| waiting.number == place.number)
+            .find(|waiting| waiting.number == slot.number)
         {
             waiting.reply = Some(reply);
         }
-        self.flush(place.conn);
+        self.flush(slot.conn);
     }
 
     /// Sends a frame, which begins with its length, to a client.
@@ -582,6 +607,7 @@ impl Connections {
         }
     }
 
+    /// Sends the replies that are ready, up to the first request that has none.
     fn flush(&mut self, conn: Conn) {
         loop {
             let Some(inbound) = self.inbound.get_mut(&conn) else {
@@ -596,6 +622,7 @@ impl Connections {
             if inbound.next.is_some() {
                 self.ready.push_back(conn);
             }
+
             match waiting.reply {
                 Some(Reply::Response(mut response)) => {
                     if let Some(reached) = &inbound.reached {
@@ -650,6 +677,7 @@ impl Connections {
             .outbound
             .get_mut(&(request.to, request.lane))
             .ok_or(PeerError::Disconnected)?;
+
         let key = request.body.key();
         // All brokers of a cluster are of the same build, so both know the same versions.
         let version = newest_version(key);
@@ -659,6 +687,7 @@ impl Connections {
             Ok(bytes) => bytes,
             Err(error) => panic!("a broker's request does not fit its version: {error}"),
         };
+
         let id = request.id;
         let timeout = request.timeout;
         let deadline = now + request.timeout;
@@ -671,6 +700,7 @@ impl Connections {
             timeout,
             deadline,
         });
+
         let conn = Conn::Peer {
             broker: request.to,
             lane: request.lane,
@@ -681,7 +711,7 @@ impl Connections {
     }
 
     /// Takes a response frame (with its length prefix) of an outbound connection.
-    pub fn response(
+    pub fn receive_response(
         &mut self,
         broker: BrokerId,
         lane: Lane,
@@ -690,6 +720,7 @@ impl Connections {
         let outbound = self.outbound.get_mut(&(broker, lane))?;
         let body = frame.get(4..).map(|_| frame.slice(4..))?;
         let correlation_id = i32::from_be_bytes(body.get(..4)?.try_into().ok()?);
+
         // The request of this response may have timed out. Then no request matches.
         let at = outbound
             .in_flight
@@ -699,6 +730,7 @@ impl Connections {
         if self.next_deadline == Some(flight.deadline) {
             self.find_next_deadline();
         }
+
         let result = decode_response(flight.key, flight.version, body)
             .map(|(_, response)| response)
             .map_err(|_| PeerError::Undecodable);
@@ -712,6 +744,7 @@ impl Connections {
         if self.next_deadline.is_none_or(|at| at > now) {
             return expired;
         }
+
         for (&(broker, _), outbound) in &mut self.outbound {
             outbound.in_flight.retain(|flight| {
                 let late = flight.deadline <= now;
@@ -721,12 +754,14 @@ impl Connections {
                 !late
             });
         }
+
         for (conn, inbound) in &mut self.inbound {
             if inbound.throttled_until.is_some_and(|until| until <= now) {
                 inbound.throttled_until = None;
                 self.ready.push_back(*conn);
             }
         }
+
         self.find_next_deadline();
         expired
     }
@@ -811,7 +846,7 @@ mod tests {
         outbound: false,
     };
 
-    fn asked(connections: &mut Connections, correlation_id: i32) -> Place {
+    fn receive_request(connections: &mut Connections, correlation_id: i32) -> RequestSlot {
         let request: Request = EndQuorumEpochRequest::default().into();
         let bytes = encode_request(0, correlation_id, Some("broker"), request).unwrap();
         connections.received(VOTES, bytes);
@@ -826,10 +861,10 @@ mod tests {
     fn a_reply_to_a_closed_peer_connection_answers_nothing_on_the_next_one() {
         let mut connections = Connections::new(1 << 20);
         connections.opened(VOTES, String::new());
-        let before = asked(&mut connections, 7);
+        let before = receive_request(&mut connections, 7);
         connections.closed(VOTES);
         connections.opened(VOTES, String::new());
-        let now = asked(&mut connections, 8);
+        let now = receive_request(&mut connections, 8);
         connections.reply(before, answer());
         assert_eq!(connections.pop_output(), None);
         connections.reply(now, answer());
@@ -858,8 +893,8 @@ mod tests {
     }
 
     /// The next request, if it may be served.
-    fn next(connections: &mut Connections) -> Option<Place> {
-        connections.next_request().map(|(place, _)| place)
+    fn next(connections: &mut Connections) -> Option<RequestSlot> {
+        connections.next_request().map(|(slot, _)| slot)
     }
 
     fn records(bytes: usize) -> Reply {
@@ -906,8 +941,8 @@ mod tests {
             next(&mut connections).unwrap(),
         ];
         assert_eq!(next(&mut connections), None);
-        for place in produces {
-            connections.reply(place, Reply::Response(ProduceResponse::default().into()));
+        for slot in produces {
+            connections.reply(slot, Reply::Response(ProduceResponse::default().into()));
         }
         assert!(next(&mut connections).is_some());
     }

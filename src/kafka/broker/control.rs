@@ -16,7 +16,7 @@ use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
 use super::log_queries::LogQuery;
 use super::propagation::{Propagation, waits_for_propagation};
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
 
@@ -27,7 +27,7 @@ pub struct ControlPlane {
     /// The leader epoch in which this broker is the active controller.
     active: Option<LeaderEpoch>,
     /// In order of their end offsets.
-    parked: VecDeque<Parked>,
+    parked: VecDeque<UncommittedDecision>,
     /// The last registration or heartbeat of each broker, while this broker leads the quorum but is
     /// not active yet.
     early: SortedMap<BrokerId, EarlyRequest>,
@@ -35,23 +35,25 @@ pub struct ControlPlane {
     pub(super) propagation: Propagation,
 }
 
+/// A request that arrived before the controller became active.
 #[derive(Clone)]
 struct EarlyRequest {
-    asked: Asked,
+    context: RequestContext,
     request: ControllerRequest,
 }
 
 /// A decision that is appended, but not committed.
 #[derive(Clone)]
-struct Parked {
+struct UncommittedDecision {
     /// Committed when the high watermark reaches this offset.
     end: Offset,
-    reply: Option<Waiting>,
+    reply: Option<PendingReply>,
     events: Vec<ClusterEvent>,
 }
 
+/// The response to the request that caused a decision. It is sent when the decision is committed.
 #[derive(Clone)]
-struct Waiting {
+struct PendingReply {
     token: ReplyToken,
     response: Response,
     /// The response if this broker loses the leadership first.
@@ -114,7 +116,11 @@ impl Broker {
     /// Serves a request for the active controller. Brokers learn of a new leader before its
     /// controller is active, and would back off if it refused them. So their registrations and
     /// heartbeats wait here.
-    pub(super) fn serve_when_active(&mut self, asked: Asked, request: ControllerRequest) {
+    pub(super) fn serve_when_active(
+        &mut self,
+        context: RequestContext,
+        request: ControllerRequest,
+    ) {
         let sender = match &request {
             ControllerRequest::BrokerRegistration(request) => Some(BrokerId(request.broker_id.0)),
             ControllerRequest::BrokerHeartbeat(request) => Some(BrokerId(request.broker_id.0)),
@@ -122,21 +128,21 @@ impl Broker {
         };
         let is_early = self.quorum.is_leader() && !self.control.is_active();
         let Some(sender) = sender.filter(|_| is_early) else {
-            return self.serve_controller(asked, request);
+            return self.serve_controller(context, request);
         };
 
-        let now = asked.now;
+        let now = context.now;
         if let Some(replaced) = self
             .control
             .early
-            .insert(sender, EarlyRequest { asked, request })
+            .insert(sender, EarlyRequest { context, request })
         {
             // The older request may come from an incarnation that has ended. An inactive controller
             // refuses it.
             self.decide(
-                Asked {
+                RequestContext {
                     now,
-                    ..replaced.asked
+                    ..replaced.context
                 },
                 replaced.request,
             );
@@ -149,8 +155,8 @@ impl Broker {
         if self.quorum.is_leader() && !self.control.is_active() {
             return;
         }
-        for (_, EarlyRequest { asked, request }) in std::mem::take(&mut self.control.early) {
-            self.serve_controller(Asked { now, ..asked }, request);
+        for (_, EarlyRequest { context, request }) in std::mem::take(&mut self.control.early) {
+            self.serve_controller(RequestContext { now, ..context }, request);
         }
     }
 
@@ -164,13 +170,13 @@ impl Broker {
     }
 
     /// Lets the controller decide on a request, or refuses it if the controller is not active.
-    pub(super) fn decide(&mut self, asked: Asked, request: ControllerRequest) {
-        let Asked {
+    pub(super) fn decide(&mut self, context: RequestContext, request: ControllerRequest) {
+        let RequestContext {
             now,
             token,
             version,
             client,
-        } = asked;
+        } = context;
         let refusal = request.refuse(version, ErrorCode::NotController, NOT_CONTROLLER);
         if !self.control.is_active() {
             return self.fx.replies.push_back((token, Reply::Response(refusal)));
@@ -232,7 +238,7 @@ impl Broker {
         reply: Option<(ReplyToken, Response, Response)>,
         events: Vec<ClusterEvent>,
     ) {
-        let reply = reply.map(|(token, response, refusal)| Waiting {
+        let reply = reply.map(|(token, response, refusal)| PendingReply {
             token,
             response,
             refusal,
@@ -269,7 +275,9 @@ impl Broker {
                 }
             }
         };
-        self.control.parked.push_back(Parked { end, reply, events });
+        self.control
+            .parked
+            .push_back(UncommittedDecision { end, reply, events });
         self.release_committed();
     }
 

@@ -18,7 +18,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Serve};
 use tabmq_sasl::ScramMechanism;
 
-use super::{Asked, Broker, Origin};
+use super::{Broker, Origin, RequestContext};
 
 /// The longest wait for a broker that is active but does not report its progress, such as a paused
 /// one.
@@ -47,14 +47,14 @@ impl Broker {
     }
 }
 
-impl Serve<AlterUserScramCredentialsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: AlterUserScramCredentialsRequest, asked: Asked) {
-        let Asked {
+impl Serve<AlterUserScramCredentialsRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: AlterUserScramCredentialsRequest, context: RequestContext) {
+        let RequestContext {
             now,
             token: outer,
             version,
             ..
-        } = asked;
+        } = context;
         let (records, response) = self
             .control
             .controller
@@ -80,8 +80,8 @@ impl Serve<AlterUserScramCredentialsRequest, Asked, ()> for Broker {
     }
 }
 
-impl Serve<DescribeUserScramCredentialsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeUserScramCredentialsRequest, asked: Asked) {
+impl Serve<DescribeUserScramCredentialsRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: DescribeUserScramCredentialsRequest, context: RequestContext) {
         let users = &self.logins.users;
         let changes = self.image.credentials();
         let mut names: Vec<&str> = request
@@ -128,6 +128,6 @@ impl Serve<DescribeUserScramCredentialsRequest, Asked, ()> for Broker {
         });
         let response =
             DescribeUserScramCredentialsResponse::default().with_results(results.collect());
-        self.fx.reply(asked.token, response);
+        self.fx.reply(context.token, response);
     }
 }

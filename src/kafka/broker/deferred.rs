@@ -30,7 +30,7 @@ use tabmq_protocol::{ErrorCode, Request, Response};
 use tabmq_quorum::Starting;
 
 use super::connections::Conn;
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 /// It is short, because a client may have a short request timeout, and because a follower's fetch
 /// of all its partitions waits if one of them is new.
@@ -49,9 +49,10 @@ pub(super) struct DeferredRequests {
     refused_topics: Vec<TopicName>,
 }
 
+/// A request that waits, with what it waits for.
 #[derive(Clone)]
 struct Deferred {
-    asked: Asked,
+    context: RequestContext,
     body: AnyRequest,
     wait: Wait,
     deadline: Instant,
@@ -84,20 +85,25 @@ impl DeferredRequests {
 impl Broker {
     /// Serves a request of a connection, when this broker has replayed the metadata that it may
     /// need.
-    pub(super) fn serve_after_replay(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
+    pub(super) fn serve_after_replay(
+        &mut self,
+        conn: Conn,
+        context: RequestContext,
+        body: AnyRequest,
+    ) {
         let known_end = self.quorum.known_end_offset();
         let is_ahead = self.replayed < known_end
             && self.quorum.hears_leader()
             && matches!(&body, Frozen(request) if self.needs_newest_metadata(request));
         // A follower has two fetches in flight, and its session needs them in order.
         if !is_ahead && !self.deferred.by_conn.contains_key(&conn) {
-            return self.serve_replayed(conn, asked, body);
+            return self.serve_replayed(conn, context, body);
         }
 
         let wait = Wait::Replay(if is_ahead { known_end } else { Offset::ZERO });
-        let deadline = asked.now + WAIT_MAX;
+        let deadline = context.now + WAIT_MAX;
         self.deferred_of(conn).push_back(Deferred {
-            asked,
+            context,
             body,
             wait,
             deadline,
@@ -106,20 +112,25 @@ impl Broker {
 
     /// Serves a client's request that needs no controller, when its topics and its coordinator are
     /// ready.
-    pub(super) fn serve_when_ready(&mut self, conn: Conn, asked: Asked, body: AnyRequest) {
+    pub(super) fn serve_when_ready(
+        &mut self,
+        conn: Conn,
+        context: RequestContext,
+        body: AnyRequest,
+    ) {
         let is_own = self.connections.is_own_client(conn);
         let may_wait = is_own || self.test_profile.is_some();
         let wait = match &body {
             Frozen(request) if may_wait && self.quorum.hears_leader() => {
-                self.begin_wait(&asked, request)
+                self.begin_wait(&context, request)
             }
             _ => None,
         };
         let Some(wait) = wait.filter(|wait| !self.is_over(wait)) else {
-            return self.serve_here(asked, body);
+            return self.serve_here(context, body);
         };
 
-        let deadline = asked.now
+        let deadline = context.now
             + if is_own {
                 WAIT_MAX
             } else {
@@ -127,7 +138,7 @@ impl Broker {
             };
         // Whatever else waits on this connection has come later.
         self.deferred_of(conn).push_front(Deferred {
-            asked,
+            context,
             body,
             wait,
             deadline,
@@ -203,7 +214,10 @@ impl Broker {
             return;
         };
         let Some(Deferred {
-            asked, body, wait, ..
+            context,
+            body,
+            wait,
+            ..
         }) = queue.pop_front()
         else {
             return;
@@ -213,22 +227,22 @@ impl Broker {
             self.connections.hold(conn, false);
         }
 
-        let asked = Asked { now, ..asked };
+        let context = RequestContext { now, ..context };
         match wait {
-            Wait::Replay(_) => self.serve_replayed(conn, asked, body),
-            _ => self.serve_here(asked, body),
+            Wait::Replay(_) => self.serve_replayed(conn, context, body),
+            _ => self.serve_here(context, body),
         }
     }
 
     /// What a request needs besides the replay. Begins the creations that it would wait for.
-    fn begin_wait(&mut self, asked: &Asked, request: &Request) -> Option<Wait> {
+    fn begin_wait(&mut self, context: &RequestContext, request: &Request) -> Option<Wait> {
         let wait = match request {
-            Request::Metadata(request) => Wait::Topics(self.create_named_topics(asked, request)),
+            Request::Metadata(request) => Wait::Topics(self.create_named_topics(context, request)),
             Request::FindCoordinator(request) => Wait::Topics(vec![
-                self.create_coordinators_topic(asked.now, request.key_type)?,
+                self.create_coordinators_topic(context.now, request.key_type)?,
             ]),
             Request::ShareFetch(request) if request.share_session_epoch == 0 => Wait::Topics(vec![
-                self.create_coordinators_topic(asked.now, KeyType::Share as i8)?,
+                self.create_coordinators_topic(context.now, KeyType::Share as i8)?,
             ]),
             Request::InitProducerId(request) => {
                 Wait::Producer(request.transactional_id.as_ref()?.to_string())

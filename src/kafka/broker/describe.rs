@@ -18,7 +18,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
 use super::metadata::CLUSTER_OPERATIONS;
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 /// `EndpointType`.
 const BROKERS: i8 = 1;
@@ -79,14 +79,14 @@ impl Broker {
         token: ReplyToken,
         request: &DescribeConfigsRequest,
     ) {
-        let results = request.resources.iter().map(|asked| {
+        let results = request.resources.iter().map(|resource| {
             let result = DescribeConfigsResult::default()
-                .with_resource_type(asked.resource_type)
-                .with_resource_name(asked.resource_name.clone());
-            match self.configs_of(asked) {
+                .with_resource_type(resource.resource_type)
+                .with_resource_name(resource.resource_name.clone());
+            match self.configs_of(resource) {
                 Ok(entries) => {
                     // An empty list asks for all keys.
-                    let keys = asked
+                    let keys = resource
                         .configuration_keys
                         .iter()
                         .flatten()
@@ -150,11 +150,11 @@ impl Broker {
 
     fn configs_of(
         &self,
-        asked: &DescribeConfigsResource,
+        resource: &DescribeConfigsResource,
     ) -> Result<Vec<ConfigEntry>, (ErrorCode, String)> {
-        let name = asked.resource_name.as_str();
+        let name = resource.resource_name.as_str();
         let refused = |message: String| Err((ErrorCode::InvalidRequest, message));
-        match asked.resource_type {
+        match resource.resource_type {
             Resource::TOPIC => {
                 check_topic_name(name)
                     .map_err(|reason| (ErrorCode::InvalidTopicException, reason))?;
@@ -236,20 +236,20 @@ fn describe(entry: ConfigEntry, request: &DescribeConfigsRequest) -> DescribeCon
         .with_config_type(entry.kind.map_or(0, Kind::wire_type))
 }
 
-impl Serve<DescribeClusterRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeClusterRequest, asked: Asked) {
-        self.serve_describe_cluster(asked.token, asked.version, &request);
+impl Serve<DescribeClusterRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: DescribeClusterRequest, context: RequestContext) {
+        self.serve_describe_cluster(context.token, context.version, &request);
     }
 }
 
-impl Serve<DescribeConfigsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeConfigsRequest, asked: Asked) {
-        self.serve_describe_configs(asked.token, &request);
+impl Serve<DescribeConfigsRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: DescribeConfigsRequest, context: RequestContext) {
+        self.serve_describe_configs(context.token, &request);
     }
 }
 
-impl Serve<ListConfigResourcesRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: ListConfigResourcesRequest, asked: Asked) {
-        self.serve_list_config_resources(asked.token, asked.version, &request);
+impl Serve<ListConfigResourcesRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: ListConfigResourcesRequest, context: RequestContext) {
+        self.serve_list_config_resources(context.token, context.version, &request);
     }
 }

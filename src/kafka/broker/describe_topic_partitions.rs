@@ -16,7 +16,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
 use super::metadata::TOPIC_OPERATIONS;
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 /// Maximum number of partitions in a response (Kafka's `max.request.partition.size.limit`).
 const PARTITIONS_MAX: usize = 2000;
@@ -58,8 +58,8 @@ impl Broker {
             None => (TopicName::from(""), 0),
         };
         names.retain(|name| *name >= first);
-        let asked = usize::try_from(request.response_partition_limit).unwrap_or_default();
-        let mut left = asked.clamp(1, PARTITIONS_MAX);
+        let limit = usize::try_from(request.response_partition_limit).unwrap_or_default();
+        let mut left = limit.clamp(1, PARTITIONS_MAX);
         let mut response = DescribeTopicPartitionsResponse::default();
         for name in names {
             let start = if name == first {
@@ -138,8 +138,8 @@ impl Broker {
     }
 }
 
-impl Serve<DescribeTopicPartitionsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeTopicPartitionsRequest, asked: Asked) {
-        self.serve_describe_topic_partitions(asked.token, &request);
+impl Serve<DescribeTopicPartitionsRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: DescribeTopicPartitionsRequest, context: RequestContext) {
+        self.serve_describe_topic_partitions(context.token, &request);
     }
 }

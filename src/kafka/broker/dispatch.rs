@@ -1,4 +1,14 @@
-//! Passes each request to the part that serves it according to the API tables.
+//! Passes each request to the part of the broker that serves it, according to the API tables of
+//! `tabmq_protocol`.
+//!
+//! A client's request takes these steps:
+//!
+//! 1. `serve` checks that clients may use its API. The request then waits while the broker's
+//!    metadata is too old for it (`deferred`).
+//! 2. `serve_client` applies hidden topics, injected faults and the limit on repeated names.
+//! 3. `serve_by_controller` takes a request that needs the active controller, and forwards it if
+//!    necessary. Any other request may be deferred once more.
+//! 4. `serve_here` calls the part that serves it.
 
 use bytes::Bytes;
 
@@ -22,7 +32,7 @@ use tabmq_protocol::{
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
-use super::{Asked, Broker, Origin, api_versions, forward, repeats};
+use super::{Broker, Origin, RequestContext, api_versions, forward, repeats};
 
 /// UpdateFeatures' `UpgradeType`.
 const SAFE_DOWNGRADE: i8 = 2;
@@ -45,14 +55,16 @@ impl Broker {
                 host: self.connections.host(from).to_owned(),
             }),
         };
+
         if let Some(client) = &client {
             self.quotas.serves(&self.image, || {
                 (self.connections.user(from), client.client_id.clone())
             });
         }
+
         self.serve_after_replay(
             from,
-            Asked {
+            RequestContext {
                 now,
                 token,
                 version,
@@ -63,13 +75,13 @@ impl Broker {
     }
 
     /// Goes on with a request for which this broker's metadata is new enough.
-    pub(super) fn serve_replayed(&mut self, from: Conn, asked: Asked, body: AnyRequest) {
+    pub(super) fn serve_replayed(&mut self, from: Conn, context: RequestContext, body: AnyRequest) {
         match (from, body) {
-            (Conn::Client(_), body) => self.serve_client(from, asked, body),
+            (Conn::Client(_), body) => self.serve_client(from, context, body),
             (Conn::Peer { .. }, Frozen(body)) => {
-                self.serve_peer(asked.now, asked.token, asked.version, body)
+                self.serve_peer(context.now, context.token, context.version, body)
             }
-            (Conn::Peer { .. }, Added(_)) => self.refuse_caller(asked.token),
+            (Conn::Peer { .. }, Added(_)) => self.refuse_caller(context.token),
         }
     }
 
@@ -83,7 +95,7 @@ impl Broker {
     /// The connection on which a request came in.
     pub(super) fn conn_of(&self, token: ReplyToken) -> Option<Conn> {
         match self.origins.get(&token) {
-            Some(Origin::Conn(place)) => Some(place.conn),
+            Some(Origin::Conn(slot)) => Some(slot.conn),
             _ => None,
         }
     }
@@ -91,7 +103,7 @@ impl Broker {
     /// The user on whose behalf a request is served.
     pub(super) fn user_of(&self, token: ReplyToken) -> StrBytes {
         match self.origins.get(&token) {
-            Some(Origin::Conn(place)) => self.connections.user(place.conn),
+            Some(Origin::Conn(slot)) => self.connections.user(slot.conn),
             Some(Origin::Envelope { user, .. } | Origin::Creating { user, .. }) => user.clone(),
             _ => ANONYMOUS.into(),
         }
@@ -108,11 +120,11 @@ impl Broker {
         if caller_of(body.key()) == Caller::Client {
             return self.refuse_caller(token);
         }
-        if let Request::OffsetForLeaderEpoch(question) = &body {
-            return self.fx.reply(token, self.replicas.log_ends(question));
+        if let Request::OffsetForLeaderEpoch(request) = &body {
+            return self.fx.reply(token, self.replicas.log_ends(request));
         }
         self.serve_here(
-            Asked {
+            RequestContext {
                 now,
                 token,
                 version,
@@ -122,62 +134,65 @@ impl Broker {
         );
     }
 
-    fn serve_client(&mut self, conn: Conn, asked: Asked, mut body: AnyRequest) {
+    /// Serves a client's request, unless it is refused or an injected fault answers it.
+    fn serve_client(&mut self, conn: Conn, context: RequestContext, mut body: AnyRequest) {
         if let (Some(senders), Some(client), Frozen(Request::Produce(request))) =
-            (&mut self.senders, &asked.client, &body)
+            (&mut self.senders, &context.client, &body)
         {
-            senders.request(&self.image, asked.token, &client.client_id, request);
+            senders.request(&self.image, context.token, &client.client_id, request);
         }
 
         let reply = match &mut body {
             Frozen(body) => self
-                .refuse_hidden(&asked, body)
-                .or_else(|| self.fault_for(&asked, body)),
-            Added(body) => self.faults.for_added(&asked, body),
+                .refuse_hidden(&context, body)
+                .or_else(|| self.fault_for(&context, body)),
+            Added(body) => self.faults.for_added(&context, body),
         };
         if let Some(reply) = reply {
-            return self.fx.replies.push_back((asked.token, reply));
+            return self.fx.replies.push_back((context.token, reply));
         }
+
         if let Frozen(body) = &body
             && let Err(message) = repeats::check(body)
         {
             return self.fx.reply(
-                asked.token,
-                body.refuse(asked.version, ErrorCode::InvalidRequest, &message),
+                context.token,
+                body.refuse(context.version, ErrorCode::InvalidRequest, &message),
             );
         }
 
-        if let (Frozen(body), Some(client)) = (&mut body, &asked.client) {
-            self.adapt_to_test_profile(conn, &asked, body);
+        if let (Frozen(body), Some(client)) = (&mut body, &context.client) {
+            self.adapt_to_test_profile(conn, &context, body);
             // `waitFor` must not take a fetch of a deleted topic for one of the new topic.
             if !self.is_fetch_of_lost_topics(conn) {
-                self.note_request(asked.now, asked.token, &client.client_id, body);
+                self.note_request(context.now, context.token, &client.client_id, body);
             }
         }
 
         match is_for_controller(&body) {
-            true => self.serve_by_controller(asked, body),
-            false => self.serve_when_ready(conn, asked, body),
+            true => self.serve_by_controller(context, body),
+            false => self.serve_when_ready(conn, context, body),
         }
     }
 
     /// Passes a request to the part of this broker that serves it.
-    pub(super) fn serve_here(&mut self, asked: Asked, body: AnyRequest) {
-        let &Asked {
+    pub(super) fn serve_here(&mut self, context: RequestContext, body: AnyRequest) {
+        let &RequestContext {
             now,
             token,
             version,
             ..
-        } = &asked;
+        } = &context;
         let body = match body {
             Frozen(body) => body,
             Added(body) => match body.for_part() {
-                added::PartRequest::Broker(request) => return request.serve_by(self, asked),
-                added::PartRequest::Controller(request) => return request.serve_by(self, asked),
+                added::PartRequest::Broker(request) => return request.serve_by(self, context),
+                added::PartRequest::Controller(request) => return request.serve_by(self, context),
             },
         };
+
         match body.for_part() {
-            PartRequest::Broker(request) => request.serve_by(self, asked),
+            PartRequest::Broker(request) => request.serve_by(self, context),
             PartRequest::Replicas(request) => {
                 request.serve_by(
                     &mut self.replicas,
@@ -193,9 +208,9 @@ impl Broker {
             }
             // The states of share groups are deleted before the groups.
             PartRequest::Groups(GroupRequest::DeleteGroups(request)) => {
-                Serve::serve(self, request, asked)
+                Serve::serve(self, request, context)
             }
-            PartRequest::Groups(request) => self.serve_group(asked, request),
+            PartRequest::Groups(request) => self.serve_group(context, request),
             PartRequest::Transactions(request) => request.serve_by(
                 &mut self.coordinators.transactions,
                 Call {
@@ -218,12 +233,12 @@ impl Broker {
                 };
                 // Another broker may know of a partition before this one does.
                 let exists = |log: LogId| {
-                    asked.client.is_none()
+                    context.client.is_none()
                         || self.image.partition(log.topic_id, log.partition).is_some()
                 };
                 self.coordinators.shares.handle(request, call, &exists);
             }
-            PartRequest::Controller(request) => self.serve_when_active(asked, request),
+            PartRequest::Controller(request) => self.serve_when_active(context, request),
             PartRequest::Quorum(request) => {
                 self.quorum.handle_request(
                     request,
@@ -240,13 +255,16 @@ impl Broker {
         }
     }
 
-    fn serve_group(&mut self, asked: Asked, mut request: GroupRequest) {
-        let Asked {
+    /// Passes a request to the group coordinator, unless the cluster has turned its kind of group
+    /// off.
+    fn serve_group(&mut self, context: RequestContext, mut request: GroupRequest) {
+        let RequestContext {
             now,
             token,
             version,
             client,
-        } = asked;
+        } = context;
+
         let feature = match request {
             GroupRequest::ConsumerGroupHeartbeat(_) | GroupRequest::ConsumerGroupDescribe(_) => {
                 Some(GROUP_VERSION)
@@ -281,18 +299,19 @@ impl Broker {
     }
 
     /// Emits an event with the offsets at which a client reads partitions that this broker leads.
-    fn tell_positions(&mut self, client_id: &str, fetch: &FetchRequest) {
-        for asked in &fetch.topics {
-            let found = match asked.topic.is_empty() {
-                true => self.image.topic(TopicId(asked.topic_id)),
+    fn report_fetch_positions(&mut self, client_id: &str, fetch: &FetchRequest) {
+        for fetch_topic in &fetch.topics {
+            let found = match fetch_topic.topic.is_empty() {
+                true => self.image.topic(TopicId(fetch_topic.topic_id)),
                 false => self
                     .image
-                    .topic_named(&TopicName::from(asked.topic.as_str()))
+                    .topic_named(&TopicName::from(fetch_topic.topic.as_str()))
                     .map(|(_, topic)| topic),
             };
             let Some(topic) = found else { continue };
-            for wanted in &asked.partitions {
-                let partition = PartitionIndex(wanted.partition);
+
+            for fetch_partition in &fetch_topic.partitions {
+                let partition = PartitionIndex(fetch_partition.partition);
                 let leader = topic
                     .partitions
                     .get(&partition)
@@ -311,23 +330,28 @@ impl Broker {
 
     /// Serves a client's request that needs the active controller. If that is another broker, the
     /// request is forwarded.
-    pub(super) fn serve_by_controller(&mut self, asked: Asked, body: AnyRequest) {
+    pub(super) fn serve_by_controller(&mut self, context: RequestContext, body: AnyRequest) {
         let timeout_ms = match &body {
-            Frozen(_) if self.control.is_active() => return self.serve_here(asked, newest(body)),
+            Frozen(_) if self.control.is_active() => {
+                return self.serve_here(context, to_newest_version(body));
+            }
             Frozen(body) => body.timeout_ms(),
             // The controller forwards these to itself, so that they are sent again if it loses its
             // leadership.
             Added(body) => body.timeout_ms(),
         };
+
         let timeout = timeout_ms
             .and_then(|ms| u64::try_from(ms).ok())
             .map(Duration::from_millis);
-        let longest = self.config.request_timeout();
-        let deadline = asked.now + timeout.unwrap_or(longest).min(longest);
-        let user = self.user_of(asked.token);
-        self.forwarder.accept(asked, user, body, deadline);
+        let timeout_max = self.config.request_timeout();
+        let deadline = context.now + timeout.unwrap_or(timeout_max).min(timeout_max);
+
+        let user = self.user_of(context.token);
+        self.forwarder.accept(context, user, body, deadline);
     }
 
+    /// Serves a request that another broker has forwarded to this controller (KIP-590).
     fn open_envelope(&mut self, now: Instant, outer: ReplyToken, envelope: &EnvelopeRequest) {
         let version = 0;
         let Ok(inner) = AnyFrame::decode(Bytes::from(envelope.request_data.to_vec())) else {
@@ -348,6 +372,7 @@ impl Broker {
                 envelope.refuse(version, ErrorCode::NotController, ""),
             );
         }
+
         let user = forward::user_of(envelope);
         let origin = Origin::Envelope {
             outer,
@@ -356,25 +381,24 @@ impl Broker {
             user,
         };
         let token = self.token(origin);
-        let host = String::new();
         let client = inner.client_id.map(|id| ClientInfo {
             client_id: id.to_string(),
-            host,
+            host: String::new(),
         });
         self.serve_here(
-            Asked {
+            RequestContext {
                 now,
                 token,
                 version: inner.version,
                 client,
             },
-            newest(inner.body),
+            to_newest_version(inner.body),
         );
     }
 }
 
 /// Moves the fields of older versions to where the newest version has them.
-fn newest(body: AnyRequest) -> AnyRequest {
+fn to_newest_version(body: AnyRequest) -> AnyRequest {
     match body {
         Frozen(Request::DeleteTopics(mut delete)) => {
             let named = std::mem::take(&mut delete.topic_names);
@@ -385,9 +409,9 @@ fn newest(body: AnyRequest) -> AnyRequest {
             Frozen(delete.into())
         }
         Frozen(Request::UpdateFeatures(mut update)) => {
-            for asked in &mut update.feature_updates {
-                if std::mem::take(&mut asked.allow_downgrade) {
-                    asked.upgrade_type = SAFE_DOWNGRADE;
+            for feature in &mut update.feature_updates {
+                if std::mem::take(&mut feature.allow_downgrade) {
+                    feature.upgrade_type = SAFE_DOWNGRADE;
                 }
             }
             Frozen(update.into())
@@ -399,58 +423,61 @@ fn newest(body: AnyRequest) -> AnyRequest {
 /// True for a client's requests that only the active controller can serve.
 fn is_for_controller(request: &AnyRequest) -> bool {
     match request {
-        Frozen(it) => {
-            caller_of(it.key()) == Caller::Client
-                && matches!(it.part(), Part::Controller | Part::Quorum)
+        Frozen(body) => {
+            caller_of(body.key()) == Caller::Client
+                && matches!(body.part(), Part::Controller | Part::Quorum)
         }
-        Added(it) => it.part() == added::Part::Controller,
+        Added(body) => body.part() == added::Part::Controller,
     }
 }
 
-impl Serve<ApiVersionsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: ApiVersionsRequest, asked: Asked) {
-        if let Some(conn) = self.conn_of(asked.token) {
+impl Serve<ApiVersionsRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: ApiVersionsRequest, context: RequestContext) {
+        if let Some(conn) = self.conn_of(context.token) {
             self.connections
                 .set_software(conn, &request.client_software_name);
         }
-        let answer = api_versions::answer(
+        let response = api_versions::answer(
             &request,
-            asked.version,
+            context.version,
             &self.config,
             &self.image,
             self.replayed,
         );
-        self.fx.reply(asked.token, answer);
+        self.fx.reply(context.token, response);
     }
 }
 
-impl Serve<FetchRequest, Asked, ()> for Broker {
-    fn serve(&mut self, mut request: FetchRequest, asked: Asked) {
-        let Asked {
+impl Serve<FetchRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, mut request: FetchRequest, context: RequestContext) {
+        let RequestContext {
             now,
             token,
             version,
             client,
-        } = asked;
-        let metadata = request
+        } = context;
+
+        let is_for_metadata = request
             .topics
             .iter()
             .any(|topic| topic.topic_id == TopicId::METADATA.0);
-        if client.is_none() && metadata {
+        if client.is_none() && is_for_metadata {
             let turn = &mut Turn {
                 now,
                 fx: &mut self.fx,
             };
             return self.quorum.handle_fetch(turn, token, &request);
         }
+
         if let Some(client) = &client {
-            self.tell_positions(&client.client_id, &request);
+            self.report_fetch_positions(&client.client_id, &request);
             if !self.image.quotas().is_empty() {
                 let bytes_max =
                     fetch_bytes_max(&self.image, &self.user_of(token), &client.client_id);
                 request.max_bytes = request.max_bytes.min(bytes_max);
             }
         }
+
         let call = Call {
             turn: Turn {
                 now,
@@ -463,37 +490,38 @@ impl Serve<FetchRequest, Asked, ()> for Broker {
     }
 }
 
-impl Serve<InitProducerIdRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: InitProducerIdRequest, asked: Asked) {
+impl Serve<InitProducerIdRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: InitProducerIdRequest, context: RequestContext) {
         // A producer names both its id and its epoch, or neither (KIP-360).
         if (request.producer_id.0 == -1) != (request.producer_epoch == -1) {
             return self.fx.reply(
-                asked.token,
-                request.refuse(asked.version, ErrorCode::InvalidRequest, ""),
+                context.token,
+                request.refuse(context.version, ErrorCode::InvalidRequest, ""),
             );
         }
-        let host = self.bound_host(asked.token);
+
+        let host = self.bound_host(context.token);
         let turn = Turn {
-            now: asked.now,
+            now: context.now,
             fx: &mut self.fx,
         };
         if request.transactional_id.is_some() {
             let call = Call {
                 turn,
-                token: asked.token,
-                version: asked.version,
+                token: context.token,
+                version: context.version,
             };
             return self
                 .coordinators
                 .transactions
                 .init_producer(request, call, host);
         }
-        self.producer_ids.init(turn, &self.config, asked.token);
+        self.producer_ids.init(turn, &self.config, context.token);
     }
 }
 
-impl Serve<EnvelopeRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: EnvelopeRequest, asked: Asked) {
-        self.open_envelope(asked.now, asked.token, &request);
+impl Serve<EnvelopeRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: EnvelopeRequest, context: RequestContext) {
+        self.open_envelope(context.now, context.token, &request);
     }
 }

@@ -6,9 +6,9 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::BrokerId;
 use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
-/// How a client has reached this broker through TCP.
+/// The listener and address through which a TCP client has reached this broker.
 #[derive(Debug, Clone)]
-pub(super) struct Reached {
+pub(super) struct ListenerAddress {
     /// The listener's number, from 0.
     pub listener: u8,
     /// The address or name that the client has used. Brokers that advertise no host are named by
@@ -56,7 +56,7 @@ impl Endpoints {
 
     /// Names the brokers in a response. Like Kafka, it leaves out the brokers that lack the
     /// client's listener.
-    pub fn readdress(&self, response: &mut Response, reached: &Reached) {
+    pub fn readdress(&self, response: &mut Response, reached: &ListenerAddress) {
         let port_of = |id| self.ports.get(&(reached.listener, BrokerId(id)));
         let host_of = |id| {
             self.hosts
@@ -130,7 +130,7 @@ mod tests {
         endpoints.set_ports(0, vec![(BrokerId(1), 9092)]);
         endpoints.readdress(
             &mut response,
-            &Reached {
+            &ListenerAddress {
                 listener: 0,
                 host: "here".into(),
             },
@@ -171,7 +171,7 @@ mod tests {
             let mut response = hints(vec![leader(1), leader(2)]);
             endpoints.readdress(
                 &mut response,
-                &Reached {
+                &ListenerAddress {
                     listener,
                     host: "here".into(),
                 },

@@ -16,7 +16,7 @@ use tabmq_protocol::compact::{Reader, Writer};
 use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
 use tabmq_protocol::{ErrorCode, Response, StrBytes, decode_response, encode_response};
 
-use super::Asked;
+use super::RequestContext;
 
 /// Time between two attempts.
 const RETRY: Duration = Duration::from_millis(50);
@@ -34,9 +34,10 @@ pub struct Forwarder {
     has_controller: bool,
 }
 
+/// A request that is being forwarded, with the time of its next attempt.
 #[derive(Clone)]
 struct Forwarded {
-    asked: Asked,
+    context: RequestContext,
     user: StrBytes,
     body: AnyRequest,
     deadline: Instant,
@@ -48,15 +49,15 @@ impl Forwarder {
     /// Forwards a request. The client gets a response by `deadline` at the latest.
     pub(super) fn accept(
         &mut self,
-        asked: Asked,
+        context: RequestContext,
         user: StrBytes,
         body: AnyRequest,
         deadline: Instant,
     ) {
         self.next += 1;
-        let retry_at = Some(asked.now);
+        let retry_at = Some(context.now);
         let forwarded = Forwarded {
-            asked,
+            context,
             user,
             body,
             deadline,
@@ -75,13 +76,13 @@ impl Forwarder {
             };
             if request.deadline <= turn.now {
                 let response = request.body.refuse(
-                    request.asked.version,
+                    request.context.version,
                     ErrorCode::RequestTimedOut,
                     TIMED_OUT,
                 );
                 turn.fx
                     .replies
-                    .push_back((request.asked.token, Reply::Response(response)));
+                    .push_back((request.context.token, Reply::Response(response)));
                 self.requests.remove(&number);
                 self.in_flight.retain(|_, waiting| *waiting != number);
                 continue;
@@ -122,11 +123,11 @@ impl Forwarder {
         let Some(request) = self.requests.get_mut(&number) else {
             return;
         };
-        match answer(&request.asked, &request.body, result) {
+        match answer(&request.context, &request.body, result) {
             Some(response) => {
                 turn.fx
                     .replies
-                    .push_back((request.asked.token, Reply::Response(response)));
+                    .push_back((request.context.token, Reply::Response(response)));
                 self.requests.remove(&number);
             }
             None => request.retry_at = Some(turn.now + RETRY),
@@ -138,14 +139,17 @@ impl Forwarder {
 /// the client's quota.
 fn envelope(
     Forwarded {
-        asked, user, body, ..
+        context,
+        user,
+        body,
+        ..
     }: &Forwarded,
 ) -> EnvelopeRequest {
-    let client_id = asked
+    let client_id = context
         .client
         .as_ref()
         .map(|client| client.client_id.as_str());
-    let bytes = match body.clone().encode(asked.version, 0, client_id) {
+    let bytes = match body.clone().encode(context.version, 0, client_id) {
         Ok(bytes) => bytes,
         Err(error) => panic!("a request that was read can't be written: {error}"),
     };
@@ -189,7 +193,7 @@ pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
 }
 
 /// The response in the envelope, or `None` if the request must be sent again.
-fn answer(asked: &Asked, body: &AnyRequest, result: PeerResult) -> Option<Response> {
+fn answer(context: &RequestContext, body: &AnyRequest, result: PeerResult) -> Option<Response> {
     let Ok(Response::Envelope(envelope)) = result else {
         return None;
     };
@@ -200,7 +204,7 @@ fn answer(asked: &Asked, body: &AnyRequest, result: PeerResult) -> Option<Respon
         return Some(envelope.into());
     };
     let bytes = envelope.response_data?;
-    decode_response(body.key(), asked.version, bytes)
+    decode_response(body.key(), context.version, bytes)
         .ok()
         .map(|(_, response)| response)
 }

@@ -12,7 +12,8 @@ use super::Broker;
 /// correlation id.
 const CLIENT_ID_AT: usize = 8;
 
-/// For hosts. It is a trait so that the released `Broker` gets no new method.
+/// Lets a host hold the clients' requests back. It is a trait so that the released `Broker` gets no
+/// new method.
 pub trait HoldClients {
     /// Serves only the clients with these ids. With `None`, it serves all again, including the
     /// requests that have waited.

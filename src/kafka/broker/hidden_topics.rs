@@ -8,9 +8,10 @@ use tabmq_controller::Resource;
 use tabmq_effects::{Reply, ReplyToken};
 use tabmq_protocol::{ErrorCode, Request, Response};
 
-use super::{Asked, Broker, faults};
+use super::{Broker, RequestContext, faults};
 
-/// For hosts. It is a trait so that the released `Broker` gets no new method.
+/// Lets a host hide topics from TCP clients. It is a trait so that the released `Broker` gets no
+/// new method.
 pub trait HideTopics {
     /// Hides the journal, the topics that begin with `amq.stream.`, and those of `streams`.
     fn hide_queue_topics(&mut self, streams: Vec<String>);
@@ -22,6 +23,7 @@ impl HideTopics for Broker {
     }
 }
 
+/// The names of the topics that TCP clients must not see.
 #[derive(Debug, Clone)]
 pub(super) struct HiddenTopics(SortedSet<String>);
 
@@ -48,8 +50,12 @@ impl Broker {
     }
 
     /// The reply for a request that names a hidden topic.
-    pub(super) fn refuse_hidden(&self, asked: &Asked, body: &mut Request) -> Option<Reply> {
-        let is_hidden = self.hidden_from(asked.token)?;
+    pub(super) fn refuse_hidden(
+        &self,
+        context: &RequestContext,
+        body: &mut Request,
+    ) -> Option<Reply> {
+        let is_hidden = self.hidden_from(context.token)?;
         let is_refused = faults::topics_in(body)
             .iter()
             .any(|(name, id)| is_hidden(name, *id));
@@ -57,7 +63,7 @@ impl Broker {
         is_refused.then(|| {
             faults::refusal(
                 body,
-                asked.version,
+                context.version,
                 ErrorCode::TopicAuthorizationFailed,
                 message,
             )

@@ -1,9 +1,13 @@
-//! The broker: a state machine that does no I/O. `handle` takes an input, `poll_output` returns
-//! what the host must do. Time and the random seed are arguments.
+//! A Kafka broker, as a state machine that does no I/O. Its host, which is a worker or the
+//! simulator, passes inputs to `handle` and takes instructions from `poll_output`. The time and the
+//! random seed are arguments, so the same inputs always give the same outputs.
 //!
 //! In each turn, `handle` passes one input to the part that it concerns (the quorum, the replicas,
 //! a coordinator…). The parts leave requests, replies and storage operations in `Effects`. `settle`
 //! delivers these until none is left. Parts never call each other.
+//!
+//! A client's request goes from `connections`, which decodes it, to `dispatch`, which passes it to
+//! the part that serves it. Its reply returns through `Broker::deliver_reply`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -86,7 +90,7 @@ use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
 use additions::Additions;
-use connections::{ConnOutput, Connections, Place, is_poll};
+use connections::{ConnOutput, Connections, RequestSlot, is_poll};
 use control::ControlPlane;
 use coordinators::Coordinators;
 use deferred::DeferredRequests;
@@ -193,7 +197,7 @@ pub enum Output {
 
 /// The context of a request that the broker serves itself.
 #[derive(Debug, Clone)]
-struct Asked {
+struct RequestContext {
     now: Instant,
     /// Identifies the request in `Effects::reply`.
     token: ReplyToken,
@@ -207,7 +211,7 @@ struct Asked {
 #[derive(Debug, Clone)]
 enum Origin {
     /// A connection.
-    Conn(Place),
+    Conn(RequestSlot),
     /// The forwarded request in the envelope of `outer`.
     Envelope {
         outer: ReplyToken,
@@ -239,6 +243,7 @@ pub struct Broker {
     outputs: VecDeque<Output>,
     connections: Connections,
     logins: Logins,
+    /// Where the reply goes, for each request that is being served.
     origins: SortedMap<ReplyToken, Origin>,
     next_token: u64,
     /// Storage operations under way.
@@ -325,6 +330,7 @@ impl Broker {
         let mut rng = Rng::new(seed);
         let mut fx = Effects::default();
         fx.set_skew(skew);
+
         let clean_shutdown = recovered.meta.remove(CLEAN_SHUTDOWN_KEY);
         let mut turn = Turn { now, fx: &mut fx };
         let quorum = Quorum::open(&mut turn, &config, &mut recovered, Rng::new(rng.next_u64()));
@@ -332,6 +338,7 @@ impl Broker {
         let mut replicas = ReplicaManager::new(&config, recovered, replicas_rng, &mut turn);
         let is_intact = replicas.check_storage(quorum.log_end_offset() > Offset::ZERO);
         let clean_shutdown = clean_shutdown.filter(|_| is_intact);
+
         let mut broker = Self {
             connections: Connections::new(config.socket_request_max_bytes() as usize),
             control: ControlPlane::new(Controller::new(&config, Rng::new(rng.next_u64()))),
@@ -388,9 +395,11 @@ impl Broker {
         if self.ignores(&input) {
             return;
         }
+
         if let Input::Frame { .. } = &input {
             self.metrics.frame_in();
         }
+
         self.notice_pause(now);
         if let Input::Opened {
             conn: Conn::Peer { .. },
@@ -401,6 +410,7 @@ impl Broker {
         {
             self.wake(now);
         }
+
         match input {
             Input::Frame {
                 from:
@@ -411,8 +421,8 @@ impl Broker {
                     },
                 bytes,
             } => {
-                if let Some((id, result)) = self.connections.response(broker, lane, bytes) {
-                    self.peer_answered(now, broker, id, result);
+                if let Some((id, result)) = self.connections.receive_response(broker, lane, bytes) {
+                    self.on_peer_response(now, broker, id, result);
                 }
             }
             Input::Frame { from, bytes } if self.logins.is_pending(from) => {
@@ -440,7 +450,7 @@ impl Broker {
                 self.serve_waiting(now);
                 if let Conn::Peer { broker, .. } = conn {
                     for id in unanswered {
-                        self.peer_answered(now, broker, id, Err(PeerError::Disconnected));
+                        self.on_peer_response(now, broker, id, Err(PeerError::Disconnected));
                     }
                 }
             }
@@ -482,23 +492,24 @@ impl Broker {
                 self.derive_next_keys(now);
             }
         }
+
         self.settle(now);
     }
 
     /// Takes the results of several storage operations, as `handle` would one after another, but in
     /// fewer turns.
     pub fn handle_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
-        let mut run = Vec::new();
+        let mut for_replicas = Vec::new();
         for (io, result) in results {
             if matches!(self.ios.get(&io), Some(StorageUser::Replicas)) {
                 self.ios.remove(&io);
-                run.push((io, result));
+                for_replicas.push((io, result));
             } else {
-                self.replicas_completed(now, std::mem::take(&mut run));
+                self.replicas_completed(now, std::mem::take(&mut for_replicas));
                 self.handle(now, Input::Completed { io, result });
             }
         }
-        self.replicas_completed(now, run);
+        self.replicas_completed(now, for_replicas);
     }
 
     fn replicas_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
@@ -606,6 +617,7 @@ impl Broker {
         }
     }
 
+    /// Creates the token for a request, and remembers where its reply goes.
     fn token(&mut self, origin: Origin) -> ReplyToken {
         self.next_token += 1;
         let token = ReplyToken(self.next_token);
@@ -617,15 +629,17 @@ impl Broker {
     /// left.
     fn settle(&mut self, now: Instant) {
         if self.lifecycle.is_halted() {
-            self.carry_out(now);
+            self.deliver_effects(now);
             return;
         }
+
         for (broker, id) in self.connections.expire(now) {
-            self.peer_answered(now, broker, id, Err(PeerError::TimedOut));
+            self.on_peer_response(now, broker, id, Err(PeerError::TimedOut));
         }
         self.fx
             .replies
             .extend(std::iter::from_fn(|| self.faults.pop_due(now)));
+
         self.quorum.tick(&mut Turn {
             now,
             fx: &mut self.fx,
@@ -638,6 +652,7 @@ impl Broker {
             now,
             fx: &mut self.fx,
         });
+
         loop {
             self.follow_quorum(now);
             self.tick_controller(now);
@@ -647,6 +662,7 @@ impl Broker {
             self.tick_controller(now);
             self.serve_early_requests(now);
             self.end_recheck(now);
+
             self.tick_logins(now);
             self.drive_coordinators(now);
             self.end_transactions(now);
@@ -654,6 +670,7 @@ impl Broker {
                 .take_changed_logs()
                 .for_each(|log| self.shares.log_changed(log));
             self.with_shares(now, Shares::tick);
+
             let controller = self.quorum.leader();
             let turn = &mut Turn {
                 now,
@@ -667,6 +684,7 @@ impl Broker {
             if self.replicas.take_steps_aside() {
                 self.lifecycle.register_anew(now);
             }
+
             let epoch = self.lifecycle.broker_epoch();
             self.lifecycle
                 .tick(turn, &self.config, controller, self.replayed);
@@ -674,10 +692,11 @@ impl Broker {
             self.producer_ids
                 .tick(turn, &self.config, controller, epoch);
             self.finish_shutdown(now);
+
             let has_resumed = self.release_heartbeats(now);
-            let came_back = self.carry_out(now);
+            let has_more_work = self.deliver_effects(now);
             let has_served = self.release_propagated(now) | self.serve_deferred(now);
-            if !self.serve_waiting(now) && !came_back && !has_served && !has_resumed {
+            if !self.serve_waiting(now) && !has_more_work && !has_served && !has_resumed {
                 break;
             }
         }
@@ -686,11 +705,11 @@ impl Broker {
     /// Serves the requests that may be served now. Returns false if there was none.
     fn serve_waiting(&mut self, now: Instant) -> bool {
         let mut served = false;
-        while let Some((place, request)) = self.connections.next_request() {
-            if !self.begins_offered_login(now, place, &request) {
-                let token = self.token(Origin::Conn(place));
+        while let Some((slot, request)) = self.connections.next_request() {
+            if !self.begins_offered_login(now, slot, &request) {
+                let token = self.token(Origin::Conn(slot));
                 self.metrics.request(now, token, request.api.key);
-                self.serve(now, token, place.conn, request);
+                self.serve(now, token, slot.conn, request);
             }
             served = true;
         }
@@ -699,11 +718,12 @@ impl Broker {
 
     /// Delivers the contents of `Effects`. Returns true if a part got a response, because it may
     /// have left more work.
-    fn carry_out(&mut self, now: Instant) -> bool {
-        let mut came_back = false;
+    fn deliver_effects(&mut self, now: Instant) -> bool {
+        let mut has_more_work = false;
         while let Some((token, reply)) = self.fx.replies.pop_front() {
-            self.answer(now, token, reply);
+            self.deliver_reply(now, token, reply);
         }
+
         while let Some((io, user, op)) = self.fx.ios.pop_front() {
             if !matches!(op, IoOp::Read { .. } | IoOp::WriteMeta { .. }) {
                 self.wake(now);
@@ -711,6 +731,7 @@ impl Broker {
             self.ios.insert(io, user);
             self.outputs.push_back(Output::Submit { io, op });
         }
+
         while let Some(request) = self.fx.requests.pop_front() {
             let to = request.to;
             let id = request.id;
@@ -718,19 +739,21 @@ impl Broker {
                 self.wake(now);
             }
             if to == self.config.node_id {
-                came_back = true;
+                has_more_work = true;
                 let token = self.token(Origin::Loopback(id));
                 let version = newest_version(request.body.key());
                 self.serve_peer(now, token, version, request.body);
             } else if let Err(error) = self.connections.send(now, request) {
-                came_back = true;
-                self.peer_answered(now, to, id, Err(error));
+                has_more_work = true;
+                self.on_peer_response(now, to, id, Err(error));
             }
         }
+
         while let Some((id, result)) = self.loopback.pop_front() {
-            came_back = true;
-            self.peer_answered(now, self.config.node_id, id, result);
+            has_more_work = true;
+            self.on_peer_response(now, self.config.node_id, id, result);
         }
+
         while let Some(output) = self.connections.pop_output() {
             self.outputs.push_back(match output {
                 ConnOutput::Send(to, bytes) => {
@@ -744,6 +767,7 @@ impl Broker {
             self.outputs
                 .push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
         }
+
         while let Some(event) = self.fx.events.pop_front() {
             if !self.is_frequent_in_test_profile(&event) {
                 self.wake(now);
@@ -751,38 +775,42 @@ impl Broker {
             self.activity.note_event(self.fx.skew().date(now), &event);
             self.outputs.push_back(Output::Event(event));
         }
-        came_back || !self.fx.is_empty()
+
+        has_more_work || !self.fx.is_empty()
     }
 
     /// Passes a reply to the sender of the request.
-    fn answer(&mut self, now: Instant, token: ReplyToken, reply: Reply) {
+    fn deliver_reply(&mut self, now: Instant, token: ReplyToken, reply: Reply) {
         let Some(reply) = self.reply_in_test_profile(now, token, reply) else {
             return;
         };
         if let Some(senders) = &mut self.senders {
             senders.answered(&self.image, token, &reply);
         }
+
         let Some(mut reply) = self.faults.pass(now, token, reply) else {
             return;
         };
         self.omit_hidden(token, &mut reply);
+
         self.note_delivery(now, token, &reply);
         self.metrics.answered(now, token);
-        if let Some(Origin::Conn(place)) = self.origins.get(&token).cloned() {
-            self.throttle(now, place, &mut reply);
+        if let Some(Origin::Conn(slot)) = self.origins.get(&token).cloned() {
+            self.throttle(now, slot, &mut reply);
         }
-        if let (Reply::Response(response), Some(Origin::Conn(place))) =
+        if let (Reply::Response(response), Some(Origin::Conn(slot))) =
             (&reply, self.origins.get(&token))
         {
             self.metrics
-                .served(response, matches!(place.conn, Conn::Client(_)));
+                .served(response, matches!(slot.conn, Conn::Client(_)));
         }
+
         match self.origins.remove(&token) {
-            Some(Origin::Conn(place)) => self.connections.reply(place, reply),
+            Some(Origin::Conn(slot)) => self.connections.reply(slot, reply),
             Some(Origin::Propagating { outer, end, wait }) if self.control.is_active() => {
                 self.control.propagation.hold(now + wait, end, outer, reply)
             }
-            Some(Origin::Propagating { outer, .. }) => self.answer(now, outer, reply),
+            Some(Origin::Propagating { outer, .. }) => self.deliver_reply(now, outer, reply),
             Some(Origin::Envelope {
                 outer,
                 version,
@@ -790,7 +818,7 @@ impl Broker {
                 ..
             }) => {
                 let reply = forward::wrap(reply, version, correlation_id);
-                self.answer(now, outer, reply);
+                self.deliver_reply(now, outer, reply);
             }
             Some(Origin::Loopback(id)) => {
                 let result = match reply {
@@ -805,21 +833,28 @@ impl Broker {
     }
 
     /// Throttles a client that exceeds its quotas.
-    fn throttle(&mut self, now: Instant, place: Place, reply: &mut Reply) {
-        let Some(asked) = self.connections.asked(place) else {
+    fn throttle(&mut self, now: Instant, slot: RequestSlot, reply: &mut Reply) {
+        let Some(request) = self.connections.client_request(slot) else {
             return;
         };
-        let time = self.quotas.throttle(now, &self.image, &asked, reply);
+        let time = self.quotas.throttle(now, &self.image, &request, reply);
         if time > Duration::ZERO {
-            self.connections.throttle(place.conn, now + time);
+            self.connections.throttle(slot.conn, now + time);
         }
     }
 
     /// Passes a peer's response to the part that sent the request.
-    fn peer_answered(&mut self, now: Instant, from: BrokerId, id: RequestId, result: PeerResult) {
+    fn on_peer_response(
+        &mut self,
+        now: Instant,
+        from: BrokerId,
+        id: RequestId,
+        result: PeerResult,
+    ) {
         if self.is_log_query(from, id) {
             return self.log_query_ended(now, from, &result);
         }
+
         let turn = &mut Turn {
             now,
             fx: &mut self.fx,

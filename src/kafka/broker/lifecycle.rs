@@ -29,7 +29,7 @@ pub const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 /// The pause between attempts while the controller does not respond, or refuses.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// The states are in the module's table.
+/// Registers the broker with the controller, sends its heartbeats, and asks for its shutdown.
 #[derive(Debug, Clone)]
 pub struct Lifecycle {
     rng: Rng,
@@ -109,7 +109,8 @@ impl Lifecycle {
 
     /// Stops without asking the controller.
     pub fn halt(&mut self) {
-        (self.stopped, self.halted) = (true, true);
+        self.stopped = true;
+        self.halted = true;
     }
 
     pub fn is_halted(&self) -> bool {

@@ -5,7 +5,7 @@ use tabmq_base::types::BrokerId;
 use tabmq_effects::{Asker, Lane, PeerResult, RequestId};
 use tabmq_protocol::{ControllerRequest, Response};
 
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 /// A question in flight.
 #[derive(Clone)]
@@ -13,15 +13,15 @@ pub(super) struct LogQuery {
     id: RequestId,
     /// The heartbeat of a fenced broker waits for the answer, so that its partitions have leaders
     /// once it is unfenced.
-    heartbeat: Option<(Asked, ControllerRequest)>,
+    heartbeat: Option<(RequestContext, ControllerRequest)>,
 }
 
 impl Broker {
     /// Serves a request for the active controller. A heartbeat may first cause a question to its
     /// sender.
-    pub(super) fn serve_controller(&mut self, asked: Asked, request: ControllerRequest) {
+    pub(super) fn serve_controller(&mut self, context: RequestContext, request: ControllerRequest) {
         let ControllerRequest::BrokerHeartbeat(heartbeat) = &request else {
-            return self.decide(asked, request);
+            return self.decide(context, request);
         };
         let broker = BrokerId(heartbeat.broker_id.0);
         if !self.control.log_queries.contains_key(&broker)
@@ -39,11 +39,11 @@ impl Broker {
                 heartbeat: None,
             });
             if !self.control.controller.image().is_active(broker) {
-                query.heartbeat = Some((asked, request));
+                query.heartbeat = Some((context, request));
                 return;
             }
         }
-        self.decide(asked, request);
+        self.decide(context, request);
     }
 
     pub(super) fn is_log_query(&self, to: BrokerId, id: RequestId) -> bool {
@@ -61,13 +61,13 @@ impl Broker {
             let decision = self.control.controller.logs_reported(now, from, response);
             self.commit(now, None, decision);
         }
-        if let Some((asked, request)) = self
+        if let Some((context, request)) = self
             .control
             .log_queries
             .remove(&from)
             .and_then(|query| query.heartbeat)
         {
-            self.decide(Asked { now, ..asked }, request);
+            self.decide(RequestContext { now, ..context }, request);
         }
     }
 }

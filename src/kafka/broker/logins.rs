@@ -17,9 +17,9 @@ use tabmq_protocol::{ApiMessage, ErrorCode, Refuse, Serve};
 use tabmq_sasl::server::{Context, Login, Need, Nonce, Step};
 use tabmq_sasl::users::ConfiguredUsers;
 
-use super::connections::{Conn, Place};
+use super::connections::{Conn, RequestSlot};
 use super::faults::{self, Fault};
-use super::{Asked, Broker, api_versions};
+use super::{Broker, RequestContext, api_versions};
 
 /// The time from a connection's start to the end of its login.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -28,10 +28,11 @@ const REFUSAL_DELAY: Duration = Duration::from_millis(100);
 /// The unused bytes of all logins. Above this, the connections with the most are closed.
 const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;
 
+/// The broker's configured users, and the connections that have not logged in yet.
 #[derive(Clone, Default)]
 pub(super) struct Logins {
     pub users: ConfiguredUsers,
-    pending: SortedMap<Conn, Pending>,
+    pending: SortedMap<Conn, PendingLogin>,
     /// Connections that are served without a login, but may begin one.
     offered: SortedMap<Conn, Nonce>,
     /// When to close each pending connection. One that waits for keys has no deadline, because its
@@ -43,14 +44,16 @@ pub(super) struct Logins {
     unchecked_bytes: usize,
 }
 
+/// A login that has not succeeded yet.
 #[derive(Clone)]
-struct Pending {
+struct PendingLogin {
     login: Login,
     state: State,
     /// After a wait the login reads the same request again, and a fault must count it once.
     is_past_faults: bool,
 }
 
+/// What a pending login waits for.
 #[derive(Clone)]
 enum State {
     Waits(Need),
@@ -96,7 +99,7 @@ impl Logins {
     }
 }
 
-/// For a port that serves clients both with and without a login.
+/// Lets a host make the login optional, for a port that serves clients both with and without one.
 pub trait OfferLogin {
     /// If this client sends SaslHandshake, it must complete the login. Call it right after
     /// `Input::Opened`.
@@ -125,7 +128,7 @@ impl Broker {
             let state = State::Waits(Need::Bytes);
             self.logins.pending.insert(
                 conn,
-                Pending {
+                PendingLogin {
                     login,
                     state,
                     is_past_faults: false,
@@ -150,7 +153,7 @@ impl Broker {
 
     /// Goes on with a login that has waited for its client.
     pub(super) fn resume_login(&mut self, now: Instant, conn: Conn) {
-        if let Some(Pending {
+        if let Some(PendingLogin {
             state: State::Waits(Need::Bytes) | State::Blocked,
             ..
         }) = self.logins.pending.get(&conn)
@@ -162,7 +165,7 @@ impl Broker {
     /// Goes on with the logins that wait for keys, up to the first whose keys have to be derived.
     pub(super) fn derive_next_keys(&mut self, now: Instant) {
         while let Some(conn) = self.logins.waiting_for_keys.pop_front() {
-            if let Some(Pending {
+            if let Some(PendingLogin {
                 state: State::Waits(Need::Keys(user, mechanism)),
                 ..
             }) = self.logins.pending.get(&conn)
@@ -185,7 +188,7 @@ impl Broker {
             }
         }
         while let Some(conn) = self.logins.deadlines.pop_due(now) {
-            if let Some(Pending {
+            if let Some(PendingLogin {
                 state: State::Delayed,
                 ..
             }) = self.logins.pending.get(&conn)
@@ -219,7 +222,7 @@ impl Broker {
     pub(super) fn begins_offered_login(
         &mut self,
         now: Instant,
-        place: Place,
+        slot: RequestSlot,
         request: &AnyFrame,
     ) -> bool {
         let AnyFrame {
@@ -231,14 +234,14 @@ impl Broker {
             ..
         } = request;
         if api.key == SaslHandshakeRequest::KEY
-            && let Some(nonce) = self.logins.offered.remove(&place.conn)
+            && let Some(nonce) = self.logins.offered.remove(&slot.conn)
             && let Ok(frame) = body
                 .clone()
                 .encode(*version, *correlation_id, client_id.as_deref())
         {
-            self.connections.reply(place, Reply::None);
-            self.require_login(now, place.conn, nonce);
-            self.login_received(now, place.conn, &frame);
+            self.connections.reply(slot, Reply::None);
+            self.require_login(now, slot.conn, nonce);
+            self.login_received(now, slot.conn, &frame);
             return true;
         }
         false
@@ -352,15 +355,23 @@ impl Broker {
 }
 
 // These reach the dispatch only on a connection that needs no login, or has one.
-impl Serve<SaslHandshakeRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: SaslHandshakeRequest, Asked { token, version, .. }: Asked) {
+impl Serve<SaslHandshakeRequest, RequestContext, ()> for Broker {
+    fn serve(
+        &mut self,
+        request: SaslHandshakeRequest,
+        RequestContext { token, version, .. }: RequestContext,
+    ) {
         let response = request.refuse(version, ErrorCode::IllegalSaslState, "");
         self.fx.reply(token, enveloped(version, response.into()));
     }
 }
 
-impl Serve<SaslAuthenticateRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: SaslAuthenticateRequest, Asked { token, version, .. }: Asked) {
+impl Serve<SaslAuthenticateRequest, RequestContext, ()> for Broker {
+    fn serve(
+        &mut self,
+        request: SaslAuthenticateRequest,
+        RequestContext { token, version, .. }: RequestContext,
+    ) {
         let message = "SaslAuthenticate request received after successful authentication";
         let response = request.refuse(version, ErrorCode::IllegalSaslState, message);
         self.fx.reply(token, enveloped(version, response.into()));

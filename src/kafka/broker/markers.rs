@@ -21,30 +21,36 @@ use tabmq_protocol::{ErrorCode, Response, StrBytes};
 /// The pause before a failed marker is sent again.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// A partition of `__transaction_state` and a transactional id.
-type Key = (PartitionIndex, String);
-type Producer = (ProducerId, ProducerEpoch);
+/// Identifies a transaction at its coordinator.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct TransactionKey {
+    /// The partition of `__transaction_state` that has the transaction.
+    coordinator: PartitionIndex,
+    /// The transactional id.
+    id: String,
+}
 
 /// A decided transaction whose markers are not all written.
 #[derive(Debug, Clone)]
-struct Ending {
+struct EndingTransaction {
     /// Distinguishes this order from an earlier one for the same transaction.
     number: u64,
     coordinator_epoch: LeaderEpoch,
-    producer: Producer,
+    producer_id: ProducerId,
+    producer_epoch: ProducerEpoch,
     commit: bool,
     /// The transaction version of the client.
     version: i16,
     /// The partitions whose leaders must still get the marker.
     left: SortedSet<TopicPartition>,
     /// The number of partitions whose leaders have not responded yet.
-    asked: usize,
+    in_flight: usize,
 }
 
 /// The markers of one transaction in a request.
 #[derive(Debug, Clone)]
-struct Asked {
-    key: Key,
+struct SentMarkers {
+    key: TransactionKey,
     number: u64,
     partitions: Vec<TopicPartition>,
 }
@@ -52,8 +58,8 @@ struct Asked {
 /// The transactions whose markers are being written.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Markers {
-    endings: SortedMap<Key, Ending>,
-    in_flight: SortedMap<RequestId, Vec<Asked>>,
+    endings: SortedMap<TransactionKey, EndingTransaction>,
+    in_flight: SortedMap<RequestId, Vec<SentMarkers>>,
     orders: u64,
     send_at: Option<Instant>,
 }
@@ -84,34 +90,35 @@ impl Markers {
                 coordinator,
                 coordinator_epoch,
                 id,
-                producer,
+                producer: (producer_id, producer_epoch),
                 commit,
                 partitions,
                 version,
             } => {
                 self.orders += 1;
-                let number = self.orders;
-                let left = partitions;
-                let asked = 0;
-                let ending = Ending {
-                    number,
+                let ending = EndingTransaction {
+                    number: self.orders,
                     coordinator_epoch,
-                    producer,
+                    producer_id,
+                    producer_epoch,
                     commit,
                     version,
-                    left,
-                    asked,
+                    left: partitions,
+                    in_flight: 0,
                 };
-                self.endings.insert((coordinator, id), ending);
+                self.endings
+                    .insert(TransactionKey { coordinator, id }, ending);
                 self.send_at = Some(now);
             }
-            MarkerOrder::Stop(partition) => self.endings.retain(|(of, _), _| *of != partition),
+            MarkerOrder::Stop(partition) => {
+                self.endings.retain(|key, _| key.coordinator != partition)
+            }
         }
     }
 
     /// Sends each leader one request with the markers of all transactions.
     fn send(&mut self, turn: &mut Turn<'_>, image: &MetadataImage, timeout: Duration) {
-        let mut requests: SortedMap<BrokerId, (Vec<Asked>, Vec<WritableTxnMarker>)> =
+        let mut requests: SortedMap<BrokerId, (Vec<SentMarkers>, Vec<WritableTxnMarker>)> =
             SortedMap::new();
         for (key, ending) in &mut self.endings {
             let mut by_leader: SortedMap<BrokerId, Vec<TopicPartition>> = SortedMap::new();
@@ -131,23 +138,25 @@ impl Markers {
                 }
                 false
             });
+
             for (leader, partitions) in by_leader {
-                ending.asked += partitions.len();
-                let (asked, markers) = requests.entry(leader).or_default();
+                ending.in_flight += partitions.len();
+                let (sent, markers) = requests.entry(leader).or_default();
                 markers.push(ending.marker(&partitions));
-                asked.push(Asked {
+                sent.push(SentMarkers {
                     key: key.clone(),
                     number: ending.number,
                     partitions,
                 });
             }
         }
-        for (leader, (asked, markers)) in requests {
+
+        for (leader, (sent, markers)) in requests {
             let body = WriteTxnMarkersRequest::default().with_markers(markers);
             let id = turn
                 .fx
                 .request(Asker::Markers, leader, Lane::Markers, body.into(), timeout);
-            self.in_flight.insert(id, asked);
+            self.in_flight.insert(id, sent);
         }
     }
 
@@ -157,17 +166,19 @@ impl Markers {
             Ok(Response::WriteTxnMarkers(response)) => &response.markers,
             _ => &[],
         };
-        for (at, asked) in self.in_flight.remove(&id).into_iter().flatten().enumerate() {
+
+        for (at, sent) in self.in_flight.remove(&id).into_iter().flatten().enumerate() {
             let Some(ending) = self
                 .endings
-                .get_mut(&asked.key)
-                .filter(|ending| ending.number == asked.number)
+                .get_mut(&sent.key)
+                .filter(|ending| ending.number == sent.number)
             else {
                 continue;
             };
-            ending.asked = ending.asked.saturating_sub(asked.partitions.len());
+            ending.in_flight = ending.in_flight.saturating_sub(sent.partitions.len());
+
             let codes = answers.get(at).map(error_codes).unwrap_or_default();
-            for tp in asked.partitions {
+            for tp in sent.partitions {
                 match codes.get(&tp).copied() {
                     Some(0) => {}
                     _ if mutated(Mutation::FailedMarkerCounts) => {}
@@ -191,16 +202,18 @@ impl Markers {
 
     /// Reports the transactions that have all their markers to the coordinator.
     fn report(&mut self, turn: &mut Turn<'_>, transactions: &mut TransactionCoordinator) -> bool {
-        let is_done = |ending: &Ending| ending.left.is_empty() && ending.asked == 0;
-        let done: Vec<Key> = self
+        let is_done = |ending: &EndingTransaction| ending.left.is_empty() && ending.in_flight == 0;
+        let done: Vec<TransactionKey> = self
             .endings
             .iter()
             .filter(|(_, ending)| is_done(ending))
             .map(|(key, _)| key.clone())
             .collect();
+
         for key in &done {
             if let Some(ending) = self.endings.remove(key) {
-                transactions.markers_written(turn, key.0, &key.1, ending.producer);
+                let producer = (ending.producer_id, ending.producer_epoch);
+                transactions.markers_written(turn, key.coordinator, &key.id, producer);
             }
         }
         !done.is_empty()
@@ -212,7 +225,7 @@ impl Markers {
     }
 }
 
-impl Ending {
+impl EndingTransaction {
     /// The marker for these partitions, ordered by topic.
     fn marker(&self, partitions: &[TopicPartition]) -> WritableTxnMarker {
         let mut topics: Vec<WritableTxnMarkerTopic> = Vec::new();
@@ -231,9 +244,10 @@ impl Ending {
                 ),
             }
         }
+
         WritableTxnMarker::default()
-            .with_producer_id(messages::ProducerId(self.producer.0.0))
-            .with_producer_epoch(self.producer.1.0)
+            .with_producer_id(messages::ProducerId(self.producer_id.0))
+            .with_producer_epoch(self.producer_epoch.0)
             .with_transaction_result(self.commit)
             .with_coordinator_epoch(self.coordinator_epoch.0)
             .with_transaction_version(self.version as i8)

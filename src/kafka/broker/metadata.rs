@@ -23,7 +23,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
 use tabmq_share::share_key;
 
-use super::{Asked, Broker, Origin};
+use super::{Broker, Origin, RequestContext};
 
 /// The first version in which a FindCoordinator request may have several keys.
 const BATCHED_VERSION: i16 = 4;
@@ -45,7 +45,11 @@ pub(super) const CLUSTER_OPERATIONS: i32 =
     1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 
 /// The client that causes the creation of a topic, and its user.
-type Creator = (ClientInfo, StrBytes);
+#[derive(Clone)]
+pub(super) struct Creator {
+    client: ClientInfo,
+    user: StrBytes,
+}
 
 /// The topics that the broker is creating, because a client has asked for their metadata.
 pub fn auto_creating(broker: &Broker) -> impl Iterator<Item = &TopicName> {
@@ -53,13 +57,13 @@ pub fn auto_creating(broker: &Broker) -> impl Iterator<Item = &TopicName> {
 }
 
 impl Broker {
-    fn serve_metadata(&mut self, asked: &Asked, request: &MetadataRequest) {
-        let &Asked {
+    fn serve_metadata(&mut self, context: &RequestContext, request: &MetadataRequest) {
+        let &RequestContext {
             now,
             token,
             version,
             ref client,
-        } = asked;
+        } = context;
         // Responses before version 12 cannot describe a topic without a name.
         let by_id = |topic: &MetadataRequestTopic| topic.name.is_none() || !topic.topic_id.is_nil();
         if version < BY_ID_VERSION && request.topics.iter().flatten().any(by_id) {
@@ -83,10 +87,10 @@ impl Broker {
                     .map(|(id, topic)| self.describe_topic(id, topic)),
             );
         }
-        for asked in request.topics.iter().flatten().filter(|_| !all) {
-            let id = TopicId(asked.topic_id);
+        for requested in request.topics.iter().flatten().filter(|_| !all) {
+            let id = TopicId(requested.topic_id);
             // Java's client leaves an empty name beside the id.
-            let name = asked.name.as_ref().filter(|_| id.0.is_nil());
+            let name = requested.name.as_ref().filter(|_| id.0.is_nil());
             // As in Kafka, a topic that is named more than once is described once.
             if !answered.insert((id, name.map(|name| name.as_str()))) {
                 continue;
@@ -120,7 +124,10 @@ impl Broker {
             });
         }
         if !missing.is_empty() {
-            let creator = client.clone().map(|client| (client, self.user_of(token)));
+            let creator = client.clone().map(|client| Creator {
+                client,
+                user: self.user_of(token),
+            });
             self.create_missing_topics(now, creator, &missing);
         }
         let brokers = self
@@ -215,7 +222,7 @@ impl Broker {
     /// are being created.
     pub(super) fn create_named_topics(
         &mut self,
-        asked: &Asked,
+        context: &RequestContext,
         request: &MetadataRequest,
     ) -> Vec<TopicName> {
         if !request.allow_auto_topic_creation || !self.config.auto_create_topics_enable() {
@@ -237,11 +244,11 @@ impl Broker {
             .collect();
         let missing: Vec<String> = missing.into_iter().collect();
 
-        let creator = asked
-            .client
-            .clone()
-            .map(|client| (client, self.user_of(asked.token)));
-        self.create_missing_topics(asked.now, creator, &missing);
+        let creator = context.client.clone().map(|client| Creator {
+            client,
+            user: self.user_of(context.token),
+        });
+        self.create_missing_topics(context.now, creator, &missing);
 
         let missing = missing.iter().map(|name| TopicName::from(name.as_str()));
         missing
@@ -325,7 +332,9 @@ impl Broker {
             .iter()
             .map(|topic| TopicName::from(topic.name.as_str()))
             .collect();
-        let (client, user) = creator.unzip();
+        let (client, user) = creator
+            .map(|Creator { client, user }| (client, user))
+            .unzip();
         let origin = Origin::Creating {
             topics: names,
             user: user.unwrap_or(ANONYMOUS.into()),
@@ -336,7 +345,7 @@ impl Broker {
             .with_topics(topics)
             .with_timeout_ms(self.config.request_timeout().as_millis() as i32);
         self.serve_by_controller(
-            Asked {
+            RequestContext {
                 now,
                 token,
                 version,
@@ -360,12 +369,12 @@ impl Broker {
         let mut found = Vec::new();
         for key in keys {
             let coordinator = Coordinator::default().with_key(key.clone());
-            let place = match request.key_type == KeyType::Share as i8 {
+            let address = match request.key_type == KeyType::Share as i8 {
                 true => share_key(version, key.as_str())
                     .and_then(|key| self.coordinator_of(now, request.key_type, &key.to_string())),
                 false => self.coordinator_of(now, request.key_type, key.as_str()),
             };
-            found.push(match place {
+            found.push(match address {
                 Ok((id, host, port)) => coordinator
                     .with_node_id(messages::BrokerId(id.0))
                     .with_host(StrBytes::from_string(host))
@@ -442,14 +451,14 @@ fn creatable((name, creation): (&str, Creation)) -> CreatableTopic {
         .with_configs(configs.collect())
 }
 
-impl Serve<MetadataRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: MetadataRequest, asked: Asked) {
-        self.serve_metadata(&asked, &request);
+impl Serve<MetadataRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: MetadataRequest, context: RequestContext) {
+        self.serve_metadata(&context, &request);
     }
 }
 
-impl Serve<FindCoordinatorRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: FindCoordinatorRequest, asked: Asked) {
-        self.serve_find_coordinator(asked.now, asked.token, asked.version, &request);
+impl Serve<FindCoordinatorRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: FindCoordinatorRequest, context: RequestContext) {
+        self.serve_find_coordinator(context.now, context.token, context.version, &request);
     }
 }

@@ -27,11 +27,12 @@ pub(super) struct Propagation {
     /// The end of the last change of topics or configs.
     last_change: Offset,
     /// Oldest first.
-    held: Vec<Held>,
+    held: Vec<HeldReply>,
 }
 
+/// A reply that waits until all active brokers have replayed the metadata log up to `end`.
 #[derive(Clone)]
-struct Held {
+struct HeldReply {
     end: Offset,
     deadline: Instant,
     token: ReplyToken,
@@ -41,7 +42,7 @@ struct Held {
 impl Propagation {
     /// Holds a reply until the brokers have replayed the log up to `end`, or until the deadline.
     pub fn hold(&mut self, deadline: Instant, end: Offset, token: ReplyToken, reply: Reply) {
-        self.held.push(Held {
+        self.held.push(HeldReply {
             end,
             deadline,
             token,
@@ -129,7 +130,7 @@ impl Broker {
         let slowest = active.map(|(id, _)| offset_of(id)).min();
 
         let count = held.len();
-        let is_due = |held: &mut Held| {
+        let is_due = |held: &mut HeldReply| {
             held.deadline <= now || slowest.is_none_or(|offset| offset >= held.end)
         };
         self.fx.replies.extend(

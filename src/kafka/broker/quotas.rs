@@ -27,7 +27,7 @@ use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
 
 use super::connections::Request;
 use super::metrics::batch_bytes;
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 const PRODUCED: &str = "producer_byte_rate";
 const FETCHED: &str = "consumer_byte_rate";
@@ -142,17 +142,17 @@ impl Quotas {
         &mut self,
         now: Instant,
         image: &MetadataImage,
-        asked: &Request<'_>,
+        request: &Request<'_>,
         reply: &mut Reply,
     ) -> Duration {
         // The controller sets the throttle time for `controller_mutation_rate`.
-        let told = match reply {
+        let controller_throttle = match reply {
             Reply::Response(response) => response.throttle_time_ms().map_or(0, |ms| *ms),
             _ => 0,
         };
-        let told = Duration::from_millis(told.max(0) as u64);
+        let controller_throttle = Duration::from_millis(controller_throttle.max(0) as u64);
         if image.quotas().is_empty() {
-            return told;
+            return controller_throttle;
         }
         // Under a default quota each client id has a rate. Those of clients that have gone would
         // stay.
@@ -165,15 +165,15 @@ impl Quotas {
         }
         let carried = match reply {
             // A Produce with acks=0 counts as well, although it has no response.
-            _ if asked.is_produce => Some((PRODUCED, asked.bytes as f64)),
+            _ if request.is_produce => Some((PRODUCED, request.bytes as f64)),
             Reply::Response(Response::Fetch(fetch)) => Some((FETCHED, batch_bytes(fetch) as f64)),
             _ => None,
         };
         let carried = carried.and_then(|(key, bytes)| {
-            let (entity, limit) = image.quota_of_user(asked.user, asked.client_id, key)?;
+            let (entity, limit) = image.quota_of_user(request.user, request.client_id, key)?;
             Some(((key, entity), limit, bytes))
         });
-        let mut time = told;
+        let mut time = controller_throttle;
         if let Some((key, limit, bytes)) = &carried {
             let rate = self.rates.entry(key.clone()).or_default();
             rate.record(now, *bytes);
@@ -182,7 +182,8 @@ impl Quotas {
         let Reply::Response(response) = reply else {
             return time;
         };
-        if let Some((entity, limit)) = image.quota_of_user(asked.user, asked.client_id, WORKED) {
+        if let Some((entity, limit)) = image.quota_of_user(request.user, request.client_id, WORKED)
+        {
             let excess = self
                 .rates
                 .get(&(WORKED, entity))
@@ -284,15 +285,15 @@ fn described((entity, quotas): (&QuotaEntity, &SortedMap<String, QuotaValue>)) -
         .with_values(values.collect())
 }
 
-impl Serve<DescribeClientQuotasRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeClientQuotasRequest, asked: Asked) {
+impl Serve<DescribeClientQuotasRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: DescribeClientQuotasRequest, context: RequestContext) {
         let response = match describe(&self.image, &request) {
             Ok(entries) => DescribeClientQuotasResponse::default()
                 .with_error_message(None)
                 .with_entries(Some(entries)),
-            Err((error, message)) => request.refuse(asked.version, error, &message),
+            Err((error, message)) => request.refuse(context.version, error, &message),
         };
-        self.fx.reply(asked.token, response);
+        self.fx.reply(context.token, response);
     }
 }
 

@@ -47,7 +47,8 @@ struct Batch {
     records: i64,
 }
 
-/// See the file's head.
+/// The clients that have written to this broker, and their Produce requests that have no response
+/// yet.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Senders {
     /// The one that has written last is last.

@@ -10,7 +10,7 @@ use tabmq_protocol::messages::{
 use tabmq_share::{Context, MissingTopic, Shares};
 
 use super::connections::Conn;
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 impl Broker {
     /// Calls the share groups, and then creates the topics that they lack.
@@ -50,16 +50,16 @@ impl Broker {
         }
     }
 
-    fn asked_of_shares(
+    fn requester_of(
         &self,
-        Asked {
+        RequestContext {
             token,
             version,
             client,
             ..
-        }: Asked,
-    ) -> tabmq_share::Asked {
-        tabmq_share::Asked {
+        }: RequestContext,
+    ) -> tabmq_share::Requester {
+        tabmq_share::Requester {
             token,
             version,
             client,
@@ -68,13 +68,13 @@ impl Broker {
     }
 }
 
-impl Serve<ShareFetchRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: ShareFetchRequest, asked: Asked) {
-        let skipped = self.faults.failed_partitions(asked.token);
-        let now = asked.now;
-        let asked = self.asked_of_shares(asked);
+impl Serve<ShareFetchRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: ShareFetchRequest, context: RequestContext) {
+        let skipped = self.faults.failed_partitions(context.token);
+        let now = context.now;
+        let requester = self.requester_of(context);
         self.with_shares(now, |shares, cx| {
-            shares.fetch_without(cx, asked, request, skipped)
+            shares.fetch_without(cx, requester, request, skipped)
         });
     }
 }
@@ -89,11 +89,11 @@ pub(super) fn client_conn(conn: Conn) -> Option<tabmq_share::Conn> {
 
 macro_rules! served_by_shares {
     ($($request:ident => $method:ident,)*) => {$(
-        impl Serve<$request, Asked, ()> for Broker {
-            fn serve(&mut self, request: $request, asked: Asked) {
-                let now = asked.now;
-                let asked = self.asked_of_shares(asked);
-                self.with_shares(now, |shares, cx| shares.$method(cx, asked, request));
+        impl Serve<$request, RequestContext, ()> for Broker {
+            fn serve(&mut self, request: $request, context: RequestContext) {
+                let now = context.now;
+                let requester = self.requester_of(context);
+                self.with_shares(now, |shares, cx| shares.$method(cx, requester, request));
             }
         }
     )*};

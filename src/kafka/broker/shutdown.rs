@@ -14,7 +14,7 @@ impl Broker {
     pub fn halt(&mut self, now: Instant) {
         self.lifecycle.halt();
         self.finish_shutdown(now);
-        while self.carry_out(now) {}
+        while self.deliver_effects(now) {}
     }
 
     /// True if the input must be dropped, because the mark of a halt is the last write.

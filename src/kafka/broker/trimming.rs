@@ -23,6 +23,7 @@ pub struct LogList {
     partitions: Vec<ListedPartition>,
 }
 
+/// One partition in a `LogList`.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct ListedPartition {
@@ -35,6 +36,7 @@ struct ListedPartition {
     log: Option<ListedLog>,
 }
 
+/// The offsets and the retention of a partition's log.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct ListedLog {

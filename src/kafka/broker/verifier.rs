@@ -19,7 +19,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
 use tabmq_replica::{StaleTransactions, Unverified, Verified};
 
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 /// The first version of Produce that adds its partitions to the transaction.
 const PRODUCE_ADDS_VERSION: i16 = 12;
@@ -42,9 +42,10 @@ enum Write {
     Offsets(TxnOffsetCommitRequest),
 }
 
+/// A transactional write, with the partitions that the coordinator has yet to confirm.
 #[derive(Debug, Clone)]
-struct Waiting {
-    asked: Asked,
+struct PendingVerification {
+    context: RequestContext,
     write: Write,
     id: TransactionalId,
     adds: bool,
@@ -55,8 +56,8 @@ struct Waiting {
 /// The transactional writes that wait for the transaction coordinator.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Verifier {
-    in_flight: SortedMap<RequestId, Waiting>,
-    later: Vec<(Instant, Waiting)>,
+    in_flight: SortedMap<RequestId, PendingVerification>,
+    later: Vec<(Instant, PendingVerification)>,
     /// The first batches of new producers that were refused, oldest first.
     refused: Vec<Unverified>,
 }
@@ -104,7 +105,7 @@ impl Verifier {
 
 impl Broker {
     /// Asks the transaction coordinator about a write.
-    fn verify(&mut self, now: Instant, waiting: Waiting) {
+    fn verify(&mut self, now: Instant, waiting: PendingVerification) {
         let (broker, ..) =
             match self.coordinator_of(now, KeyType::Transaction as i8, waiting.id.as_str()) {
                 Ok(coordinator) => coordinator,
@@ -113,7 +114,7 @@ impl Broker {
         let Some((id, epoch)) = waiting.unverified.first().map(|first| first.producer) else {
             return;
         };
-        if let Some(conn) = self.conn_of(waiting.asked.token) {
+        if let Some(conn) = self.conn_of(waiting.context.token) {
             self.connections.hold(conn, true);
         }
         let mut topics: Vec<AddPartitionsToTxnTopic> = Vec::new();
@@ -197,7 +198,7 @@ impl Broker {
             .into_iter()
             .partition(|(at, _)| *at <= now);
         self.verifier.later = later;
-        let due: Vec<(Instant, Waiting)> = due;
+        let due: Vec<(Instant, PendingVerification)> = due;
         due.into_iter()
             .for_each(|(_, waiting)| self.verify(now, waiting));
     }
@@ -206,17 +207,17 @@ impl Broker {
     fn verified(
         &mut self,
         now: Instant,
-        waiting: Waiting,
+        waiting: PendingVerification,
         of: impl Fn(&TopicPartition) -> Result<(), ErrorCode>,
     ) {
-        let Waiting {
-            asked,
+        let PendingVerification {
+            context,
             write,
             unverified,
             adds,
             ..
         } = waiting;
-        if let Some(conn) = self.conn_of(asked.token) {
+        if let Some(conn) = self.conn_of(context.token) {
             self.connections.hold(conn, false);
         }
         let producer = unverified.first().map(|first| first.producer);
@@ -237,46 +238,46 @@ impl Broker {
                             true => Err(ErrorCode::CoordinatorLoadInProgress),
                             false => Ok(as_of(one.end)),
                         })
-                        .map_err(|error| write.told(error, asked.version, adds)),
+                        .map_err(|error| write.told(error, context.version, adds)),
                     false => Err(ErrorCode::InvalidProducerIdMapping),
                 };
                 let result = self.verifier.in_order(&one, result);
                 (one.tp, result)
             })
             .collect();
-        let asked = Asked { now, ..asked };
+        let context = RequestContext { now, ..context };
         match write {
-            Write::Produce(request) => self.produce(asked, request, &verified),
+            Write::Produce(request) => self.produce(context, request, &verified),
             Write::Offsets(request) => {
-                self.commit_offsets(asked, request, verified.into_values().next())
+                self.commit_offsets(context, request, verified.into_values().next())
             }
         }
     }
 
-    fn produce(&mut self, asked: Asked, request: ProduceRequest, verified: &Verified) {
+    fn produce(&mut self, context: RequestContext, request: ProduceRequest, verified: &Verified) {
         let call = Call {
             turn: Turn {
-                now: asked.now,
+                now: context.now,
                 fx: &mut self.fx,
             },
-            token: asked.token,
-            version: asked.version,
+            token: context.token,
+            version: context.version,
         };
         self.replicas.produce(call, request, verified);
     }
 
     fn commit_offsets(
         &mut self,
-        asked: Asked,
+        context: RequestContext,
         request: TxnOffsetCommitRequest,
         verified: Option<Result<Offset, ErrorCode>>,
     ) {
-        let Asked {
+        let RequestContext {
             now,
             token,
             version,
             ..
-        } = asked;
+        } = context;
         let verified = match verified.transpose() {
             Ok(verified) => verified,
             Err(error) => return self.fx.reply(token, request.refuse(version, error, "")),
@@ -336,22 +337,22 @@ impl Write {
     }
 }
 
-impl Serve<ProduceRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: ProduceRequest, asked: Asked) {
-        let unverified = self.replicas.to_verify(asked.version, &request);
+impl Serve<ProduceRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: ProduceRequest, context: RequestContext) {
+        let unverified = self.replicas.to_verify(context.version, &request);
         if unverified.is_empty() {
-            return self.produce(asked, request, &Verified::new());
+            return self.produce(context, request, &Verified::new());
         }
-        let deadline = asked.now + Duration::from_millis(request.timeout_ms.max(0) as u64);
-        let now = asked.now;
-        let adds = asked.version >= PRODUCE_ADDS_VERSION;
+        let deadline = context.now + Duration::from_millis(request.timeout_ms.max(0) as u64);
+        let now = context.now;
+        let adds = context.version >= PRODUCE_ADDS_VERSION;
         let id = request.transactional_id.clone();
         let write = Write::Produce(request);
         match id {
             Some(id) => self.verify(
                 now,
-                Waiting {
-                    asked,
+                PendingVerification {
+                    context,
                     write,
                     id,
                     adds,
@@ -361,8 +362,8 @@ impl Serve<ProduceRequest, Asked, ()> for Broker {
             ),
             None => {
                 let id = TransactionalId::default();
-                let waiting = Waiting {
-                    asked,
+                let waiting = PendingVerification {
+                    context,
                     write,
                     id,
                     adds,
@@ -377,12 +378,12 @@ impl Serve<ProduceRequest, Asked, ()> for Broker {
     }
 }
 
-impl Serve<TxnOffsetCommitRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: TxnOffsetCommitRequest, asked: Asked) {
+impl Serve<TxnOffsetCommitRequest, RequestContext, ()> for Broker {
+    fn serve(&mut self, request: TxnOffsetCommitRequest, context: RequestContext) {
         if request.group_id.is_empty() {
             return self.fx.reply(
-                asked.token,
-                request.refuse(asked.version, ErrorCode::InvalidGroupId, ""),
+                context.token,
+                request.refuse(context.version, ErrorCode::InvalidGroupId, ""),
             );
         }
         let partition = partition_for(
@@ -399,18 +400,18 @@ impl Serve<TxnOffsetCommitRequest, Asked, ()> for Broker {
         );
         // If this broker does not lead the partition, the group coordinator refuses the request.
         match self.replicas.unverified(&tp, producer) {
-            None => self.commit_offsets(asked, request, None),
+            None => self.commit_offsets(context, request, None),
             Some(unverified) => {
-                let now = asked.now;
-                let adds = asked.version >= OFFSETS_ADD_VERSION;
+                let now = context.now;
+                let adds = context.version >= OFFSETS_ADD_VERSION;
                 let id = request.transactional_id.clone();
                 let deadline = now + self.config.request_timeout();
                 let unverified = vec![unverified];
                 let write = Write::Offsets(request);
                 self.verify(
                     now,
-                    Waiting {
-                        asked,
+                    PendingVerification {
+                        context,
                         write,
                         id,
                         adds,

@@ -111,27 +111,27 @@ impl Assignor {
                         .and_then(|owned| owned.get(topic))
                         .is_some_and(|owned| owned.contains(&partition))
                 };
-                let mut seats = Vec::new();
+                let mut owners = Vec::new();
                 for (topic, count) in counts {
                     for partition in 0..*count {
                         let member = names
                             .iter()
                             .position(|m| wants(m, topic) && owns(m, topic, partition));
-                        seats.push(Seat {
+                        owners.push(PartitionOwner {
                             topic,
                             partition,
                             member,
                         });
                     }
                 }
-                balance(&mut seats, names.len(), |member, topic| {
+                balance(&mut owners, names.len(), |member, topic| {
                     wants(names[member], topic)
                 });
-                for Seat {
+                for PartitionOwner {
                     topic,
                     partition,
                     member,
-                } in seats
+                } in owners
                 {
                     let Some(member) = member.map(|member| names[member]) else {
                         continue;
@@ -195,7 +195,7 @@ impl Assignor {
 }
 
 /// A partition, and the index of the member that is to read it.
-struct Seat<'a> {
+struct PartitionOwner<'a> {
     topic: &'a TopicName,
     partition: i32,
     member: Option<usize>,
@@ -203,27 +203,31 @@ struct Seat<'a> {
 
 /// Gives partitions to their least busy subscribers: first the free partitions, then those of the
 /// busiest members.
-fn balance(seats: &mut [Seat<'_>], members: usize, wants: impl Fn(usize, &TopicName) -> bool) {
+fn balance(
+    owners: &mut [PartitionOwner<'_>],
+    members: usize,
+    wants: impl Fn(usize, &TopicName) -> bool,
+) {
     let mut loads = vec![0; members];
-    seats
+    owners
         .iter()
-        .filter_map(|seat| seat.member)
+        .filter_map(|owner| owner.member)
         .for_each(|member| loads[member] += 1);
     // Each pass takes one partition from the members that have `level` partitions. The free ones
     // count as the most.
-    let free = seats.len() + 2;
+    let free = owners.len() + 2;
     for level in (2..=free).rev() {
-        for seat in &mut *seats {
-            if seat.member.map_or(free, |member| loads[member]) < level {
+        for owner in &mut *owners {
+            if owner.member.map_or(free, |member| loads[member]) < level {
                 continue;
             }
             let takers = (0..members)
-                .filter(|member| loads[*member] + 1 < level && wants(*member, seat.topic));
+                .filter(|member| loads[*member] + 1 < level && wants(*member, owner.topic));
             let Some(taker) = takers.min_by_key(|member| loads[*member]) else {
                 continue;
             };
             loads[taker] += 1;
-            if let Some(giver) = seat.member.replace(taker) {
+            if let Some(giver) = owner.member.replace(taker) {
                 loads[giver] -= 1;
             }
         }

@@ -13,7 +13,7 @@ const LEAVE_WAIT: Duration = Duration::from_secs(5);
 /// to spare.
 const LEAVE_ROUND_TRIPS: u32 = 4;
 
-/// See the file's head.
+/// A `Close` call that has no result yet, and the deadlines of its two waits.
 #[derive(Debug, Clone)]
 pub struct Closing {
     /// The host's call, which is answered at the end.

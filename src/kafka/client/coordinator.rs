@@ -1,5 +1,5 @@
-//! Finds the coordinator of a group or of a transactional id with FindCoordinator, and again when
-//! the broker says that it is none.
+//! Finds the coordinator of a group or of a transactional id with FindCoordinator, and looks for it
+//! again when that broker fails or is no longer the coordinator.
 
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
@@ -14,7 +14,7 @@ const FIND_VERSION_MAX: i16 = 3;
 /// The first request for a coordinator may create the coordinators' topic. tabmq's brokers answer
 /// when it exists, but Kafka's refuse meanwhile. So a client's first pauses are short: the first
 /// has this length, and each one adds half, up to `RETRY`.
-const TOPIC_MADE: Duration = Duration::from_millis(4);
+const FIRST_SHORT_PAUSE: Duration = Duration::from_millis(4);
 
 /// What has a coordinator, with FindCoordinator's `key_type`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum KeyType {
     Transaction = 1,
 }
 
-/// See the file's head.
+/// The broker that coordinates one group or transactional id, or the search for it.
 #[derive(Debug, Clone)]
 pub struct Coordinator {
     key_type: KeyType,
@@ -34,14 +34,16 @@ pub struct Coordinator {
     broker: Option<BrokerId>,
     finding: Option<Tag>,
     find_at: Option<Instant>,
-    /// It outlasts a successful `find`: until a dead broker is fenced, the others name it.
+    /// A successful `find` does not reset it, because the other brokers name a dead coordinator
+    /// until it is fenced.
     backoff: Backoff,
     /// The next of the short pauses. `None` after the last one, and once a coordinator was found.
     short_pause: Option<Duration>,
     salt: u64,
 }
 
-/// The time and the way to a coordinator, for a part of a client.
+/// What a part of a client needs to send a request to its coordinator: the time, the network and
+/// the coordinator.
 pub struct Turn<'a> {
     /// The time.
     pub now: Instant,
@@ -80,7 +82,7 @@ impl Coordinator {
     pub fn new(key_type: KeyType, key: String, request_timeout: Duration) -> Self {
         let key = StrBytes::from_string(key);
         let backoff = Backoff::default();
-        let short_pause = Some(TOPIC_MADE);
+        let short_pause = Some(FIRST_SHORT_PAUSE);
         Self {
             key_type,
             key,
@@ -107,7 +109,7 @@ impl Coordinator {
         })
     }
 
-    /// True if it is known which broker it is.
+    /// True if the coordinator's broker is known.
     pub fn is_known(&self) -> bool {
         self.broker.is_some()
     }
@@ -117,6 +119,7 @@ impl Coordinator {
         if self.is_known() || self.finding.is_some() || self.find_at.is_some_and(|at| at > now) {
             return;
         }
+
         let body = FindCoordinatorRequest::default()
             .with_key(self.key.clone())
             .with_key_type(self.key_type as i8);
@@ -129,7 +132,7 @@ impl Coordinator {
         self.finding == Some(tag)
     }
 
-    /// Takes the response to `find`. Returns an error that another attempt would get, too.
+    /// Handles the response to `find`. Returns the error, if a retry would not help.
     pub fn on_response(
         &mut self,
         now: Instant,
@@ -139,6 +142,7 @@ impl Coordinator {
     ) -> Option<ClientError> {
         self.finding.take_if(|finding| *finding == tag)?;
         self.salt = net.salt();
+
         let fatal = match &result {
             Ok(Response::FindCoordinator(body)) => ErrorCode::try_from_code(body.error_code)
                 .filter(|error| !may_pass(*error))
@@ -147,6 +151,7 @@ impl Coordinator {
                 }),
             _ => net.fatal(&result),
         };
+
         match result {
             Ok(Response::FindCoordinator(body)) if body.error_code == 0 => {
                 self.found(net, BrokerId(body.node_id.0), &body.host, body.port as u16);
@@ -162,21 +167,22 @@ impl Coordinator {
                 self.find_at = Some(
                     self.backoff
                         .failed(now, Pace::LOOKUP, self.salt)
-                        .max(now + TOPIC_MADE),
+                        .max(now + FIRST_SHORT_PAUSE),
                 )
             }
         }
         fatal.map(|error| self.name_in(error))
     }
 
-    /// This broker is the coordinator.
+    /// Remembers a broker as the coordinator.
     pub fn found(&mut self, net: &mut Net, id: BrokerId, host: &str, port: u16) {
         net.learn_broker(id, host.to_owned(), port);
         self.broker = Some(id);
-        (self.find_at, self.short_pause) = (None, None);
+        self.find_at = None;
+        self.short_pause = None;
     }
 
-    /// Forgets which broker it is, because that one gave no answer, or answered that it is none.
+    /// Forgets the coordinator, because it did not answer, or said that it is not the coordinator.
     pub fn lost(&mut self, now: Instant) {
         self.broker = None;
         self.find_at = Some(self.backoff.retry_at(now, Pace::LOOKUP, self.salt));

@@ -120,12 +120,12 @@ pub trait Client {
 
 /// The outputs of a client other than operations on connections.
 #[derive(Debug, Clone)]
-struct Outbox<R, E> {
+struct OutputQueue<R, E> {
     replies: VecDeque<(CallId, Result<R, ClientError>)>,
     events: VecDeque<E>,
 }
 
-impl<R, E> Default for Outbox<R, E> {
+impl<R, E> Default for OutputQueue<R, E> {
     fn default() -> Self {
         Self {
             replies: VecDeque::new(),
@@ -134,7 +134,7 @@ impl<R, E> Default for Outbox<R, E> {
     }
 }
 
-impl<R, E> Outbox<R, E> {
+impl<R, E> OutputQueue<R, E> {
     fn reply(&mut self, call: CallId, result: Result<R, ClientError>) {
         self.replies.push_back((call, result));
     }
@@ -152,8 +152,9 @@ impl<R, E> Outbox<R, E> {
     }
 }
 
-/// A deadline that has passed but remains waits for something else, such as a connection or
-/// metadata. A tick at once would only spin.
+/// Moves a deadline at least 5 ms into the future. A deadline that has passed and is still set
+/// waits for something else, such as a connection or metadata, so an immediate tick would only
+/// spin.
 fn not_before(now: Instant, deadline: Option<Instant>) -> Option<Instant> {
     deadline.map(|at| at.max(now + Duration::from_millis(5)))
 }

@@ -31,7 +31,7 @@ impl Writer {
     /// `partitions` are sorted by topic.
     pub fn add_partitions<'a>(
         self,
-        partitions: impl Iterator<Item = &'a (TopicName, i32)>,
+        partitions: impl Iterator<Item = (&'a TopicName, i32)>,
     ) -> Request {
         let mut topics: Vec<AddPartitionsToTxnTopic> = Vec::new();
         for (topic, partition) in partitions {
@@ -39,10 +39,10 @@ impl Writer {
                 .last_mut()
                 .filter(|last| last.name.as_str() == topic.as_str())
             {
-                Some(last) => last.partitions.push(*partition),
+                Some(last) => last.partitions.push(partition),
                 None => topics.push(AddPartitionsToTxnTopic {
                     name: wire_topic(topic.as_str()),
-                    partitions: vec![*partition],
+                    partitions: vec![partition],
                 }),
             }
         }

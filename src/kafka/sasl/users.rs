@@ -38,6 +38,7 @@ pub struct ConfiguredUsers {
     salt_key: Secret,
 }
 
+/// The passwords of a configured user, and the keys derived from them.
 #[derive(Clone, Debug, Default)]
 struct User {
     plain: Option<Secret>,

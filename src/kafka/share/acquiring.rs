@@ -20,10 +20,10 @@ use tabmq_effects::PeerResult;
 use tabmq_protocol::Response;
 
 use super::cache::{Demand, Stretch};
-use super::partition::Wanted;
-use super::questions::{Question, fetch_body};
+use super::internal_requests::{InternalRequest, fetch_body};
+use super::partition::AcquireRequest;
 use super::schedule::SessionKey;
-use super::{Context, Fetch, Found, RETRY, Shares};
+use super::{Context, Fetch, FetchedRecords, RETRY, Shares};
 
 const SPARE_BYTES: usize = 24 * 1024 * 1024;
 const CACHED_BYTES_MAX: usize = 48 * 1024 * 1024;
@@ -227,7 +227,7 @@ impl Shares {
                 .batches(&stretch)
                 .map(|span| (span.first, span.last))
                 .collect();
-            let wanted = Wanted {
+            let wanted = AcquireRequest {
                 now,
                 member,
                 config,
@@ -255,7 +255,7 @@ impl Shares {
                 [one] => one.clone(),
                 several => several.concat().into(),
             };
-            fetch.found.push(Found {
+            fetch.found.push(FetchedRecords {
                 log: key.log,
                 records: bytes,
                 acquired,
@@ -294,16 +294,18 @@ impl Shares {
         if waits || from >= high_watermark.0 || shared.nothing_at == seen {
             return false;
         }
-        (shared.is_reading, shared.nothing_at, shared.used_at) = (true, seen, now);
+        shared.is_reading = true;
+        shared.nothing_at = seen;
+        shared.used_at = now;
         let read_committed = shared.config.read_committed;
-        let question = Question::Records(key.clone(), shared.epoch);
+        let purpose = InternalRequest::Records(key.clone(), shared.epoch);
         let body = fetch_body(
             key.log,
             from,
             bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX),
             read_committed,
         );
-        self.ask(cx, cx.config.node_id, body, question);
+        self.ask(cx, cx.config.node_id, body, purpose);
         self.touch(key);
         true
     }

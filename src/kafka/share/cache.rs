@@ -50,7 +50,7 @@ pub(super) struct Stretch {
     pub is_full: bool,
 }
 
-/// See the file's head.
+/// The batches of one partition that a share group has read and not finished.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Cache {
     /// Ascending. Between two spans there may be offsets that were not read.

@@ -47,7 +47,7 @@ pub struct Conn(pub u64);
 
 /// Who sent a request, and how to answer it.
 #[derive(Debug, Clone)]
-pub struct Asked {
+pub struct Requester {
     /// Identifies the request in `Effects::reply`.
     pub token: ReplyToken,
     /// The version of the response.

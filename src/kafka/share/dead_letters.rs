@@ -28,8 +28,8 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, RecordHeader, 
 use tabmq_protocol::{ErrorCode, Request, Response};
 
 use super::cache::Demand;
-use super::partition::{Dead, SharePartition};
-use super::questions::{Question, fetch_body};
+use super::internal_requests::{InternalRequest, fetch_body};
+use super::partition::{DeadRange, SharePartition};
 use super::{Context, RETRY, Shares};
 
 const ENABLED: &str = "errors.deadletterqueue.group.enable";
@@ -45,7 +45,7 @@ const HEADER_OVERHEAD: usize = 10;
 
 /// The state of a partition's dead letters.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Burial {
+pub(super) struct DeadLetterState {
     /// Originals are being read, or dead letters written.
     is_busy: bool,
     /// The time of the first failure since the last success.
@@ -54,7 +54,7 @@ pub(super) struct Burial {
 }
 
 /// Where to write a partition's dead letters.
-struct Place {
+struct Destination {
     leader: BrokerId,
     topic: TopicId,
     partition: PartitionIndex,
@@ -63,12 +63,12 @@ struct Place {
 
 impl Shares {
     /// Begins to write a partition's dead letters if there are any.
-    pub(super) fn bury_dead(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
+    pub(super) fn send_dead_letters(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
         let Some(shared) = self.partitions.get_mut(key) else {
             return;
         };
-        shared.burial.retry_at = shared.burial.retry_at.filter(|at| *at > cx.turn.now);
-        if shared.burial.is_busy || shared.burial.retry_at.is_some() {
+        shared.dead_letters.retry_at = shared.dead_letters.retry_at.filter(|at| *at > cx.turn.now);
+        if shared.dead_letters.is_busy || shared.dead_letters.retry_at.is_some() {
             return;
         }
         let dead = shared
@@ -81,8 +81,10 @@ impl Shares {
         };
         let own = cx.image.configs(&Resource::Group(key.group.clone()));
         let config = DeadLetterConfig::new(cx.config, &own);
-        match cx.place_for_dead(key, &config.topic) {
-            Err((passes, reason)) => self.burial_failed(cx, key, &dead, passes, reason),
+        match cx.dead_letter_destination(key, &config.topic) {
+            Err((is_retriable, reason)) => {
+                self.dead_letters_failed(cx, key, &dead, is_retriable, reason)
+            }
             Ok(_) if config.copies => {
                 let cached = self.cached_originals(key, &dead);
                 if !cached.is_empty() {
@@ -90,15 +92,15 @@ impl Shares {
                 }
                 let body = fetch_body(key.log, first, READ_BYTES, false);
                 self.ask_for_dead(cx, key, cx.config.node_id, body, |epoch| {
-                    Question::Originals(key.clone(), epoch, dead)
+                    InternalRequest::Originals(key.clone(), epoch, dead)
                 });
             }
-            Ok(place) => self.write_dead(cx, key, dead, &[], &place),
+            Ok(destination) => self.write_dead(cx, key, dead, &[], &destination),
         }
     }
 
     /// The batches in the cache from the first dead record on.
-    fn cached_originals(&self, key: &ShareKey, dead: &[Dead]) -> Vec<Bytes> {
+    fn cached_originals(&self, key: &ShareKey, dead: &[DeadRange]) -> Vec<Bytes> {
         let (Some(shared), Some(first), Some(last)) =
             (self.partitions.get(key), dead.first(), dead.last())
         else {
@@ -119,7 +121,7 @@ impl Shares {
         &mut self,
         cx: &mut Context<'_>,
         key: &ShareKey,
-        dead: Vec<Dead>,
+        dead: Vec<DeadRange>,
         result: PeerResult,
     ) {
         if let (Some((_, log_start, _)), Some(first)) = (cx.replicas.led(key.log), dead.first())
@@ -128,7 +130,7 @@ impl Shares {
         {
             // The first record was deleted during the read. The next read begins with one that
             // exists.
-            shared.burial.is_busy = false;
+            shared.dead_letters.is_busy = false;
             return;
         }
         let read = match result {
@@ -150,7 +152,7 @@ impl Shares {
         &mut self,
         cx: &mut Context<'_>,
         key: &ShareKey,
-        mut dead: Vec<Dead>,
+        mut dead: Vec<DeadRange>,
         found: &[Bytes],
     ) {
         let mut originals = Vec::new();
@@ -189,9 +191,11 @@ impl Shares {
         }
         let own = cx.image.configs(&Resource::Group(key.group.clone()));
         let topic = DeadLetterConfig::new(cx.config, &own).topic;
-        match cx.place_for_dead(key, &topic) {
-            Err((passes, reason)) => self.burial_failed(cx, key, &dead, passes, reason),
-            Ok(place) => self.write_dead(cx, key, dead, &originals, &place),
+        match cx.dead_letter_destination(key, &topic) {
+            Err((is_retriable, reason)) => {
+                self.dead_letters_failed(cx, key, &dead, is_retriable, reason)
+            }
+            Ok(destination) => self.write_dead(cx, key, dead, &originals, &destination),
         }
     }
 
@@ -200,7 +204,7 @@ impl Shares {
         &mut self,
         cx: &mut Context<'_>,
         key: &ShareKey,
-        dead: &[Dead],
+        dead: &[DeadRange],
         result: PeerResult,
     ) {
         let error = match result {
@@ -217,40 +221,42 @@ impl Shares {
             _ => Some(ErrorCode::NetworkException),
         };
         match error {
-            None => self.buried(key, dead),
-            Some(error) => self.burial_failed(cx, key, dead, error.is_retriable(), error.coded()),
+            None => self.dead_letters_done(key, dead),
+            Some(error) => {
+                self.dead_letters_failed(cx, key, dead, error.is_retriable(), error.coded())
+            }
         }
     }
 
-    fn buried(&mut self, key: &ShareKey, dead: &[Dead]) {
+    fn dead_letters_done(&mut self, key: &ShareKey, dead: &[DeadRange]) {
         if let Some(shared) = self.partitions.get_mut(key) {
-            shared.burial = Burial::default();
+            shared.dead_letters = DeadLetterState::default();
             if let Some(records) = &mut shared.records {
-                records.bury(dead);
+                records.archive_dead(dead);
             }
         }
     }
 
     /// Tries again later, or gives these dead letters up.
-    fn burial_failed(
+    fn dead_letters_failed(
         &mut self,
         cx: &mut Context<'_>,
         key: &ShareKey,
-        dead: &[Dead],
-        passes: bool,
+        dead: &[DeadRange],
+        is_retriable: bool,
         reason: Coded,
     ) {
         let now = cx.turn.now;
         let Some(shared) = self.partitions.get_mut(key) else {
             return;
         };
-        let since = *shared.burial.failing_since.get_or_insert(now);
-        if passes && now < since + RETRY_MAX && !mutated(Mutation::GiveUpDeadLetters) {
-            shared.burial.is_busy = false;
-            shared.burial.retry_at = Some(now + RETRY);
+        let since = *shared.dead_letters.failing_since.get_or_insert(now);
+        if is_retriable && now < since + RETRY_MAX && !mutated(Mutation::GiveUpDeadLetters) {
+            shared.dead_letters.is_busy = false;
+            shared.dead_letters.retry_at = Some(now + RETRY);
             return;
         }
-        self.buried(key, dead);
+        self.dead_letters_done(key, dead);
         let topic = cx
             .image
             .topic(key.log.topic_id)
@@ -271,9 +277,9 @@ impl Shares {
         &mut self,
         cx: &mut Context<'_>,
         key: &ShareKey,
-        mut dead: Vec<Dead>,
+        mut dead: Vec<DeadRange>,
         originals: &[Record],
-        place: &Place,
+        destination: &Destination,
     ) {
         let topic = cx
             .image
@@ -286,20 +292,20 @@ impl Shares {
             &topic,
             &mut dead,
             originals,
-            place.bytes_max,
+            destination.bytes_max,
         );
         let data = PartitionProduceData::default()
-            .with_index(place.partition.0)
+            .with_index(destination.partition.0)
             .with_records(Some(records));
         let data = TopicProduceData::default()
-            .with_topic_id(place.topic.0)
+            .with_topic_id(destination.topic.0)
             .with_partition_data(vec![data]);
         let body = ProduceRequest::default()
             .with_acks(ACKS_ALL)
             .with_timeout_ms(cx.config.request_timeout().as_millis() as i32)
             .with_topic_data(vec![data]);
-        self.ask_for_dead(cx, key, place.leader, body, |epoch| {
-            Question::DeadLetters(key.clone(), epoch, dead)
+        self.ask_for_dead(cx, key, destination.leader, body, |epoch| {
+            InternalRequest::DeadLetters(key.clone(), epoch, dead)
         });
     }
 
@@ -309,19 +315,23 @@ impl Shares {
         key: &ShareKey,
         to: BrokerId,
         body: impl Into<Request>,
-        question: impl FnOnce(LeaderEpoch) -> Question,
+        purpose: impl FnOnce(LeaderEpoch) -> InternalRequest,
     ) {
         if let Some(shared) = self.partitions.get_mut(key) {
-            shared.burial.is_busy = true;
-            let question = question(shared.epoch);
-            self.ask(cx, to, body, question);
+            shared.dead_letters.is_busy = true;
+            let purpose = purpose(shared.epoch);
+            self.ask(cx, to, body, purpose);
         }
     }
 }
 
 impl Context<'_> {
     /// The partition for the dead letters of `key`. The error says if it may pass, and its reason.
-    fn place_for_dead(&mut self, key: &ShareKey, name: &str) -> Result<Place, (bool, Coded)> {
+    fn dead_letter_destination(
+        &mut self,
+        key: &ShareKey,
+        name: &str,
+    ) -> Result<Destination, (bool, Coded)> {
         let lasting = |reason: Coded| Err((false, reason));
         if name.is_empty() {
             return lasting(coded!(
@@ -384,7 +394,7 @@ impl Context<'_> {
             None => Err((true, ErrorCode::LeaderNotAvailable.coded())),
             Some(leader) => {
                 let bytes_max = TopicConfig::resolve(self.config, &own).max_message_bytes;
-                Ok(Place {
+                Ok(Destination {
                     leader,
                     topic,
                     partition,
@@ -410,7 +420,7 @@ fn batch(
     date: Instant,
     key: &ShareKey,
     topic: &str,
-    dead: &mut Vec<Dead>,
+    dead: &mut Vec<DeadRange>,
     originals: &[Record],
     bytes_max: usize,
 ) -> Bytes {
@@ -452,8 +462,8 @@ fn batch(
             let (key, value) = if fits { (key, value) } else { (None, None) };
             batch.push(date.as_timestamp(), key, value, &headers);
             match written.last_mut() {
-                Some(Dead { first, last, .. }) if *first == one.first => *last = offset,
-                _ => written.push(Dead {
+                Some(DeadRange { first, last, .. }) if *first == one.first => *last = offset,
+                _ => written.push(DeadRange {
                     last: offset,
                     ..*one
                 }),
@@ -493,7 +503,7 @@ mod tests {
             }
         };
         let originals = [original(4, 5000), original(5, 600), original(9, 600)];
-        let one = |first, last, rejected| Dead {
+        let one = |first, last, rejected| DeadRange {
             first,
             last,
             deliveries: 2,

@@ -18,7 +18,7 @@
 //! | `requests` | ShareFetch and ShareAcknowledge: checks and responses |
 //! | `acquiring` | which records a fetch gets, and when they are read |
 //! | `cache` | the batches that were read and are not finished |
-//! | `questions` | this part's own requests |
+//! | `internal_requests` | this part's own requests |
 //! | `dead_letters` | the records that a group gives up (KIP-1191) |
 //! | `key` | the key with which FindCoordinator asks for a share coordinator |
 //! | `offsets` | clients' requests about how far groups are |
@@ -31,11 +31,11 @@ mod acquiring;
 mod cache;
 mod context;
 mod dead_letters;
+mod internal_requests;
 mod key;
 mod offsets;
 mod partition;
 mod progress;
-mod questions;
 mod requests;
 mod schedule;
 mod sessions;
@@ -51,14 +51,14 @@ use tabmq_effects::{ReplyToken, RequestId};
 use tabmq_protocol::ErrorCode;
 
 use cache::Cache;
-use dead_letters::Burial;
+use dead_letters::DeadLetterState;
+use internal_requests::InternalRequest;
 use offsets::Job;
 use partition::{Acquired, SharePartition};
-use questions::Question;
 use schedule::{Schedule, SessionKey, Task};
 use sessions::Sessions;
 
-pub use context::{Asked, Conn, Context, MissingTopic};
+pub use context::{Conn, Context, MissingTopic, Requester};
 pub use key::share_key;
 pub use progress::{ShareProgress, share_progress};
 
@@ -69,9 +69,9 @@ const RETRY: Duration = Duration::from_millis(100);
 #[derive(Debug, Clone, Default)]
 pub struct Shares {
     sessions: Sessions,
-    partitions: SortedMap<ShareKey, Shared>,
-    waiting: SortedMap<ReplyToken, Waiting>,
-    questions: SortedMap<RequestId, Question>,
+    partitions: SortedMap<ShareKey, PartitionEntry>,
+    waiting: SortedMap<ReplyToken, PendingRequest>,
+    internal_requests: SortedMap<RequestId, InternalRequest>,
     jobs: SortedMap<ReplyToken, Job>,
     /// Members that are gone but may still have records.
     gone: Vec<SessionKey>,
@@ -83,9 +83,9 @@ pub struct Shares {
     next_deadline: Option<Instant>,
 }
 
-/// A partition that a share group reads.
+/// A partition that a share group reads: its records' states, its cache and its requests in flight.
 #[derive(Debug, Clone)]
-struct Shared {
+struct PartitionEntry {
     /// The epoch in which this broker leads the partition.
     epoch: LeaderEpoch,
     /// The epoch of the group's state when this broker read it.
@@ -93,7 +93,7 @@ struct Shared {
     config: ShareGroupConfig,
     /// `None` until the group's state is known.
     records: Option<SharePartition>,
-    /// A question about the group's state is under way.
+    /// A request about the group's state is under way.
     is_asking: bool,
     /// Ask nothing before.
     retry_at: Option<Instant>,
@@ -105,12 +105,12 @@ struct Shared {
     is_reading: bool,
     /// The last read, at this offset and with this high watermark, has found nothing so far.
     nothing_at: Option<(i64, i64)>,
-    burial: Burial,
+    dead_letters: DeadLetterState,
 }
 
-/// A request of a member.
+/// A member's request that has no response yet.
 #[derive(Debug, Clone)]
-struct Waiting {
+struct PendingRequest {
     session: SessionKey,
     /// The connection that it came in on.
     conn: Option<Conn>,
@@ -148,12 +148,12 @@ struct Fetch {
     /// While it waits for reads: the partitions with records, and their high watermarks when it
     /// began to wait. It does not wait for later records.
     reading: Vec<(ShareKey, i64)>,
-    found: Vec<Found>,
+    found: Vec<FetchedRecords>,
 }
 
 /// Records for a member.
 #[derive(Debug, Clone)]
-struct Found {
+struct FetchedRecords {
     log: LogId,
     records: Bytes,
     acquired: Vec<Acquired>,
@@ -188,7 +188,7 @@ impl Shares {
     }
 
     /// The partitions that a group reads from this broker.
-    fn of_group(&self, group: &str) -> impl Iterator<Item = (&ShareKey, &Shared)> {
+    fn of_group(&self, group: &str) -> impl Iterator<Item = (&ShareKey, &PartitionEntry)> {
         let log = LogId {
             topic_id: TopicId(Uuid::nil()),
             partition: PartitionIndex(i32::MIN),
@@ -203,7 +203,11 @@ impl Shares {
     }
 
     /// Changes each partition of a group. `change` returns true if the partition must be visited.
-    fn change_group(&mut self, group: &str, change: &dyn Fn(&mut Shared, &mut usize) -> bool) {
+    fn change_group(
+        &mut self,
+        group: &str,
+        change: &dyn Fn(&mut PartitionEntry, &mut usize) -> bool,
+    ) {
         let keys: Vec<ShareKey> = self.of_group(group).map(|(key, _)| key.clone()).collect();
         for key in keys {
             if self
@@ -344,7 +348,7 @@ impl Shares {
                 }
                 Task::Request(token) => {
                     has_changed |= self.proceed(cx, *token);
-                    self.waiting.get(token).and_then(Waiting::deadline)
+                    self.waiting.get(token).and_then(PendingRequest::deadline)
                 }
             };
             self.schedule.set_timer(&task, deadline);
@@ -368,7 +372,7 @@ impl Shares {
         if let Some(records) = &mut shared.records {
             records.log_begins(log_start.0);
         }
-        self.bury_dead(cx, key);
+        self.send_dead_letters(cx, key);
         let shared = self.partitions.get_mut(key)?;
         let waits = shared.retry_at.filter(|at| *at > now);
         let Some(records) = &mut shared.records else {
@@ -409,7 +413,7 @@ impl Shares {
         let shared = self.partitions.get(key)?;
         let retry = earliest(
             shared.retry_at.filter(|at| *at > now),
-            shared.burial.retry_at,
+            shared.dead_letters.retry_at,
         );
         earliest(deadline, retry)
     }
@@ -459,7 +463,7 @@ impl Shares {
     }
 
     /// The group's partition, if this broker leads it. Its state is loaded if it is new.
-    fn shared(&mut self, cx: &Context<'_>, group: &str, log: LogId) -> Option<&mut Shared> {
+    fn shared(&mut self, cx: &Context<'_>, group: &str, log: LogId) -> Option<&mut PartitionEntry> {
         let (epoch, ..) = cx.replicas.led(log)?;
         let key = ShareKey {
             group: group.to_owned(),
@@ -474,7 +478,7 @@ impl Shares {
             if self.differs(group, &config) {
                 self.mixed_configs.insert(group.to_owned());
             }
-            let new = Shared {
+            let new = PartitionEntry {
                 epoch,
                 state_epoch: 0,
                 config,
@@ -485,7 +489,7 @@ impl Shares {
                 used_at: Instant::default(),
                 is_reading: false,
                 nothing_at: None,
-                burial: Burial::default(),
+                dead_letters: DeadLetterState::default(),
             };
             self.partitions.insert(key.clone(), new);
             self.schedule.set_loaded(&key, true);
@@ -495,7 +499,7 @@ impl Shares {
     }
 }
 
-impl Shared {
+impl PartitionEntry {
     /// Changes the cache, and with it `cached_bytes`, the sum of all caches.
     fn change_cache<T>(
         &mut self,
@@ -509,7 +513,7 @@ impl Shared {
     }
 }
 
-impl Waiting {
+impl PendingRequest {
     /// True until its acknowledgements are written.
     fn is_writing(&self) -> bool {
         self.acks

@@ -40,16 +40,16 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Refuse, Request, Response, StrBytes};
 
-use super::questions::{LATEST, Question, list_offsets};
-use super::{Asked, Context, RETRY, Shares};
+use super::internal_requests::{InternalRequest, LATEST, list_offsets};
+use super::{Context, RETRY, Requester, Shares};
 
 /// A client's request that waits for other brokers.
 #[derive(Debug, Clone)]
 pub(super) struct Job {
-    asked: Asked,
+    requester: Requester,
     request: Request,
     /// What the others have found.
-    found: SortedMap<ShareKey, Found>,
+    found: SortedMap<ShareKey, GroupPosition>,
     unanswered: usize,
     has_failed: bool,
     /// True in the second step.
@@ -65,7 +65,7 @@ const RETRIES_MAX: u32 = 20;
 
 /// Where a group is in a partition.
 #[derive(Debug, Clone, Copy)]
-struct Found {
+struct GroupPosition {
     /// The first offset that is not finished.
     start: i64,
     /// Number of finished offsets after it.
@@ -77,7 +77,7 @@ struct Found {
 
 /// What to ask the share coordinators.
 #[derive(Debug, Clone, Copy)]
-enum Verb {
+enum StateOperation {
     Read,
     Delete,
     /// With the epoch of the new states.
@@ -89,7 +89,7 @@ impl Shares {
     pub fn describe_offsets(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: DescribeShareGroupOffsetsRequest,
     ) {
         let mut keys = Vec::new();
@@ -121,23 +121,23 @@ impl Shares {
         {
             keys.clear();
         }
-        self.begin_job(cx, asked, request.into(), Verb::Read, keys);
+        self.begin_job(cx, requester, request.into(), StateOperation::Read, keys);
     }
 
     /// Serves AlterShareGroupOffsets.
     pub fn alter_offsets(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: AlterShareGroupOffsetsRequest,
     ) {
         let epoch = match cx.idle_share_group(&request.group_id) {
             Ok(epoch) => epoch.unwrap_or_default() + 1,
             Err((error, message)) => {
-                return cx
-                    .turn
-                    .fx
-                    .reply(asked.token, request.refuse(asked.version, error, &message));
+                return cx.turn.fx.reply(
+                    requester.token,
+                    request.refuse(requester.version, error, &message),
+                );
             }
         };
         let mut keys = Vec::new();
@@ -149,22 +149,28 @@ impl Shares {
                 .into_iter()
                 .flat_map(|(id, known)| keys_of(&request.group_id, id, known))
             {
-                let mut asked = topic.partitions.iter();
-                if let Some(asked) =
-                    asked.find(|asked| asked.partition_index == key.log.partition.0)
+                let mut requested = topic.partitions.iter();
+                if let Some(requested) =
+                    requested.find(|requested| requested.partition_index == key.log.partition.0)
                 {
-                    keys.push((key, asked.start_offset.max(-1)));
+                    keys.push((key, requested.start_offset.max(-1)));
                 }
             }
         }
-        self.begin_job(cx, asked, request.into(), Verb::Write(epoch), keys);
+        self.begin_job(
+            cx,
+            requester,
+            request.into(),
+            StateOperation::Write(epoch),
+            keys,
+        );
     }
 
     /// Serves DeleteShareGroupOffsets.
     pub fn delete_offsets(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: DeleteShareGroupOffsetsRequest,
     ) {
         let group = &request.group_id;
@@ -177,16 +183,16 @@ impl Shares {
             })
         });
         if let Err((error, message)) = found {
-            return cx
-                .turn
-                .fx
-                .reply(asked.token, request.refuse(asked.version, error, &message));
+            return cx.turn.fx.reply(
+                requester.token,
+                request.refuse(requester.version, error, &message),
+            );
         }
         let named = |topic: &TopicName| {
             request
                 .topics
                 .iter()
-                .any(|asked| asked.topic_name.as_str() == topic.as_str())
+                .any(|requested| requested.topic_name.as_str() == topic.as_str())
         };
         let keys = cx.all_keys(group).into_iter().filter(|(key, _)| {
             cx.image
@@ -194,7 +200,7 @@ impl Shares {
                 .is_some_and(|topic| named(&topic.name))
         });
         let keys = keys.collect();
-        self.begin_job(cx, asked, request.into(), Verb::Read, keys);
+        self.begin_job(cx, requester, request.into(), StateOperation::Read, keys);
     }
 
     /// Serves DeleteGroups: deletes the states of the share groups that it names, and then passes
@@ -202,7 +208,7 @@ impl Shares {
     pub fn delete_groups(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: DeleteGroupsRequest,
     ) {
         let named = request.groups_names.iter().map(|name| name.as_str());
@@ -213,22 +219,22 @@ impl Shares {
         });
         let keys: Vec<(ShareKey, i64)> = named.flat_map(|name| cx.all_keys(name)).collect();
         match keys.is_empty() {
-            true => cx.delete_groups(asked, request),
-            false => self.begin_job(cx, asked, request.into(), Verb::Delete, keys),
+            true => cx.delete_groups(requester, request),
+            false => self.begin_job(cx, requester, request.into(), StateOperation::Delete, keys),
         }
     }
 
     fn begin_job(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: Request,
-        verb: Verb,
+        operation: StateOperation,
         keys: Vec<(ShareKey, i64)>,
     ) {
-        let token = asked.token;
+        let token = requester.token;
         // A partition's leader has found no state, and only asks whether the partition was added.
-        let is_for_leader = asked.client.is_none();
+        let is_for_leader = requester.client.is_none();
         let end = if is_for_leader {
             Ok(0)
         } else {
@@ -241,7 +247,7 @@ impl Shares {
         {
             found.insert(
                 key.clone(),
-                Found {
+                GroupPosition {
                     start: 0,
                     finished: 0,
                     leader_epoch: 0,
@@ -250,7 +256,7 @@ impl Shares {
             );
         }
         let job = Job {
-            asked,
+            requester,
             request,
             found,
             unanswered: 0,
@@ -266,7 +272,7 @@ impl Shares {
             return cx.end_job(Job { has_failed, ..job });
         }
         self.jobs.insert(token, job);
-        self.ask_coordinators(cx, token, verb, keys);
+        self.ask_coordinators(cx, token, operation, keys);
         self.go_on(cx, token);
     }
 
@@ -276,7 +282,7 @@ impl Shares {
         &mut self,
         cx: &mut Context<'_>,
         token: ReplyToken,
-        verb: Verb,
+        operation: StateOperation,
         keys: Vec<(ShareKey, i64)>,
     ) {
         let count = cx.image.topic_named(&TopicName::from(SHARES_TOPIC.name));
@@ -313,8 +319,8 @@ impl Shares {
                     self.ask(
                         cx,
                         coordinator,
-                        verb.body(&group, &keys),
-                        Question::States(token, group),
+                        operation.body(&group, &keys),
+                        InternalRequest::States(token, group),
                     );
                 }
             }
@@ -354,7 +360,7 @@ impl Shares {
                         };
                         has_error |= state.error_code != 0;
                         if state.start_offset >= 0 {
-                            let found = Found {
+                            let found = GroupPosition {
                                 start: state.start_offset,
                                 finished: state.delivery_complete_count.max(0),
                                 leader_epoch: state.leader_epoch,
@@ -403,7 +409,7 @@ impl Shares {
             if let Some(job) = self.jobs.get_mut(&token) {
                 job.unanswered += 1;
             }
-            self.ask(cx, leader, body, Question::Ends(token, logs));
+            self.ask(cx, leader, body, InternalRequest::Ends(token, logs));
         }
     }
 
@@ -454,7 +460,7 @@ impl Shares {
                 }
                 Request::DeleteShareGroupOffsets(_) => {
                     let keys = job.found.keys().map(|key| (key.clone(), 0)).collect();
-                    self.ask_coordinators(cx, token, Verb::Delete, keys);
+                    self.ask_coordinators(cx, token, StateOperation::Delete, keys);
                     return self.go_on(cx, token);
                 }
                 _ => {}
@@ -479,7 +485,7 @@ impl Shares {
             match job.request {
                 Request::AlterShareGroupOffsets(request) if job.retries < RETRIES_MAX => {
                     // From the beginning, because the group may have members by now.
-                    self.alter_offsets(cx, job.asked, request);
+                    self.alter_offsets(cx, job.requester, request);
                     if let Some(again) = self.jobs.get_mut(&token) {
                         again.retries = job.retries + 1;
                     }
@@ -515,15 +521,15 @@ impl Context<'_> {
     fn end_job(
         &mut self,
         Job {
-            asked,
+            requester,
             request,
             found,
             has_failed,
             ..
         }: Job,
     ) {
-        let token = asked.token;
-        let version = asked.version;
+        let token = requester.token;
+        let version = requester.version;
         let response: Response = match request {
             request if has_failed => {
                 request.refuse(version, ErrorCode::CoordinatorNotAvailable, "")
@@ -554,7 +560,7 @@ impl Context<'_> {
                 );
             }
             Request::DeleteGroups(request) => {
-                return self.delete_groups(asked, request);
+                return self.delete_groups(requester, request);
             }
             // No other request begins a job.
             _ => return,
@@ -565,7 +571,7 @@ impl Context<'_> {
     fn described(
         &self,
         group: DescribeShareGroupOffsetsRequestGroup,
-        found: &SortedMap<ShareKey, Found>,
+        found: &SortedMap<ShareKey, GroupPosition>,
     ) -> DescribeShareGroupOffsetsResponseGroup {
         let answer =
             DescribeShareGroupOffsetsResponseGroup::default().with_group_id(group.group_id.clone());
@@ -581,10 +587,10 @@ impl Context<'_> {
             });
             match key.and_then(|key| found.get(&key)) {
                 None => empty.with_start_offset(-1),
-                Some(Found {
+                Some(GroupPosition {
                     end: Err(error), ..
                 }) => empty.with_error_code(*error),
-                Some(Found {
+                Some(GroupPosition {
                     start,
                     finished,
                     leader_epoch,
@@ -668,8 +674,8 @@ impl Context<'_> {
             let known = self
                 .image
                 .topic_named(&TopicName::from(topic.topic_name.as_str()));
-            let partitions = topic.partitions.iter().map(|asked| {
-                let index = PartitionIndex(asked.partition_index);
+            let partitions = topic.partitions.iter().map(|requested| {
+                let index = PartitionIndex(requested.partition_index);
                 let exists = known.is_some_and(|(_, topic)| topic.partitions.contains_key(&index));
                 let error = (!exists).then_some(ErrorCode::UnknownTopicOrPartition);
                 AlterShareGroupOffsetsResponsePartition::default()
@@ -687,7 +693,7 @@ impl Context<'_> {
     fn deleted(
         &self,
         request: &DeleteShareGroupOffsetsRequest,
-        found: &SortedMap<ShareKey, Found>,
+        found: &SortedMap<ShareKey, GroupPosition>,
     ) -> DeleteShareGroupOffsetsResponse {
         let topics = request.topics.iter().map(|topic| {
             let answer = DeleteShareGroupOffsetsResponseTopic::default()
@@ -711,12 +717,12 @@ impl Context<'_> {
 
     fn delete_groups(
         &mut self,
-        Asked {
+        Requester {
             token,
             version,
             client,
             ..
-        }: Asked,
+        }: Requester,
         request: DeleteGroupsRequest,
     ) {
         self.groups.handle(
@@ -749,7 +755,7 @@ fn wire(topic: &TopicName) -> messages::TopicName {
     messages::TopicName(StrBytes::from_string(topic.to_string()))
 }
 
-impl Verb {
+impl StateOperation {
     /// The request, with a topic for each partition.
     fn body(self, group: &str, keys: &[(ShareKey, i64)]) -> Request {
         macro_rules! body {
@@ -769,28 +775,28 @@ impl Verb {
             }};
         }
         match self {
-            Verb::Read => {
+            StateOperation::Read => {
                 body!(
                     ReadShareGroupStateSummaryRequest,
                     summary,
                     ReadStateSummaryData,
-                    |_start, asked| asked
+                    |_start, requested| requested
                 )
             }
-            Verb::Delete => {
+            StateOperation::Delete => {
                 body!(
                     DeleteShareGroupStateRequest,
                     delete,
                     DeleteStateData,
-                    |_start, asked| asked
+                    |_start, requested| requested
                 )
             }
-            Verb::Write(epoch) => {
+            StateOperation::Write(epoch) => {
                 body!(
                     InitializeShareGroupStateRequest,
                     initialize,
                     InitializeStateData,
-                    |start, asked| asked.with_state_epoch(epoch).with_start_offset(*start)
+                    |start, requested| requested.with_state_epoch(epoch).with_start_offset(*start)
                 )
             }
         }

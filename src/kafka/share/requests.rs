@@ -26,7 +26,7 @@ use tabmq_protocol::{ErrorCode, Refuse, Response, StrBytes};
 use super::partition::{Ack, RENEW};
 use super::schedule::{SessionKey, Task};
 use super::sessions::{CLOSES, OPENS};
-use super::{AckResult, Asked, Context, Fetch, Shares, Waiting};
+use super::{AckResult, Context, Fetch, PendingRequest, Requester, Shares};
 
 /// The first version in which members may hold records for longer.
 const RENEW_VERSION: i16 = 2;
@@ -35,9 +35,10 @@ const EXACTLY: i8 = 1;
 /// The most bytes of records in a response, as for Fetch. Only its first batch may be larger.
 const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
 
-type Refused = (ErrorCode, String);
+/// The error code and message with which a whole request is refused.
+type Refusal = (ErrorCode, String);
 
-fn refused<T>(error: ErrorCode, message: &str) -> Result<T, Refused> {
+fn refused<T>(error: ErrorCode, message: &str) -> Result<T, Refusal> {
     Err((error, message.to_owned()))
 }
 
@@ -106,8 +107,13 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
 
 impl Shares {
     /// Takes a ShareFetch. `tick` answers it, unless it is refused.
-    pub fn fetch(&mut self, cx: &mut Context<'_>, asked: Asked, request: ShareFetchRequest) {
-        self.fetch_without(cx, asked, request, Vec::new());
+    pub fn fetch(
+        &mut self,
+        cx: &mut Context<'_>,
+        requester: Requester,
+        request: ShareFetchRequest,
+    ) {
+        self.fetch_without(cx, requester, request, Vec::new());
     }
 
     /// Like `fetch`, but acquires no records of the partitions `skipped`.
@@ -115,16 +121,16 @@ impl Shares {
     pub fn fetch_without(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: ShareFetchRequest,
         skipped: Vec<LogId>,
     ) {
-        match self.accept_share_fetch(cx, &asked, &request, skipped) {
-            Ok(waiting) => self.park(asked.token, waiting),
-            Err((error, message)) => cx
-                .turn
-                .fx
-                .reply(asked.token, request.refuse(asked.version, error, &message)),
+        match self.accept_share_fetch(cx, &requester, &request, skipped) {
+            Ok(waiting) => self.park(requester.token, waiting),
+            Err((error, message)) => cx.turn.fx.reply(
+                requester.token,
+                request.refuse(requester.version, error, &message),
+            ),
         }
     }
 
@@ -150,19 +156,19 @@ impl Shares {
     pub fn acknowledge(
         &mut self,
         cx: &mut Context<'_>,
-        asked: Asked,
+        requester: Requester,
         request: ShareAcknowledgeRequest,
     ) {
-        match self.accept_share_acknowledge(cx, &asked, &request) {
-            Ok(waiting) => self.park(asked.token, waiting),
-            Err((error, message)) => cx
-                .turn
-                .fx
-                .reply(asked.token, request.refuse(asked.version, error, &message)),
+        match self.accept_share_acknowledge(cx, &requester, &request) {
+            Ok(waiting) => self.park(requester.token, waiting),
+            Err((error, message)) => cx.turn.fx.reply(
+                requester.token,
+                request.refuse(requester.version, error, &message),
+            ),
         }
     }
 
-    fn park(&mut self, token: ReplyToken, waiting: Waiting) {
+    fn park(&mut self, token: ReplyToken, waiting: PendingRequest) {
         for (log, _) in &waiting.acks {
             self.schedule.watch(&waiting.session.0, *log, token);
         }
@@ -183,7 +189,7 @@ impl Shares {
         cx: &Context<'_>,
         group: Option<&GroupId>,
         member: Option<&StrBytes>,
-    ) -> Result<SessionKey, Refused> {
+    ) -> Result<SessionKey, Refusal> {
         if cx.lacks_share_groups() {
             return refused(ErrorCode::UnsupportedVersion, "");
         }
@@ -234,13 +240,13 @@ impl Shares {
     fn acknowledge_all(
         &mut self,
         cx: &Context<'_>,
-        asked: &Asked,
+        requester: &Requester,
         session: &SessionKey,
         acks: Vec<Acks>,
         renews: bool,
     ) -> Vec<(LogId, AckResult)> {
         let each = acks.into_iter().map(|one| {
-            let result = match is_valid(&one.1, asked.version, renews) {
+            let result = match is_valid(&one.1, requester.version, renews) {
                 true if one.1.is_empty() => AckResult::Done,
                 true => self.acknowledge_shared(cx, session, &one),
                 false => AckResult::Failed(ErrorCode::InvalidRequest, ""),
@@ -253,10 +259,10 @@ impl Shares {
     fn accept_share_fetch(
         &mut self,
         cx: &Context<'_>,
-        asked: &Asked,
+        requester: &Requester,
         request: &ShareFetchRequest,
         skipped: Vec<LogId>,
-    ) -> Result<Waiting, Refused> {
+    ) -> Result<PendingRequest, Refusal> {
         let session =
             self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let limits = [
@@ -286,7 +292,7 @@ impl Shares {
             return refused(ErrorCode::InvalidRequest, "");
         }
         let forgotten: Vec<LogId> = forgotten_by(request).collect();
-        let conn = asked.conn;
+        let conn = requester.conn;
         let first = if epoch == CLOSES {
             self.sessions.acknowledge(&session, epoch).map(|()| None)
         } else {
@@ -295,7 +301,7 @@ impl Shares {
                 .fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
         };
         let first = first.map_err(|error| (error, String::new()))?;
-        let results = self.acknowledge_all(cx, asked, &session, acks, request.is_renew_ack);
+        let results = self.acknowledge_all(cx, requester, &session, acks, request.is_renew_ack);
         let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
         let fetch = Fetch {
             first,
@@ -311,7 +317,7 @@ impl Shares {
             found: Vec::new(),
         };
         let closes = epoch == CLOSES;
-        Ok(Waiting {
+        Ok(PendingRequest {
             session,
             conn,
             closes,
@@ -323,9 +329,9 @@ impl Shares {
     fn accept_share_acknowledge(
         &mut self,
         cx: &Context<'_>,
-        asked: &Asked,
+        requester: &Requester,
         request: &ShareAcknowledgeRequest,
-    ) -> Result<Waiting, Refused> {
+    ) -> Result<PendingRequest, Refusal> {
         let session =
             self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let epoch = request.share_session_epoch;
@@ -334,14 +340,14 @@ impl Shares {
             .map_err(|error| (error, String::new()))?;
         let acks = self.acknowledge_all(
             cx,
-            asked,
+            requester,
             &session,
             acks!(request.topics),
             request.is_renew_ack,
         );
-        let conn = asked.conn;
+        let conn = requester.conn;
         let closes = epoch == CLOSES;
-        Ok(Waiting {
+        Ok(PendingRequest {
             session,
             conn,
             closes,

@@ -31,7 +31,7 @@ struct Interest {
     watchers: Vec<ReplyToken>,
 }
 
-/// See the file's head.
+/// The share partitions and waiting requests that are due, and the timers of the others.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Schedule {
     /// By partition and group. One request may name very many partitions, so they share the group's

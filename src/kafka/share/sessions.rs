@@ -22,6 +22,7 @@ pub(super) const CLOSES: i32 = -1;
 /// The default of Kafka's `group.share.max.share.sessions`.
 const SESSIONS_MAX: usize = 2000;
 
+/// One member's share session with this broker.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Session {
     /// The epoch of the next request.

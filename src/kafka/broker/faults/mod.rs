@@ -27,7 +27,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes, added};
 pub use requests::FaultFilters;
 pub use rule::{Fault, FaultHit, FaultRule, FaultRules};
 
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 pub(super) use responses::MESSAGE;
 use target::{Failure, Target, Topic};
 
@@ -40,6 +40,7 @@ pub struct FaultSource {
     pub take: fn(ApiKey, &str, Vec<String>) -> Option<Fault>,
 }
 
+/// The two ways in which a host can supply faults.
 #[derive(Debug, Clone, Copy)]
 enum Source {
     Requests(FaultSource),
@@ -48,18 +49,19 @@ enum Source {
 
 /// The faults of one request.
 #[derive(Debug, Clone, Default)]
-struct Injected {
+struct InjectedFaults {
     /// The parts that were taken out of it, in its order.
     failures: Vec<Failure>,
     /// The fault of the rest.
     rest: Option<Fault>,
 }
 
+/// The source of a broker's faults, and the requests that they currently affect.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Faults {
     source: Option<Source>,
     /// The requests that have no reply yet.
-    served: SortedMap<ReplyToken, Injected>,
+    served: SortedMap<ReplyToken, InjectedFaults>,
     delayed: Vec<(Instant, ReplyToken, Reply)>,
 }
 
@@ -79,11 +81,11 @@ impl Faults {
     }
 
     /// Like `Broker::fault_for`.
-    pub fn for_added(&mut self, asked: &Asked, body: &added::Request) -> Option<Reply> {
-        let fault = self.take(body.key() as i16, &asked.client.as_ref()?.client_id)?;
+    pub fn for_added(&mut self, context: &RequestContext, body: &added::Request) -> Option<Reply> {
+        let fault = self.take(body.key() as i16, &context.client.as_ref()?.client_id)?;
         self.served.insert(
-            asked.token,
-            Injected {
+            context.token,
+            InjectedFaults {
                 failures: Vec::new(),
                 rest: Some(fault),
             },
@@ -92,14 +94,14 @@ impl Faults {
             return None;
         };
         Some(Reply::Response(enveloped(
-            asked.version,
-            body.refuse(asked.version, error, MESSAGE),
+            context.version,
+            body.refuse(context.version, error, MESSAGE),
         )))
     }
 
     /// What becomes of a reply now. `None` while it is delayed.
     pub fn pass(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) -> Option<Reply> {
-        let Some(Injected { failures, rest }) = self.served.remove(&token) else {
+        let Some(InjectedFaults { failures, rest }) = self.served.remove(&token) else {
             return Some(reply);
         };
         match (&mut reply, failures.first()) {
@@ -179,10 +181,14 @@ impl Broker {
 
     /// The reply for a request that is not to be carried out. Otherwise `body` loses the parts that
     /// have got an error.
-    pub(super) fn fault_for(&mut self, asked: &Asked, body: &mut Request) -> Option<Reply> {
+    pub(super) fn fault_for(
+        &mut self,
+        context: &RequestContext,
+        body: &mut Request,
+    ) -> Option<Reply> {
         let source = self.faults.source?;
         let api = body.key();
-        let client_id = &asked.client.as_ref()?.client_id;
+        let client_id = &context.client.as_ref()?.client_id;
         // Beforehand, because `apply` takes parts out of the request.
         let requesters = causes::requesters_of(body);
         let injected = match source {
@@ -199,7 +205,7 @@ impl Broker {
                     .filter_map(|target| target.topic);
                 let mut topics: Vec<String> = topics.map(|topic| topic.name.to_string()).collect();
                 topics.dedup();
-                Injected {
+                InjectedFaults {
                     failures: Vec::new(),
                     rest: (source.take)(api, client_id, topics),
                 }
@@ -215,13 +221,13 @@ impl Broker {
                 self.apply(host, &rules, client_id, body)
             }
         };
-        self.make_true(asked.now, &injected, &requesters);
+        self.make_true(context.now, &injected, &requesters);
         let refusal = match injected.rest {
-            Some(Fault::Error(error)) => Some(refusal(body, asked.version, error, MESSAGE)),
+            Some(Fault::Error(error)) => Some(refusal(body, context.version, error, MESSAGE)),
             _ => None,
         };
         if injected.rest.is_some() || !injected.failures.is_empty() {
-            self.faults.served.insert(asked.token, injected);
+            self.faults.served.insert(context.token, injected);
         }
         refusal
     }
@@ -233,7 +239,7 @@ impl Broker {
         rules: &[FaultRule],
         client_id: &str,
         body: &mut Request,
-    ) -> Injected {
+    ) -> InjectedFaults {
         if let Request::ShareFetch(fetch) = body {
             share_fetch::name_all(fetch, self.shares.session_partitions(fetch));
         }
@@ -261,7 +267,7 @@ impl Broker {
                 break;
             }
         }
-        Injected {
+        InjectedFaults {
             failures: self.take_out(body, &partial),
             rest,
         }

@@ -379,7 +379,9 @@ struct Visitor<'a> {
 
 impl Visitor<'_> {
     fn begin_list(&mut self, list_at: usize, group: Option<&StrBytes>) {
-        (self.list_at, self.at, self.group) = (list_at, 0, group.cloned());
+        self.list_at = list_at;
+        self.at = 0;
+        self.group = group.cloned();
     }
 
     fn visit(&mut self, topic: &Topic, partition: Option<i32>, partition_at: usize) -> bool {

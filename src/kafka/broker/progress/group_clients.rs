@@ -19,17 +19,20 @@ use crate::{Broker, Conn};
 /// forgotten.
 const GROUP_CLIENTS_MAX: usize = 1000;
 
+/// The clients that have used a group's offsets.
 #[derive(Debug, Clone, Default)]
 pub(super) struct GroupClients {
     all: SortedMap<Key, GroupClient>,
 }
 
+/// A group, and the id of a client that uses it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
     group: String,
     client_id: String,
 }
 
+/// What one client id has done in one group.
 #[derive(Debug, Clone)]
 struct GroupClient {
     conn: Conn,
@@ -42,6 +45,7 @@ struct GroupClient {
     partitions: SortedMap<TopicName, SortedSet<i32>>,
 }
 
+/// A `GroupClient` as the host gets it.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct GroupClientReport {
@@ -54,6 +58,7 @@ pub(super) struct GroupClientReport {
     topics: Vec<TopicReport>,
 }
 
+/// The partitions of one topic whose offsets a client uses.
 #[derive(Debug, Serialize)]
 struct TopicReport {
     name: TopicName,

@@ -88,6 +88,7 @@ pub struct Progress {
     search_results: Vec<Option<SearchResult>>,
 }
 
+/// A broker's registration, in the report.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Registration {
@@ -95,6 +96,7 @@ struct Registration {
     is_active: bool,
 }
 
+/// A topic in the report.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Topic {
@@ -103,6 +105,7 @@ struct Topic {
     leader_epochs: Vec<i32>,
 }
 
+/// A partition's log in the report, with those who read it.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Log {

@@ -24,6 +24,7 @@ const LOOKUP_CLIENTS_MAX: usize = 1000;
 /// The lookups of a client with a longer id are not kept.
 const CLIENT_ID_BYTES_MAX: usize = 255;
 
+/// The connections that fetch from this broker, and their clients' offset lookups.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Readers {
     by_connection: SortedMap<Conn, Reader>,
@@ -38,6 +39,7 @@ struct Lookup {
     at: Instant,
 }
 
+/// A connection that fetches, and its position in each partition.
 #[derive(Debug, Clone, Default)]
 struct Reader {
     client_id: String,
@@ -51,6 +53,7 @@ struct Reader {
     topics: SortedMap<TopicName, FetchedTopic>,
 }
 
+/// A topic that a reader fetches.
 #[derive(Debug, Clone)]
 struct FetchedTopic {
     id: TopicId,
@@ -258,12 +261,13 @@ impl Broker {
         reader.read_committed = request.isolation_level == 1;
 
         let lookups = readers.lookups.get(client_id);
-        for asked in &request.topics {
-            let Some((id, name)) = topic_in_request(&self.image, &asked.topic, asked.topic_id)
+        for requested in &request.topics {
+            let Some((id, name)) =
+                topic_in_request(&self.image, &requested.topic, requested.topic_id)
             else {
                 continue;
             };
-            let is_by_name = !asked.topic.is_empty();
+            let is_by_name = !requested.topic.is_empty();
             let new_topic = || FetchedTopic {
                 id,
                 is_by_name,
@@ -271,7 +275,7 @@ impl Broker {
             };
             let topic = reader.topics.entry(name).or_insert_with(new_topic);
 
-            for wanted in &asked.partitions {
+            for wanted in &requested.partitions {
                 let log = LogId {
                     topic_id: id,
                     partition: PartitionIndex(wanted.partition),
@@ -318,10 +322,10 @@ impl Broker {
             else {
                 continue;
             };
-            for asked in &topic.partitions {
+            for requested in &topic.partitions {
                 let log = LogId {
                     topic_id,
-                    partition: PartitionIndex(asked.partition_index),
+                    partition: PartitionIndex(requested.partition_index),
                 };
                 if let Some((leader_epoch, _, _)) = self.replicas.led(log) {
                     let is_new = lookups

@@ -15,12 +15,14 @@ use crate::{Broker, Conn};
 /// The most that are remembered, for all connections together.
 const UNKNOWN_TOPICS_MAX: usize = 1000;
 
+/// The missing topics that each connection has asked for.
 #[derive(Debug, Clone, Default)]
 pub(super) struct UnknownTopics {
     /// The client id of each connection that has asked.
     client_ids: SortedMap<(Conn, TopicName), String>,
 }
 
+/// A missing topic and the client that asked for it, as the host gets them.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct UnknownTopicReport {

@@ -25,6 +25,7 @@ const NO_SESSION: i32 = -1;
 #[derive(Clone, Default)]
 pub(super) struct Fetchers(SortedMap<Conn, Fetcher>);
 
+/// A connection that fetches, and how long it has been idle.
 #[derive(Clone, Default)]
 pub(super) struct Fetcher {
     idle_since: Instant,

@@ -13,7 +13,7 @@ use tabmq_protocol::any::AnyRequest::Frozen;
 use tabmq_protocol::messages::{HeartbeatRequest, HeartbeatResponse, JoinGroupRequest};
 
 use crate::connections::Connections;
-use crate::{Asked, Broker, Conn};
+use crate::{Broker, Conn, RequestContext};
 
 /// Just below the clients' default `heartbeat.interval.ms`, because librdkafka skips a heartbeat
 /// while another is under way.
@@ -22,6 +22,7 @@ const HOLD_MAX: Duration = Duration::from_millis(2900);
 /// its session too.
 const SESSION_DIVISOR: u32 = 10;
 
+/// The heartbeats whose responses may be held, and the limit for each connection.
 #[derive(Clone, Default)]
 pub(super) struct Heartbeats {
     /// How long responses may be held, for each connection on which a suitable member has joined.
@@ -33,7 +34,7 @@ pub(super) struct Heartbeats {
 #[derive(Clone)]
 struct LongPoll {
     conn: Conn,
-    asked: Asked,
+    context: RequestContext,
     request: HeartbeatRequest,
     deadline: Instant,
     /// True once the coordinator has answered without an error.
@@ -58,7 +59,7 @@ impl Heartbeats {
     pub(super) fn note_join(
         &mut self,
         conn: Conn,
-        asked: &Asked,
+        context: &RequestContext,
         join: &JoinGroupRequest,
         connections: &Connections,
     ) {
@@ -67,7 +68,7 @@ impl Heartbeats {
 
         // Java's client closes only after all responses. Static members and Kafka Streams send no
         // LeaveGroup that would end the hold.
-        let is_streams = asked
+        let is_streams = context
             .client
             .as_ref()
             .is_some_and(|it| it.client_id.contains("-StreamThread-"));
@@ -79,19 +80,24 @@ impl Heartbeats {
         }
     }
 
-    pub(super) fn note_heartbeat(&mut self, conn: Conn, asked: &Asked, request: &HeartbeatRequest) {
+    pub(super) fn note_heartbeat(
+        &mut self,
+        conn: Conn,
+        context: &RequestContext,
+        request: &HeartbeatRequest,
+    ) {
         let Some(limit) = self.hold_limits.get(&conn) else {
             return;
         };
         let poll = LongPoll {
             conn,
-            asked: asked.clone(),
+            context: context.clone(),
             request: request.clone(),
-            deadline: asked.now + *limit,
+            deadline: context.now + *limit,
             is_held: false,
             is_outdated: false,
         };
-        self.polls.insert(asked.token, poll);
+        self.polls.insert(context.token, poll);
     }
 
     /// Returns true if the coordinator's response is held.
@@ -117,7 +123,7 @@ impl Heartbeats {
         let held = self.polls.values().filter(|poll| poll.is_held);
         held.map(|poll| {
             if poll.should_ask_again(connections) {
-                poll.asked.now
+                poll.context.now
             } else {
                 poll.deadline
             }
@@ -167,22 +173,22 @@ impl Broker {
             if poll.should_ask_again(&self.connections) && self.connections.is_open(poll.conn) {
                 poll.is_outdated = false;
                 repeated.push((
-                    Asked {
+                    RequestContext {
                         now,
-                        ..poll.asked.clone()
+                        ..poll.context.clone()
                     },
                     poll.request.clone(),
                 ));
             } else {
                 poll.deadline = now;
                 self.fx
-                    .reply(poll.asked.token, HeartbeatResponse::default());
+                    .reply(poll.context.token, HeartbeatResponse::default());
             }
         }
 
         let has_asked = !repeated.is_empty();
-        for (asked, request) in repeated {
-            self.serve_here(asked, Frozen(request.into()));
+        for (context, request) in repeated {
+            self.serve_here(context, Frozen(request.into()));
         }
         has_asked
     }

@@ -17,7 +17,7 @@ use tabmq_base::time::Instant;
 use tabmq_effects::{Reply, ReplyToken};
 use tabmq_protocol::{Request, Response};
 
-use crate::{Asked, Broker, Conn, Origin};
+use crate::{Broker, Conn, Origin, RequestContext};
 use fetches::Fetchers;
 use heartbeats::Heartbeats;
 
@@ -52,7 +52,7 @@ impl Broker {
     pub(super) fn adapt_to_test_profile(
         &mut self,
         conn: Conn,
-        asked: &Asked,
+        context: &RequestContext,
         request: &mut Request,
     ) {
         let Some(profile) = &mut self.test_profile else {
@@ -63,22 +63,22 @@ impl Broker {
         let is_own = self.connections.is_own_client(conn);
         match request {
             Request::Fetch(fetch) if !is_own => {
-                let fetcher = profile.fetchers.of(conn, asked.now, &self.connections);
+                let fetcher = profile.fetchers.of(conn, context.now, &self.connections);
                 fetcher.find_lost_topics(&self.image, fetch);
-                fetch.max_wait_ms = fetch.max_wait_ms.min(fetcher.wait_ms(asked.now));
+                fetch.max_wait_ms = fetch.max_wait_ms.min(fetcher.wait_ms(context.now));
             }
             Request::ShareFetch(fetch) if !is_own => {
-                let fetcher = profile.fetchers.of(conn, asked.now, &self.connections);
-                fetch.max_wait_ms = fetch.max_wait_ms.min(fetcher.wait_ms(asked.now));
+                let fetcher = profile.fetchers.of(conn, context.now, &self.connections);
+                fetch.max_wait_ms = fetch.max_wait_ms.min(fetcher.wait_ms(context.now));
             }
             Request::JoinGroup(join) => {
                 profile
                     .heartbeats
-                    .note_join(conn, asked, join, &self.connections)
+                    .note_join(conn, context, join, &self.connections)
             }
             // Holding the response would postpone its fault.
-            Request::Heartbeat(heartbeat) if !self.faults.has_hit(asked.token) => {
-                profile.heartbeats.note_heartbeat(conn, asked, heartbeat);
+            Request::Heartbeat(heartbeat) if !self.faults.has_hit(context.token) => {
+                profile.heartbeats.note_heartbeat(conn, context, heartbeat);
             }
             _ => {}
         }
@@ -112,13 +112,11 @@ impl Broker {
         };
 
         match (self.origins.get(&token), response) {
-            (Some(Origin::Conn(place)), Response::Fetch(fetch)) => {
-                profile.fetchers.complete_fetch(place.conn, now, fetch);
+            (Some(Origin::Conn(slot)), Response::Fetch(fetch)) => {
+                profile.fetchers.complete_fetch(slot.conn, now, fetch);
             }
-            (Some(Origin::Conn(place)), Response::ShareFetch(fetch)) => {
-                profile
-                    .fetchers
-                    .complete_share_fetch(place.conn, now, fetch);
+            (Some(Origin::Conn(slot)), Response::ShareFetch(fetch)) => {
+                profile.fetchers.complete_share_fetch(slot.conn, now, fetch);
             }
             (_, Response::Heartbeat(heartbeat)) => {
                 let is_held = profile

@@ -1,10 +1,10 @@
 //! The admin client. A call that fails with a retriable error is repeated until its deadline.
 
-mod answers;
 mod calls;
 mod fallback;
 mod permissions;
 mod requests;
+mod responses;
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
@@ -18,11 +18,11 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
-    Outbox, Resource, not_before,
+    OutputQueue, Resource, not_before,
 };
-use answers::conclude;
 pub use calls::*;
 use requests::{follow_up, request, version_max};
+use responses::conclude;
 
 /// A broker may replay a topic's records a little after the controller, or after its own start. The
 /// time counts from a call's first such answer, because the call may have waited for the brokers to
@@ -41,6 +41,7 @@ enum Target {
     Leaders(String, Option<Vec<i32>>),
 }
 
+/// A call that has no result yet, with its requests in flight and their responses so far.
 #[derive(Debug, Clone)]
 struct Task {
     call: AdminCall,
@@ -58,12 +59,12 @@ struct Task {
     /// The broker for the next attempt, after another one has refused a call that is not its own.
     redirect: Option<BrokerId>,
     last_error: Option<ClientError>,
-    form: Form,
+    approach: Approach,
 }
 
 /// How a task carries out its call.
 #[derive(Debug, Clone)]
-enum Form {
+enum Approach {
     Usual,
     /// It begins with another call, because its own has failed with this error.
     Fallback(Box<(AdminCall, ClientError)>),
@@ -73,7 +74,7 @@ enum Form {
 
 impl Task {
     fn is_probe(&self) -> bool {
-        matches!(self.form, Form::Probe)
+        matches!(self.approach, Approach::Probe)
     }
 
     fn target(&self) -> Target {
@@ -86,29 +87,30 @@ impl Task {
 
     /// The request to a broker that leads these partitions, and its newest version to use.
     fn request(&self, partitions: Option<&[i32]>) -> (Request, i16) {
-        let call = match &self.form {
-            Form::Usual => &self.call,
-            Form::Fallback(instead) => &instead.0,
-            Form::Probe => return permissions::probe(&self.call),
+        let call = match &self.approach {
+            Approach::Usual => &self.call,
+            Approach::Fallback(instead) => &instead.0,
+            Approach::Probe => return permissions::probe(&self.call),
         };
         (request(call, partitions), version_max(call))
     }
 }
 
+/// The purpose of a task's request: to find a coordinator, or to carry out the call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
     Find,
     Ask,
 }
 
-/// See the module's head.
+/// An admin client, which manages a cluster's topics, configs, groups and transactions.
 #[derive(Clone)]
 pub struct Admin {
     now: Instant,
     timeout: Duration,
     request_timeout: Duration,
     net: Net,
-    out: Outbox<AdminReply, ()>,
+    out: OutputQueue<AdminReply, ()>,
     /// Not a `SortedMap`: there may be thousands, because the host makes one call for each group.
     tasks: SortedMap<CallId, Task>,
     closed: bool,
@@ -198,7 +200,7 @@ impl Admin {
             timeout,
             request_timeout: options.request_timeout,
             net,
-            out: Outbox::default(),
+            out: OutputQueue::default(),
             tasks: SortedMap::new(),
             closed: false,
             seen_metadata: 0,
@@ -218,7 +220,7 @@ impl Admin {
     pub fn authorized_operations(&mut self, now: Instant, id: CallId, resource: Resource) {
         self.take(now, ClientInput::Call(id, resource.into_call()));
         if let Some(task) = self.tasks.get_mut(&id) {
-            task.form = Form::Probe;
+            task.approach = Approach::Probe;
         }
     }
 
@@ -264,7 +266,7 @@ impl Admin {
             coordinator: None,
             redirect: None,
             last_error: None,
-            form: Form::Usual,
+            approach: Approach::Usual,
         };
         self.tasks.insert(id, task);
     }
@@ -462,16 +464,17 @@ impl Admin {
         if let Some(reply) = permissions::operations_after(&error).filter(|_| task.is_probe()) {
             return self.out.reply(id, Ok(reply));
         }
-        match &task.form {
-            Form::Usual => {
+        match &task.approach {
+            Approach::Usual => {
                 if let Some(call) = fallback::instead(&task.call, &error) {
-                    (task.form, task.try_at) = (Form::Fallback(Box::new((call, error))), Some(now));
+                    task.approach = Approach::Fallback(Box::new((call, error)));
+                    task.try_at = Some(now);
                     self.tasks.insert(id, task);
                     return;
                 }
             }
             // The user knows the call by its own API.
-            Form::Fallback(instead) if error.kind == FailureKind::Unsupported => {
+            Approach::Fallback(instead) if error.kind == FailureKind::Unsupported => {
                 error = instead.1.clone()
             }
             _ => {}

@@ -97,7 +97,7 @@ enum Kind {
 
 /// The coordinator's answer to a commit.
 #[derive(Debug, Default)]
-pub(super) struct Answer {
+pub(super) struct CommitOutcome {
     /// The offsets that it has stored.
     pub stored: Vec<(TopicPartition, i64)>,
     /// Its error, which may concern the membership.
@@ -286,7 +286,8 @@ impl Commits {
     /// epoch.
     pub fn processed(&mut self, tp: &TopicPartition, next: i64, leader_epoch: i32) {
         self.change(tp, &|progress| {
-            (progress.processed, progress.leader_epoch) = (Some(next), leader_epoch)
+            progress.processed = Some(next);
+            progress.leader_epoch = leader_epoch;
         });
     }
 
@@ -294,7 +295,8 @@ impl Commits {
     /// that one.
     pub fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
         self.change(tp, &|progress| {
-            (progress.processed, progress.leader_epoch) = (offset, -1)
+            progress.processed = offset;
+            progress.leader_epoch = -1;
         });
     }
 
@@ -451,7 +453,8 @@ impl Commits {
         if let Some(error) = error {
             if error.reaction().is_fatal() && !error.code().is_some_and(may_pass) {
                 self.starts = StartCommits::default();
-                (self.fetch_at, self.failure) = (None, Some(turn.coordinator.name_in(error)));
+                self.fetch_at = None;
+                self.failure = Some(turn.coordinator.name_in(error));
             } else if is_elsewhere(&error) {
                 turn.coordinator.lost(turn.now);
             }
@@ -595,8 +598,8 @@ impl Commits {
         tag: Tag,
         result: Result<Response, NetError>,
         out: &mut Out,
-    ) -> Answer {
-        let mut answer = Answer::default();
+    ) -> CommitOutcome {
+        let mut answer = CommitOutcome::default();
         let Some(commit) = self.commit.take_if(|commit| commit.tag == tag) else {
             return answer;
         };
@@ -634,7 +637,8 @@ impl Commits {
                 if failure.reaction().is_fatal() && !error.is_some_and(may_pass) && !is_call =>
             {
                 self.starts = StartCommits::default();
-                (self.interval, self.failure) = (None, Some(failure.clone()));
+                self.interval = None;
+                self.failure = Some(failure.clone());
             }
             Some(failure)
                 if failure.reaction() == Reaction::Report
@@ -681,7 +685,7 @@ impl Commits {
         &mut self,
         commit: &Commit,
         body: &OffsetCommitResponse,
-        answer: &mut Answer,
+        answer: &mut CommitOutcome,
     ) -> Option<ClientError> {
         let mut asked = SortedMap::new();
         for (topic, partition, next, _) in &commit.offsets {

@@ -1,7 +1,7 @@
-//! Batches on their way to the host: its poll, which waits for batches, and the batches that it
-//! works on. The host has at most one batch of a partition at a time, so records stay in order;
-//! partitions are independent. A partition that pauses before a retry has no batch with the host,
-//! so nothing else waits for it.
+//! Tracks the host's poll, which waits for batches, and the batches that the host works on. The
+//! host has at most one batch of a partition at a time, so records stay in order, while partitions
+//! are independent. A partition that pauses before a retry has no batch with the host, so nothing
+//! else waits for it.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -22,8 +22,8 @@ struct Poll {
 
 /// A batch that the host works on.
 #[derive(Debug, Clone)]
-struct WithHost {
-    /// When the host got it, or last got on with it.
+struct DeliveredBatch {
+    /// When the host got it, or last reported progress.
     since: Instant,
     first: i64,
     /// The offset after its last record.
@@ -31,7 +31,7 @@ struct WithHost {
     leader_epoch: i32,
     /// True if the position was moved, or the partition lost, since then: the host's result for
     /// this batch is ignored.
-    moot: bool,
+    is_stale: bool,
 }
 
 /// What the host has finished of a batch.
@@ -41,7 +41,7 @@ pub(super) struct Finished {
     pub next: i64,
     /// The leader epoch of the batch.
     pub leader_epoch: i32,
-    /// True if that is nothing.
+    /// True if the host has finished none of the records.
     pub is_nothing: bool,
 }
 
@@ -52,8 +52,9 @@ pub(super) struct Deliveries {
     /// `max.poll.interval.ms`.
     max_poll_interval: Duration,
     poll: Option<Poll>,
-    /// Also of partitions that were lost, until the host gives them back.
-    batches: SortedMap<TopicPartition, WithHost>,
+    /// The batches that the host works on. Those of lost partitions stay until the host returns
+    /// them.
+    batches: SortedMap<TopicPartition, DeliveredBatch>,
     /// The partitions that pause before a retry, with the end of each pause.
     postponed: SortedMap<TopicPartition, Instant>,
 }
@@ -105,12 +106,12 @@ impl Deliveries {
             let leader_epoch = batch.leader_epoch;
             self.batches.insert(
                 tp,
-                WithHost {
+                DeliveredBatch {
                     since: now,
                     first,
                     next,
                     leader_epoch,
-                    moot: false,
+                    is_stale: false,
                 },
             );
             batches.push(batch);
@@ -126,10 +127,10 @@ impl Deliveries {
         !self.batches.contains_key(tp) && !self.is_postponed(tp)
     }
 
-    /// Hands out no further batch of a partition before this time, if the host's batch of it still
-    /// counts.
+    /// Hands out no further batch of a partition before `until`, unless the host's batch of it is
+    /// stale.
     pub fn postpone(&mut self, tp: &TopicPartition, until: Instant) {
-        if self.batches.get(tp).is_some_and(|batch| !batch.moot) {
+        if self.batches.get(tp).is_some_and(|batch| !batch.is_stale) {
             self.postponed.insert(tp.clone(), until);
         }
     }
@@ -138,7 +139,8 @@ impl Deliveries {
         self.postponed.contains_key(tp)
     }
 
-    /// The host gets on with its batch of this partition. Returns what it has finished.
+    /// Takes the host's report of progress in its batch of a partition, and returns what it has
+    /// finished.
     pub fn progress(&mut self, now: Instant, tp: &TopicPartition, next: i64) -> Option<Finished> {
         let batch = self.batches.get_mut(tp)?;
         batch.since = now;
@@ -150,18 +152,17 @@ impl Deliveries {
     pub fn give_back(&mut self, tp: &TopicPartition, next: i64) -> Option<Finished> {
         let batch = self.batches.get(tp)?;
         let finished = batch.finished(next);
-        if batch.moot || finished.is_some() {
+        if batch.is_stale || finished.is_some() {
             self.batches.remove(tp);
         }
         finished
     }
 
-    /// What becomes of the host's batch of this partition does not matter any more, and there is
-    /// nothing to retry.
+    /// Marks the host's batch of a partition as stale, and cancels the partition's pause.
     pub fn ignore(&mut self, tp: &TopicPartition) {
         self.postponed.remove(tp);
         if let Some(batch) = self.batches.get_mut(tp) {
-            batch.moot = true;
+            batch.is_stale = true;
         }
     }
 
@@ -169,7 +170,7 @@ impl Deliveries {
     pub fn ignore_others(&mut self, kept: impl Fn(&TopicPartition) -> bool) {
         self.postponed.retain(|tp, _| kept(tp));
         for (tp, batch) in &mut self.batches {
-            batch.moot |= !kept(tp);
+            batch.is_stale |= !kept(tp);
         }
     }
 
@@ -178,13 +179,13 @@ impl Deliveries {
         self.batches.keys().any(of)
     }
 
-    /// Of these partitions, the one whose batch the host has had longest, if its result still
-    /// counts.
+    /// Among the partitions that `of` accepts, the one whose batch the host has had longest. Stale
+    /// batches are left out.
     pub fn counted(&self, of: impl Fn(&TopicPartition) -> bool) -> Option<&TopicPartition> {
         let counted = self
             .batches
             .iter()
-            .filter(|(tp, batch)| !batch.moot && of(tp));
+            .filter(|(tp, batch)| !batch.is_stale && of(tp));
         counted
             .min_by_key(|(_, batch)| batch.since)
             .map(|(tp, _)| tp)
@@ -213,11 +214,12 @@ impl Deliveries {
     }
 }
 
-impl WithHost {
-    /// What the host has finished, if it is below `next`. `None` if that doesn't count.
+impl DeliveredBatch {
+    /// What the host has finished if it has come to `next`. `None` if the batch is stale, or if
+    /// `next` is outside it.
     fn finished(&self, next: i64) -> Option<Finished> {
-        let counts = !self.moot && (self.first..=self.next).contains(&next);
-        counts.then_some(Finished {
+        let is_valid = !self.is_stale && (self.first..=self.next).contains(&next);
+        is_valid.then_some(Finished {
             next,
             leader_epoch: self.leader_epoch,
             is_nothing: next == self.first,

@@ -116,7 +116,7 @@ impl Consumer {
         for tp in added {
             self.fetcher.add(tp.clone());
         }
-        self.seek_ahead(now);
+        self.apply_pending_seeks(now);
         if self.has_peers() {
             self.hand_over_starts(&Vec::from_iter(self.fetcher.partitions().cloned()));
         }

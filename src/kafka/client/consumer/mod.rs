@@ -1,5 +1,5 @@
-//! The consumer. It is a member of a group, or reads whole topics without one. It waits for nothing
-//! itself and only puts its parts together, each of which owns its requests:
+//! The consumer. It is a member of a consumer group, or reads whole topics without one. This file
+//! only connects its parts, each of which sends and tracks its own requests:
 //!
 //! - `group` and `membership`: which partitions are assigned to it;
 //! - `start_positions`: where it begins in a partition without a committed offset;
@@ -29,7 +29,7 @@ use super::fetcher::{FetchOptions, Fetcher};
 use super::membership::{Classic, Incremental, MemberOptions, Membership};
 use super::net::{Net, Tag};
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, Outbox,
+    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, OutputQueue,
     not_before,
 };
 use commits::Commits;
@@ -42,7 +42,8 @@ pub use api::{ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, Group
 pub use control::DeliveryControl;
 pub use notices::ConsumerNotice;
 
-type Out = Outbox<ConsumerReply, ConsumerEvent>;
+/// The consumer's replies and events that the host has not taken.
+type Out = OutputQueue<ConsumerReply, ConsumerEvent>;
 
 /// Reads topics and hands their records to its host, in batches.
 #[derive(Clone)]
@@ -62,8 +63,8 @@ pub struct Consumer {
     start_positions: StartPositions,
     /// The call of `await_starts`, with its deadline.
     awaits_starts: Option<(CallId, Instant)>,
-    /// The time of a turn that has left its fetched records or new metadata for a second turn,
-    /// which follows its outputs.
+    /// Set to the turn's time if it has left fetched records or new metadata unhandled. A second
+    /// turn handles them once the host has taken the outputs of the first.
     second_turn: Option<Instant>,
     notices: Notices,
     /// Seeks in partitions that are not assigned yet.
@@ -75,14 +76,15 @@ pub struct Consumer {
     /// commits and leaves.
     crashed: bool,
     /// `Net::metadata_version` when the topics were last checked.
-    checked: Option<u64>,
+    checked_metadata: Option<u64>,
     last_check: Option<LastCheck>,
     closing: Option<Closing>,
     closed: bool,
-    /// Without a group: how many partitions the host was told of.
-    told: usize,
-    /// Without a group: `Net::metadata_version` when all partitions of all topics were read.
-    reads_all_of: Option<u64>,
+    /// Without a group, the number of partitions in the last assignment that the host was told of.
+    reported_partitions: usize,
+    /// Without a group, the `Net::metadata_version` of which all partitions of all topics are being
+    /// read.
+    assigned_metadata: Option<u64>,
 }
 
 impl Client for Consumer {
@@ -109,6 +111,7 @@ impl Client for Consumer {
             }
             self.on_response(now, tag, result);
         }
+
         while let Some(api) = self.net.take_unexplained() {
             let error = ClientError::protocol(ErrorCode::UnknownServerError, None);
             self.out
@@ -127,7 +130,7 @@ impl Client for Consumer {
         if self.started {
             self.act_in_group(now);
         }
-        self.tell_positions();
+        self.report_partitions();
         self.answer_if_started(now);
 
         // The next fetch leaves first, so that the broker works while the last one is decoded.
@@ -147,6 +150,7 @@ impl Client for Consumer {
                     .push_back(ConsumerEvent::PartitionFailed(error)),
             }
         }
+
         self.close_if_left(now);
         self.net.refresh_if_due(now);
     }
@@ -173,6 +177,7 @@ impl Consumer {
         if !options.create_topics {
             net.forbid_creation();
         }
+
         let member = MemberOptions {
             assignors: options.assignors,
             session_timeout: options.session_timeout,
@@ -187,7 +192,8 @@ impl Consumer {
                 assignor,
             } => Box::new(Incremental::new(member, member_id, assignor)),
         };
-        let fetching = FetchOptions {
+
+        let fetch_options = FetchOptions {
             min_bytes: options.fetch_min_bytes,
             max_bytes: options.fetch_bytes,
             partition_bytes: options.partition_bytes,
@@ -200,7 +206,7 @@ impl Consumer {
             now: Instant::default(),
             request_timeout,
             net,
-            out: Outbox::default(),
+            out: OutputQueue::default(),
             topics: SortedMap::new(),
             group: options.group_id.map(|group| Group {
                 coordinator: Coordinator::new(KeyType::Group, group, request_timeout),
@@ -208,7 +214,7 @@ impl Consumer {
                 is_assigned: false,
                 has_rebalanced: false,
             }),
-            fetcher: Fetcher::new(fetching),
+            fetcher: Fetcher::new(fetch_options),
             deliveries: Deliveries::new(options.max_poll_records, options.max_poll_interval),
             commits: Commits::new(auto_commit, request_timeout),
             start_positions: StartPositions::default(),
@@ -219,12 +225,12 @@ impl Consumer {
             started: false,
             is_suspended: false,
             crashed: false,
-            checked: None,
+            checked_metadata: None,
             last_check: None,
             closing: None,
             closed: false,
-            told: 0,
-            reads_all_of: None,
+            reported_partitions: 0,
+            assigned_metadata: None,
         }
     }
 
@@ -267,23 +273,26 @@ impl Consumer {
         self.net.last_error().or(self.net.metadata_error())
     }
 
+    /// Tells the host, once, that the consumer can't continue.
     fn crash(&mut self, error: ClientError) {
         if !std::mem::replace(&mut self.crashed, true) {
             self.out.events.push_back(ConsumerEvent::Crashed(error));
         }
     }
 
-    /// The group will never take this member.
+    /// Stops a consumer that its group will never accept.
     fn refused(&mut self, error: ClientError) {
         self.started = false;
         self.commits.fail_calls(&error, &mut self.out);
         self.crash(error);
     }
 
+    /// Reacts to new metadata about the subscribed topics.
     fn check_topics(&mut self, now: Instant) {
-        if self.checked.replace(self.net.metadata_version()) == self.checked {
+        if self.checked_metadata.replace(self.net.metadata_version()) == self.checked_metadata {
             return;
         }
+
         let refusal = self
             .topics
             .keys()
@@ -291,6 +300,7 @@ impl Consumer {
         if let Some(error) = refusal {
             self.crash(error);
         }
+
         self.follow_topics(now);
         // The membership looks at new metadata last, so that new starts are on their way before a
         // rebalance. It acts in the second turn.
@@ -299,19 +309,20 @@ impl Consumer {
 
     fn call(&mut self, now: Instant, id: CallId, call: ConsumerCall) {
         // Handlers may finish and commit their batches while the consumer closes.
-        let finishes = matches!(
+        let finishes_batch = matches!(
             call,
             ConsumerCall::Progress { .. }
                 | ConsumerCall::Processed { .. }
                 | ConsumerCall::Commit(_)
         );
-        if self.closed || (self.closing.is_some() && !finishes) {
+        if self.closed || (self.closing.is_some() && !finishes_batch) {
             let error = ClientError::of(
                 FailureKind::Closed,
                 coded!("clientClosed", "The consumer is closed."),
             );
             return self.out.reply(id, Err(error));
         }
+
         match call {
             ConsumerCall::Progress {
                 topic,
@@ -349,14 +360,17 @@ impl Consumer {
                 for topic in topics {
                     self.net.want_topic(now, &topic);
                     self.topics.insert(topic, from_beginning);
-                    (self.reads_all_of, self.checked) = (None, None);
+                    self.assigned_metadata = None;
+                    self.checked_metadata = None;
                 }
                 if self.started {
                     self.join(now);
                 }
             }
             ConsumerCall::Start => {
-                (self.started, self.crashed, self.checked) = (true, false, None);
+                self.started = true;
+                self.crashed = false;
+                self.checked_metadata = None;
                 self.join(now);
             }
             ConsumerCall::Poll { batches_max, wait } => {
@@ -400,6 +414,7 @@ impl Consumer {
                 return self.deliveries.end_poll(&mut self.out);
             }
         }
+
         self.out.reply(id, Ok(ConsumerReply::Done));
     }
 
@@ -424,7 +439,7 @@ impl Consumer {
     }
 
     /// Moves to the offsets that the host sought in partitions before they were assigned.
-    fn seek_ahead(&mut self, now: Instant) {
+    fn apply_pending_seeks(&mut self, now: Instant) {
         for (tp, offset) in std::mem::take(&mut self.pending_seeks) {
             self.seek(now, tp, offset);
         }
@@ -443,6 +458,7 @@ impl Consumer {
             .reply(id, Err(ClientError::new(FailureKind::Invalid, invalid)));
     }
 
+    /// Passes a response to the part that sent the request.
     fn on_response(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
         match (tag.api, &mut self.group) {
             (ApiKey::Fetch, _) => self.fetcher.on_fetched(now, &mut self.net, tag, result),
@@ -480,11 +496,11 @@ impl Consumer {
                     net: &mut self.net,
                     coordinator,
                 };
-                let answer = self.commits.on_committed(turn, tag, result, &mut self.out);
-                for (tp, offset) in &answer.stored {
+                let outcome = self.commits.on_committed(turn, tag, result, &mut self.out);
+                for (tp, offset) in &outcome.stored {
                     self.start_positions.committed(tp, *offset);
                 }
-                if let Some(error) = answer.error {
+                if let Some(error) = outcome.error {
                     self.in_group(now, |membership, turn| membership.on_error(turn.now, error));
                 }
             }
@@ -499,16 +515,19 @@ impl Consumer {
     /// Without a group, the consumer reads every partition of its topics as soon as it is known.
     fn read_whole_topics(&mut self, now: Instant) {
         let version = Some(self.net.metadata_version());
-        if self.group.is_some() || std::mem::replace(&mut self.reads_all_of, version) == version {
+        if self.group.is_some()
+            || std::mem::replace(&mut self.assigned_metadata, version) == version
+        {
             return;
         }
+
         for topic in self.topics.keys() {
             let meta = self
                 .net
                 .topic(topic)
                 .filter(|meta| !meta.partitions.is_empty());
             let Some(meta) = meta else {
-                self.reads_all_of = None;
+                self.assigned_metadata = None;
                 if !self.crashed {
                     self.net.refresh_soon(now);
                 }
@@ -523,22 +542,24 @@ impl Consumer {
                 }
             }
         }
-        self.seek_ahead(now);
+        self.apply_pending_seeks(now);
     }
 
-    /// Without a group: tells what is read, once it is known of each partition from where.
-    fn tell_positions(&mut self) {
+    /// Tells the host of a consumer without a group which partitions it reads, once all of them
+    /// have a start offset.
+    fn report_partitions(&mut self) {
         let located = self.fetcher.located();
         if self.group.is_none()
-            && located != self.told
+            && located != self.reported_partitions
             && located == self.fetcher.partitions().len()
         {
-            self.told = located;
+            self.reported_partitions = located;
             let event = self.assigned(Generation::default(), String::new(), String::new());
             self.out.events.push_back(event);
         }
     }
 
+    /// Completes a `Close` when the consumer has left its group, or has waited too long for that.
     fn close_if_left(&mut self, now: Instant) {
         let Some(closing) = &mut self.closing else {
             return;
@@ -546,9 +567,10 @@ impl Consumer {
         if self.deliveries.is_busy_with(|_| true) {
             closing.handlers_work(now);
         }
+
         let call = closing.call;
-        let over = closing.is_over(now);
-        if self.leave(now) || over {
+        let is_overdue = closing.is_over(now);
+        if self.leave(now) || is_overdue {
             self.closing = None;
             self.closed = true;
             self.net.close();

@@ -68,6 +68,7 @@ pub(super) struct Notices {
     check_at: Instant,
 }
 
+/// A wait that becomes a notice if it lasts.
 #[derive(Debug, Clone)]
 struct Wait {
     notice: ConsumerNotice,

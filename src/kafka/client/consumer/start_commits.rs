@@ -11,6 +11,7 @@ use super::super::net::RETRY;
 /// within moments, and a deleted one must not hold up a rebalance.
 const REFUSALS_MAX: u8 = 20;
 
+/// Whether a start offset may be committed yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
     /// The group may have an offset, which the start must not overwrite.
@@ -21,6 +22,7 @@ enum State {
     Due,
 }
 
+/// A partition's start offset that the group has not stored.
 #[derive(Debug, Clone)]
 struct Start {
     offset: i64,

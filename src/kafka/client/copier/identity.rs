@@ -24,6 +24,7 @@ const TRANSACTION_TIMEOUT_MS: i32 = 900_000;
 /// The pause while the coordinator writes a marker, unless that takes long.
 const MARKER_PAUSE: Duration = Duration::from_millis(5);
 
+/// The request that the copier has to send next for its producer id or its transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
     /// Without a producer id, or after a classic transaction. The coordinator gives the next epoch
@@ -44,7 +45,7 @@ enum Phase {
     },
 }
 
-/// See the file's head.
+/// A copier's producer id, its sequence numbers and its open transaction.
 #[derive(Debug)]
 pub(super) struct Identity {
     transactional_id: Option<TransactionalId>,
@@ -173,13 +174,11 @@ impl Identity {
     pub fn end(&mut self, commit: bool) {
         if std::mem::take(&mut self.is_open) {
             self.added = SortedSet::new();
-            (self.phase, self.asked) = (
-                Phase::Ending {
-                    commit,
-                    is_decided: false,
-                },
-                None,
-            );
+            self.phase = Phase::Ending {
+                commit,
+                is_decided: false,
+            };
+            self.asked = None;
         }
     }
 
@@ -241,7 +240,9 @@ impl Identity {
         let body = match &self.phase {
             Phase::Ready => return,
             Phase::New => writer.init(self.transaction_timeout_ms),
-            Phase::Adding(place) => writer.add_partitions([place].into_iter()),
+            Phase::Adding((topic, partition)) => {
+                writer.add_partitions([(topic, *partition)].into_iter())
+            }
             Phase::AddingGroup => AddOffsetsToTxnRequest::default()
                 .with_transactional_id(writer.transactional_id.unwrap_or_default())
                 .with_producer_id(messages::ProducerId(self.id))
@@ -324,7 +325,9 @@ impl Identity {
                 },
             ) => *is_decided = true,
             (None, _) => {
-                (self.phase, self.id, self.epoch) = (Phase::Ready, id, epoch);
+                self.phase = Phase::Ready;
+                self.id = id;
+                self.epoch = epoch;
                 self.sequences.clear();
                 if self.coordinator.is_some() {
                     self.protocol = net.transaction_protocol();

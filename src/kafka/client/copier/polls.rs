@@ -14,7 +14,7 @@ use super::super::{CallId, NetError, wire_topic};
 pub(super) const FETCH_VERSION_MAX: i16 = 12;
 const WAIT: Duration = Duration::from_millis(1000);
 
-/// See the file's head.
+/// The calls that wait for new records, and the fetches in flight for them.
 #[derive(Debug, Default)]
 pub(super) struct Polls {
     /// The first response ends a call. The other fetches then serve the next call.

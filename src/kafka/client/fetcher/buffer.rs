@@ -62,7 +62,7 @@ pub(super) struct Fetched {
 
 /// A batch that can't be decoded.
 #[derive(Debug)]
-pub(super) struct Broken {
+pub(super) struct UndecodableBatch {
     /// The first offset that is missing.
     pub offset: i64,
     pub error: BatchError,
@@ -141,7 +141,7 @@ impl Buffer {
 
     /// Decodes the next batches until their records reach the limit, unless decoded records are
     /// left. A broken batch is dropped, with everything after it.
-    pub fn decode(&mut self, limit: BatchLimit) -> Result<(), Broken> {
+    pub fn decode(&mut self, limit: BatchLimit) -> Result<(), UndecodableBatch> {
         while self.decoded.records.is_empty()
             && let Some(mut fetched) = self.fetches.pop_front()
         {
@@ -217,7 +217,7 @@ impl Buffer {
 }
 
 impl Decoded {
-    fn fill(&mut self, fetched: &mut Fetched, limit: BatchLimit) -> Result<(), Broken> {
+    fn fill(&mut self, fetched: &mut Fetched, limit: BatchLimit) -> Result<(), UndecodableBatch> {
         self.high_watermark = fetched.high_watermark;
 
         let mut filled = 0;
@@ -225,7 +225,7 @@ impl Decoded {
             .batches
             .pop_front_if(|_| filled <= limit.bytes && self.records.len() < limit.records)
         {
-            let records = decode_records(&batch).map_err(|error| Broken {
+            let records = decode_records(&batch).map_err(|error| UndecodableBatch {
                 offset: fetched.from,
                 error,
             })?;

@@ -16,21 +16,29 @@ const FETCH_VERSION_MAX: i16 = 12;
 /// How long a broker may hold a fetch that leaves partitions out: they may soon have room again.
 const SHORT_WAIT: Duration = Duration::from_millis(50);
 
-/// The place in a partition that a fetch reads from.
+/// The offset at which a fetch reads a partition, and the leader epoch that it expects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct FetchFrom {
     pub offset: i64,
     pub leader_epoch: i32,
 }
 
-/// What is fetched from one broker.
+/// A fetch that has no response yet.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct FetchInFlight {
+    pub tag: Tag,
+    /// `Fetcher::last_version` when it was sent. A position with a higher version has moved since,
+    /// and ignores the response.
+    pub version: u64,
+}
+
+/// The fetch session with one broker, and its request in flight.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Leader {
     pub session: FetchSession<TopicPartition, FetchFrom>,
     /// Its partitions that have no room, or pause after an error.
     pub left_out: SortedSet<TopicPartition>,
-    /// The fetch in flight, with `Fetcher::last_version` at its time.
-    pub fetching: Option<(Tag, u64)>,
+    pub fetching: Option<FetchInFlight>,
     /// True if the last fetch has failed as a whole.
     pub has_failed: bool,
     /// The number of fetches that were sent.
@@ -79,7 +87,7 @@ impl Leader {
 
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (tp, from) in request.changed {
-            let asked = FetchPartition::default()
+            let fetch_partition = FetchPartition::default()
                 .with_partition(tp.partition.0)
                 .with_current_leader_epoch(from.leader_epoch)
                 .with_fetch_offset(from.offset)
@@ -88,10 +96,10 @@ impl Leader {
                 .last_mut()
                 .filter(|topic| topic.topic.as_str() == tp.topic.as_str())
             {
-                Some(topic) => topic.partitions.push(asked),
+                Some(topic) => topic.partitions.push(fetch_partition),
                 None => {
                     let topic = FetchTopic::default().with_topic(wire_topic(tp.topic.as_str()));
-                    topics.push(topic.with_partitions(vec![asked]));
+                    topics.push(topic.with_partitions(vec![fetch_partition]));
                 }
             }
         }

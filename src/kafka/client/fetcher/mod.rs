@@ -1,7 +1,7 @@
-//! Fetches records: one request for each leader, in a fetch session (KIP-227), with all partitions
-//! whose buffer has room. It owns the position of each partition that is read, and the records that
-//! the host has not finished. The partitions take turns: the next batch comes from the one that was
-//! served longest ago.
+//! Fetches a consumer's records. Each leader gets one request at a time, in a fetch session
+//! (KIP-227), for all partitions whose buffer has room. The fetcher owns the position of each
+//! partition that is read, and the records that the host has not finished. The partitions take
+//! turns: the next batch comes from the one that was served longest ago.
 //!
 //! A turn visits the partitions that have changed. Only new metadata makes it pass over all of
 //! them.
@@ -26,8 +26,8 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::net::{Net, RETRY, Tag};
 use super::{ClientError, FailureKind, NetError};
-use buffer::{BatchLimit, Broken, Fetched};
-use leader::{FetchFrom, Leader};
+use buffer::{BatchLimit, Fetched, UndecodableBatch};
+use leader::{FetchFrom, FetchInFlight, Leader};
 use memory::TRIM_AFTER;
 use pauses::Pauses;
 use positions::{Position, Positions};
@@ -41,9 +41,10 @@ pub use starts::{ChooseStart, EARLIEST, LATEST, Located};
 /// The most fetches of a partition that are buffered: the one that the host works on, and two
 /// ahead.
 const DEPTH_MAX: usize = 3;
-/// A paced batch may always have so many records, since a batch costs about as much as these.
+/// Pacing never limits a batch to fewer records than this, because handing out a batch costs about
+/// as much as that many records.
 const PACED_RECORDS_MIN: usize = 256;
-/// The pause before a partition is fetched again that this client can't read.
+/// How long to wait before fetching again from a partition that this client can't read.
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
 /// A partition that has not failed again for so long counts as healthy.
 const ERROR_MEMORY: Duration = Duration::from_secs(2);
@@ -60,8 +61,8 @@ pub struct Fetcher {
     leaders: SortedMap<BrokerId, Leader>,
     /// The last number used in `Position::served`.
     last_served: u64,
-    /// `Net::metadata_version` at the last `fetch`; `None` if that has to pass over all partitions
-    /// anyway.
+    /// `Net::metadata_version` at the last `fetch`. `None` makes the next `fetch` plan all
+    /// partitions again.
     metadata: Option<u64>,
     /// Since when a partition without records waits for room.
     starved_since: Option<Instant>,
@@ -87,23 +88,24 @@ impl Fetcher {
         }
     }
 
-    /// Reads this partition, too, as soon as it is known from where.
+    /// Begins to read a partition. It is fetched as soon as its start offset is known.
     pub fn add(&mut self, tp: TopicPartition) {
         self.remove(&tp);
         let version = self.next_version();
         self.positions.add(tp, version);
     }
 
-    /// Reads this partition no more, and forgets what was fetched of it.
+    /// Stops reading a partition, and drops its buffered records.
     pub fn remove(&mut self, tp: &TopicPartition) {
         let leader = self
             .positions
             .remove(tp)
             .and_then(|position| position.leader);
-        self.withdraw(tp, leader);
+        self.remove_from_session(tp, leader);
     }
 
-    fn withdraw(&mut self, tp: &TopicPartition, leader: Option<BrokerId>) {
+    /// Takes a partition out of its leader's fetch session.
+    fn remove_from_session(&mut self, tp: &TopicPartition, leader: Option<BrokerId>) {
         if let Some(leader) = leader.and_then(|leader| self.leaders.get_mut(&leader)) {
             leader.session.remove(tp);
             leader.left_out.remove(tp);
@@ -126,7 +128,7 @@ impl Fetcher {
         self.positions.all().keys()
     }
 
-    /// How many of them have an offset to read from.
+    /// The number of partitions that have an offset to read from.
     pub fn located(&self) -> usize {
         self.positions.located()
     }
@@ -136,12 +138,14 @@ impl Fetcher {
         self.positions.count_with_records() > 0
     }
 
-    /// Pauses or resumes these partitions, read or not; none named: the whole topic.
+    /// Pauses or resumes partitions, even those that are not being read. An empty list means the
+    /// whole topic.
     pub fn set_paused(&mut self, topic: &TopicName, partitions: &[i32], is_paused: bool) {
         match is_paused {
             true => self.pauses.pause(topic, partitions),
             false => self.pauses.resume(topic, partitions),
         }
+
         let named = partitions
             .iter()
             .map(|partition| TopicPartition::new(topic.clone(), *partition));
@@ -206,7 +210,7 @@ impl Fetcher {
             .look_up(now, net, &mut self.positions, choose, &self.options);
     }
 
-    /// The next `look_up_starts` looks for partitions without an offset.
+    /// Makes the next `look_up_starts` look for partitions without an offset.
     pub fn starts_are_due(&mut self, now: Instant) {
         self.starts.due_at = Some(now);
     }
@@ -330,7 +334,7 @@ impl Fetcher {
     fn decode(&mut self, now: Instant, tp: &TopicPartition, limit: BatchLimit) {
         let version = self.next_version();
         self.positions.change(tp, |position| {
-            if let Err(Broken { offset, error }) = position.buffer.decode(limit) {
+            if let Err(UndecodableBatch { offset, error }) = position.buffer.decode(limit) {
                 position.refetch_from(offset, version);
                 position.not_before = Some(now + UNREADABLE_PAUSE);
                 self.failures
@@ -339,7 +343,7 @@ impl Fetcher {
         });
     }
 
-    /// The host has finished the records of a partition below `next`.
+    /// Drops a partition's records below `next`, which the host has finished.
     pub fn finish(&mut self, tp: &TopicPartition, next: i64) {
         self.positions.change(tp, |position| {
             position.finished = position.buffer.finish(next);
@@ -363,25 +367,27 @@ impl Fetcher {
         let Some(room) = self.room_for_fetch() else {
             return;
         };
+
         for (id, leader) in &mut self.leaders {
             if leader.wants_to_fetch() {
-                leader.fetching = Some((
-                    leader.send(now, net, *id, &self.options, room),
-                    self.last_version,
-                ));
+                leader.fetching = Some(FetchInFlight {
+                    tag: leader.send(now, net, *id, &self.options, room),
+                    version: self.last_version,
+                });
             }
         }
     }
 
-    /// Decides a partition's part in the next fetch. False if time or a coordinator's address can
-    /// change that.
+    /// Decides whether a partition is in its leader's next fetch, and at which offset. Returns
+    /// false if it must be planned again in the next turn, because it waits for a pause to end or
+    /// for a leader.
     fn plan(&mut self, now: Instant, net: &mut Net, tp: &TopicPartition) -> bool {
         let id = net.leader(&tp.topic, tp.partition.0);
-        let before = self.positions.change(tp, |position| {
+        let previous_leader = self.positions.change(tp, |position| {
             position.not_before = position.not_before.filter(|at| *at > now);
             std::mem::replace(&mut position.leader, id)
         });
-        self.withdraw(tp, before.flatten());
+        self.remove_from_session(tp, previous_leader.flatten());
 
         let Some(position) = self.positions.all().get(tp) else {
             return true;
@@ -415,7 +421,8 @@ impl Fetcher {
         !waits
     }
 
-    /// Takes the response to a fetch.
+    /// Buffers the records in the response to a fetch. If the whole fetch has failed, its
+    /// partitions pause.
     pub fn on_fetched(
         &mut self,
         now: Instant,
@@ -424,12 +431,13 @@ impl Fetcher {
         result: Result<Response, NetError>,
     ) {
         let mut leaders = self.leaders.iter_mut();
-        let asked = leaders.find_map(|(id, leader)| {
-            let (_, version) = leader.fetching.take_if(|(own, _)| *own == tag)?;
+        let sender = leaders.find_map(|(id, leader)| {
+            let FetchInFlight { version, .. } =
+                leader.fetching.take_if(|fetch| fetch.tag == tag)?;
             leader.has_failed = result.is_err();
             Some((*id, &mut leader.session, version))
         });
-        let Some((id, session, version)) = asked else {
+        let Some((id, session, version)) = sender else {
             return;
         };
 
@@ -453,27 +461,28 @@ impl Fetcher {
                 } else {
                     2 * RETRY
                 };
+
                 // If the broker has dropped the session, the next fetch opens a new one.
                 if !matches!(
                     code,
                     Some(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)
                 ) {
                     net.refresh(now);
-                    let asked = self
+                    let requested = self
                         .positions
                         .all()
                         .keys()
                         .filter(|tp| session.sent(tp).is_some());
-                    for tp in Vec::from_iter(asked.cloned()) {
+                    for tp in Vec::from_iter(requested.cloned()) {
                         self.positions.change(&tp, |position| {
                             position.not_before = Some(now + pause);
                             position.last_error = code
                                 .filter(|error| error.is_retriable())
                                 .map(|error| (error, now));
                         });
-                        let at =
+                        let with_partition =
                             |error: ClientError| error.at(tp.topic.as_str(), Some(tp.partition.0));
-                        self.failures.extend(fatal.clone().map(at));
+                        self.failures.extend(fatal.clone().map(with_partition));
                     }
                 }
                 session.failed(code);
@@ -505,8 +514,14 @@ impl Fetcher {
                 }
                 self.positions.change(&tp, |position| {
                     if position.version <= version
-                        && let Err(error) =
-                            take_in(now, net, &mut self.starts, position, data, &self.options)
+                        && let Err(error) = buffer_records(
+                            now,
+                            net,
+                            &mut self.starts,
+                            position,
+                            data,
+                            &self.options,
+                        )
                     {
                         position.not_before = Some(now + UNREADABLE_PAUSE);
                         self.failures
@@ -531,7 +546,7 @@ impl Fetcher {
 }
 
 /// Buffers the records of one partition. Fails if this client can't read them.
-fn take_in(
+fn buffer_records(
     now: Instant,
     net: &mut Net,
     starts: &mut OffsetLookups,
@@ -543,9 +558,10 @@ fn take_in(
         return Ok(());
     };
     position.last_error = None;
+
     match ErrorCode::try_from_code(data.error_code) {
         None => {}
-        // The host gets the records that were fetched in time.
+        // The position is reset only after the host has got the records that are already buffered.
         Some(ErrorCode::OffsetOutOfRange) if !position.buffer.is_empty() => {
             net.refresh(now);
             position.not_before = Some(now + UNREADABLE_PAUSE);
@@ -559,7 +575,8 @@ fn take_in(
             starts.due_at = Some(now);
             return Ok(());
         }
-        // Another fetch would bring the same bytes. Kafka's consumer reports this error, too.
+        // CORRUPT_MESSAGE is not retried, because another fetch would bring the same bytes. Kafka's
+        // consumer reports this error, too.
         Some(error)
             if error != ErrorCode::CorruptMessage
                 && (error.is_retriable() || error == ErrorCode::UnknownTopicId) =>

@@ -4,7 +4,7 @@
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{TopicName, TopicPartition};
 
-/// See the module's head.
+/// The topics and partitions that the host has paused.
 #[derive(Debug, Clone, Default)]
 pub struct Pauses {
     topics: SortedSet<TopicName>,

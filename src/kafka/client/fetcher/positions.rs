@@ -95,7 +95,7 @@ impl Positions {
         Some(result)
     }
 
-    fn index(&mut self, tp: &TopicPartition, before: Indexed) {
+    fn index(&mut self, tp: &TopicPartition, before: BufferSummary) {
         let Some(position) = self.all.get(tp) else {
             return;
         };
@@ -120,7 +120,7 @@ impl Positions {
 
 /// What `Positions` has noted of a partition's buffer.
 #[derive(Clone, Copy)]
-struct Indexed {
+struct BufferSummary {
     bytes: usize,
     /// `None` without records.
     served: Option<u64>,
@@ -185,8 +185,8 @@ impl Position {
         self.version = version;
     }
 
-    fn indexed(&self) -> Indexed {
-        Indexed {
+    fn indexed(&self) -> BufferSummary {
+        BufferSummary {
             bytes: self.buffer.bytes(),
             served: (!self.buffer.is_empty()).then_some(self.served),
         }

@@ -39,7 +39,7 @@ use super::super::error::Reaction;
 use super::super::net::{Lane, RETRY, Tag, may_pass};
 use super::super::{ClientError, NetError};
 use super::incremental::without;
-use super::leader::{Division, LastCounts};
+use super::leader::{GroupSubscriptions, LastPartitionCounts};
 use super::{Event, HostState, Member, MemberOptions, Membership};
 
 const PROTOCOL_TYPE: &str = "consumer";
@@ -51,7 +51,7 @@ const LEAVE_VERSION_MAX: i16 = 5;
 /// How much longer than the rebalance the response to JoinGroup or SyncGroup may take.
 const REBALANCE_GRACE: Duration = Duration::from_secs(5);
 
-/// See the file's head.
+/// A consumer group's member that uses the classic protocol.
 #[derive(Debug, Clone)]
 pub struct Classic {
     options: MemberOptions,
@@ -80,12 +80,13 @@ pub struct Classic {
     skips_assignment: bool,
     /// Then: the partitions of the topics that only this member is subscribed to.
     sole: Assignment,
-    last_counts: LastCounts,
+    last_counts: LastPartitionCounts,
     /// True if another rebalance has overtaken a SyncGroup since the last assignment.
     was_overtaken: bool,
     events: VecDeque<Event>,
 }
 
+/// How far the member is in a rebalance.
 #[derive(Debug, Clone)]
 enum Phase {
     Out,
@@ -97,7 +98,7 @@ enum Phase {
         for_host: bool,
     },
     Joining,
-    Assigning(Division),
+    Assigning(GroupSubscriptions),
     Syncing,
     Stable,
 }
@@ -274,7 +275,7 @@ impl Classic {
             left: false,
             skips_assignment: false,
             sole: Assignment::new(),
-            last_counts: LastCounts::default(),
+            last_counts: LastPartitionCounts::default(),
             was_overtaken: false,
             events: VecDeque::new(),
         }
@@ -324,7 +325,8 @@ impl Classic {
 
     fn refused(&mut self, error: ClientError) {
         self.phase = Phase::Out;
-        (self.asking, self.heartbeat) = (None, None);
+        self.asking = None;
+        self.heartbeat = None;
         self.events.push_back(Event::Refused(error));
     }
 
@@ -409,7 +411,7 @@ impl Classic {
                 self.heard_at = Some(turn.now);
                 self.skips_assignment = body.skip_assignment;
                 if leads {
-                    let division = Division::new(body.members);
+                    let division = GroupSubscriptions::new(body.members);
                     for topic in division.topics() {
                         turn.net.want_topic(turn.now, topic);
                     }
@@ -461,7 +463,8 @@ impl Classic {
             }
             ErrorCode::IllegalGeneration => self.member.generation = None,
             ErrorCode::UnknownMemberId => {
-                (self.member.id, self.member.generation) = (String::new(), None)
+                self.member.id = String::new();
+                self.member.generation = None;
             }
             // SyncGroup's answer when the next rebalance has begun. The group waits for this
             // member, so only a repeated answer gets a pause.

@@ -48,7 +48,7 @@ const AWAY: i32 = -2;
 /// moment.
 const RELEASE_WAIT: Duration = Duration::from_secs(5);
 
-/// See the file's head.
+/// A member of a consumer group or share group whose coordinator assigns the partitions.
 #[derive(Debug, Clone)]
 pub struct Incremental {
     options: MemberOptions,
@@ -81,6 +81,7 @@ pub struct Incremental {
     events: VecDeque<Event>,
 }
 
+/// Whether the member has joined, and whether it is giving partitions up.
 #[derive(Debug, Clone)]
 enum Phase {
     Out,

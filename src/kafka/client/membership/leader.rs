@@ -13,11 +13,11 @@ use super::super::assignor::{Assignment, Assignor};
 use super::super::net::Net;
 
 /// The number of partitions of each topic.
-type Counts = SortedMap<TopicName, i32>;
+type PartitionCounts = SortedMap<TopicName, i32>;
 
 /// The members among whom the leader divides the partitions.
 #[derive(Debug, Clone)]
-pub(super) struct Division {
+pub(super) struct GroupSubscriptions {
     /// Each member's topics.
     subscriptions: SortedMap<String, Vec<TopicName>>,
     /// The data of each member's assignor, for an assignor of the host. Taken when the host is
@@ -25,7 +25,7 @@ pub(super) struct Division {
     pub metadata: Vec<(String, Bytes)>,
 }
 
-impl Division {
+impl GroupSubscriptions {
     /// For the members that JoinGroup names.
     pub fn new(members: Vec<JoinGroupResponseMember>) -> Self {
         let members = members
@@ -50,14 +50,14 @@ impl Division {
     }
 
     /// The number of partitions of each topic; `None` until the metadata of all topics is known.
-    pub fn counts(&self, net: &Net) -> Option<Counts> {
+    pub fn counts(&self, net: &Net) -> Option<PartitionCounts> {
         let count =
             |topic: &TopicName| Some((topic.clone(), net.topic(topic)?.partitions.len() as i32));
         self.topics().map(count).collect()
     }
 
     /// All partitions of the topics to which only this member is subscribed.
-    pub fn sole(&self, member: &str, counts: &Counts) -> Assignment {
+    pub fn sole(&self, member: &str, counts: &PartitionCounts) -> Assignment {
         let others = || {
             self.subscriptions
                 .iter()
@@ -71,7 +71,7 @@ impl Division {
     }
 
     /// Each member's assignment, encoded.
-    pub fn assign(&self, assignor: Assignor, counts: &Counts) -> Vec<(String, Bytes)> {
+    pub fn assign(&self, assignor: Assignor, counts: &PartitionCounts) -> Vec<(String, Bytes)> {
         let owned = self
             .metadata
             .iter()
@@ -88,11 +88,11 @@ impl Division {
 /// The number of partitions of each topic when this member last divided them. It starts a rebalance
 /// if there are more.
 #[derive(Debug, Clone, Default)]
-pub(super) struct LastCounts(Option<(Generation, Counts)>);
+pub(super) struct LastPartitionCounts(Option<(Generation, PartitionCounts)>);
 
-impl LastCounts {
+impl LastPartitionCounts {
     /// Notes the counts of an assignment.
-    pub fn set(&mut self, generation: Generation, mut counts: Counts) {
+    pub fn set(&mut self, generation: Generation, mut counts: PartitionCounts) {
         // If this leader has already sent an assignment for this generation and the response was
         // lost, that assignment may be in force.
         if let Some((_, earlier)) = self

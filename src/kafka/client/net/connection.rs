@@ -20,7 +20,7 @@ use super::{Address, Lane, Tag};
 /// The largest response, in bytes: a fetch brings many batches.
 const RESPONSE_BYTES_MAX: usize = 8 * FRAME_BYTES_MAX_DEFAULT;
 
-/// See the file's head.
+/// A connection to one broker, with its waiting requests and those in flight.
 #[derive(Debug, Clone)]
 pub(super) struct Connection {
     pub address: Address,
@@ -31,12 +31,13 @@ pub(super) struct Connection {
     pub queued: VecDeque<Queued>,
     pub in_flight: VecDeque<InFlight>,
     /// When the last bytes came, or the connection was begun.
-    pub heard_at: Instant,
+    pub received_at: Instant,
     throttled_until: Instant,
     /// The APIs whose last request was refused.
     pub refusals: SortedMap<ApiKey, Backoff>,
 }
 
+/// A request that waits to be sent.
 #[derive(Debug, Clone)]
 pub(super) struct Queued {
     pub tag: Tag,
@@ -46,6 +47,7 @@ pub(super) struct Queued {
     pub timeout: Duration,
 }
 
+/// A request that was sent and has no response yet.
 #[derive(Debug, Clone)]
 pub(super) struct InFlight {
     /// `None` for ApiVersions.
@@ -66,7 +68,7 @@ impl Connection {
             versions: None,
             queued: VecDeque::new(),
             in_flight: VecDeque::new(),
-            heard_at: now,
+            received_at: now,
             throttled_until: Instant::default(),
             refusals: SortedMap::new(),
         }
@@ -110,12 +112,14 @@ impl Connection {
     /// The API of the request that times out first, and when. A broker does not read while it
     /// throttles.
     pub fn first_timeout(&self, timeouts: &Timeouts) -> Option<(Instant, ApiKey)> {
-        let silent_since = self.heard_at.max(self.throttled_until);
+        let silent_since = self.received_at.max(self.throttled_until);
         if self.versions.is_none() {
             return Some((silent_since + timeouts.request, ApiKey::ApiVersions));
         }
-        let deadline =
-            |one: &InFlight| one.since.max(silent_since) + timeouts.allowed(one.api, one.timeout);
+
+        let deadline = |flight: &InFlight| {
+            flight.since.max(silent_since) + timeouts.allowed(flight.api, flight.timeout)
+        };
         self.in_flight
             .iter()
             .map(|flight| (deadline(flight), flight.api))
@@ -132,12 +136,13 @@ impl Connection {
     }
 
     /// Notes how long a response wants the next requests to wait.
-    pub fn heed(&mut self, now: Instant, response: &mut Response, salt: u64) {
+    pub fn note_backoff(&mut self, now: Instant, response: &mut Response, salt: u64) {
         if let Some(ms) = response.throttle_time_ms().filter(|ms| **ms > 0) {
             self.throttled_until = self
                 .throttled_until
                 .max(now + Duration::from_millis(*ms as u64));
         }
+
         if is_refusal(response) {
             self.refusals
                 .entry(response.key())
@@ -151,57 +156,59 @@ impl Connection {
 
 /// True if a consumer's request has achieved nothing, and will be repeated.
 fn is_refusal(response: &Response) -> bool {
-    let mut codes = Vec::new();
-    let whole = match response {
+    let mut partition_codes = Vec::new();
+    let top_level_code = match response {
         Response::Fetch(body) => {
-            codes.extend(
+            partition_codes.extend(
                 body.responses
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|topic| &topic.partitions)
+                    .map(|partition| partition.error_code),
             );
             body.error_code
         }
         Response::ShareFetch(body) => {
-            codes.extend(
+            partition_codes.extend(
                 body.responses
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|topic| &topic.partitions)
+                    .map(|partition| partition.error_code),
             );
             body.error_code
         }
         Response::ListOffsets(body) => {
-            codes.extend(
+            partition_codes.extend(
                 body.topics
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|topic| &topic.partitions)
+                    .map(|partition| partition.error_code),
             );
             0
         }
         Response::OffsetCommit(body) => {
-            codes.extend(
+            partition_codes.extend(
                 body.topics
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|topic| &topic.partitions)
+                    .map(|partition| partition.error_code),
             );
             0
         }
         // One refused partition makes the consumer ask for all again.
         Response::OffsetFetch(body) => {
-            let mut partitions = body.topics.iter().flat_map(|one| &one.partitions);
+            let mut partitions = body.topics.iter().flat_map(|topic| &topic.partitions);
             partitions
-                .find(|one| one.error_code != 0)
-                .map_or(body.error_code, |one| one.error_code)
+                .find(|partition| partition.error_code != 0)
+                .map_or(body.error_code, |partition| partition.error_code)
         }
         Response::JoinGroup(body) => body.error_code,
         Response::ConsumerGroupHeartbeat(body) => body.error_code,
         Response::ShareGroupHeartbeat(body) => body.error_code,
         _ => 0,
     };
-    let is_repeated =
+
+    let is_retriable_code =
         |code: &i16| ErrorCode::try_from_code(*code).is_some_and(ErrorCode::is_retriable);
-    is_repeated(&whole) || (!codes.is_empty() && codes.iter().all(is_repeated))
+    is_retriable_code(&top_level_code)
+        || (!partition_codes.is_empty() && partition_codes.iter().all(is_retriable_code))
 }

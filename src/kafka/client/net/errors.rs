@@ -9,7 +9,7 @@ pub(crate) fn may_pass(error: ErrorCode) -> bool {
     error.is_retriable() || error == ErrorCode::UnknownServerError
 }
 
-/// See the file's head.
+/// The recent failures of a client's requests.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Errors {
     /// Why the last request of an API could not be sent in any version.

@@ -89,7 +89,7 @@ impl Net {
     pub(super) fn slow_down_first_requests(&mut self, now: Instant) {
         self.first_requests.is_failing = true;
         if std::mem::take(&mut self.first_requests.last_was_first) {
-            self.asking.failed(now, Pace::LOOKUP, self.salt);
+            self.metadata_backoff.failed(now, Pace::LOOKUP, self.salt);
         }
     }
 
@@ -181,24 +181,26 @@ impl Net {
             .for_each(|connection| connection.refusals.clear());
         self.controller = None;
         self.errors.retried = None;
-        self.asked_in_part = false;
-        self.asking = Backoff::default();
+        self.last_refresh_was_partial = false;
+        self.metadata_backoff = Backoff::default();
         self.first_requests = FirstRequests::default();
         // The response to a request in flight would be too old.
-        (self.refreshing, self.refresh_at) = (None, None);
+        self.refreshing = None;
+        self.refresh_at = None;
     }
 
     /// Requests metadata, unless a request is in flight. Later requests of a series wait longer.
     pub fn refresh(&mut self, now: Instant) {
         if self.refreshing.is_none() && !self.closed {
-            let at = now.max(self.asking.until());
+            let at = now.max(self.metadata_backoff.until());
             self.refresh_at = earliest(self.refresh_at, Some(at));
         }
     }
 
     /// Requests metadata without a pause, and ignores the response to a request in flight.
     pub(crate) fn refresh_at_once(&mut self, now: Instant) {
-        (self.refreshing, self.refresh_at) = (None, Some(now));
+        self.refreshing = None;
+        self.refresh_at = Some(now);
     }
 
     /// Requests metadata without a pause, because the cluster has changed. A request in flight is
@@ -212,7 +214,7 @@ impl Net {
     /// Requests metadata after a pause, because something was missing in the last response.
     pub fn refresh_soon(&mut self, now: Instant) {
         if self.refreshing.is_none() && !self.closed {
-            let at = (now + RETRY).max(self.asking.until());
+            let at = (now + RETRY).max(self.metadata_backoff.until());
             self.refresh_at = earliest(self.refresh_at, Some(at));
         }
     }
@@ -350,7 +352,7 @@ impl Net {
                         .any(|partition| partition.leader.is_none())
             })
         };
-        let age = match self.asked_in_part
+        let age = match self.last_refresh_was_partial
             || self.wanted.iter().any(incomplete)
             || self.brokers.is_empty()
         {
@@ -399,7 +401,8 @@ impl Net {
                 .entry(TopicPartition::new(name.clone(), *partition))
                 .or_default();
             if epoch < *newest && (id.is_nil() || *id == topic.id) {
-                (meta.leader, meta.leader_epoch) = (None, Some(*newest));
+                meta.leader = None;
+                meta.leader_epoch = Some(*newest);
             } else if std::mem::replace(newest, epoch) != epoch {
                 // What the brokers have refused may work after the election.
                 self.connections
@@ -421,16 +424,17 @@ impl Net {
         self.first_requests.has_new_topic = false;
         self.first_requests.last_was_first = is_first;
         if !is_first {
-            self.asking.failed(now, Pace::LOOKUP, self.salt);
+            self.metadata_backoff.failed(now, Pace::LOOKUP, self.salt);
         }
 
         // A request that may create topics names only the missing ones, or it would bring back
         // deleted topics. The next repeated one names all topics.
-        let creates =
-            self.allow_create && !self.missing.is_empty() && (is_first || !self.asked_in_part);
+        let creates = self.allow_create
+            && !self.missing.is_empty()
+            && (is_first || !self.last_refresh_was_partial);
         let asked = if creates { &self.missing } else { &self.wanted };
-        self.asked_in_part = asked.len() < self.wanted.len();
-        if !(is_first && self.asked_in_part) {
+        self.last_refresh_was_partial = asked.len() < self.wanted.len();
+        if !(is_first && self.last_refresh_was_partial) {
             self.refresh_at = None;
         }
 

@@ -1,6 +1,6 @@
-//! The connections and the cluster metadata of one client. It finds all brokers from any one,
-//! negotiates API versions, matches responses to requests, and times requests out. Every request
-//! ends with a response or a `NetError`.
+//! The network layer of one client: its connections and its copy of the cluster's metadata. It
+//! finds all brokers from any one, negotiates API versions, matches responses to requests, and
+//! times requests out. Every request ends with a response or a `NetError`.
 //!
 //! After an address has failed, the next connection to it waits (`backoff`). Requests in that time
 //! fail at once, so that their senders are free to turn to another broker.
@@ -126,16 +126,18 @@ pub enum NetOutput {
     },
 }
 
-/// See the module's head.
+/// Sends a client's requests to brokers and collects their results. It does no I/O: the host
+/// carries out each `NetOutput`.
 #[derive(Debug, Clone)]
 pub struct Net {
     wire: Wire,
     client_id: String,
     bootstrap: Vec<Address>,
     timeouts: Timeouts,
-    /// Made from the client id and the times of all responses.
+    /// Seeds the jitter of backoffs. It is made from the client id and the times of all responses,
+    /// so that it differs between clients.
     salt: u64,
-    /// For the timestamps of records.
+    /// Converts the client's time into the dates that records get as timestamps.
     skew: Skew,
     next_conn: u64,
     next_tag: u64,
@@ -158,7 +160,7 @@ pub struct Net {
     wanted: SortedSet<TopicName>,
     allow_create: bool,
     /// True if the last request for metadata named only some of the wanted topics.
-    asked_in_part: bool,
+    last_refresh_was_partial: bool,
     /// Topics that a call needs and the metadata lacks. A request for metadata creates topics only
     /// if this is not empty. Otherwise a client that is merely open would bring deleted topics
     /// back.
@@ -166,7 +168,7 @@ pub struct Net {
     refresh_at: Option<Instant>,
     refreshing: Option<Tag>,
     /// The pauses between repeated requests for metadata.
-    asking: Backoff,
+    metadata_backoff: Backoff,
     first_requests: FirstRequests,
     closed: bool,
     outputs: VecDeque<NetOutput>,
@@ -221,11 +223,11 @@ impl Net {
             metadata_version: 0,
             wanted: SortedSet::new(),
             allow_create: true,
-            asked_in_part: false,
+            last_refresh_was_partial: false,
             missing: SortedSet::new(),
             refresh_at: None,
             refreshing: None,
-            asking: Backoff::default(),
+            metadata_backoff: Backoff::default(),
             first_requests: FirstRequests::default(),
             closed: false,
             outputs: VecDeque::new(),
@@ -255,7 +257,7 @@ impl Net {
             .collect()
     }
 
-    /// The time in which a broker has last answered a request that waits for nothing.
+    /// How long the last response took, among requests that a broker answers without waiting.
     pub fn round_trip(&self) -> Duration {
         self.timeouts.round_trip
     }
@@ -299,9 +301,10 @@ impl Net {
             .iter()
             .filter_map(|topic| self.topics.get(topic));
         topics.find_map(|topic| {
-            topic
-                .error
-                .or(topic.partitions.values().find_map(|one| one.error))
+            topic.error.or(topic
+                .partitions
+                .values()
+                .find_map(|partition| partition.error))
         })
     }
 
@@ -352,18 +355,19 @@ impl Net {
             let is_lost = until.is_some_and(|until| until + UNREACHABLE_PAUSE > now);
             (until > Some(now), is_lost, is_slow && !is_ready())
         };
-        let at = (0..known.len())
+
+        let chosen = (0..known.len())
             .map(|ahead| (self.next_any + ahead) % known.len())
             .min_by_key(rank);
-        let address = at.map(|at| known[at].clone());
-        self.next_any = at.map_or(0, |at| at + 1);
+        let address = chosen.map(|at| known[at].clone());
+        self.next_any = chosen.map_or(0, |at| at + 1);
         self.send_to_address(now, address, Lane::Meta, body, version_max, timeout)
     }
 
     fn connection_to(&self, address: &Address, lane: Lane) -> Option<(&ConnId, &Connection)> {
         self.connections
             .iter()
-            .find(|(_, one)| one.lane == lane && one.address == *address)
+            .find(|(_, connection)| connection.lane == lane && connection.address == *address)
     }
 
     fn send_to_address(
@@ -380,6 +384,7 @@ impl Net {
             api: body.key(),
             number: self.next_tag,
         };
+
         let conn = address
             .filter(|_| !self.closed)
             .and_then(|address| self.connect(now, address, lane));
@@ -389,6 +394,7 @@ impl Net {
             self.results.push_back((tag, Err(NetError::Unreachable)));
             return tag;
         };
+
         connection.queued.push_back(Queued {
             tag,
             body,
@@ -415,13 +421,12 @@ impl Net {
             self.refresh_soon(now);
             return None;
         }
+
         self.next_conn += 1;
         let conn = ConnId(self.next_conn);
-        self.outputs.push_back(NetOutput::Connect {
-            conn,
-            host: address.0.clone(),
-            port: address.1,
-        });
+        let (host, port) = address.clone();
+        self.outputs
+            .push_back(NetOutput::Connect { conn, host, port });
         self.connections
             .insert(conn, Connection::new(now, address, lane));
         Some(conn)
@@ -459,11 +464,12 @@ impl Net {
 
     /// Handles a connection that was closed or could not be opened.
     pub fn closed(&mut self, now: Instant, conn: ConnId) {
-        self.lose(now, conn);
+        self.back_off_from(now, conn);
         self.fail(conn, &NetError::Disconnected);
     }
 
-    fn lose(&mut self, now: Instant, conn: ConnId) {
+    /// Begins or lengthens the backoff of a failed connection's address.
+    fn back_off_from(&mut self, now: Instant, conn: ConnId) {
         if let Some(connection) = self.connections.get(&conn) {
             self.lost
                 .entry(connection.address.clone())
@@ -474,6 +480,8 @@ impl Net {
         self.refresh_soon(now);
     }
 
+    /// Removes a connection. Its requests in flight end with `error`, and its unsent ones with
+    /// `NetError::Unreachable`.
     fn fail(&mut self, conn: ConnId, error: &NetError) {
         let Some(connection) = self.connections.remove(&conn) else {
             return;
@@ -484,6 +492,7 @@ impl Net {
             .filter_map(|flight| flight.tag);
         self.results
             .extend(sent.map(|tag| (tag, Err(error.clone()))));
+
         let unsent = connection.queued.into_iter().map(|queued| queued.tag);
         self.results
             .extend(unsent.map(|tag| (tag, Err(NetError::Unreachable))));
@@ -491,7 +500,7 @@ impl Net {
 
     /// Closes a connection whose next responses would be late or wrong as well.
     fn give_up(&mut self, now: Instant, conn: ConnId, error: &NetError) {
-        self.lose(now, conn);
+        self.back_off_from(now, conn);
         self.drop_connection(conn, error);
     }
 
@@ -503,17 +512,18 @@ impl Net {
     /// Handles bytes that a connection received, in pieces of any size.
     pub fn received(&mut self, now: Instant, conn: ConnId, bytes: Bytes) {
         if let Some(connection) = self.connections.get_mut(&conn) {
-            connection.heard_at = now;
+            connection.received_at = now;
             connection.reader.push(bytes);
         }
+
         while let Some(frame) = self
             .connections
             .get_mut(&conn)
-            .and_then(|one| one.reader.next())
+            .and_then(|connection| connection.reader.next())
         {
             if frame
                 .ok()
-                .and_then(|frame| self.response(now, conn, frame))
+                .and_then(|frame| self.on_frame(now, conn, frame))
                 .is_none()
             {
                 self.give_up(now, conn, &NetError::Undecodable);
@@ -521,10 +531,11 @@ impl Net {
         }
     }
 
-    /// `None` if the frame is not the response to the oldest request.
-    fn response(&mut self, now: Instant, conn: ConnId, frame: Bytes) -> Option<()> {
+    /// Handles one response frame. Returns `None` if it is not the response to the oldest request.
+    fn on_frame(&mut self, now: Instant, conn: ConnId, frame: Bytes) -> Option<()> {
         let connection = self.connections.get_mut(&conn)?;
         let flight = connection.in_flight.front()?.clone();
+
         // A broker before Kafka 2.4 says in version 0 that it lacks this version. The error follows
         // the correlation id.
         let refused = ErrorCode::UnsupportedVersion.code().to_be_bytes();
@@ -533,11 +544,13 @@ impl Net {
             self.write(now, conn, None, api_versions(), 0, flight.timeout);
             return Some(());
         }
+
         let decoded = (self.wire.decode_response)(flight.api, flight.version, frame).ok();
         let (_, mut response) = decoded.filter(|(id, _)| *id == flight.correlation_id)?;
         connection.in_flight.pop_front();
+
         self.salt = Rng::new(self.salt ^ now.0).next_u64();
-        connection.heed(now, &mut response, self.salt);
+        connection.note_backoff(now, &mut response, self.salt);
         self.errors.note(&response);
         self.timeouts
             .answered(flight.api, flight.timeout, now.since(flight.since));
@@ -545,6 +558,7 @@ impl Net {
         if flight.api != ApiKey::ApiVersions {
             self.lost.remove(&connection.address);
         }
+
         match (flight.tag, response) {
             (_, Response::ApiVersions(body)) => {
                 self.features.learn(&body);
@@ -589,6 +603,8 @@ impl Net {
         }
     }
 
+    /// Encodes a request and hands it to the host. `tag` is `None` for the ApiVersions request that
+    /// opens a connection.
     fn write(
         &mut self,
         now: Instant,
@@ -600,16 +616,17 @@ impl Net {
     ) {
         self.next_correlation_id = self.next_correlation_id.wrapping_add(1);
         let correlation_id = self.next_correlation_id;
-        let unanswered = matches!(&body, Request::Produce(produce) if produce.acks == 0);
+
+        let expects_no_response = matches!(&body, Request::Produce(produce) if produce.acks == 0);
         let api = body.key();
         match (self.wire.encode_request)(version, correlation_id, Some(&self.client_id), body) {
             Ok(bytes) => {
                 if let Some(connection) = self.connections.get_mut(&conn) {
                     self.outputs.push_back(NetOutput::Send { conn, bytes });
-                    if unanswered {
+                    if expects_no_response {
                         // A request that gets no response succeeds as soon as the host has it.
-                        let nothing = ProduceResponse::default().into();
-                        self.results.extend(tag.map(|tag| (tag, Ok(nothing))));
+                        let empty = ProduceResponse::default().into();
+                        self.results.extend(tag.map(|tag| (tag, Ok(empty))));
                     } else {
                         let flight = InFlight {
                             tag,

@@ -6,7 +6,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Duration;
 use tabmq_protocol::ApiKey;
 
-/// See the file's head.
+/// The request timeout, and the measurements by which shorter timeouts are extended.
 #[derive(Debug, Clone)]
 pub(super) struct Timeouts {
     /// `request.timeout.ms`.

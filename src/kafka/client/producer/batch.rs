@@ -50,6 +50,16 @@ pub(super) struct Part {
     pub is_abandoned: bool,
 }
 
+/// The fields by which a broker recognizes a batch that it has already appended (KIP-98).
+#[derive(Debug, Clone, Copy)]
+pub(super) struct BatchSequence {
+    pub producer_id: ProducerId,
+    pub epoch: ProducerEpoch,
+    /// The sequence number of the batch's first record.
+    pub base_sequence: i32,
+}
+
+/// Records for one partition that are sent together, and the results of their attempts so far.
 #[derive(Debug, Clone)]
 pub(super) struct Batch {
     pub builder: BatchBuilder,
@@ -69,7 +79,8 @@ pub(super) struct Batch {
     pub first_deadline: Instant,
     /// No call in the batch has a later deadline.
     pub last_deadline: Instant,
-    pub producer: Option<(ProducerId, ProducerEpoch, i32)>,
+    /// `None` until an idempotent producer first sends the batch.
+    pub producer: Option<BatchSequence>,
     pub attempts: u32,
     /// True if the batch may already be in a log: the result of an attempt is unknown.
     pub unknown: bool,
@@ -78,8 +89,8 @@ pub(super) struct Batch {
     /// True if brokers no longer accept its sequence number.
     pub refused: bool,
     pub last_error: Option<ErrorCode>,
-    /// The broker's words for its last KAFKA_STORAGE_ERROR: the code does not say what is full or
-    /// broken.
+    /// The broker's message with the last KAFKA_STORAGE_ERROR, because the code does not say what
+    /// is full or broken.
     pub storage_fault: Option<String>,
 }
 

@@ -70,7 +70,7 @@ impl Producer {
     /// Prepares this producer for one more independent user. An idle producer forgets its metadata,
     /// so that the new user sees the topics as they are now.
     pub fn add_user(&mut self) {
-        if self.sends.is_empty() && self.counts.is_empty() {
+        if self.sends.is_empty() && self.partitions_calls.is_empty() {
             self.net.forget_cluster();
             self.routes.clear();
         }

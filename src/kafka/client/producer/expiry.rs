@@ -2,41 +2,38 @@
 
 use tabmq_base::coded;
 use tabmq_base::time::Instant;
+use tabmq_base::types::TopicPartition;
 use tabmq_protocol::ErrorCode;
 
 use super::super::{ClientError, FailureKind};
 use super::batch::Batch;
-use super::{Place, Producer, RecordOutcome};
+use super::{Producer, RecordOutcome};
 
 impl Producer {
     /// Fails the calls whose deadline has passed, and sets empty queues aside.
     pub(super) fn expire(&mut self, now: Instant) {
         let has_cancelled = std::mem::take(&mut self.has_cancelled);
         let mut due = Vec::new();
-        self.queues.retain(|place, queue| {
+        self.queues.retain(|tp, queue| {
             let is_idle = queue.batches.is_empty() && queue.in_flight.is_none();
             if is_idle {
-                self.idle.insert(place.clone(), std::mem::take(queue));
+                self.idle.insert(tp.clone(), std::mem::take(queue));
             } else if has_cancelled
                 || queue
                     .batches
                     .iter()
                     .any(|batch| batch.first_deadline <= now)
             {
-                due.push(place.clone());
+                due.push(tp.clone());
             }
             !is_idle
         });
 
-        for place in due {
+        for tp in due {
             let mut at = 0;
-            while let Some(batch) = self
-                .queues
-                .get(&place)
-                .and_then(|queue| queue.batches.get(at))
-            {
+            while let Some(batch) = self.queues.get(&tp).and_then(|queue| queue.batches.get(at)) {
                 let is_due = has_cancelled || batch.first_deadline <= now;
-                if !is_due || self.expire_batch(now, &place, at) == Some(true) {
+                if !is_due || self.expire_batch(now, &tp, at) == Some(true) {
                     at += 1;
                 }
             }
@@ -45,8 +42,8 @@ impl Producer {
     }
 
     /// Abandons the parts whose calls are due. True if the batch remains.
-    fn expire_batch(&mut self, now: Instant, place: &Place, at: usize) -> Option<bool> {
-        let queue = self.queues.get_mut(place)?;
+    fn expire_batch(&mut self, now: Instant, tp: &TopicPartition, at: usize) -> Option<bool> {
+        let queue = self.queues.get_mut(tp)?;
         let is_in_flight = at < queue.batches_in_flight();
         let mut batch = queue.batches.remove(at)?;
 
@@ -57,8 +54,8 @@ impl Producer {
             RecordOutcome::Failed
         };
         let error = self
-            .why_late(place, &batch, may_be_stored)
-            .at(place.0.as_str(), Some(place.1));
+            .why_late(tp, &batch, may_be_stored)
+            .at(tp.topic.as_str(), Some(tp.partition.0));
         batch.first_deadline = batch.last_deadline;
         for part in batch.parts.iter_mut().filter(|part| !part.is_abandoned) {
             let deadline = self.sends.get(&part.call).map_or(now, |call| call.deadline);
@@ -78,15 +75,15 @@ impl Producer {
 
         if batch.awaited_parts().next().is_none() {
             batch.unknown |= is_in_flight;
-            self.batch_failed(place, batch, error);
+            self.batch_failed(tp, batch, error);
             return Some(false);
         }
 
         // To rebuild the batch for each call that ends would take quadratic time.
         let is_sparse = batch.abandoned_bytes > batch.bytes / 2;
-        self.queues.get_mut(place)?.batches.insert(at, batch);
+        self.queues.get_mut(tp)?.batches.insert(at, batch);
         if is_sparse && !is_in_flight {
-            self.drop_abandoned(place, at);
+            self.drop_abandoned(tp, at);
         }
         Some(true)
     }
@@ -115,14 +112,14 @@ impl Producer {
             .pop_front_if(|id| !self.sends.contains_key(id))
             .is_some()
         {
-            self.tried.count = self.tried.count.saturating_sub(1);
+            self.blocked_calls.count = self.blocked_calls.count.saturating_sub(1);
         }
     }
 
-    fn why_late(&self, place: &Place, batch: &Batch, may_be_stored: bool) -> ClientError {
+    fn why_late(&self, tp: &TopicPartition, batch: &Batch, may_be_stored: bool) -> ClientError {
         match batch
             .last_error
-            .or(self.net.partition_error(&place.0, place.1))
+            .or(self.net.partition_error(&tp.topic, tp.partition.0))
         {
             Some(error) => {
                 let is_storage = error == ErrorCode::KafkaStorageError;

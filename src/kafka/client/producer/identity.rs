@@ -3,15 +3,15 @@
 
 use tabmq_base::coded;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{ProducerEpoch, ProducerId};
+use tabmq_base::types::{ProducerEpoch, ProducerId, TopicPartition};
 use tabmq_protocol::messages::InitProducerIdRequest;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::super::net::Pace;
 use super::super::transactional::failure_of;
 use super::super::{ClientError, FailureKind, NetError};
+use super::Producer;
 use super::batch::Batch;
-use super::{Place, Producer};
 
 /// Brokers deny a producer id in the name of the cluster, although a permission on any topic is
 /// enough (KIP-679).
@@ -22,7 +22,7 @@ impl Producer {
         // A transactional producer gets its id from the transaction coordinator.
         self.options.idempotent
             && self.transactions.is_none()
-            && (self.reset || self.identity.is_none())
+            && (self.needs_new_id || self.identity.is_none())
             && self
                 .queues
                 .values()
@@ -59,11 +59,11 @@ impl Producer {
                     ProducerId(body.producer_id.0),
                     ProducerEpoch(body.producer_epoch),
                 ));
-                self.reset = false;
+                self.needs_new_id = false;
                 self.idle.clear();
-                let places: Vec<Place> = self.queues.keys().cloned().collect();
-                for place in places {
-                    self.restart_sequence(&place);
+                let partitions: Vec<TopicPartition> = self.queues.keys().cloned().collect();
+                for tp in partitions {
+                    self.restart_sequence(&tp);
                 }
             }
             result => {
@@ -85,19 +85,19 @@ impl Producer {
     pub(super) fn has_current_id(&self, batch: &Batch) -> bool {
         batch
             .producer
-            .is_some_and(|(id, epoch, _)| self.identity == Some((id, epoch)))
+            .is_some_and(|sequence| self.identity == Some((sequence.producer_id, sequence.epoch)))
     }
 
     /// Gives the sequence number of a batch that has left its queue unacknowledged to the next one.
     /// If the records may be in the log, only pieces of the same batch can have it, and other
     /// records need a new producer id.
-    pub(super) fn reuse_sequence(&mut self, place: &Place, batch: &Batch) {
+    pub(super) fn reuse_sequence(&mut self, tp: &TopicPartition, batch: &Batch) {
         let has_current_id = self.has_current_id(batch);
-        let Some(queue) = self.queues.get_mut(place) else {
+        let Some(queue) = self.queues.get_mut(tp) else {
             return;
         };
-        if let Some((.., sequence)) = batch.producer.filter(|_| has_current_id) {
-            queue.next_sequence = sequence;
+        if let Some(sequence) = batch.producer.filter(|_| has_current_id) {
+            queue.next_sequence = sequence.base_sequence;
         }
 
         let has_pieces = queue
@@ -105,13 +105,13 @@ impl Producer {
             .front()
             .is_some_and(|front| front.split_from_unknown);
         let is_numbered = self.options.idempotent && batch.acks == -1;
-        self.reset |= is_numbered && batch.may_be_stored() && !has_pieces;
+        self.needs_new_id |= is_numbered && batch.may_be_stored() && !has_pieces;
     }
 
     /// Starts sequence numbers at 0 for a new producer id. A batch that may already be in a log
     /// must not be sent under it.
-    fn restart_sequence(&mut self, place: &Place) {
-        let Some(queue) = self.queues.get_mut(place) else {
+    fn restart_sequence(&mut self, tp: &TopicPartition) {
+        let Some(queue) = self.queues.get_mut(tp) else {
             return;
         };
         queue.next_sequence = 0;
@@ -134,11 +134,7 @@ impl Producer {
                 "beganAnew",
                 "The outcome is not known, and the producer had to begin anew."
             );
-            self.fail_calls(
-                place,
-                &batch,
-                ClientError::of(FailureKind::Timeout, message),
-            );
+            self.fail_calls(tp, &batch, ClientError::of(FailureKind::Timeout, message));
         }
     }
 }

@@ -6,17 +6,17 @@
 //! idempotent producer (KIP-98) keeps a batch's sequence number through every retry and leader
 //! change, so a retry makes no duplicate.
 //!
-//! A call passes through `placing` (into batches), `sending` (into requests) and `answers`.
-//! `identity` has the producer id. Calls share batches but not their fate: see `expiry`,
-//! `splitting` and `rerouting`.
+//! A call passes through `placing` (into batches), `sending` (into requests) and `responses`.
+//! `identity` has the producer id. Calls may share a batch, but each succeeds or fails by itself:
+//! see `expiry`, `splitting` and `rerouting`.
 
-mod answers;
 mod batch;
 mod control;
 mod expiry;
 mod identity;
 mod placing;
 mod rerouting;
+mod responses;
 mod sending;
 mod splitting;
 mod transaction;
@@ -29,15 +29,17 @@ use tabmq_base::coded;
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Skew, Skewed, earliest};
-use tabmq_base::types::{BrokerId, Compression, ProducerEpoch, ProducerId, TopicName};
+use tabmq_base::types::{
+    BrokerId, Compression, ProducerEpoch, ProducerId, TopicName, TopicPartition,
+};
 use tabmq_protocol::records::{BatchBuilder, RecordHeader};
 use tabmq_protocol::{ErrorCode, Wire};
 
 use super::net::{Backoff, Net, PartitionMeta, Tag};
 use super::partitioner::Partitioner;
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, Outbox,
-    not_before,
+    CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind,
+    OutputQueue, not_before,
 };
 use batch::Batch;
 use rerouting::Route;
@@ -160,7 +162,7 @@ pub enum ProducerReply {
     Closed,
 }
 
-/// Records that wait to be acked: those that have waited longest.
+/// The records that have waited longest for their acknowledgement.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Delay {
     /// Where they go.
@@ -173,6 +175,7 @@ pub struct Delay {
     pub error: Option<ErrorCode>,
 }
 
+/// A `ProducerCall::Send` that has no result yet.
 #[derive(Debug, Clone)]
 struct SendCall {
     acks: i16,
@@ -181,28 +184,36 @@ struct SendCall {
     called_at: Instant,
     /// When the producer got the call, which may have waited in its host before.
     taken_at: Instant,
-    unplaced: VecDeque<Unplaced>,
+    unplaced: VecDeque<UnplacedRecords>,
     /// The number of its records in batches.
     open_records: usize,
     /// One for each record, counted through all topics.
     outcomes: Vec<RecordOutcome>,
     /// True if the host wants the outcomes.
     is_tracked: bool,
-    results: SortedMap<(TopicName, i32), SendResult>,
+    results: SortedMap<TopicPartition, SendResult>,
     error: Option<ClientError>,
+}
+
+/// A `ProducerCall::Partitions` that waits for its topic's metadata.
+#[derive(Debug, Clone)]
+struct PartitionsCall {
+    topic: TopicName,
+    deadline: Instant,
 }
 
 /// A call's records for one topic that are not in a batch yet.
 #[derive(Debug, Clone)]
-struct Unplaced {
+struct UnplacedRecords {
     topic: TopicName,
     /// The position of the first record in the call.
     index: usize,
     records: VecDeque<ProducerRecord>,
 }
 
+/// The batches of one partition, oldest first, and the state of the first one's attempts.
 #[derive(Debug, Clone, Default)]
-struct Queue {
+struct PartitionQueue {
     batches: VecDeque<Batch>,
     /// The request in flight with the first batch.
     in_flight: Option<Tag>,
@@ -210,11 +221,11 @@ struct Queue {
     /// The pauses after the failures of one leader.
     backoff: Backoff,
     /// The leader that got the last request, and its epoch.
-    asked: Option<(BrokerId, i32)>,
+    last_leader: Option<(BrokerId, i32)>,
     next_sequence: i32,
 }
 
-impl Queue {
+impl PartitionQueue {
     /// 1 or 0. The batch of the request in flight may have expired; then an unsent one is first.
     fn batches_in_flight(&self) -> usize {
         usize::from(
@@ -224,13 +235,11 @@ impl Queue {
     }
 }
 
-type Place = (TopicName, i32);
-
-/// The first calls in `Producer::waiting`. Their records can't be placed until there is other
-/// metadata or room in the buffer. Until then no turn looks at them, so that a call costs the same
-/// however many wait.
+/// Describes the blocked calls, which are the first ones in `Producer::waiting`. Their records
+/// can't be placed until the metadata changes or the buffer has room. Turns skip them until then,
+/// so that the cost of a call does not grow with the number that wait.
 #[derive(Debug, Clone, Default)]
-struct Tried {
+struct BlockedCalls {
     count: usize,
     /// The topics of their records. Later calls to these topics wait, too.
     topics: SortedSet<TopicName>,
@@ -240,7 +249,8 @@ struct Tried {
     lacked_room: bool,
 }
 
-/// See the module's head.
+/// A Kafka producer. It batches records by partition, and retries each batch until it is
+/// acknowledged or its calls time out.
 #[derive(Clone)]
 pub struct Producer {
     options: ProducerOptions,
@@ -248,16 +258,16 @@ pub struct Producer {
     net: Net,
     build: fn(&BatchBuilder) -> Bytes,
     rng: Rng,
-    out: Outbox<ProducerReply, ()>,
+    out: OutputQueue<ProducerReply, ()>,
     /// Calls in order. A page may make thousands at once, so they are removed at the front.
     sends: BTreeMap<CallId, SendCall>,
     /// Calls with records that are not in a batch yet, in order.
     waiting: VecDeque<CallId>,
     /// Their deadlines.
     deadlines: SortedSet<(Instant, CallId)>,
-    /// The waiting calls that have been tried.
-    tried: Tried,
-    counts: SortedMap<CallId, (TopicName, Instant)>,
+    /// The waiting calls that could not be placed at their last attempt.
+    blocked_calls: BlockedCalls,
+    partitions_calls: SortedMap<CallId, PartitionsCall>,
     closing: Option<CallId>,
     closed: bool,
     routes: SortedMap<TopicName, Route>,
@@ -270,17 +280,20 @@ pub struct Producer {
     recreated: SortedSet<TopicName>,
     /// The serial of the last record that was placed.
     serial: u64,
-    queues: SortedMap<Place, Queue>,
+    queues: SortedMap<TopicPartition, PartitionQueue>,
     /// The queues that have become empty, which turns don't visit.
-    idle: SortedMap<Place, Queue>,
+    idle: SortedMap<TopicPartition, PartitionQueue>,
+    /// The bytes of all records in batches, which `buffer_bytes` limits.
     buffered: usize,
-    requests: SortedMap<Tag, Vec<Place>>,
+    /// The Produce requests in flight, with the partitions whose batches they carry.
+    requests: SortedMap<Tag, Vec<TopicPartition>>,
     identity: Option<(ProducerId, ProducerEpoch)>,
+    /// The InitProducerId request in flight.
     init: Option<Tag>,
     init_at: Instant,
     init_backoff: Backoff,
-    /// True if the producer id must not get new sequence numbers.
-    reset: bool,
+    /// True if the producer needs a new id before it gives out more sequence numbers.
+    needs_new_id: bool,
     /// True if a call was cancelled since the last turn.
     has_cancelled: bool,
     /// True while calls wait in the host.
@@ -308,20 +321,24 @@ impl Client for Producer {
             while let Some((tag, result)) = self.net.pop_result(now) {
                 self.on_result(now, tag, result);
             }
+
             self.expire(now);
             self.reroute(now);
             self.place_waiting(now);
             self.renew_identity(now);
             self.turn_transaction(now);
-            self.dispatch(now);
+            self.send_ready_batches(now);
+
             // A call with acks=0 ends as soon as it is sent, which may make room for the next ones.
             if !self.net.has_results() {
                 break;
             }
         }
+
         self.give_up_missing_topics();
         self.net.refresh_if_due(now);
-        self.answer_counts(now);
+        self.answer_partitions_calls(now);
+
         if self.closing.is_some() && self.sends.is_empty() {
             let call = self.closing.take();
             self.closed = true;
@@ -352,17 +369,17 @@ impl Skewed for Producer {
 impl Producer {
     /// A new producer. `seed` determines its random choices.
     pub fn new(options: ProducerOptions, seed: u64) -> Self {
-        Self::of_parts(options, seed, Wire::ALL, BatchBuilder::build)
+        Self::from_parts(options, seed, Wire::ALL, BatchBuilder::build)
     }
 
     /// A producer for a small program: it never compresses, whatever a call says, and has only the
     /// APIs of `wire`. Without transactions it needs ApiVersions, Metadata, InitProducerId and
     /// Produce.
     pub fn uncompressed(options: ProducerOptions, seed: u64, wire: Wire) -> Self {
-        Self::of_parts(options, seed, wire, BatchBuilder::build_uncompressed)
+        Self::from_parts(options, seed, wire, BatchBuilder::build_uncompressed)
     }
 
-    fn of_parts(
+    fn from_parts(
         options: ProducerOptions,
         seed: u64,
         wire: Wire,
@@ -378,6 +395,7 @@ impl Producer {
         if !options.create_topics {
             net.forbid_creation();
         }
+
         let transactional = options.transactional.clone();
         Self {
             net,
@@ -386,12 +404,12 @@ impl Producer {
             options,
             now: Instant::default(),
             rng: Rng::new(seed),
-            out: Outbox::default(),
+            out: OutputQueue::default(),
             sends: BTreeMap::new(),
             waiting: VecDeque::new(),
             deadlines: SortedSet::new(),
-            tried: Tried::default(),
-            counts: SortedMap::new(),
+            blocked_calls: BlockedCalls::default(),
+            partitions_calls: SortedMap::new(),
             closing: None,
             closed: false,
             routes: SortedMap::new(),
@@ -407,7 +425,7 @@ impl Producer {
             init: None,
             init_at: Instant::default(),
             init_backoff: Backoff::default(),
-            reset: false,
+            needs_new_id: false,
             has_cancelled: false,
             has_backlog: false,
             outcomes: Vec::new(),
@@ -422,6 +440,7 @@ impl Producer {
             );
             return self.out.reply(id, Err(error));
         }
+
         match call {
             ProducerCall::Send { acks, .. } if !(-1..=1).contains(&acks) => {
                 let error = ClientError::new(
@@ -469,7 +488,7 @@ impl Producer {
                     self.net.want_topic(now, &topic);
                     let index = count;
                     count += records.len();
-                    unplaced.push_back(Unplaced {
+                    unplaced.push_back(UnplacedRecords {
                         topic,
                         index,
                         records: records.into(),
@@ -496,34 +515,34 @@ impl Producer {
             ProducerCall::Partitions(topic) => {
                 self.net.forget_refusal(&topic);
                 self.net.want_topic(now, &topic);
-                self.counts
-                    .insert(id, (topic, now + self.options.client.request_timeout));
+                let deadline = now + self.options.client.request_timeout;
+                self.partitions_calls
+                    .insert(id, PartitionsCall { topic, deadline });
             }
             ProducerCall::Close => {
                 self.closing = Some(id);
-                for (count, _) in std::mem::take(&mut self.counts) {
+                for (pending, _) in std::mem::take(&mut self.partitions_calls) {
                     let error = ClientError::of(
                         FailureKind::Closed,
                         coded!("closedFirst", "The producer was closed first."),
                     );
-                    self.out.reply(count, Err(error));
+                    self.out.reply(pending, Err(error));
                 }
             }
         }
     }
 
-    /// What has waited longest for its ack, and why; none when all is acked.
+    /// The records that have waited longest for their acknowledgement, and why. `None` if no record
+    /// waits.
     pub fn delay(&self, now: Instant) -> Option<Delay> {
-        let batches = self
-            .queues
-            .iter()
-            .filter_map(|((topic, partition), queue)| {
-                let front = queue.batches.front()?;
-                let error = front
-                    .last_error
-                    .or(self.net.partition_error(topic, *partition));
-                Some((front.created_at, topic, Some(*partition), error))
-            });
+        let batches = self.queues.iter().filter_map(|(tp, queue)| {
+            let front = queue.batches.front()?;
+            let error = front
+                .last_error
+                .or(self.net.partition_error(&tp.topic, tp.partition.0));
+            Some((front.created_at, &tp.topic, Some(tp.partition.0), error))
+        });
+
         let unplaced = self.waiting.iter().filter_map(|id| {
             let call = self.sends.get(id)?;
             let topic = &call.unplaced.front()?.topic;
@@ -534,6 +553,7 @@ impl Producer {
                 self.net.topic(topic).and_then(|meta| meta.error),
             ))
         });
+
         let (since, topic, partition, error) =
             batches.chain(unplaced).min_by_key(|(since, ..)| *since)?;
         Some(Delay {
@@ -565,10 +585,14 @@ impl Producer {
                 next = earliest(next, ready.filter(|at| *at > self.now));
             }
         }
+
         next = earliest(next, self.deadlines.first().map(|(at, _)| *at));
         next = earliest(
             next,
-            self.counts.values().map(|(_, deadline)| *deadline).min(),
+            self.partitions_calls
+                .values()
+                .map(|call| call.deadline)
+                .min(),
         );
         next = earliest(
             next,
@@ -576,16 +600,21 @@ impl Producer {
                 .as_ref()
                 .and_then(Transactions::next_deadline),
         );
-        let init = self.needs_identity() && self.init.is_none();
+
+        let wants_identity = self.needs_identity() && self.init.is_none();
         earliest(
             next,
-            init.then_some(self.init_at).filter(|at| *at > self.now),
+            wants_identity
+                .then_some(self.init_at)
+                .filter(|at| *at > self.now),
         )
     }
 
-    fn answer_counts(&mut self, now: Instant) {
+    /// Answers the `Partitions` calls whose topic is known or refused, or whose deadline has
+    /// passed.
+    fn answer_partitions_calls(&mut self, now: Instant) {
         let mut answered = Vec::new();
-        for (id, (topic, deadline)) in &self.counts {
+        for (id, PartitionsCall { topic, deadline }) in &self.partitions_calls {
             let meta = self.net.topic(topic);
             let fatal = meta
                 .and_then(|meta| meta.error)
@@ -611,8 +640,9 @@ impl Producer {
                 }
             }
         }
+
         for (id, answer) in answered {
-            self.counts.remove(&id);
+            self.partitions_calls.remove(&id);
             self.out.reply(id, answer);
         }
     }

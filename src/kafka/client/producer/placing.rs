@@ -1,4 +1,5 @@
-//! Puts the records of calls into batches.
+//! Puts the records of `send` calls into batches, as the record accumulator of Kafka's Java client
+//! does. A record waits until its topic's partitions are known and the buffer has room.
 
 use std::collections::VecDeque;
 use std::mem::take;
@@ -9,7 +10,7 @@ use tabmq_base::coded;
 use tabmq_base::config::BATCH_BYTES_MAX;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant, Skewed};
-use tabmq_base::types::TopicName;
+use tabmq_base::types::{TopicName, TopicPartition};
 use tabmq_protocol::records::{BatchOptions, RecordHeader};
 use tabmq_protocol::{ApiKey, ErrorCode};
 
@@ -17,7 +18,9 @@ use super::super::partitioner::partition_of_key;
 use super::super::{CallId, ClientError, FailureKind};
 use super::batch::{Batch, Entry, Origin, Routing};
 use super::rerouting::Route;
-use super::{Place, Producer, ProducerRecord, SendCall, Tried, UNKNOWN_TOPIC_WAIT, Unplaced};
+use super::{
+    BlockedCalls, Producer, ProducerRecord, SendCall, UNKNOWN_TOPIC_WAIT, UnplacedRecords,
+};
 
 /// The largest record, in bytes. Its request stays below the default of `socket.request.max.bytes`,
 /// above which a broker closes the connection.
@@ -35,24 +38,27 @@ const NEW_PARTITION_WAIT: Duration = Duration::from_millis(300);
 const UNACKED_SHARED_BYTES_MAX: usize = 16 * 1024;
 
 impl Producer {
+    /// Places the records of the waiting calls. Blocked calls are tried again only after a change
+    /// of the metadata, or when the buffer has room.
     pub(super) fn place_waiting(&mut self, now: Instant) {
         let metadata = self.net.metadata_version();
-        if self.tried.metadata != metadata {
+        if self.blocked_calls.metadata != metadata {
             self.fail_refused_topics();
-            self.tried = Tried {
+            self.blocked_calls = BlockedCalls {
                 metadata,
-                ..Tried::default()
+                ..BlockedCalls::default()
             };
         }
+
         // A call never overtakes an earlier call to the same topic.
-        let mut blocked = take(&mut self.tried.topics);
-        for id in self.waiting.split_off(self.tried.count) {
+        let mut blocked = take(&mut self.blocked_calls.topics);
+        for id in self.waiting.split_off(self.blocked_calls.count) {
             if !self.place_call(now, id, &mut blocked) {
                 self.waiting.push_back(id);
             }
         }
-        self.tried.topics = blocked;
-        self.tried.count = self.waiting.len();
+        self.blocked_calls.topics = blocked;
+        self.blocked_calls.count = self.waiting.len();
     }
 
     /// The topics that calls wait for. A topic may come several times.
@@ -62,17 +68,17 @@ impl Producer {
             .iter()
             .filter(|(_, queue)| !queue.batches.is_empty());
         let awaited = self
-            .tried
+            .blocked_calls
             .topics
             .iter()
-            .chain(self.counts.values().map(|(topic, _)| topic));
-        awaited.chain(batched.map(|((topic, _), _)| topic))
+            .chain(self.partitions_calls.values().map(|call| &call.topic));
+        awaited.chain(batched.map(|(tp, _)| &tp.topic))
     }
 
     /// A missing topic slows down the requests for all others, so it counts only while a call waits
     /// for it.
     pub(super) fn give_up_missing_topics(&mut self) {
-        if self.net.has_missing_topics() && self.tried.count == self.waiting.len() {
+        if self.net.has_missing_topics() && self.blocked_calls.count == self.waiting.len() {
             let awaited = self.awaited_topics().cloned().collect();
             self.net.keep_missing(&awaited);
         }
@@ -104,34 +110,37 @@ impl Producer {
                     Some(ClientError::protocol(error, Some(message)).at(topic.as_str(), None));
             }
         }
-        self.counts.retain(|id, (name, _)| {
-            if name == topic {
+
+        self.partitions_calls.retain(|id, call| {
+            if call.topic == *topic {
                 self.out.reply(
                     *id,
                     Err(ClientError::protocol(error, Some(message)).at(topic.as_str(), None)),
                 );
             }
-            name != topic
+            call.topic != *topic
         });
+
         self.fail_unsent(
-            self.places_of(topic),
+            self.queued_partitions(topic),
             &ClientError::protocol(error, Some(message)),
         );
         self.net.do_not_create(topic);
         // The next turn looks at all waiting calls again, and ends those without records.
-        self.tried = Tried::default();
+        self.blocked_calls = BlockedCalls::default();
     }
 
-    /// True if all records of the call are in batches.
+    /// Places as many of a call's records as possible, and returns true if all are in batches.
+    /// `blocked` collects the topics whose records have to wait.
     fn place_call(&mut self, now: Instant, id: CallId, blocked: &mut SortedSet<TopicName>) -> bool {
         let Some(mut call) = self.sends.remove(&id) else {
             return true;
         };
         let is_first_attempt = !self.deadlines.contains(&(call.deadline, id));
-        let mut left = VecDeque::new();
+        let mut remaining = VecDeque::new();
         while let Some(mut unplaced) = call.unplaced.pop_front() {
             let topic = &unplaced.topic;
-            let usable = match self.net.topic(topic) {
+            let known_count = match self.net.topic(topic) {
                 Some(meta) => match meta.error {
                     Some(error)
                         if !error.is_retriable() || self.stays_unknown(now, &call, error) =>
@@ -147,30 +156,33 @@ impl Producer {
                 },
                 None => None,
             };
-            let is_known = usable.is_some();
-            let usable = usable.filter(|count| {
+
+            let is_known = known_count.is_some();
+            let usable_count = known_count.filter(|count| {
                 now >= call.taken_at + NEW_PARTITION_WAIT
                     || unplaced
                         .records
                         .iter()
                         .all(|record| record.partition < Some(*count))
             });
-            match usable {
+            match usable_count {
                 // The metadata is older than the call, and the partition may be new.
                 None if is_known && is_first_attempt => self.net.refresh(now),
                 None => self.net.refresh_soon(now),
                 Some(_) => {}
             }
+
             let is_blocked = blocked.contains(topic) || self.recreated.contains(topic);
-            if let Some(partitions) = usable.filter(|_| !is_blocked) {
-                self.place_records(now, id, &mut call, &mut unplaced, partitions);
+            if let Some(partition_count) = usable_count.filter(|_| !is_blocked) {
+                self.place_records(now, id, &mut call, &mut unplaced, partition_count);
             }
             if !unplaced.records.is_empty() {
                 blocked.insert(unplaced.topic.clone());
-                left.push_back(unplaced);
+                remaining.push_back(unplaced);
             }
         }
-        call.unplaced = left;
+
+        call.unplaced = remaining;
         let placed = call.unplaced.is_empty();
         match placed {
             true => self.deadlines.remove(&(call.deadline, id)),
@@ -194,12 +206,12 @@ impl Producer {
         now: Instant,
         id: CallId,
         call: &mut SendCall,
-        Unplaced {
+        UnplacedRecords {
             topic,
             index,
             records,
-        }: &mut Unplaced,
-        partitions: i32,
+        }: &mut UnplacedRecords,
+        partition_count: i32,
     ) {
         if !self.routes.contains_key(topic)
             && let Some(meta) = self.net.topic(topic)
@@ -228,15 +240,13 @@ impl Producer {
             };
             *index += 1;
 
-            let place = (
-                topic.clone(),
-                self.choose_partition(topic, partitions, &record),
-            );
+            let partition = self.choose_partition(topic, partition_count, &record);
+            let tp = TopicPartition::new(topic.clone(), partition);
             self.place_entry(
                 now,
                 call,
-                place,
-                partitions,
+                tp,
+                partition_count,
                 &Entry {
                     call: id,
                     origin,
@@ -244,23 +254,24 @@ impl Producer {
                 },
             );
         }
-        self.tried.lacked_room |= !records.is_empty();
+        self.blocked_calls.lacked_room |= !records.is_empty();
     }
 
+    /// The partition that the record names, or else the one that the partitioner chooses.
     pub(super) fn choose_partition(
         &mut self,
         topic: &TopicName,
-        partitions: i32,
+        partition_count: i32,
         record: &ProducerRecord,
     ) -> i32 {
         match (record.partition, &record.key) {
             (Some(partition), _) => partition,
-            (None, Some(key)) => partition_of_key(key, partitions),
+            (None, Some(key)) => partition_of_key(key, partition_count),
             (None, None) => self.routes.get_mut(topic).map_or(0, |route| {
-                let partition = route.spread.next(self.options.partitioner, &mut self.rng);
+                let partition = route.keyless.next(self.options.partitioner, &mut self.rng);
                 route
-                    .spread
-                    .count(size_at_most(record), self.options.batch_bytes);
+                    .keyless
+                    .count_record(size_at_most(record), self.options.batch_bytes);
                 partition
             }),
         }
@@ -271,25 +282,27 @@ impl Producer {
         &mut self,
         now: Instant,
         call: &mut SendCall,
-        place: Place,
-        partitions: i32,
+        tp: TopicPartition,
+        partition_count: i32,
         entry: &Entry,
     ) {
         let size = size_at_most(&entry.record);
-        if let Some(error) = refusal(place.1, partitions, size) {
-            call.error = Some(error.at(place.0.as_str(), Some(place.1)));
+        if let Some(error) = refusal(tp.partition.0, partition_count, size) {
+            call.error = Some(error.at(tp.topic.as_str(), Some(tp.partition.0)));
             return;
         }
 
-        let route = self.routes.get_mut(&place.0);
-        if let Some(last) = route.and_then(|route| route.last_serials.get_mut(place.1 as usize)) {
+        let route = self.routes.get_mut(&tp.topic);
+        if let Some(last) =
+            route.and_then(|route| route.last_serials.get_mut(tp.partition.0 as usize))
+        {
             *last = entry.origin.serial.max(*last);
         }
 
         let queue = self
             .queues
-            .entry(place.clone())
-            .or_insert_with(|| self.idle.remove(&place).unwrap_or_default());
+            .entry(tp.clone())
+            .or_insert_with(|| self.idle.remove(&tp).unwrap_or_default());
         let fits = |batch: &Batch| {
             let size = batch.builder.size_in_bytes() + size;
             let continues_call = || {
@@ -305,9 +318,10 @@ impl Producer {
                 && size <= self.options.batch_bytes
                 && (call.acks != 0 || size <= UNACKED_SHARED_BYTES_MAX || continues_call())
         };
+
         if !queue.batches.back().is_some_and(fits) {
-            // The last batch will wait behind others. Its buffer has grown by doubling, and a clone
-            // has no spare room.
+            // The last batch will wait behind others, so its spare memory is freed. Its buffer has
+            // grown by doubling, while a clone has the exact size.
             if let Some(last) = queue.batches.iter_mut().skip(2).next_back() {
                 last.builder = last.builder.clone();
             }
@@ -333,8 +347,8 @@ impl Producer {
 }
 
 /// Why a record of `size` bytes can't be sent to this partition.
-fn refusal(partition: i32, partitions: i32, size: usize) -> Option<ClientError> {
-    if !(0..partitions).contains(&partition) {
+fn refusal(partition: i32, partition_count: i32, size: usize) -> Option<ClientError> {
+    if !(0..partition_count).contains(&partition) {
         return Some(ClientError::protocol(
             ErrorCode::UnknownTopicOrPartition,
             None,

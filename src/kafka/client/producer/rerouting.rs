@@ -3,14 +3,14 @@
 //! duplicate it.
 
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, TopicName, Uuid};
+use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
 use tabmq_protocol::ErrorCode;
 
 use super::super::ClientError;
 use super::super::net::{Net, TopicMeta};
-use super::super::partitioner::Spread;
+use super::super::partitioner::KeylessPartitioner;
 use super::batch::{Entry, Routing};
-use super::{Place, Producer, Tried, UNKNOWN_TOPIC_WAIT};
+use super::{BlockedCalls, Producer, UNKNOWN_TOPIC_WAIT};
 
 /// How long records without a key wait for a leader if any other partition would store them behind
 /// later records.
@@ -21,7 +21,7 @@ const LEADER_WAIT: Duration = Duration::from_secs(5);
 pub(super) struct Route {
     /// The id of the topic for which the partitions were chosen.
     id: Uuid,
-    pub spread: Spread,
+    pub keyless: KeylessPartitioner,
     /// For each partition, the highest serial of its records.
     pub last_serials: Vec<u64>,
     /// Since when the metadata says that the topic does not exist.
@@ -48,7 +48,7 @@ impl Route {
             available.extend(all);
         }
 
-        self.spread.choose_among(available);
+        self.keyless.choose_among(available);
         self.last_serials
             .resize(meta.partitions.len().max(self.last_serials.len()), 0);
     }
@@ -78,13 +78,14 @@ impl Producer {
             self.follow_recreation(now, &topic);
         }
 
-        let is_stranded = |(topic, partition): &&Place| {
-            !is_available(&self.net, &self.unreachable, topic, *partition)
-                && !self.recreated.contains(topic)
+        let is_stranded = |tp: &&TopicPartition| {
+            !is_available(&self.net, &self.unreachable, &tp.topic, tp.partition.0)
+                && !self.recreated.contains(&tp.topic)
         };
-        let stranded: Vec<Place> = self.queues.keys().filter(is_stranded).cloned().collect();
-        for places in stranded.chunk_by(|one, next| one.0 == next.0) {
-            self.move_keyless(now, &places[0].0, places);
+        let stranded: Vec<TopicPartition> =
+            self.queues.keys().filter(is_stranded).cloned().collect();
+        for partitions in stranded.chunk_by(|one, next| one.topic == next.topic) {
+            self.move_keyless(now, &partitions[0].topic, partitions);
         }
     }
 
@@ -115,18 +116,19 @@ impl Producer {
         if !self.options.create_topics {
             let error = ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None);
             for topic in deleted {
-                self.fail_unsent(self.places_of(&topic), &error);
+                self.fail_unsent(self.queued_partitions(&topic), &error);
             }
         }
     }
 
-    pub(super) fn places_of(&self, topic: &TopicName) -> Vec<Place> {
+    /// The topic's partitions that have a queue.
+    pub(super) fn queued_partitions(&self, topic: &TopicName) -> Vec<TopicPartition> {
         let from_topic = self
             .queues
-            .range((topic.clone(), 0)..)
-            .map(|(place, _)| place);
+            .range(TopicPartition::new(topic.clone(), 0)..)
+            .map(|(tp, _)| tp);
         from_topic
-            .take_while(|place| place.0 == *topic)
+            .take_while(|tp| tp.topic == *topic)
             .cloned()
             .collect()
     }
@@ -134,97 +136,118 @@ impl Producer {
     /// Partitions the waiting records of a topic anew. Until its requests in flight have ended,
     /// nothing is placed or sent for the topic, so that the records of each key stay in order.
     fn follow_recreation(&mut self, now: Instant, topic: &TopicName) {
-        let places = self.places_of(topic);
-        let is_busy = |place| {
+        let partitions = self.queued_partitions(topic);
+        let is_busy = |tp| {
             self.queues
-                .get(place)
+                .get(tp)
                 .is_some_and(|queue| queue.batches_in_flight() > 0)
         };
         let Some(meta) = self
             .net
             .topic(topic)
-            .filter(|_| !places.iter().any(is_busy))
+            .filter(|_| !partitions.iter().any(is_busy))
         else {
             return;
         };
 
-        let partitions = meta.partitions.len() as i32;
+        let partition_count = meta.partitions.len() as i32;
         self.routes.insert(
             topic.clone(),
             Route::new(&self.net, &self.unreachable, topic, meta),
         );
         self.recreated.remove(topic);
-        self.tried = Tried::default();
+        self.blocked_calls = BlockedCalls::default();
 
         // The pauses were those of the old topic.
-        for place in &places {
-            if let Some(queue) = self.queues.get_mut(place) {
+        for tp in &partitions {
+            if let Some(queue) = self.queues.get_mut(tp) {
                 queue.retry_at = None;
             }
         }
 
-        let entries = self.take_entries(&places, None);
-        let gone = places
+        let entries = self.take_entries(&partitions, None);
+        let gone = partitions
             .into_iter()
-            .filter(|(_, partition)| *partition >= partitions)
+            .filter(|tp| tp.partition.0 >= partition_count)
             .collect();
         self.fail_unsent(
             gone,
             &ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None),
         );
         for entry in entries {
-            let partition = self.choose_partition(topic, partitions, &entry.record);
-            self.place_again(now, (topic.clone(), partition), partitions, &entry);
+            let partition = self.choose_partition(topic, partition_count, &entry.record);
+            self.place_again(
+                now,
+                TopicPartition::new(topic.clone(), partition),
+                partition_count,
+                &entry,
+            );
         }
     }
 
     /// Moves records without a key away from these partitions. At first a record goes only to a
     /// partition that has got no later record, so that each partition keeps the order of the calls.
     /// After `LEADER_WAIT`, any partition will do.
-    fn move_keyless(&mut self, now: Instant, topic: &TopicName, stranded: &[Place]) -> Option<()> {
+    fn move_keyless(
+        &mut self,
+        now: Instant,
+        topic: &TopicName,
+        stranded: &[TopicPartition],
+    ) -> Option<()> {
         let route = self.routes.get(topic)?;
-        let partitions = self.net.topic(topic)?.partitions.len() as i32;
+        let partition_count = self.net.topic(topic)?.partitions.len() as i32;
         let last_serial = |route: &Route, partition: i32| route.last_serials[partition as usize];
-        let available = route.spread.partitions().iter().copied();
+        let available = route.keyless.partitions().iter().copied();
         let fallback = available.min_by_key(|partition| last_serial(route, *partition))?;
         if !is_available(&self.net, &self.unreachable, topic, fallback) {
             return None;
         }
 
         for entry in self.take_entries(stranded, Some(last_serial(route, fallback))) {
-            let chosen = self.choose_partition(topic, partitions, &entry.record);
+            let chosen = self.choose_partition(topic, partition_count, &entry.record);
             let route = self.routes.get(topic);
             let keeps_order =
                 route.is_some_and(|route| last_serial(route, chosen) < entry.origin.serial);
             let partition = if keeps_order { chosen } else { fallback };
-            self.place_again(now, (topic.clone(), partition), partitions, &entry);
+            self.place_again(
+                now,
+                TopicPartition::new(topic.clone(), partition),
+                partition_count,
+                &entry,
+            );
         }
 
         let overdue = Vec::from_iter(
             stranded
                 .iter()
-                .filter(|place| self.lacks_leader_for_long(now, place))
+                .filter(|tp| self.lacks_leader_for_long(now, tp))
                 .cloned(),
         );
         for entry in self.take_entries(&overdue, Some(0)) {
-            let partition = self.choose_partition(topic, partitions, &entry.record);
-            self.place_again(now, (topic.clone(), partition), partitions, &entry);
+            let partition = self.choose_partition(topic, partition_count, &entry.record);
+            self.place_again(
+                now,
+                TopicPartition::new(topic.clone(), partition),
+                partition_count,
+                &entry,
+            );
         }
         Some(())
     }
 
-    fn lacks_leader_for_long(&self, now: Instant, place: &Place) -> bool {
-        let oldest = self
-            .queues
-            .get(place)
-            .and_then(|queue| queue.batches.front());
-        self.net.leader(&place.0, place.1).is_none()
+    fn lacks_leader_for_long(&self, now: Instant, tp: &TopicPartition) -> bool {
+        let oldest = self.queues.get(tp).and_then(|queue| queue.batches.front());
+        self.net.leader(&tp.topic, tp.partition.0).is_none()
             && oldest.is_some_and(|batch| batch.created_at + LEADER_WAIT <= now)
     }
 
     /// Takes records that no broker has out of their batches, in the order of the calls. With
     /// `keyless_after`, it takes only those without a key that have a higher serial.
-    fn take_entries(&mut self, places: &[Place], keyless_after: Option<u64>) -> Vec<Entry> {
+    fn take_entries(
+        &mut self,
+        partitions: &[TopicPartition],
+        keyless_after: Option<u64>,
+    ) -> Vec<Entry> {
         let is_wanted = |entry: &Entry| {
             keyless_after.is_none_or(|serial| {
                 entry.origin.routing == Routing::Keyless && entry.origin.serial > serial
@@ -232,25 +255,25 @@ impl Producer {
         };
 
         let mut taken = Vec::new();
-        for place in places {
-            let Some(queue) = self.queues.get(place) else {
+        for tp in partitions {
+            let Some(queue) = self.queues.get(tp) else {
                 continue;
             };
             for at in (queue.batches_in_flight()..queue.batches.len()).rev() {
                 let batch = self
                     .queues
-                    .get(place)
+                    .get(tp)
                     .and_then(|queue| queue.batches.get(at))
                     .filter(|batch| {
                         !batch.may_be_stored()
                             && keyless_after.is_none_or(|serial| batch.last_keyless > serial)
                     });
-                let Some(entries) = batch.and_then(|batch| batch.entries(place.1)) else {
+                let Some(entries) = batch.and_then(|batch| batch.entries(tp.partition.0)) else {
                     continue;
                 };
                 let (wanted, kept): (Vec<Entry>, Vec<Entry>) =
                     entries.into_iter().partition(is_wanted);
-                self.replace_batch(place, at, &[&kept]);
+                self.replace_batch(tp, at, &[&kept]);
                 taken.extend(wanted);
             }
         }
@@ -258,12 +281,18 @@ impl Producer {
         taken
     }
 
-    fn place_again(&mut self, now: Instant, place: Place, partitions: i32, entry: &Entry) {
+    fn place_again(
+        &mut self,
+        now: Instant,
+        tp: TopicPartition,
+        partition_count: i32,
+        entry: &Entry,
+    ) {
         let Some(mut call) = self.sends.remove(&entry.call) else {
             return;
         };
         call.open_records -= 1;
-        self.place_entry(now, &mut call, place, partitions, entry);
+        self.place_entry(now, &mut call, tp, partition_count, entry);
         self.sends.insert(entry.call, call);
         self.finish_if_done(entry.call);
     }

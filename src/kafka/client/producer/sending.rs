@@ -1,10 +1,10 @@
-//! Puts batches into Produce requests.
+//! Sends the batches that are ready in Produce requests, grouped by their partitions' leaders.
 
 use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_base::types::{BrokerId, TopicName, TopicPartition};
 use tabmq_protocol::ApiKey;
 use tabmq_protocol::batch::sequence_after;
 use tabmq_protocol::messages::ProduceRequest;
@@ -12,8 +12,9 @@ use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProdu
 
 use super::super::net::{Backoff, Lane};
 use super::super::wire_topic;
+use super::batch::BatchSequence;
 use super::transaction::Transactions;
-use super::{Place, Producer, Queue};
+use super::{PartitionQueue, Producer};
 
 /// Up to this version Produce names topics; later versions use topic ids.
 const PRODUCE_VERSION_MAX: i16 = 12;
@@ -21,110 +22,144 @@ const PRODUCE_VERSION_MAX: i16 = 12;
 const REQUEST_BYTES_MAX: usize = 1024 * 1024;
 
 impl Producer {
-    pub(super) fn is_full(&self, queue: &Queue) -> bool {
+    /// True if the queue's first batch has no reason to linger for more records.
+    pub(super) fn is_full(&self, queue: &PartitionQueue) -> bool {
         queue.batches.len() > 1
             || queue
                 .batches
                 .front()
-                .is_some_and(|b| b.builder.size_in_bytes() >= self.options.batch_bytes)
+                .is_some_and(|batch| batch.builder.size_in_bytes() >= self.options.batch_bytes)
     }
 
     /// Sends every batch that is ready.
-    pub(super) fn dispatch(&mut self, now: Instant) {
-        let mut ready: SortedMap<(BrokerId, i16), Vec<Place>> = SortedMap::new();
-        let is_urgent = self.closing.is_some() || self.has_backlog || self.tried.lacked_room;
-        for (place, queue) in &self.queues {
+    pub(super) fn send_ready_batches(&mut self, now: Instant) {
+        let mut ready: SortedMap<(BrokerId, i16), Vec<TopicPartition>> = SortedMap::new();
+        let is_urgent =
+            self.closing.is_some() || self.has_backlog || self.blocked_calls.lacked_room;
+        for (tp, queue) in &self.queues {
             let Some(front) = queue.batches.front() else {
                 continue;
             };
-            let leader = self.net.leader(&place.0, place.1);
+
+            let leader = self.net.leader(&tp.topic, tp.partition.0);
             // A new leader gets the batch at once, without the pause after the previous leader's
             // failure.
-            let term = leader.map(|leader| (leader, self.net.leader_epoch(&place.0, place.1)));
-            let patient = queue.retry_at.is_some_and(|at| at > now) && term == queue.asked;
-            if patient {
+            let leadership =
+                leader.map(|leader| (leader, self.net.leader_epoch(&tp.topic, tp.partition.0)));
+            let is_backing_off =
+                queue.retry_at.is_some_and(|at| at > now) && leadership == queue.last_leader;
+            if is_backing_off {
                 self.net.refresh_soon(now);
             }
-            let waits = queue.in_flight.is_some() || patient || self.recreated.contains(&place.0);
+
+            let waits =
+                queue.in_flight.is_some() || is_backing_off || self.recreated.contains(&tp.topic);
             let lingers = front.attempts == 0
                 && !self.is_full(queue)
                 && !is_urgent
                 && front.created_at + self.options.linger > now;
-            let numbered = self.options.idempotent && front.acks == -1;
-            let nameless = numbered
+            let needs_sequence = self.options.idempotent && front.acks == -1;
+            let lacks_producer_id = needs_sequence
                 && (self.identity.is_none()
-                    || self.reset && (front.producer.is_none() || front.refused));
-            if waits || lingers || nameless {
+                    || self.needs_new_id && (front.producer.is_none() || front.refused));
+            if waits || lingers || lacks_producer_id {
                 continue;
             }
+
             match leader {
                 Some(_)
                     if self
                         .transactions
                         .as_ref()
-                        .is_some_and(|txns| txns.lacks(place)) => {}
+                        .is_some_and(|txns| txns.lacks(tp)) => {}
                 Some(leader) => ready
                     .entry((leader, front.acks))
                     .or_default()
-                    .push(place.clone()),
+                    .push(tp.clone()),
                 None => {
                     if self
                         .net
-                        .topic(&place.0)
+                        .topic(&tp.topic)
                         .is_none_or(|topic| topic.error.is_some())
                     {
-                        self.net.is_missing(&place.0);
+                        self.net.is_missing(&tp.topic);
                     }
                     self.net.refresh_soon(now);
                 }
             }
         }
-        for ((leader, acks), places) in ready {
-            self.send_requests(now, leader, acks, places);
+
+        for ((leader, acks), partitions) in ready {
+            self.send_requests(now, leader, acks, partitions);
         }
     }
 
-    fn send_requests(&mut self, now: Instant, leader: BrokerId, acks: i16, places: Vec<Place>) {
-        let mut request: Vec<(Place, Bytes)> = Vec::new();
+    /// Sends the first batch of each partition to one leader, in as few requests as
+    /// `REQUEST_BYTES_MAX` allows.
+    fn send_requests(
+        &mut self,
+        now: Instant,
+        leader: BrokerId,
+        acks: i16,
+        partitions: Vec<TopicPartition>,
+    ) {
+        let mut request: Vec<(TopicPartition, Bytes)> = Vec::new();
         let mut size = 0;
-        let mut patience = Duration::ZERO;
-        for place in places {
-            let Some((bytes, deadline)) = self.seal(&place) else {
+        let mut broker_timeout = Duration::ZERO;
+        for tp in partitions {
+            let Some((bytes, deadline)) = self.seal(&tp) else {
                 continue;
             };
+
             if size + bytes.len() > REQUEST_BYTES_MAX && !request.is_empty() {
-                self.send_request(now, leader, acks, std::mem::take(&mut request), patience);
+                self.send_request(
+                    now,
+                    leader,
+                    acks,
+                    std::mem::take(&mut request),
+                    broker_timeout,
+                );
                 size = 0;
-                patience = Duration::ZERO;
+                broker_timeout = Duration::ZERO;
             }
             size += bytes.len();
-            patience = patience.max(deadline.since(now));
-            request.push((place, bytes));
+            broker_timeout = broker_timeout.max(deadline.since(now));
+            request.push((tp, bytes));
         }
+
         if !request.is_empty() {
-            self.send_request(now, leader, acks, request, patience);
+            self.send_request(now, leader, acks, request, broker_timeout);
         }
     }
 
-    /// The bytes of the first batch. Its first attempt gives it a sequence number.
-    fn seal(&mut self, place: &Place) -> Option<(Bytes, Instant)> {
-        self.drop_abandoned(place, 0);
+    /// Encodes a partition's first batch for an attempt, and returns it with the last deadline of
+    /// its calls. An idempotent producer gives the batch a sequence number at its first attempt.
+    fn seal(&mut self, tp: &TopicPartition) -> Option<(Bytes, Instant)> {
+        self.drop_abandoned(tp, 0);
         let identity = self.identity.filter(|_| self.options.idempotent);
-        let queue = self.queues.get_mut(place)?;
+        let queue = self.queues.get_mut(tp)?;
         let front = queue.batches.front_mut()?;
+
         if front.acks == -1
             && front.producer.is_none()
             && let Some((id, epoch)) = identity
         {
             let count = front.builder.record_count() as i32;
             front.builder.set_producer(id, epoch, queue.next_sequence);
-            front.producer = Some((id, epoch, queue.next_sequence));
+            front.producer = Some(BatchSequence {
+                producer_id: id,
+                epoch,
+                base_sequence: queue.next_sequence,
+            });
             queue.next_sequence = sequence_after(queue.next_sequence, count);
         }
+
         front.attempts += 1;
         queue.retry_at = None;
-        if let Some(route) = self.routes.get_mut(&place.0) {
-            route.spread.batch_done(self.options.partitioner, place.1);
+        if let Some(route) = self.routes.get_mut(&tp.topic) {
+            route
+                .keyless
+                .on_batch_sent(self.options.partitioner, tp.partition.0);
         }
         Some(((self.build)(&front.builder), front.last_deadline))
     }
@@ -134,23 +169,24 @@ impl Producer {
         now: Instant,
         leader: BrokerId,
         acks: i16,
-        batches: Vec<(Place, Bytes)>,
-        patience: Duration,
+        batches: Vec<(TopicPartition, Bytes)>,
+        broker_timeout: Duration,
     ) {
         let mut topics: SortedMap<TopicName, Vec<PartitionProduceData>> = SortedMap::new();
-        let places: Vec<Place> = batches.iter().map(|(place, _)| place.clone()).collect();
-        for ((topic, partition), bytes) in batches {
+        let partitions: Vec<TopicPartition> = batches.iter().map(|(tp, _)| tp.clone()).collect();
+        for (tp, bytes) in batches {
             let data = PartitionProduceData::default()
-                .with_index(partition)
+                .with_index(tp.partition.0)
                 .with_records(Some(bytes));
-            topics.entry(topic).or_default().push(data);
+            topics.entry(tp.topic).or_default().push(data);
         }
         let topics = topics.into_iter().map(|(topic, data)| {
             TopicProduceData::default()
                 .with_name(wire_topic(topic.as_str()))
                 .with_partition_data(data)
         });
-        let patience = patience.min(self.options.client.request_timeout);
+
+        let broker_timeout = broker_timeout.min(self.options.client.request_timeout);
         let mut version_max = PRODUCE_VERSION_MAX;
         if let Some(transactions) = &mut self.transactions {
             transactions.sends();
@@ -159,11 +195,12 @@ impl Producer {
         let body = ProduceRequest::default()
             .with_transactional_id(self.transactions.as_ref().map(Transactions::id))
             .with_acks(acks)
-            .with_timeout_ms(patience.as_millis() as i32)
+            .with_timeout_ms(broker_timeout.as_millis() as i32)
             .with_topic_data(topics.collect());
+
         // The broker answers within its own timeout; this longer one is for a broker that does not
         // answer at all.
-        let timeout = patience + Duration::from_millis(500);
+        let timeout = broker_timeout + Duration::from_millis(500);
         let tag = self.net.send(
             now,
             leader,
@@ -172,15 +209,16 @@ impl Producer {
             version_max,
             timeout,
         );
-        for place in &places {
-            if let Some(queue) = self.queues.get_mut(place) {
+
+        for tp in &partitions {
+            if let Some(queue) = self.queues.get_mut(tp) {
                 queue.in_flight = Some(tag);
-                let term = Some((leader, self.net.leader_epoch(&place.0, place.1)));
-                if std::mem::replace(&mut queue.asked, term) != term {
+                let leadership = Some((leader, self.net.leader_epoch(&tp.topic, tp.partition.0)));
+                if std::mem::replace(&mut queue.last_leader, leadership) != leadership {
                     queue.backoff = Backoff::default();
                 }
             }
         }
-        self.requests.insert(tag, places);
+        self.requests.insert(tag, partitions);
     }
 }

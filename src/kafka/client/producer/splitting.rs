@@ -8,12 +8,13 @@
 //! changed since. Its first piece therefore gets its sequence number. A broker accepts that only if
 //! it lacks the whole batch, which clears the other pieces, too.
 
+use tabmq_base::types::TopicPartition;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::batch::BATCH_HEADER_BYTES;
 
+use super::Producer;
 use super::batch::Entry;
 use super::placing::size_at_most;
-use super::{Place, Producer};
 
 /// True if a broker refuses a batch with this error for its size, or for one of its records.
 pub(super) fn is_about_content(error: ErrorCode) -> bool {
@@ -36,19 +37,24 @@ fn size_limit_in(message: &str) -> Option<usize> {
 
 impl Producer {
     /// Replaces a partition's refused batch with smaller ones. `None` if the batch must fail.
-    pub(super) fn split_refused(&mut self, place: &Place, message: Option<&str>) -> Option<()> {
+    pub(super) fn split_refused(
+        &mut self,
+        tp: &TopicPartition,
+        message: Option<&str>,
+    ) -> Option<()> {
         let batch = self
             .queues
-            .get(place)?
+            .get(tp)?
             .batches
             .front()
             .filter(|batch| batch.attempts > 0)?;
-        let keeps_sequence = !self.reset && !batch.split_from_unknown && self.has_current_id(batch);
+        let keeps_sequence =
+            !self.needs_new_id && !batch.split_from_unknown && self.has_current_id(batch);
         if batch.unknown && batch.producer.is_some() && !keeps_sequence {
             return None;
         }
 
-        let entries = batch.entries(place.1)?;
+        let entries = batch.entries(tp.partition.0)?;
         // Programs expect that a call with a bad record stores nothing of its batch, so one call is
         // split only if that lets all its records pass.
         let all_fit = |limit| {
@@ -71,26 +77,23 @@ impl Producer {
         };
 
         let (early, late) = entries.split_at(cut);
-        self.replace_batch(place, 0, &[early, late]);
+        self.replace_batch(tp, 0, &[early, late]);
         Some(())
     }
 
     /// Leaves the abandoned records out of a batch that is not in flight, unless a broker may have
     /// it.
-    pub(super) fn drop_abandoned(&mut self, place: &Place, at: usize) {
-        let batch = self
-            .queues
-            .get(place)
-            .and_then(|queue| queue.batches.get(at));
+    pub(super) fn drop_abandoned(&mut self, tp: &TopicPartition, at: usize) {
+        let batch = self.queues.get(tp).and_then(|queue| queue.batches.get(at));
         let batch = batch.filter(|batch| batch.abandoned_bytes > 0 && !batch.unknown);
-        if let Some(entries) = batch.and_then(|batch| batch.entries(place.1)) {
-            self.replace_batch(place, at, &[&entries]);
+        if let Some(entries) = batch.and_then(|batch| batch.entries(tp.partition.0)) {
+            self.replace_batch(tp, at, &[&entries]);
         }
     }
 
     /// Replaces a batch with one for each of the `pieces` that has records.
-    pub(super) fn replace_batch(&mut self, place: &Place, at: usize, pieces: &[&[Entry]]) {
-        let Some(queue) = self.queues.get_mut(place) else {
+    pub(super) fn replace_batch(&mut self, tp: &TopicPartition, at: usize, pieces: &[&[Entry]]) {
+        let Some(queue) = self.queues.get_mut(tp) else {
             return;
         };
         let Some(whole) = queue.batches.remove(at) else {
@@ -103,6 +106,6 @@ impl Producer {
             queue.batches.insert(at, piece);
         }
         self.release(&whole);
-        self.reuse_sequence(place, &whole);
+        self.reuse_sequence(tp, &whole);
     }
 }

@@ -8,15 +8,19 @@ use tabmq_base::types::Uuid;
 
 /// A partition, by its topic's id.
 pub(super) type Partition = (Uuid, i32);
-/// A record: its partition and its offset.
-pub(super) type Place = (Partition, i64);
+/// Identifies a record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RecordKey {
+    pub partition: Partition,
+    pub offset: i64,
+}
 
 /// The lock of a record.
 #[derive(Debug, Clone)]
 pub(super) struct Lock {
     /// The number of the record's delivery.
     pub delivery: u64,
-    pub place: Place,
+    pub key: RecordKey,
     /// When to extend it, or when it ends if only the host extends it. Never moves to an earlier
     /// time.
     pub renew_at: Instant,
@@ -24,7 +28,7 @@ pub(super) struct Lock {
     pub with_host: bool,
 }
 
-/// See the file's head.
+/// The locks of the records that a session has acquired and decoded.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Locks {
     /// Ascending by delivery.

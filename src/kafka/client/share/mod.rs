@@ -31,14 +31,14 @@ use super::coordinator::{Coordinator, KeyType, Turn};
 use super::membership::{Event, HostState, Incremental, MemberOptions, Membership};
 use super::net::{Net, Tag};
 use super::{
-    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, Outbox,
+    CallId, Client, ClientError, ClientInput, ClientOutput, FailureKind, NetError, OutputQueue,
     not_before,
 };
 use sessions::Sessions;
 
 pub use api::{Outcome, ShareBatch, ShareCall, ShareOptions, ShareReply};
 
-type Out = Outbox<ShareReply, ConsumerEvent>;
+type Out = OutputQueue<ShareReply, ConsumerEvent>;
 
 /// The time between two heartbeats, until the coordinator has said what it is to be.
 const HEARTBEAT: Duration = Duration::from_secs(5);
@@ -51,7 +51,8 @@ struct Poll {
     deadline: Instant,
 }
 
-/// See the module's head.
+/// Reads topics as a member of a share group, and acknowledges each record that its host has
+/// finished.
 #[derive(Clone)]
 pub struct ShareConsumer {
     now: Instant,
@@ -154,7 +155,7 @@ impl ShareConsumer {
             now: Instant::default(),
             request_timeout,
             net,
-            out: Outbox::default(),
+            out: OutputQueue::default(),
             topics: SortedSet::new(),
             coordinator: Coordinator::new(
                 KeyType::Group,
@@ -239,7 +240,9 @@ impl ShareConsumer {
                 }
             }
             ShareCall::Start => {
-                (self.started, self.crashed, self.checked) = (true, false, None);
+                self.started = true;
+                self.crashed = false;
+                self.checked = None;
                 self.join(now);
             }
             ShareCall::Poll { records_max, wait } => {

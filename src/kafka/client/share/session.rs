@@ -31,7 +31,7 @@ use tabmq_protocol::{Request, StrBytes};
 use super::super::CallId;
 use super::super::net::{Lane, Net, Tag};
 use super::api::{Outcome, ShareOptions};
-use super::locks::{Locks, Partition, Place};
+use super::locks::{Locks, Partition, RecordKey};
 use super::unread::Unread;
 
 /// The last version that this client knows, of ShareFetch and of ShareAcknowledge.
@@ -53,11 +53,11 @@ pub(super) const GAP: i8 = 0;
 pub(super) const RENEW: i8 = 4;
 
 /// The type of acknowledgement of each record.
-pub(super) type Acks = SortedMap<Place, i8>;
+pub(super) type Acks = SortedMap<RecordKey, i8>;
 
 /// The partitions to read from a broker. Shared, so that a session sees at once that they are the
 /// same.
-pub(super) type Wanted = Arc<SortedSet<Partition>>;
+pub(super) type WantedPartitions = Arc<SortedSet<Partition>>;
 
 /// A request in flight.
 #[derive(Debug, Clone)]
@@ -65,17 +65,18 @@ pub(super) struct InFlight {
     pub tag: Tag,
     pub acks: Acks,
     /// The host's calls that it will answer, each with its record.
-    pub calls: Vec<(CallId, Place)>,
+    pub calls: Vec<(CallId, RecordKey)>,
     pub closes: bool,
 }
 
-/// See the file's head.
+/// The share session with one broker: its partitions, its locked records and its unsent
+/// acknowledgements.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Session {
     /// The epoch of the next request.
     pub epoch: i32,
     /// The partitions that the broker has in the session.
-    partitions: Wanted,
+    partitions: WantedPartitions,
     /// The locked records that are decoded.
     pub locks: Locks,
     /// Those that are not. There are none while a fetch is in flight.
@@ -86,7 +87,7 @@ pub(super) struct Session {
     acks_at: Option<Instant>,
     /// How many records the last fetch asked for.
     asked: usize,
-    pub calls: Vec<(CallId, Place)>,
+    pub calls: Vec<(CallId, RecordKey)>,
     pub in_flight: Option<InFlight>,
     /// The pause after an error.
     pub not_before: Option<Instant>,
@@ -94,8 +95,8 @@ pub(super) struct Session {
 
 impl Session {
     /// Acknowledges a record soon.
-    pub fn acknowledge(&mut self, now: Instant, place: Place, ack: i8) {
-        self.acks.insert(place, ack);
+    pub fn acknowledge(&mut self, now: Instant, key: RecordKey, ack: i8) {
+        self.acks.insert(key, ack);
         self.acks_at = earliest(self.acks_at, Some(now + LINGER));
     }
 
@@ -110,7 +111,7 @@ impl Session {
     pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) -> bool {
         let lock = self.locks.remove(delivery);
         if let Some(lock) = &lock {
-            self.acknowledge(now, lock.place, outcome as i8);
+            self.acknowledge(now, lock.key, outcome as i8);
         }
         lock.is_some()
     }
@@ -128,9 +129,9 @@ impl Session {
         let Some(lock) = self.locks.get_mut(delivery) else {
             return false;
         };
-        self.acks.insert(lock.place, outcome as i8);
+        self.acks.insert(lock.key, outcome as i8);
         self.acks_at = Some(now);
-        self.calls.push((call, lock.place));
+        self.calls.push((call, lock.key));
         match outcome {
             Outcome::Renew => lock.renew_at = lock.renew_at.max(now + lock_time),
             _ => drop(self.locks.remove(delivery)),
@@ -150,7 +151,13 @@ impl Session {
         {
             unread.renew_at = now + every;
             for offset in unread.offsets() {
-                acks.insert((unread.partition, offset), RENEW);
+                acks.insert(
+                    RecordKey {
+                        partition: unread.partition,
+                        offset,
+                    },
+                    RENEW,
+                );
             }
             *acks_at = Some(now);
         }
@@ -165,7 +172,7 @@ impl Session {
                 return false;
             }
             lock.renew_at = now + every;
-            acks.insert(lock.place, RENEW);
+            acks.insert(lock.key, RENEW);
             *acks_at = Some(now);
             true
         });
@@ -174,7 +181,12 @@ impl Session {
     /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`:
     /// the host needs records. False if the session is over: it has neither partitions nor locked
     /// records, and the broker does not know it.
-    pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: &Wanted, fetches: bool) -> bool {
+    pub fn act(
+        &mut self,
+        turn: &mut SessionTurn<'_>,
+        wanted: &WantedPartitions,
+        fetches: bool,
+    ) -> bool {
         let ends = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
         if ends && self.epoch == OPENS && self.in_flight.is_none() {
             return false;
@@ -187,11 +199,11 @@ impl Session {
         // A fetch with a renewal brings no records, and one with another partition would add it to
         // the session.
         let mut checked = None;
-        let travels = |((partition, _), ack): (&Place, &i8)| {
+        let can_go_with_fetch = |(RecordKey { partition, .. }, ack): (&RecordKey, &i8)| {
             *ack != RENEW
                 && (checked.replace(*partition) == Some(*partition) || wanted.contains(partition))
         };
-        if fetches && self.acks.iter().all(travels) {
+        if fetches && self.acks.iter().all(can_go_with_fetch) {
             let asks = turn.options.records_max.max(0) as usize;
             let grows = asks > 2 * self.asked && self.acks.len() >= self.asked;
             let may_wait = self.acks_at.filter(|at| grows && *at > turn.now);
@@ -199,7 +211,8 @@ impl Session {
             if may_wait.is_some() && self.acks.values().all(|ack| *ack == Outcome::Accept as i8) {
                 let acks = std::mem::take(&mut self.acks);
                 self.fetch(turn, wanted, Duration::ZERO);
-                (self.acks, self.acks_at) = (acks, may_wait);
+                self.acks = acks;
+                self.acks_at = may_wait;
             } else {
                 let wait = turn.options.fetch_wait;
                 self.fetch(
@@ -229,7 +242,7 @@ impl Session {
         }
     }
 
-    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: &Wanted, wait: Duration) {
+    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: &WantedPartitions, wait: Duration) {
         let options = turn.options;
         let mut partitions = acknowledgements(&self.acks);
         let mut forgotten: Vec<Partition> = Vec::new();
@@ -345,7 +358,7 @@ impl Session {
     /// have, or that the host still has.
     pub fn lose(&mut self) -> Acks {
         self.epoch = OPENS;
-        self.partitions = Wanted::default();
+        self.partitions = WantedPartitions::default();
         self.unread.clear();
         self.acks_at = None;
         self.forget(&|_| true)
@@ -353,19 +366,19 @@ impl Session {
 
     /// Forgets the locks and acknowledgements of some records. Returns those that the host has
     /// finished, or still has.
-    pub fn forget(&mut self, is_lost: &dyn Fn(&Place) -> bool) -> Acks {
+    pub fn forget(&mut self, is_lost: &dyn Fn(&RecordKey) -> bool) -> Acks {
         let mut lost = Acks::new();
-        self.acks.retain(|place, ack| {
-            if is_lost(place) {
-                lost.insert(*place, *ack);
+        self.acks.retain(|key, ack| {
+            if is_lost(key) {
+                lost.insert(*key, *ack);
             }
-            !is_lost(place)
+            !is_lost(key)
         });
         self.locks.retain(&mut |lock| {
-            if is_lost(&lock.place) && lock.with_host {
-                lost.insert(lock.place, Outcome::Accept as i8);
+            if is_lost(&lock.key) && lock.with_host {
+                lost.insert(lock.key, Outcome::Accept as i8);
             }
-            !is_lost(&lock.place)
+            !is_lost(&lock.key)
         });
         lost
     }
@@ -410,10 +423,19 @@ impl SessionTurn<'_> {
 fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> {
     let mut partitions: SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> = SortedMap::new();
     let mut acks = acks.iter().peekable();
-    while let Some((&(partition, first), ack)) = acks.next() {
+    while let Some((
+        &RecordKey {
+            partition,
+            offset: first,
+        },
+        ack,
+    )) = acks.next()
+    {
         let mut last = first;
         let mut types = vec![*ack];
-        while let Some((_, ack)) = acks.next_if(|(place, _)| **place == (partition, last + 1)) {
+        while let Some((_, ack)) =
+            acks.next_if(|(key, _)| key.partition == partition && key.offset == last + 1)
+        {
             last += 1;
             types.push(*ack);
         }

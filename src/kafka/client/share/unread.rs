@@ -155,6 +155,7 @@ impl Unread {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Decoded(VecDeque<DecodedBatch>);
 
+/// A batch whose records are kept decoded.
 #[derive(Debug, Clone)]
 struct DecodedBatch {
     partition: Partition,

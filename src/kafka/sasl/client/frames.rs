@@ -18,6 +18,7 @@ pub(super) struct Head {
     pub correlation_id: i32,
 }
 
+/// Tracks where the frames of a byte stream begin.
 #[derive(Default)]
 pub(super) struct Frames {
     /// The bytes that have not passed. After `pass`, they begin with a frame.

@@ -34,7 +34,7 @@ use tabmq_protocol::{ApiMessage, ErrorCode, StrBytes};
 use crate::scram::to_base64;
 use crate::{Mechanism, ScramMechanism, Secret};
 use frames::{Frames, Head};
-use scram::{Challenged, Proven, Started};
+use scram::{ChallengeReceived, FirstMessageSent, ProofSent};
 
 /// The correlation id of the login's requests. Java's client reserves it for SASL, too.
 const CORRELATION_ID: i32 = i32::MAX;
@@ -110,9 +110,9 @@ pub struct OwnBytes {
 enum State {
     Handshake,
     Plain,
-    Challenge(Started),
-    Salting(Challenged),
-    Signature(Proven),
+    Challenge(FirstMessageSent),
+    Salting(ChallengeReceived),
+    Signature(ProofSent),
     /// With the time at which the next login is due, if the session is limited.
     Open(Option<Instant>),
     Closed,
@@ -352,7 +352,7 @@ impl Login {
             } => {
                 let random = mechanism.hmac(&self.seed, &self.sessions.to_be_bytes());
                 let (started, token) =
-                    Started::new(*mechanism, username, to_base64(&random[..NONCE_BYTES]));
+                    FirstMessageSent::new(*mechanism, username, to_base64(&random[..NONCE_BYTES]));
                 self.authenticate(token.into(), State::Challenge(started));
             }
             Credentials::Probe => return Err(Event::Broken),
@@ -375,7 +375,8 @@ impl Login {
 
     fn close(&mut self, event: Event) {
         self.state = State::Closed;
-        (self.requests, self.responses) = Default::default();
+        self.requests = Default::default();
+        self.responses = Default::default();
         self.event = Some(event);
     }
 }

@@ -10,14 +10,14 @@ const ITERATIONS_MAX: u32 = 1_000_000;
 const GS2_HEADER: &str = "n,,";
 
 /// The client has sent its first message.
-pub(super) struct Started {
+pub(super) struct FirstMessageSent {
     mechanism: ScramMechanism,
     nonce: String,
     first_bare: String,
 }
 
 /// The broker's challenge is valid, and the client needs the salted password.
-pub(super) struct Challenged {
+pub(super) struct ChallengeReceived {
     pub salt: Vec<u8>,
     pub iterations: u32,
     mechanism: ScramMechanism,
@@ -26,11 +26,11 @@ pub(super) struct Challenged {
 }
 
 /// The client has sent its proof.
-pub(super) struct Proven {
+pub(super) struct ProofSent {
     signature: Secret,
 }
 
-impl Started {
+impl FirstMessageSent {
     /// Also returns the first message.
     pub fn new(mechanism: ScramMechanism, username: &str, nonce: String) -> (Self, String) {
         let first_bare = format!("n={},r={nonce}", escape_name(username));
@@ -46,7 +46,7 @@ impl Started {
     }
 
     /// Checks the broker's first message.
-    pub fn challenged(self, message: &[u8]) -> Result<Challenged, String> {
+    pub fn challenged(self, message: &[u8]) -> Result<ChallengeReceived, String> {
         let foreign = "the broker's challenge is not one for this login";
         let message = str::from_utf8(message).map_err(|_| foreign)?;
         let (nonces, salt, count) = attributes(message).ok_or(foreign)?;
@@ -62,7 +62,7 @@ impl Started {
         })?;
         let final_without_proof = format!("c={},r={nonces}", to_base64(GS2_HEADER.as_bytes()));
         let auth_message = format!("{},{message},{final_without_proof}", self.first_bare);
-        Ok(Challenged {
+        Ok(ChallengeReceived {
             salt,
             iterations,
             mechanism: self.mechanism,
@@ -91,21 +91,21 @@ fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
         .then(|| (nonces, salt, count.parse().unwrap_or(u64::MAX)))
 }
 
-impl Challenged {
+impl ChallengeReceived {
     /// Also returns the client's last message.
-    pub fn prove(self, salted_password: &Secret) -> (Proven, String) {
+    pub fn prove(self, salted_password: &Secret) -> (ProofSent, String) {
         let mechanism = self.mechanism;
         let signed = self.auth_message.as_bytes();
         let proof = to_base64(&mechanism.client_proof(salted_password, signed));
         let signature = mechanism.server_signature(&mechanism.keys(salted_password), signed);
         (
-            Proven { signature },
+            ProofSent { signature },
             format!("{},p={proof}", self.final_without_proof),
         )
     }
 }
 
-impl Proven {
+impl ProofSent {
     /// Checks that the author of the broker's last message knows the password.
     pub fn verify(self, message: &[u8]) -> Result<(), String> {
         let message = String::from_utf8_lossy(message);
@@ -132,8 +132,8 @@ mod tests {
     const NONCES: &str = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
     const SALT: &str = "W22ZaJ0SNY7soEsUEjb6gQ==";
 
-    fn started() -> (Started, String) {
-        Started::new(ScramMechanism::Sha256, "user", NONCE.into())
+    fn started() -> (FirstMessageSent, String) {
+        FirstMessageSent::new(ScramMechanism::Sha256, "user", NONCE.into())
     }
 
     #[test]
@@ -143,7 +143,7 @@ mod tests {
         let challenged = started
             .challenged(format!("r={NONCES},s={SALT},i=4096").as_bytes())
             .unwrap();
-        let Challenged {
+        let ChallengeReceived {
             mechanism,
             salt,
             iterations,

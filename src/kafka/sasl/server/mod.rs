@@ -71,7 +71,8 @@ pub enum Step {
     },
 }
 
-/// See the module's head. It has no `Debug`, because its bytes may contain a password.
+/// The broker's state of one connection's login. It has no `Debug`, because its bytes may contain a
+/// password.
 #[derive(Clone)]
 pub struct Login {
     unread: BytesMut,

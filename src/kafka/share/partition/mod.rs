@@ -70,6 +70,7 @@ impl State {
     }
 }
 
+/// The delivery state of one record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Record {
     state: State,
@@ -113,7 +114,7 @@ struct Run {
 
 /// What a member asks for.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Wanted<'a> {
+pub(super) struct AcquireRequest<'a> {
     pub(super) now: Instant,
     pub(super) member: &'a Rc<str>,
     pub(super) config: &'a ShareGroupConfig,
@@ -135,7 +136,7 @@ pub(super) struct Acquired {
 
 /// Consecutive records that must become dead letters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Dead {
+pub(super) struct DeadRange {
     pub(super) first: i64,
     pub(super) last: i64,
     pub(super) deliveries: i16,
@@ -151,7 +152,7 @@ pub(super) struct Ack {
     pub(super) types: Vec<i8>,
 }
 
-/// See the file's head.
+/// The delivery state of each record that a share group has begun to read in one partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SharePartition {
     start: i64,
@@ -163,7 +164,7 @@ pub(super) struct SharePartition {
     /// The state differs from that of the last write.
     has_changed: bool,
     /// The last event has the state of all records.
-    is_told: bool,
+    is_reported: bool,
 }
 
 impl SharePartition {
@@ -176,7 +177,7 @@ impl SharePartition {
             is_writing: false,
             has_stored_start: true,
             has_changed: false,
-            is_told: false,
+            is_reported: false,
         };
         for batch in written
             .iter()
@@ -212,7 +213,7 @@ impl SharePartition {
             is_writing: false,
             has_stored_start: false,
             has_changed: true,
-            is_told: false,
+            is_reported: false,
         }
     }
 
@@ -270,7 +271,7 @@ impl SharePartition {
 
     /// Changes the records from `first` to `last`.
     fn change(&mut self, first: i64, last: i64, mut change: impl FnMut(&mut Record)) {
-        self.is_told = false;
+        self.is_reported = false;
         let from = self.split(first);
         let to = self.split(last + 1);
         self.runs
@@ -315,12 +316,14 @@ impl SharePartition {
         for run in self.runs.iter().filter(|run| run.record.is_free()) {
             let taken = left.min(run.last - run.first + 1);
             if taken > 0 {
-                (until, left) = (run.first + taken, left - taken);
+                until = run.first + taken;
+                left = left - taken;
             }
         }
         let new = left.min(config.locks_max - (self.end() - self.start));
         if new > 0 {
-            (until, left) = (self.end().saturating_add(new), left - new);
+            until = self.end().saturating_add(new);
+            left = left - new;
         }
         (until, records - left)
     }
@@ -329,7 +332,7 @@ impl SharePartition {
     /// from `position` on.
     pub(super) fn acquire(
         &mut self,
-        wanted: Wanted<'_>,
+        wanted: AcquireRequest<'_>,
         position: i64,
         batches: &[(i64, i64)],
     ) -> Vec<Acquired> {
@@ -387,7 +390,7 @@ impl SharePartition {
                 };
             });
         }
-        self.is_told = false;
+        self.is_reported = false;
         left = left.min(wanted.config.locks_max - (self.end() - self.start));
         for (first, last) in batches.iter().copied().filter(|_| !alone) {
             if left <= 0 {
@@ -565,7 +568,8 @@ impl SharePartition {
                         record.holder = None;
                     }
                 }
-                (self.has_changed, self.is_told) = (true, false);
+                self.has_changed = true;
+                self.is_reported = false;
             }
         }
         self.advance();
@@ -582,9 +586,9 @@ impl SharePartition {
     }
 
     /// The records that must become dead letters.
-    pub(super) fn dead(&self) -> Vec<Dead> {
+    pub(super) fn dead(&self) -> Vec<DeadRange> {
         let dead = self.runs.iter().filter(|run| run.record.state.is_dead());
-        let described = dead.map(|run| Dead {
+        let described = dead.map(|run| DeadRange {
             first: run.first,
             last: run.last,
             deliveries: run.record.deliveries,
@@ -594,8 +598,8 @@ impl SharePartition {
     }
 
     /// These records are dead letters now, or can't become any.
-    pub(super) fn bury(&mut self, dead: &[Dead]) {
-        for Dead { first, last, .. } in dead {
+    pub(super) fn archive_dead(&mut self, dead: &[DeadRange]) {
+        for DeadRange { first, last, .. } in dead {
             self.change(*first, *last, |record| {
                 if record.state.is_dead() {
                     record.state = State::Archived;
@@ -619,7 +623,8 @@ impl SharePartition {
             let kept = self.split(offset);
             self.runs.drain(..kept);
             self.start = offset;
-            (self.has_changed, self.is_told) = (true, false);
+            self.has_changed = true;
+            self.is_reported = false;
             self.advance();
         }
     }
@@ -632,7 +637,8 @@ impl SharePartition {
             return None;
         }
         self.writes += 1;
-        (self.is_writing, self.has_changed) = (true, false);
+        self.is_writing = true;
+        self.has_changed = false;
         let mut state = ShareState {
             epoch,
             leader_epoch,
@@ -674,7 +680,8 @@ impl SharePartition {
     /// The write has ended. If it failed, the members still have the records that they
     /// acknowledged. Returns the number of the write.
     pub(super) fn end_write(&mut self, done: bool) -> u64 {
-        (self.is_writing, self.is_told) = (false, false);
+        self.is_writing = false;
+        self.is_reported = false;
         self.has_changed |= !done;
         self.has_stored_start |= done;
         for Run { record, .. } in &mut self.runs {
@@ -691,7 +698,7 @@ impl SharePartition {
 
     /// True if the records have changed since the last event.
     pub(super) fn has_news(&self) -> bool {
-        !self.is_told
+        !self.is_reported
     }
 
     /// The event with the state of the records.
@@ -702,7 +709,7 @@ impl SharePartition {
         epoch: LeaderEpoch,
         skew: Skew,
     ) -> ClusterEvent {
-        self.is_told = true;
+        self.is_reported = true;
         let count = |run: &Run| (run.last - run.first + 1) as u64;
         let is_finished = |record: &Record| {
             record

@@ -31,7 +31,7 @@ fn take(
         .copied()
         .filter(|(_, last)| *last >= position)
         .collect();
-    let wanted = Wanted {
+    let wanted = AcquireRequest {
         now: Instant(0),
         member: &Rc::from(member),
         config: &config,
@@ -169,7 +169,7 @@ fn a_delivery_that_ends_with_the_leader_does_not_count() {
 }
 
 #[test]
-fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_buried() {
+fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_archived() {
     let config = ShareGroupConfig {
         dead_letters: true,
         ..config()
@@ -201,13 +201,13 @@ fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_buried() {
     assert_eq!((state.start, state.finished), (0, 0));
     partition.end_write(true);
     let dead = [
-        Dead {
+        DeadRange {
             first: 0,
             last: 0,
             deliveries: 5,
             rejected: false,
         },
-        Dead {
+        DeadRange {
             first: 1,
             last: 1,
             deliveries: 2,
@@ -218,7 +218,7 @@ fn a_record_is_dead_when_that_is_written_and_stays_so_until_it_is_buried() {
     // The next leader has the same to do.
     let mut next = SharePartition::new(state.start, &state.batches, &config);
     assert_eq!(next.dead(), dead);
-    next.bury(&dead);
+    next.archive_dead(&dead);
     assert_eq!((next.start, next.begin_write(0, 2).unwrap().start), (2, 2));
 }
 
@@ -363,7 +363,8 @@ proptest! {
                 }
                 Step::Elect => {
                     partition = SharePartition::new(written.start, &written.batches, &config);
-                    (writing, answered) = (None, Vec::new());
+                    writing = None;
+                    answered = Vec::new();
                     holders.clear();
                 }
             }

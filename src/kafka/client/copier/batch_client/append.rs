@@ -21,6 +21,7 @@ use crate::{ClientError, FailureKind, NetError, wire_topic};
 /// A broker remembers a producer's last five batches and recognizes duplicates of them.
 const IN_FLIGHT_MAX: usize = 5;
 
+/// The batches that one call appends, and those of them that are not acknowledged yet.
 #[derive(Debug)]
 pub(super) struct Append {
     pub batches: Bytes,
@@ -36,6 +37,7 @@ pub(super) struct Append {
     pub offsets_kept: bool,
 }
 
+/// A batch that was sent at least once.
 #[derive(Debug)]
 pub(super) struct Sent {
     bytes: Bytes,

@@ -25,7 +25,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Response};
 use super::super::net::{Backoff, Net, Pace, RETRY, Tag};
 use super::super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError,
-    Outbox, not_before,
+    OutputQueue, not_before,
 };
 use super::calls::{BatchCall, BatchReply, Bound, CopierCall, CopierReply};
 use super::identity::Identity;
@@ -40,7 +40,7 @@ const MOMENT: Duration = Duration::from_millis(5);
 const UNKNOWN_TOPIC_WAIT: Duration = Duration::from_secs(10);
 const DONE: BatchReply = BatchReply::Basic(CopierReply::Done);
 
-/// See the file's head.
+/// Reads and appends whole record batches, and retries each call until it stops making progress.
 #[derive(Debug)]
 pub struct BatchClient {
     now: Instant,
@@ -48,13 +48,14 @@ pub struct BatchClient {
     patience: Duration,
     request_timeout: Duration,
     net: Net,
-    out: Outbox<BatchReply, ()>,
+    out: OutputQueue<BatchReply, ()>,
     tasks: SortedMap<CallId, Task>,
     identity: Identity,
     polls: Polls,
     closed: bool,
 }
 
+/// A call that has no result yet.
 #[derive(Debug)]
 struct Task {
     topic: TopicName,
@@ -70,6 +71,7 @@ struct Task {
     last_error: Option<ClientError>,
 }
 
+/// What a task has to do, and how far it has come.
 #[derive(Debug)]
 enum Work {
     Read(Read),
@@ -152,7 +154,7 @@ impl BatchClient {
             patience,
             request_timeout,
             net,
-            out: Outbox::default(),
+            out: OutputQueue::default(),
             tasks: SortedMap::new(),
             identity: Identity::new(transactional_id, request_timeout),
             polls: Polls::default(),
@@ -399,7 +401,8 @@ impl BatchClient {
         else {
             if let Some(error) = self.identity.on_response(now, &mut self.net, tag, result) {
                 for task in self.tasks.values_mut() {
-                    (task.deadline, task.last_error) = (now, Some(error.clone()));
+                    task.deadline = now;
+                    task.last_error = Some(error.clone());
                 }
             }
             return;
@@ -443,6 +446,7 @@ impl BatchClient {
     }
 }
 
+/// How much a task has advanced.
 enum Progress {
     None,
     Some,

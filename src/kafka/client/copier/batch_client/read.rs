@@ -25,6 +25,7 @@ const FETCH_WAIT: Duration = Duration::from_millis(100);
 const EARLIEST: i64 = -2;
 const LATEST: i64 = -1;
 
+/// What one call reads, and its request in flight.
 #[derive(Debug)]
 pub(super) struct Read {
     /// `None` while the log start offset is looked up.

@@ -15,21 +15,20 @@
 //!   the request can name it as the producer's own.
 
 use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::TopicPartition;
 use tabmq_protocol::messages::GroupId;
-
-use super::Place;
 
 /// Where a transaction writes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Participant {
-    Partition(Place),
+    Partition(TopicPartition),
     Group(GroupId),
 }
 
 impl Participant {
-    pub fn partition(&self) -> Option<&Place> {
-        if let Self::Partition(place) = self {
-            Some(place)
+    pub fn partition(&self) -> Option<&TopicPartition> {
+        if let Self::Partition(tp) = self {
+            Some(tp)
         } else {
             None
         }

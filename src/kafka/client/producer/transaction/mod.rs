@@ -18,14 +18,14 @@ use std::collections::VecDeque;
 
 use tabmq_base::coded;
 use tabmq_base::time::{Duration, Instant, earliest};
-use tabmq_base::types::TopicName;
+use tabmq_base::types::{TopicName, TopicPartition};
 use tabmq_protocol::messages::TransactionalId;
 use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::super::coordinator::{Coordinator, KeyType};
 use super::super::net::{Backoff, Tag, TransactionProtocol};
 use super::super::{CallId, ClientError, FailureKind};
-use super::{Place, Producer, Tried};
+use super::{BlockedCalls, Producer};
 use classic::{Classic, Participant};
 
 /// The settings of a transactional producer.
@@ -41,6 +41,7 @@ pub struct TransactionalOptions {
 /// Offsets to commit for a group: topic, partition, next offset to read.
 pub type GroupOffsets = Vec<(TopicName, i32, i64)>;
 
+/// Where the producer is in the cycle of its transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
     New,
@@ -59,9 +60,9 @@ struct SendingOffsets {
     offsets: GroupOffsets,
 }
 
-/// The request in flight.
+/// The kinds of requests that a transaction sends, one at a time.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Asked {
+enum TxnRequest {
     Init,
     /// Adds partitions, or one group.
     Add(Vec<Participant>),
@@ -69,6 +70,22 @@ enum Asked {
     Hold(Participant),
     Offsets,
     End,
+}
+
+/// A `ProducerCall::Begin` that has no result yet.
+#[derive(Debug, Clone, Copy)]
+struct BeginCall {
+    call: CallId,
+    deadline: Instant,
+}
+
+/// A `ProducerCall::End` that has no result yet.
+#[derive(Debug, Clone, Copy)]
+struct EndCall {
+    call: CallId,
+    /// True to commit, false to abort.
+    commit: bool,
+    deadline: Instant,
 }
 
 /// The state of a producer's transactions.
@@ -79,14 +96,14 @@ pub(super) struct Transactions {
     phase: Phase,
     /// `None` with the protocol V2.
     classic: Option<Classic>,
-    asked: Option<(Tag, Asked)>,
+    in_flight: Option<(Tag, TxnRequest)>,
     retry_at: Option<Instant>,
     backoff: Backoff,
     /// The last error of a broker, for a call whose deadline passes.
     last_error: Option<ErrorCode>,
-    beginning: Option<(CallId, Instant)>,
+    beginning: Option<BeginCall>,
     offsets: VecDeque<SendingOffsets>,
-    ending: Option<(CallId, bool, Instant)>,
+    ending: Option<EndCall>,
     /// True if the coordinator may know of the open transaction.
     has_content: bool,
     /// True once EndTxn was sent. It may take effect at any moment, even after the call has timed
@@ -107,7 +124,7 @@ impl Transactions {
             coordinator,
             phase: Phase::New,
             classic: None,
-            asked: None,
+            in_flight: None,
             retry_at: None,
             backoff: Backoff::default(),
             last_error: None,
@@ -139,16 +156,16 @@ impl Transactions {
     }
 
     /// True while the partition's batches must wait until it is added to the transaction.
-    pub(super) fn lacks(&self, place: &Place) -> bool {
+    pub(super) fn lacks(&self, tp: &TopicPartition) -> bool {
         self.classic
             .as_ref()
-            .is_some_and(|classic| classic.lacks(&Participant::Partition(place.clone())))
+            .is_some_and(|classic| classic.lacks(&Participant::Partition(tp.clone())))
     }
 
     /// A batch has failed that may still be on its way to the partition.
-    pub(super) fn may_still_get(&mut self, place: &Place) {
+    pub(super) fn may_still_get(&mut self, tp: &TopicPartition) {
         if let Some(classic) = &mut self.classic {
-            classic.may_still_get(Participant::Partition(place.clone()));
+            classic.may_still_get(Participant::Partition(tp.clone()));
         }
     }
 
@@ -181,18 +198,18 @@ impl Transactions {
                     | ErrorCode::InvalidProducerIdMapping
             )
         );
-        let place = if fences {
+        let failure = if fences {
             &mut self.fenced
         } else {
             &mut self.failed
         };
-        place.get_or_insert_with(|| error.clone());
+        failure.get_or_insert_with(|| error.clone());
     }
 
     pub(super) fn next_deadline(&self) -> Option<Instant> {
         let calls = [
-            self.beginning.map(|(_, at)| at),
-            self.ending.map(|(_, _, at)| at),
+            self.beginning.map(|begin| begin.deadline),
+            self.ending.map(|end| end.deadline),
         ];
         let offsets = self
             .offsets
@@ -207,7 +224,7 @@ impl Transactions {
         if is_idle || self.fenced.is_some() {
             return None;
         }
-        let retry = self.retry_at.filter(|_| self.asked.is_none());
+        let retry = self.retry_at.filter(|_| self.in_flight.is_none());
         let find = self.coordinator.next_deadline();
         calls
             .into_iter()
@@ -233,7 +250,7 @@ impl Producer {
                 );
                 self.out.reply(call, Err(error));
             }
-            None => txns.beginning = Some((call, deadline)),
+            None => txns.beginning = Some(BeginCall { call, deadline }),
         }
     }
 
@@ -283,7 +300,11 @@ impl Producer {
         match error {
             Some(error) => self.out.reply(call, Err(error)),
             None => {
-                txns.ending = Some((call, commit, deadline));
+                txns.ending = Some(EndCall {
+                    call,
+                    commit,
+                    deadline,
+                });
                 if !commit {
                     self.drop_unsent();
                 }
@@ -294,7 +315,7 @@ impl Producer {
     /// The transaction is being aborted: fails everything that is not in flight.
     fn drop_unsent(&mut self) {
         let aborted = aborted();
-        self.tried = Tried::default();
+        self.blocked_calls = BlockedCalls::default();
         for id in std::mem::take(&mut self.waiting) {
             if let Some(call) = self.sends.get_mut(&id) {
                 call.unplaced.clear();

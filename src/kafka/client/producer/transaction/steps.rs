@@ -3,7 +3,7 @@
 use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
-use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName};
+use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
 use tabmq_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
@@ -14,8 +14,11 @@ use super::super::super::coordinator::Turn;
 use super::super::super::net::{Backoff, Lane, Pace, RETRY, Tag, TransactionProtocol};
 use super::super::super::transactional::{Writer, failure_of, version_max};
 use super::super::super::{CallId, ClientError, FailureKind, NetError, wire_topic};
-use super::super::{Place, Producer, ProducerReply};
-use super::{Asked, Classic, GroupOffsets, Participant, Phase, Transactions, aborted};
+use super::super::{Producer, ProducerReply};
+use super::{
+    BeginCall, Classic, EndCall, GroupOffsets, Participant, Phase, Transactions, TxnRequest,
+    aborted,
+};
 
 impl Producer {
     /// Does the next step of a transaction.
@@ -29,11 +32,11 @@ impl Producer {
         else {
             return;
         };
-        if txns.asked.is_some() || txns.retry_at.is_some_and(|at| at > now) {
+        if txns.in_flight.is_some() || txns.retry_at.is_some_and(|at| at > now) {
             return;
         }
         txns.retry_at = None;
-        let Some(asked) = self.next_step() else {
+        let Some(step) = self.next_step() else {
             return;
         };
         let Some(txns) = &mut self.transactions else {
@@ -43,7 +46,7 @@ impl Producer {
             .identity
             .map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
         let body = txns.request(
-            &asked,
+            &step,
             Writer {
                 transactional_id: Some(txns.id()),
                 producer_id,
@@ -52,7 +55,7 @@ impl Producer {
         );
         let version_max = version_max(txns.protocol(), body.key());
         let (lane, coordinator) = match txns.offsets.front_mut() {
-            Some(sending) if asked == Asked::Offsets => (Lane::Group, &mut sending.coordinator),
+            Some(sending) if step == TxnRequest::Offsets => (Lane::Group, &mut sending.coordinator),
             _ => (Lane::Meta, &mut txns.coordinator),
         };
         coordinator.find(now, &mut self.net);
@@ -62,14 +65,14 @@ impl Producer {
             coordinator,
         };
         if let Some(tag) = turn.ask(lane, body, version_max, self.options.client.request_timeout) {
-            txns.has_content |= matches!(asked, Asked::Add(_));
-            txns.is_sealed |= asked == Asked::End;
-            txns.asked = Some((tag, asked));
+            txns.has_content |= matches!(step, TxnRequest::Add(_));
+            txns.is_sealed |= step == TxnRequest::End;
+            txns.in_flight = Some((tag, step));
         }
     }
 
     /// The request that is due. Steps that need none are done at once.
-    fn next_step(&mut self) -> Option<Asked> {
+    fn next_step(&mut self) -> Option<TxnRequest> {
         let partitions = self.partitions_to_add();
         let led = partitions
             .into_iter()
@@ -81,15 +84,15 @@ impl Producer {
         }
         let late = txns.classic.as_ref().and_then(Classic::next_to_hold);
         match txns.phase {
-            Phase::New => txns.beginning.map(|_| Asked::Init),
-            Phase::Renewing => Some(late.map_or(Asked::Init, Asked::Hold)),
+            Phase::New => txns.beginning.map(|_| TxnRequest::Init),
+            Phase::Renewing => Some(late.map_or(TxnRequest::Init, TxnRequest::Hold)),
             Phase::Ready => {
-                let (call, _) = txns.beginning.take()?;
+                let BeginCall { call, .. } = txns.beginning.take()?;
                 txns.phase = Phase::Open;
                 self.out.reply(call, Ok(ProducerReply::Begun));
                 None
             }
-            Phase::Open if !partitions.is_empty() => Some(Asked::Add(partitions)),
+            Phase::Open if !partitions.is_empty() => Some(TxnRequest::Add(partitions)),
             Phase::Open if !txns.offsets.is_empty() => {
                 let group = txns.group()?;
                 let lacks = txns
@@ -97,13 +100,13 @@ impl Producer {
                     .as_ref()
                     .is_some_and(|classic| classic.lacks(&group));
                 Some(if lacks {
-                    Asked::Add(vec![group])
+                    TxnRequest::Add(vec![group])
                 } else {
-                    Asked::Offsets
+                    TxnRequest::Offsets
                 })
             }
             Phase::Open => {
-                let (call, commit, _) = txns
+                let EndCall { call, commit, .. } = txns
                     .ending
                     .filter(|_| self.sends.is_empty() && self.requests.is_empty())?;
                 if commit && let Some(error) = txns.failed.clone() {
@@ -121,21 +124,21 @@ impl Producer {
                 if late.is_some() {
                     txns.failed.get_or_insert_with(aborted);
                 }
-                Some(late.map_or(Asked::End, Asked::Hold))
+                Some(late.map_or(TxnRequest::End, TxnRequest::Hold))
             }
         }
     }
 
     /// The partitions whose batches wait until they are added to the transaction.
-    fn partitions_to_add(&self) -> Vec<Place> {
+    fn partitions_to_add(&self) -> Vec<TopicPartition> {
         let Some(txns) = &self.transactions else {
             return Vec::new();
         };
         let waiting = self
             .queues
             .iter()
-            .filter(|(place, queue)| !queue.batches.is_empty() && txns.lacks(place));
-        waiting.map(|(place, _)| place.clone()).collect()
+            .filter(|(tp, queue)| !queue.batches.is_empty() && txns.lacks(tp));
+        waiting.map(|(tp, _)| tp.clone()).collect()
     }
 
     /// Fails what waits in vain, because the transaction has failed or the producer is fenced.
@@ -147,7 +150,7 @@ impl Producer {
             return;
         };
         if txns.fenced.is_some() {
-            let begun = txns.beginning.take().map(|(call, _)| call);
+            let begun = txns.beginning.take().map(|begin| begin.call);
             let offsets = txns.offsets.drain(..).map(|sending| sending.call);
             let calls: Vec<CallId> = begun.into_iter().chain(offsets).collect();
             calls
@@ -156,7 +159,7 @@ impl Producer {
             self.answer_end(Some(error.clone()));
         }
         // After a gap in the sequence numbers, no batch can be sent before the next epoch.
-        let in_vain = if self.reset {
+        let in_vain = if self.needs_new_id {
             self.queues.keys().cloned().collect()
         } else {
             self.partitions_to_add()
@@ -169,7 +172,7 @@ impl Producer {
         let Some(txns) = &mut self.transactions else {
             return;
         };
-        if let Some((call, ..)) = txns.ending.take() {
+        if let Some(EndCall { call, .. }) = txns.ending.take() {
             let error = error.filter(|_| txns.phase == Phase::Open);
             self.out
                 .reply(call, error.map_or(Ok(ProducerReply::Ended), Err));
@@ -194,7 +197,8 @@ impl Producer {
             )
             .after(net.last_error()),
         };
-        if let Some((call, _)) = txns.beginning.take_if(|(_, at)| *at <= now) {
+        if let Some(BeginCall { call, .. }) = txns.beginning.take_if(|begin| begin.deadline <= now)
+        {
             self.out.reply(call, Err(late()));
         }
         while let Some(call) = txns
@@ -203,15 +207,15 @@ impl Producer {
             .filter(|first| first.deadline <= now)
             .map(|first| first.call)
         {
-            txns.forget(|asked| *asked == Asked::Offsets);
+            txns.forget(|step| *step == TxnRequest::Offsets);
             txns.offsets.pop_front();
             txns.failed.get_or_insert_with(late);
             self.out.reply(call, Err(late()));
         }
         // An open transaction stays open: `End` may be called again.
-        if txns.ending.is_some_and(|(.., at)| at <= now) {
+        if txns.ending.is_some_and(|end| end.deadline <= now) {
             let is_open = txns.phase == Phase::Open;
-            txns.forget(|asked| is_open && matches!(asked, Asked::End | Asked::Hold(_)));
+            txns.forget(|step| is_open && matches!(step, TxnRequest::End | TxnRequest::Hold(_)));
             self.answer_end(Some(late()));
         }
     }
@@ -239,28 +243,29 @@ impl Producer {
         if let Some(coordinator) = finding {
             let failure = coordinator.on_response(now, &mut self.net, tag, result)?;
             // The step that waits for this coordinator fails as if it had got the error itself.
-            let asked = txns.asked.is_none().then(|| self.next_step())??;
-            if (asked == Asked::Offsets) == is_of_group {
-                self.transaction_refused(now, asked, failure);
+            let step = txns.in_flight.is_none().then(|| self.next_step())??;
+            if (step == TxnRequest::Offsets) == is_of_group {
+                self.transaction_refused(now, step, failure);
             }
             return None;
         }
-        let Some((_, asked)) = txns.asked.take_if(|(asked, _)| *asked == tag) else {
+        let Some((_, step)) = txns.in_flight.take_if(|(sent, _)| *sent == tag) else {
             return Some(result);
         };
         if result
             .as_ref()
             .is_err_and(|error| *error != NetError::Unreachable)
         {
-            txns.may_still_arrive(&asked);
+            txns.may_still_arrive(&step);
         }
         // No request to add something has succeeded, so the coordinator may have nothing to abort.
-        let is_empty = asked == Asked::End && txns.classic.as_ref().is_some_and(Classic::is_empty);
+        let is_empty =
+            step == TxnRequest::End && txns.classic.as_ref().is_some_and(Classic::is_empty);
         let failure = failure_of(&self.net, tag.api, &result);
         match failure
             .filter(|error| !(is_empty && error.code() == Some(ErrorCode::InvalidTxnState)))
         {
-            None => self.transaction_answered(asked, result),
+            None => self.transaction_answered(step, result),
             Some(failure) => {
                 let failure = match (failure.code(), txns.offsets.front()) {
                     (Some(ErrorCode::GroupAuthorizationFailed), Some(sending)) => {
@@ -268,35 +273,36 @@ impl Producer {
                     }
                     _ => txns.name_in(failure),
                 };
-                self.transaction_refused(now, asked, failure);
+                self.transaction_refused(now, step, failure);
             }
         }
         None
     }
 
-    fn transaction_answered(&mut self, asked: Asked, result: Result<Response, NetError>) {
+    fn transaction_answered(&mut self, step: TxnRequest, result: Result<Response, NetError>) {
         let Some(txns) = &mut self.transactions else {
             return;
         };
         txns.backoff = Backoff::default();
-        match (asked, result, &mut txns.classic) {
-            (Asked::Init, Ok(Response::InitProducerId(body)), classic) => {
+        match (step, result, &mut txns.classic) {
+            (TxnRequest::Init, Ok(Response::InitProducerId(body)), classic) => {
                 let is_classic = self.net.transaction_protocol() == TransactionProtocol::Classic;
-                (*classic, txns.phase) = (is_classic.then(Classic::default), Phase::Ready);
+                *classic = is_classic.then(Classic::default);
+                txns.phase = Phase::Ready;
                 self.begin_epoch(body.producer_id.0, body.producer_epoch);
                 self.answer_end(None);
             }
-            (Asked::Add(participants), _, Some(classic)) => classic.add(participants),
-            (Asked::Hold(participant), _, Some(classic)) => {
+            (TxnRequest::Add(participants), _, Some(classic)) => classic.add(participants),
+            (TxnRequest::Hold(participant), _, Some(classic)) => {
                 classic.held(&participant, txns.phase == Phase::Open);
                 self.transaction_ended();
             }
-            (Asked::Offsets, ..) => {
+            (TxnRequest::Offsets, ..) => {
                 if let Some(sending) = txns.offsets.pop_front() {
                     self.out.reply(sending.call, Ok(ProducerReply::OffsetsSent));
                 }
             }
-            (Asked::End, Ok(Response::EndTxn(body)), classic) => {
+            (TxnRequest::End, Ok(Response::EndTxn(body)), classic) => {
                 if classic.is_none() && body.producer_epoch >= 0 {
                     self.begin_epoch(body.producer_id.0, body.producer_epoch);
                 }
@@ -312,7 +318,7 @@ impl Producer {
             .values_mut()
             .for_each(|queue| queue.next_sequence = 0);
         self.idle.clear();
-        self.reset = false;
+        self.needs_new_id = false;
     }
 
     /// The outcome is decided. A new epoch is asked for at once: later, the request could abort the
@@ -347,14 +353,14 @@ impl Producer {
         }
     }
 
-    fn transaction_refused(&mut self, now: Instant, asked: Asked, failure: ClientError) {
+    fn transaction_refused(&mut self, now: Instant, step: TxnRequest, failure: ClientError) {
         let Some(txns) = &mut self.transactions else {
             return;
         };
         let error = failure.code().unwrap_or(ErrorCode::UnsupportedVersion);
         txns.last_error = Some(error).filter(|error| error.is_retriable());
-        let coordinator = match asked {
-            Asked::Offsets => txns
+        let coordinator = match step {
+            TxnRequest::Offsets => txns
                 .offsets
                 .front_mut()
                 .map(|sending| &mut sending.coordinator),
@@ -373,14 +379,14 @@ impl Producer {
         if is_unknown {
             self.net.refresh(now);
         }
-        let of_offsets = asked == Asked::Offsets
+        let of_offsets = step == TxnRequest::Offsets
             || txns
                 .group()
-                .is_some_and(|one| asked == Asked::Add(vec![one]));
+                .is_some_and(|one| step == TxnRequest::Add(vec![one]));
         // An abort must not wait for offsets that may never be accepted, or for a topic that is
         // gone.
-        let needless = (of_offsets && matches!(txns.ending, Some((_, false, _))))
-            || (is_unknown && matches!(asked, Asked::Hold(_)));
+        let needless = (of_offsets && txns.ending.is_some_and(|end| !end.commit))
+            || (is_unknown && matches!(step, TxnRequest::Hold(_)));
         if !needless && error.is_retriable() {
             // The search for a coordinator has its own backoff.
             let at = if moved {
@@ -391,28 +397,28 @@ impl Producer {
             txns.retry_at = Some(at);
             return;
         }
-        match asked {
-            Asked::End if error == ErrorCode::TransactionAbortable => {
+        match step {
+            TxnRequest::End if error == ErrorCode::TransactionAbortable => {
                 txns.fail(&failure);
                 self.answer_end(Some(failure));
             }
             // The coordinator has ended the transaction differently: it took too long, or another
             // producer has the id.
-            Asked::End => txns.fenced = Some(failure),
-            Asked::Init if txns.phase == Phase::Renewing => txns.fenced = Some(failure),
-            Asked::Init | Asked::Hold(_) => {
+            TxnRequest::End => txns.fenced = Some(failure),
+            TxnRequest::Init if txns.phase == Phase::Renewing => txns.fenced = Some(failure),
+            TxnRequest::Init | TxnRequest::Hold(_) => {
                 // Unless the producer is fenced, another attempt may do better, for example with
                 // another timeout.
                 let failed = txns.failed.clone();
                 txns.fail(&failure);
                 txns.failed = failed;
-                if let (Asked::Hold(participant), Some(classic)) = (&asked, &mut txns.classic) {
+                if let (TxnRequest::Hold(participant), Some(classic)) = (&step, &mut txns.classic) {
                     classic.give_up(participant);
-                } else if let Some((call, _)) = txns.beginning.take() {
+                } else if let Some(BeginCall { call, .. }) = txns.beginning.take() {
                     self.out.reply(call, Err(failure));
                 }
             }
-            Asked::Add(_) | Asked::Offsets => {
+            TxnRequest::Add(_) | TxnRequest::Offsets => {
                 txns.fail(&failure);
                 if let Some(sending) = txns.offsets.pop_front_if(|_| of_offsets) {
                     self.out.reply(sending.call, Err(failure));
@@ -431,15 +437,15 @@ impl Transactions {
     }
 
     /// Stops waiting for the response to such a request.
-    fn forget(&mut self, is_such: impl FnOnce(&Asked) -> bool) {
-        if let Some((_, asked)) = self.asked.take_if(|(_, asked)| is_such(asked)) {
-            self.may_still_arrive(&asked);
+    fn forget(&mut self, is_such: impl FnOnce(&TxnRequest) -> bool) {
+        if let Some((_, step)) = self.in_flight.take_if(|(_, step)| is_such(step)) {
+            self.may_still_arrive(&step);
         }
     }
 
     /// A request has no response, but a broker may still serve it.
-    fn may_still_arrive(&mut self, asked: &Asked) {
-        let group = self.group().filter(|_| *asked == Asked::Offsets);
+    fn may_still_arrive(&mut self, step: &TxnRequest) {
+        let group = self.group().filter(|_| *step == TxnRequest::Offsets);
         if let Some(classic) = &mut self.classic {
             classic.has_stray_request = true;
             group
@@ -448,19 +454,19 @@ impl Transactions {
         }
     }
 
-    fn request(&self, asked: &Asked, writer: Writer) -> Request {
-        let participants = match asked {
-            Asked::Add(participants) => participants.as_slice(),
-            Asked::Hold(participant) => std::slice::from_ref(participant),
-            Asked::Init => {
+    fn request(&self, step: &TxnRequest, writer: Writer) -> Request {
+        let participants = match step {
+            TxnRequest::Add(participants) => participants.as_slice(),
+            TxnRequest::Hold(participant) => std::slice::from_ref(participant),
+            TxnRequest::Init => {
                 let is_held = self.classic.as_ref().is_some_and(Classic::is_held);
                 let epoch = writer.epoch.saturating_add(is_held.into());
                 let timeout_ms =
                     i32::try_from(self.options.timeout.as_millis()).unwrap_or(i32::MAX);
                 return Writer { epoch, ..writer }.init(timeout_ms);
             }
-            Asked::End => return writer.end(matches!(self.ending, Some((_, true, _)))),
-            Asked::Offsets => {
+            TxnRequest::End => return writer.end(self.ending.is_some_and(|end| end.commit)),
+            TxnRequest::Offsets => {
                 let mut body = TxnOffsetCommitRequest::default()
                     .with_transactional_id(self.id())
                     .with_producer_id(messages::ProducerId(writer.producer_id))
@@ -484,7 +490,10 @@ impl Transactions {
                 .with_producer_epoch(writer.epoch)
                 .with_group_id(group.clone())
                 .into(),
-            _ => writer.add_partitions(participants.iter().filter_map(Participant::partition)),
+            _ => {
+                let partitions = participants.iter().filter_map(Participant::partition);
+                writer.add_partitions(partitions.map(|tp| (&tp.topic, tp.partition.0)))
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ use tabmq_base::time::Instant;
 
 use super::super::Out;
 use super::super::api::ShareBatch;
-use super::super::locks::Lock;
+use super::super::locks::{Lock, RecordKey};
 use super::super::session::GAP;
 use super::super::unread::Unread;
 use super::Sessions;
@@ -55,10 +55,13 @@ impl Sessions {
                 let first_delivery = self.next_delivery;
                 for record in &part.records {
                     let delivery = self.next_delivery;
-                    let place = (partition, record.offset.0);
+                    let key = RecordKey {
+                        partition,
+                        offset: record.offset.0,
+                    };
                     session.locks.push(Lock {
                         delivery,
-                        place,
+                        key,
                         renew_at,
                         with_host: false,
                     });

@@ -20,8 +20,8 @@ use super::super::net::{Net, RETRY, Tag};
 use super::super::{CallId, ClientError, NetError, Resource};
 use super::Out;
 use super::api::{Outcome, ShareBatch, ShareOptions, ShareReply};
-use super::locks::{Lock, Partition, Place};
-use super::session::{Acks, GAP, InFlight, RENEW, Session, SessionTurn, Wanted};
+use super::locks::{Lock, Partition, RecordKey};
+use super::session::{Acks, GAP, InFlight, RENEW, Session, SessionTurn, WantedPartitions};
 use super::unread::{Decoded, Unread};
 
 /// `group.share.record.lock.duration.ms`, until a broker says how long its locks are.
@@ -30,7 +30,7 @@ const LOCK_TIME: Duration = Duration::from_secs(30);
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
 
 /// What a response says of a partition.
-struct Answer {
+struct PartitionResponse {
     partition: Partition,
     /// Why there are no records.
     error: Option<ClientError>,
@@ -40,7 +40,7 @@ struct Answer {
     acquired: Vec<AcquiredRecords>,
 }
 
-/// See the file's head.
+/// A share consumer's session with each broker, and the batches that wait for the host.
 #[derive(Debug, Clone)]
 pub(super) struct Sessions {
     options: ShareOptions,
@@ -50,7 +50,7 @@ pub(super) struct Sessions {
     /// Partitions that failed, with the time at which to read them again.
     paused: SortedMap<Partition, Instant>,
     /// The partitions to read from each broker.
-    wanted: SortedMap<BrokerId, Wanted>,
+    wanted: SortedMap<BrokerId, WantedPartitions>,
     /// The version of the metadata and the assignment for which `wanted` holds. `None` if it leaves
     /// a partition out.
     planned: Option<(u64, Assignment)>,
@@ -135,7 +135,7 @@ impl Sessions {
         let options = &self.options;
         let renews = self.renews;
         let every = self.lock_time / 2;
-        let none = Wanted::default();
+        let none = WantedPartitions::default();
         self.sessions.retain(|broker, session| {
             if renews {
                 session.renew_due(now, every, options.extends_locks);
@@ -261,30 +261,36 @@ impl Sessions {
             Ok(Response::ShareFetch(body)) => {
                 let error = failure(body.error_code, body.error_message.as_deref());
                 let answers = body.responses.into_iter().flat_map(|topic| {
-                    topic.partitions.into_iter().map(move |data| Answer {
-                        partition: (topic.topic_id, data.partition_index),
-                        error: failure(data.error_code, data.error_message.as_deref()),
-                        ack_error: failure(data.acknowledge_error_code, None),
-                        records: data.records,
-                        acquired: data.acquired_records,
-                    })
+                    topic
+                        .partitions
+                        .into_iter()
+                        .map(move |data| PartitionResponse {
+                            partition: (topic.topic_id, data.partition_index),
+                            error: failure(data.error_code, data.error_message.as_deref()),
+                            ack_error: failure(data.acknowledge_error_code, None),
+                            records: data.records,
+                            acquired: data.acquired_records,
+                        })
                 });
                 (
                     error,
                     body.acquisition_lock_timeout_ms,
-                    answers.collect::<Vec<Answer>>(),
+                    answers.collect::<Vec<PartitionResponse>>(),
                 )
             }
             Ok(Response::ShareAcknowledge(body)) => {
                 let error = failure(body.error_code, body.error_message.as_deref());
                 let answers = body.responses.into_iter().flat_map(|topic| {
-                    topic.partitions.into_iter().map(move |data| Answer {
-                        partition: (topic.topic_id, data.partition_index),
-                        error: None,
-                        ack_error: failure(data.error_code, None),
-                        records: Bytes::new(),
-                        acquired: Vec::new(),
-                    })
+                    topic
+                        .partitions
+                        .into_iter()
+                        .map(move |data| PartitionResponse {
+                            partition: (topic.topic_id, data.partition_index),
+                            error: None,
+                            ack_error: failure(data.error_code, None),
+                            records: Bytes::new(),
+                            acquired: Vec::new(),
+                        })
                 });
                 (error, body.acquisition_lock_timeout_ms, answers.collect())
             }
@@ -293,14 +299,14 @@ impl Sessions {
             {
                 // Nothing was sent. The other acknowledgements go without the renewals.
                 self.renews = false;
-                for (call, place) in flight.calls {
-                    match flight.acks.get(&place) {
+                for (call, key) in flight.calls {
+                    match flight.acks.get(&key) {
                         Some(&RENEW) => out.reply(call, Err(net.failure(&error))),
-                        _ => session.calls.push((call, place)),
+                        _ => session.calls.push((call, key)),
                     }
                 }
-                for (place, ack) in flight.acks.into_iter().filter(|(_, ack)| *ack != RENEW) {
-                    session.acknowledge(now, place, ack);
+                for (key, ack) in flight.acks.into_iter().filter(|(_, ack)| *ack != RENEW) {
+                    session.acknowledge(now, key, ack);
                 }
                 return;
             }
@@ -347,24 +353,24 @@ impl Sessions {
         net: &mut Net,
         broker: BrokerId,
         flight: &mut InFlight,
-        answer: Answer,
+        answer: PartitionResponse,
         out: &mut Out,
     ) {
         let partition = answer.partition;
         if let Some(error) = answer.ack_error.clone() {
             let mut failed = Acks::new();
-            flight.acks.retain(|place, ack| {
-                let fails = place.0 == partition;
+            flight.acks.retain(|key, ack| {
+                let fails = key.partition == partition;
                 if fails {
-                    failed.insert(*place, *ack);
+                    failed.insert(*key, *ack);
                 }
                 !fails
             });
             // A lock that was not extended has probably expired. To try again could fail the
             // renewals of other records.
             if let Some(session) = self.sessions.get_mut(&broker) {
-                let is_lost = |place: &Place| failed.get(place) == Some(&RENEW);
-                session.locks.retain(&mut |lock| !is_lost(&lock.place));
+                let is_lost = |key: &RecordKey| failed.get(key) == Some(&RENEW);
+                session.locks.retain(&mut |lock| !is_lost(&lock.key));
                 // Of records that were not decoded the host has never heard.
                 let (lost, kept): (VecDeque<Unread>, _) =
                     session.unread.drain(..).partition(|unread| {
@@ -376,8 +382,8 @@ impl Sessions {
                 session.unread = kept;
                 failed.retain(|(_, offset), _| !lost.iter().any(|unread| unread.has(*offset)));
             }
-            flight.calls.retain(|(call, place)| {
-                let fails = place.0 == partition;
+            flight.calls.retain(|(call, key)| {
+                let fails = key.partition == partition;
                 if fails {
                     out.reply(*call, Err(error.clone()));
                 }
@@ -420,7 +426,12 @@ impl Sessions {
 
     /// A record that comes again had lost its lock. The broker knows records only by their offsets,
     /// and would take an acknowledgement of the earlier delivery for one of the new delivery.
-    fn end_earlier_deliveries(&mut self, broker: BrokerId, answer: &Answer, out: &mut Out) {
+    fn end_earlier_deliveries(
+        &mut self,
+        broker: BrokerId,
+        answer: &PartitionResponse,
+        out: &mut Out,
+    ) {
         let Some(session) = self
             .sessions
             .get_mut(&broker)
@@ -428,7 +439,7 @@ impl Sessions {
         else {
             return;
         };
-        let comes_again = |(partition, offset): &Place| {
+        let comes_again = |RecordKey { partition, offset }: &RecordKey| {
             let has =
                 |range: &AcquiredRecords| (range.first_offset..=range.last_offset).contains(offset);
             *partition == answer.partition && answer.acquired.iter().any(has)
@@ -438,10 +449,7 @@ impl Sessions {
             return;
         }
         let error = ClientError::protocol(ErrorCode::InvalidRecordState, None);
-        for (call, _) in session
-            .calls
-            .extract_if(.., |(_, place)| comes_again(place))
-        {
+        for (call, _) in session.calls.extract_if(.., |(_, key)| comes_again(key)) {
             out.reply(call, Err(error.clone()));
         }
         self.not_acknowledged(lost, &error, out);

@@ -1,4 +1,5 @@
-//! The requests with which this part of the broker asks the others, and their answers.
+//! The requests that the share groups send to the replicas and the coordinators, and the handling
+//! of their responses.
 
 use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, ShareStart};
 use tabmq_base::time::Dated;
@@ -18,7 +19,7 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
-use super::partition::{Dead, SharePartition};
+use super::partition::{DeadRange, SharePartition};
 use super::{AckResult, Context, RETRY, Shares};
 
 /// ListOffsets' timestamps for the end and the start of a log.
@@ -26,9 +27,10 @@ pub(super) const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const READ_COMMITTED: i8 = 1;
 
-/// What was asked. An answer counts only in the leader epoch of the question.
+/// The purpose of a request in flight. Its response counts only in the leader epoch in which it was
+/// sent.
 #[derive(Debug, Clone)]
-pub(super) enum Question {
+pub(super) enum InternalRequest {
     /// How far is the group in the partition?
     State(ShareKey, LeaderEpoch),
     /// Was the partition added after the group subscribed to the topic?
@@ -40,9 +42,9 @@ pub(super) enum Question {
     /// Read records into the cache.
     Records(ShareKey, LeaderEpoch),
     /// Read the originals of dead letters.
-    Originals(ShareKey, LeaderEpoch, Vec<Dead>),
+    Originals(ShareKey, LeaderEpoch, Vec<DeadRange>),
     /// Write dead letters.
-    DeadLetters(ShareKey, LeaderEpoch, Vec<Dead>),
+    DeadLetters(ShareKey, LeaderEpoch, Vec<DeadRange>),
     /// Read, write or delete states of a group, for a client's request.
     States(ReplyToken, String),
     /// Where do the partitions end?
@@ -97,10 +99,10 @@ impl Shares {
         cx: &mut Context<'_>,
         to: BrokerId,
         body: impl Into<Request>,
-        question: Question,
+        purpose: InternalRequest,
     ) {
         let timeout = cx.config.request_timeout();
-        let lane = if let Question::DeadLetters(..) = question {
+        let lane = if let InternalRequest::DeadLetters(..) = purpose {
             Lane::DeadLetters
         } else {
             Lane::Shares
@@ -109,7 +111,7 @@ impl Shares {
             .turn
             .fx
             .request(Asker::Shares, to, lane, body.into(), timeout);
-        self.questions.insert(id, question);
+        self.internal_requests.insert(id, purpose);
     }
 
     /// The broker that has the group's state of a partition. Otherwise ask again later.
@@ -147,7 +149,12 @@ impl Shares {
         let body = ReadShareGroupStateRequest::default()
             .with_group_id(StrBytes::from_string(key.group.clone()))
             .with_topics(vec![topic]);
-        self.ask(cx, coordinator, body, Question::State(key.clone(), epoch));
+        self.ask(
+            cx,
+            coordinator,
+            body,
+            InternalRequest::State(key.clone(), epoch),
+        );
     }
 
     /// Asks the group coordinator about a partition without a state. It has a start offset for one
@@ -159,7 +166,7 @@ impl Shares {
         if key.log.partition.0 == 0 || shared.config.start == ShareStart::Earliest {
             return self.ask_start(cx, key, None);
         }
-        let question = Question::Added(key.clone(), shared.epoch);
+        let purpose = InternalRequest::Added(key.clone(), shared.epoch);
         let found = cx.coordinator(OFFSETS_TOPIC, &key.group);
         let (Some(coordinator), Some(topic)) = (found, cx.image.topic(key.log.topic_id)) else {
             return self.retry_later(cx, key);
@@ -174,7 +181,7 @@ impl Shares {
             cx,
             coordinator,
             DescribeShareGroupOffsetsRequest::default().with_groups(vec![group]),
-            question,
+            purpose,
         );
     }
 
@@ -216,7 +223,7 @@ impl Shares {
             cx,
             cx.config.node_id,
             body,
-            Question::Start(key.clone(), epoch),
+            InternalRequest::Start(key.clone(), epoch),
         );
     }
 
@@ -255,22 +262,22 @@ impl Shares {
             cx,
             coordinator,
             body,
-            Question::Write(key.clone(), LeaderEpoch(state.leader_epoch)),
+            InternalRequest::Write(key.clone(), LeaderEpoch(state.leader_epoch)),
         );
     }
 
     /// Takes the result of a request of `Asker::Shares`.
     pub fn answered(&mut self, cx: &mut Context<'_>, id: RequestId, result: PeerResult) {
-        let question = self.questions.remove(&id);
+        let purpose = self.internal_requests.remove(&id);
         if let Some(
-            Question::State(key, epoch)
-            | Question::Added(key, epoch)
-            | Question::Start(key, epoch)
-            | Question::Write(key, epoch)
-            | Question::Records(key, epoch)
-            | Question::Originals(key, epoch, _)
-            | Question::DeadLetters(key, epoch, _),
-        ) = &question
+            InternalRequest::State(key, epoch)
+            | InternalRequest::Added(key, epoch)
+            | InternalRequest::Start(key, epoch)
+            | InternalRequest::Write(key, epoch)
+            | InternalRequest::Records(key, epoch)
+            | InternalRequest::Originals(key, epoch, _)
+            | InternalRequest::DeadLetters(key, epoch, _),
+        ) = &purpose
         {
             if self
                 .partitions
@@ -281,11 +288,13 @@ impl Shares {
             }
             self.touch(key);
         }
-        match (question, result) {
-            (Some(Question::State(key, _)), result) => self.state_read(cx, &key, result),
-            (Some(Question::Added(key, _)), result) => self.added_answered(cx, &key, &result),
-            (Some(Question::Start(key, _)), result) => self.start_found(cx, &key, result),
-            (Some(Question::Write(key, _)), result) => {
+        match (purpose, result) {
+            (Some(InternalRequest::State(key, _)), result) => self.state_read(cx, &key, result),
+            (Some(InternalRequest::Added(key, _)), result) => {
+                self.added_answered(cx, &key, &result)
+            }
+            (Some(InternalRequest::Start(key, _)), result) => self.start_found(cx, &key, result),
+            (Some(InternalRequest::Write(key, _)), result) => {
                 let code = match result {
                     Ok(Response::WriteShareGroupState(response)) => {
                         let topic = response.results.first();
@@ -298,17 +307,17 @@ impl Shares {
                 let error = code.map_or(Some(ErrorCode::RequestTimedOut), ErrorCode::try_from_code);
                 self.write_ended(cx, &key, error.map_or(Ok(()), Err));
             }
-            (Some(Question::Records(key, _)), result) => self.shared_read(cx, &key, result),
-            (Some(Question::Originals(key, _, dead)), result) => {
+            (Some(InternalRequest::Records(key, _)), result) => self.shared_read(cx, &key, result),
+            (Some(InternalRequest::Originals(key, _, dead)), result) => {
                 self.originals_read(cx, &key, dead, result)
             }
-            (Some(Question::DeadLetters(key, _, dead)), result) => {
+            (Some(InternalRequest::DeadLetters(key, _, dead)), result) => {
                 self.dead_written(cx, &key, &dead, result)
             }
-            (Some(Question::States(token, group)), result) => {
+            (Some(InternalRequest::States(token, group)), result) => {
                 self.states_answered(cx, token, &group, result);
             }
-            (Some(Question::Ends(token, logs)), result) => {
+            (Some(InternalRequest::Ends(token, logs)), result) => {
                 self.ends_answered(cx, token, &logs, result)
             }
             (None, _) => {}

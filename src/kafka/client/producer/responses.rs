@@ -1,8 +1,10 @@
-//! Handles responses, and gives each call its result.
+//! Handles the responses to Produce requests: completes, retries or fails each batch, and gives a
+//! call its result when all its records have one.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
+use tabmq_base::types::TopicPartition;
 use tabmq_protocol::messages::ProduceResponse;
 use tabmq_protocol::messages::produce_response::PartitionProduceResponse;
 use tabmq_protocol::{ApiKey, ErrorCode, Response};
@@ -11,11 +13,13 @@ use super::super::net::{Backoff, Pace, RETRY, Tag};
 use super::super::{CallId, ClientError, NetError};
 use super::batch::{Batch, Origin};
 use super::splitting::is_about_content;
-use super::{Place, Producer, ProducerReply, Queue, RecordOutcome, SendCall, SendResult, Tried};
+use super::{
+    BlockedCalls, PartitionQueue, Producer, ProducerReply, RecordOutcome, SendCall, SendResult,
+};
 
-/// How a failed attempt ended that is to be repeated.
+/// How an attempt has failed, if it is to be repeated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Attempt {
+enum FailedAttempt {
     NotSent,
     /// The batch may have been appended.
     Unknown,
@@ -31,6 +35,7 @@ struct Appended {
 }
 
 impl Producer {
+    /// Handles the result of any of the producer's requests: a response, or a network error.
     pub(super) fn on_result(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
         if self.init == Some(tag) {
             return self.on_identity(now, result);
@@ -38,164 +43,180 @@ impl Producer {
         let Some(result) = self.on_transaction(now, tag, result) else {
             return;
         };
-        let Some(places) = self.requests.remove(&tag) else {
+
+        let Some(partitions) = self.requests.remove(&tag) else {
             return;
         };
-        for place in &places {
+        for tp in &partitions {
             if let Some(queue) = self
                 .queues
-                .get_mut(place)
+                .get_mut(tp)
                 .filter(|queue| queue.in_flight == Some(tag))
             {
                 queue.in_flight = None;
             }
         }
+
         match result {
-            Ok(Response::Produce(body)) => self.on_produced(now, places, &body),
+            Ok(Response::Produce(body)) => self.on_produced(now, partitions, &body),
             Err(error @ NetError::Unsupported(_)) => {
-                for place in &places {
-                    if let Some(batch) = self.pop_front(place) {
-                        self.batch_failed(place, batch, self.net.failure(&error));
+                for tp in &partitions {
+                    if let Some(batch) = self.pop_front(tp) {
+                        self.batch_failed(tp, batch, self.net.failure(&error));
                     }
                 }
             }
             Err(NetError::Unreachable) => {
                 self.net.refresh(now);
-                for place in &places {
-                    self.retry(now, place, Attempt::NotSent);
+                for tp in &partitions {
+                    self.retry(now, tp, FailedAttempt::NotSent);
                 }
             }
             _ => {
                 self.net.refresh(now);
-                for place in &places {
-                    self.retry(now, place, Attempt::Unknown);
+                for tp in &partitions {
+                    self.retry(now, tp, FailedAttempt::Unknown);
                 }
             }
         }
     }
 
-    fn on_produced(&mut self, now: Instant, places: Vec<Place>, body: &ProduceResponse) {
-        let mut answers = SortedMap::new();
+    /// Decides from a Produce response what happens to the batch of each partition in the request.
+    fn on_produced(
+        &mut self,
+        now: Instant,
+        partitions: Vec<TopicPartition>,
+        body: &ProduceResponse,
+    ) {
+        let mut responses = SortedMap::new();
         for topic in &body.responses {
-            answers.extend(
+            responses.extend(
                 topic
                     .partition_responses
                     .iter()
-                    .map(|one| ((topic.name.as_str(), one.index), one)),
+                    .map(|response| ((topic.name.as_str(), response.index), response)),
             );
         }
-        for place in places {
-            let answer = answers.get(&(place.0.as_str(), place.1));
-            let unacked =
-                |queue: &Queue| queue.batches.front().is_some_and(|front| front.acks == 0);
-            if self.queues.get(&place).is_some_and(unacked) {
-                if let Some(batch) = self.pop_front(&place) {
-                    self.batch_done(&place, batch, Appended::default());
+
+        for tp in partitions {
+            let response = responses.get(&(tp.topic.as_str(), tp.partition.0));
+            let expects_no_response =
+                |queue: &PartitionQueue| queue.batches.front().is_some_and(|front| front.acks == 0);
+            if self.queues.get(&tp).is_some_and(expects_no_response) {
+                if let Some(batch) = self.pop_front(&tp) {
+                    self.batch_done(&tp, batch, Appended::default());
                 }
                 continue;
             }
-            let Some(answer) = answer else {
-                self.retry(now, &place, Attempt::Unknown);
+
+            let Some(response) = response else {
+                self.retry(now, &tp, FailedAttempt::Unknown);
                 continue;
             };
-            match ErrorCode::try_from_code(answer.error_code) {
+            match ErrorCode::try_from_code(response.error_code) {
                 None => {
-                    if let Some(batch) = self.pop_front(&place) {
+                    if let Some(batch) = self.pop_front(&tp) {
                         let known = |value: i64| (value >= 0).then_some(value);
                         let appended = Appended {
-                            base_offset: known(answer.base_offset),
-                            log_append_time: known(answer.log_append_time_ms),
-                            log_start_offset: known(answer.log_start_offset),
+                            base_offset: known(response.base_offset),
+                            log_append_time: known(response.log_append_time_ms),
+                            log_start_offset: known(response.log_start_offset),
                         };
-                        self.batch_done(&place, batch, appended);
+                        self.batch_done(&tp, batch, appended);
                     }
                 }
                 Some(ErrorCode::DuplicateSequenceNumber) => {
-                    if let Some(batch) = self.pop_front(&place) {
-                        self.batch_done(&place, batch, Appended::default());
+                    if let Some(batch) = self.pop_front(&tp) {
+                        self.batch_done(&tp, batch, Appended::default());
                     }
                 }
                 Some(error)
                     if is_about_content(error)
                         && self
-                            .split_refused(&place, answer.error_message.as_deref())
+                            .split_refused(&tp, response.error_message.as_deref())
                             .is_some() => {}
-                // Its transaction can only be aborted; then the numbers begin anew.
+                // The transaction can only be aborted, and that restarts the sequence numbers.
                 Some(error) if self.transactions.is_some() && !error.is_retriable() => {
-                    self.refused(&place, error, answer);
+                    self.fail_first_batch(&tp, error, response);
                 }
                 Some(
                     error @ (ErrorCode::OutOfOrderSequenceNumber
                     | ErrorCode::UnknownProducerId
                     | ErrorCode::InvalidProducerEpoch),
                 ) => {
-                    self.reset = true;
-                    self.retry(now, &place, Attempt::Failed(error));
+                    self.needs_new_id = true;
+                    self.retry(now, &tp, FailedAttempt::Failed(error));
                     if let Some(front) = self
                         .queues
-                        .get_mut(&place)
-                        .and_then(|q| q.batches.front_mut())
+                        .get_mut(&tp)
+                        .and_then(|queue| queue.batches.front_mut())
                     {
                         front.refused = front.producer.is_some();
                     }
                 }
                 Some(error) if error.is_retriable() => {
                     if error == ErrorCode::UnknownTopicOrPartition {
-                        self.net.is_missing(&place.0);
+                        self.net.is_missing(&tp.topic);
                     }
                     if error == ErrorCode::KafkaStorageError
                         && let Some(front) = self
                             .queues
-                            .get_mut(&place)
-                            .and_then(|q| q.batches.front_mut())
+                            .get_mut(&tp)
+                            .and_then(|queue| queue.batches.front_mut())
                     {
-                        front.storage_fault = answer
+                        front.storage_fault = response
                             .error_message
                             .as_ref()
-                            .map(|it| it.as_str().to_owned());
+                            .map(|message| message.as_str().to_owned());
                     }
                     self.net.refresh(now);
-                    self.retry(now, &place, Attempt::Failed(error));
+                    self.retry(now, &tp, FailedAttempt::Failed(error));
                 }
                 Some(error) => {
-                    self.refused(&place, error, answer);
+                    self.fail_first_batch(&tp, error, response);
                     // Only a refusal of the content proves that the broker has not used the
                     // sequence number.
-                    self.reset |= self.options.idempotent && !is_about_content(error);
+                    self.needs_new_id |= self.options.idempotent && !is_about_content(error);
                 }
             }
         }
     }
 
     /// Fails the first batch with the broker's error.
-    fn refused(&mut self, place: &Place, error: ErrorCode, answer: &PartitionProduceResponse) {
-        let Some(mut batch) = self.pop_front(place) else {
+    fn fail_first_batch(
+        &mut self,
+        tp: &TopicPartition,
+        error: ErrorCode,
+        response: &PartitionProduceResponse,
+    ) {
+        let Some(mut batch) = self.pop_front(tp) else {
             return;
         };
         batch.unknown |= error == ErrorCode::UnknownServerError;
-        let message = answer
+        let message = response
             .error_message
             .as_ref()
             .map(|message| message.as_str());
         self.batch_failed(
-            place,
+            tp,
             batch,
             ClientError::protocol(error, message).to(ApiKey::Produce),
         );
     }
 
     /// Sends the first batch again after a pause.
-    fn retry(&mut self, now: Instant, place: &Place, attempt: Attempt) {
-        let Some(queue) = self.queues.get_mut(place) else {
+    fn retry(&mut self, now: Instant, tp: &TopicPartition, attempt: FailedAttempt) {
+        let Some(queue) = self.queues.get_mut(tp) else {
             return;
         };
         let Some(front) = queue.batches.front_mut().filter(|front| front.attempts > 0) else {
             return;
         };
+
         match attempt {
-            Attempt::NotSent => {}
-            Attempt::Unknown => front.unknown = true,
-            Attempt::Failed(error) => {
+            FailedAttempt::NotSent => {}
+            FailedAttempt::Unknown => front.unknown = true,
+            FailedAttempt::Failed(error) => {
                 front.last_error = Some(error);
                 // After these errors the batch may still be in a log. A leader that was replaced
                 // while the batch waited for its replicas only says that it no longer leads; a
@@ -211,22 +232,24 @@ impl Producer {
                         && error == ErrorCode::NotLeaderOrFollower);
             }
         }
+
         queue.retry_at = Some(match attempt {
             // Connections have their own backoff.
-            Attempt::NotSent => now + RETRY * front.attempts.min(2),
+            FailedAttempt::NotSent => now + RETRY * front.attempts.min(2),
             _ => queue.backoff.retry_at(now, Pace::REQUEST, self.net.salt()),
         });
     }
 
-    fn pop_front(&mut self, place: &Place) -> Option<Batch> {
-        let queue = self.queues.get_mut(place)?;
+    fn pop_front(&mut self, tp: &TopicPartition) -> Option<Batch> {
+        let queue = self.queues.get_mut(tp)?;
         // The batch may have expired in the meantime; then another one is first now.
         queue.batches.pop_front_if(|front| front.attempts > 0)
     }
 
-    fn batch_done(&mut self, place: &Place, batch: Batch, appended: Appended) {
+    /// Reports an acknowledged batch to the calls that have records in it.
+    fn batch_done(&mut self, tp: &TopicPartition, batch: Batch, appended: Appended) {
         self.release(&batch);
-        if let Some(queue) = self.queues.get_mut(place) {
+        if let Some(queue) = self.queues.get_mut(tp) {
             queue.backoff = Backoff::default();
             if batch.split_from_unknown && batch.producer.is_some() {
                 queue
@@ -245,8 +268,8 @@ impl Producer {
             if let Some(call) = self.sends.get_mut(&part.call) {
                 call.settle(&batch.origins[part.records.clone()], outcome);
                 let result = SendResult {
-                    topic: place.0.clone(),
-                    partition: place.1,
+                    topic: tp.topic.clone(),
+                    partition: tp.partition.0,
                     base_offset: appended
                         .base_offset
                         .map(|base| base + part.records.start as i64),
@@ -255,26 +278,31 @@ impl Producer {
                 };
                 // A call with several batches in a partition gets the offset of its first record
                 // there.
-                call.results.entry(place.clone()).or_insert(result);
+                call.results.entry(tp.clone()).or_insert(result);
             }
             self.finish_if_done(part.call);
         }
     }
 
     /// Fails a batch that was taken out of its queue.
-    pub(super) fn batch_failed(&mut self, place: &Place, batch: Batch, error: ClientError) {
-        self.reuse_sequence(place, &batch);
+    pub(super) fn batch_failed(&mut self, tp: &TopicPartition, batch: Batch, error: ClientError) {
+        self.reuse_sequence(tp, &batch);
         // Not even the pieces that follow may get the number of this one.
-        self.reset |= batch.unknown && batch.producer.is_some();
-        self.fail_calls(place, &batch, error);
+        self.needs_new_id |= batch.unknown && batch.producer.is_some();
+        self.fail_calls(tp, &batch, error);
     }
 
     /// As `batch_failed`, but leaves the sequence numbers alone.
-    pub(super) fn fail_calls(&mut self, place: &Place, batch: &Batch, mut error: ClientError) {
+    pub(super) fn fail_calls(
+        &mut self,
+        tp: &TopicPartition,
+        batch: &Batch,
+        mut error: ClientError,
+    ) {
         self.release(batch);
         // In a transaction, the denial of one topic fails the batches of the others, too.
         if error.topic.is_none() {
-            error = error.at(place.0.as_str(), Some(place.1));
+            error = error.at(tp.topic.as_str(), Some(tp.partition.0));
         }
         if let Some(transactions) = &mut self.transactions {
             if error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed) {
@@ -282,7 +310,7 @@ impl Producer {
             }
             transactions.fail(&error);
             if batch.may_be_stored() {
-                transactions.may_still_get(place);
+                transactions.may_still_get(tp);
             }
         }
 
@@ -316,13 +344,13 @@ impl Producer {
     }
 
     /// Fails the batches of these partitions that are not in flight.
-    pub(super) fn fail_unsent(&mut self, places: Vec<Place>, error: &ClientError) {
-        for place in places {
-            let Some(queue) = self.queues.get_mut(&place) else {
+    pub(super) fn fail_unsent(&mut self, partitions: Vec<TopicPartition>, error: &ClientError) {
+        for tp in partitions {
+            let Some(queue) = self.queues.get_mut(&tp) else {
                 continue;
             };
             for batch in queue.batches.split_off(queue.batches_in_flight()) {
-                self.batch_failed(&place, batch, error.clone());
+                self.batch_failed(&tp, batch, error.clone());
             }
         }
     }
@@ -330,20 +358,21 @@ impl Producer {
     /// Fails the batches of topics that the metadata refuses. They would wait for a leader until
     /// their deadline.
     pub(super) fn fail_refused_topics(&mut self) {
-        let refusal = |place: &Place| Some((place.clone(), self.net.topic_refusal(&place.0)?));
-        for (place, error) in Vec::from_iter(self.queues.keys().filter_map(refusal)) {
-            self.fail_unsent(vec![place], &error);
+        let refusal = |tp: &TopicPartition| Some((tp.clone(), self.net.topic_refusal(&tp.topic)?));
+        for (tp, error) in Vec::from_iter(self.queues.keys().filter_map(refusal)) {
+            self.fail_unsent(vec![tp], &error);
         }
     }
 
     /// Frees the batch's part of the buffer.
     pub(super) fn release(&mut self, batch: &Batch) {
-        if self.tried.lacked_room {
-            self.tried = Tried::default();
+        if self.blocked_calls.lacked_room {
+            self.blocked_calls = BlockedCalls::default();
         }
         self.buffered -= batch.bytes;
     }
 
+    /// Gives a call its result, if none of its records is still waiting.
     pub(super) fn finish_if_done(&mut self, id: CallId) {
         let done = self
             .sends
@@ -356,6 +385,7 @@ impl Producer {
             if call.is_tracked && call.error.is_some() {
                 self.outcomes.push((id, call.outcomes));
             }
+
             let results = call.results.into_values().collect();
             self.out
                 .reply(id, call.error.map_or(Ok(ProducerReply::Sent(results)), Err));
