@@ -52,7 +52,9 @@ impl Pending {
         matches!(self, Pending::Other { kind, .. } if *kind == wanted)
     }
 
-    fn goes_alone(&self) -> bool {
+    /// True for a truncation or a deletion of the log's beginning, which must not follow an
+    /// operation that may still fail.
+    fn must_wait_for_idle(&self) -> bool {
         let Pending::Other { op, kind } = self else {
             return false;
         };
@@ -105,19 +107,19 @@ impl IoQueue {
 
     /// Queues one batch. True if it begins a new chunk.
     pub fn append(&mut self, base: Offset, next: Offset, bytes: Bytes, begins_chunk: bool) -> bool {
-        let new_piece = bytes.len() + SEAL_BYTES_EACH;
-        let (chunks, size) = self.growing_append(new_piece, next);
-        *size += new_piece;
+        let batch_size = bytes.len() + SEAL_BYTES_EACH;
+        let (chunks, size) = self.growing_append(batch_size, next);
+        *size += batch_size;
         match chunks.last_mut() {
-            Some(chunk) if !begins_chunk && chunk.size + new_piece <= CHUNK_BYTES_MAX => {
-                chunk.size += new_piece;
+            Some(chunk) if !begins_chunk && chunk.size + batch_size <= CHUNK_BYTES_MAX => {
+                chunk.size += batch_size;
                 chunk.pieces.push(bytes);
                 false
             }
             _ => {
                 chunks.push(PendingChunk {
                     base,
-                    size: new_piece,
+                    size: batch_size,
                     pieces: vec![bytes],
                 });
                 true
@@ -144,6 +146,7 @@ impl IoQueue {
     pub fn cut(&mut self, to: Offset, keep: Option<Chunk>, rows: Vec<SegmentRow>) {
         self.pending
             .pop_back_if(|pending| pending.is(Outstanding::Cut));
+
         let op = IoOp::Truncate {
             log: self.log,
             to,
@@ -260,9 +263,10 @@ impl IoQueue {
     pub fn take(&mut self) -> Vec<IoOp> {
         let mut ops = Vec::new();
         while let Some(next) = self.pending.front() {
-            if next.goes_alone() && !self.outstanding.is_empty() {
+            if next.must_wait_for_idle() && !self.outstanding.is_empty() {
                 break;
             }
+
             match self.pending.pop_front() {
                 None => break,
                 Some(Pending::Append {
@@ -327,6 +331,7 @@ impl IoQueue {
         };
         let deletions =
             self.pending.iter().any(deletion) || self.outstanding.contains(&Outstanding::Delete);
+
         self.pending.clear();
         let others = self
             .outstanding
@@ -391,6 +396,7 @@ impl IoQueue {
             };
             self.pending.push_back(append);
         }
+
         match self.pending.back_mut() {
             Some(Pending::Append {
                 chunks, size, end, ..

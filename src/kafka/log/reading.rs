@@ -23,8 +23,8 @@ pub struct Damaged {
     pub next: Option<Offset>,
 }
 
-/// For chunks that are kept before the log gets them: empties those whose offsets newer records
-/// have.
+/// Empties the chunks whose offsets were reused by newer records. It is for callers that keep
+/// chunks before they pass them to the log.
 pub fn without_superseded(log: &PartitionLog, chunks: &[Chunk]) -> Vec<Chunk> {
     log.without_superseded(chunks)
 }
@@ -45,6 +45,7 @@ impl PartitionLog {
         if let Some(bytes) = self.tail.read(from, up_to, bytes_max, min_one) {
             return Ok(bytes);
         }
+
         let up_to = up_to.min(self.stored_end());
         let chunks = &self.without_superseded(chunks);
         let mut selected = SelectedBatches {
@@ -52,7 +53,8 @@ impl PartitionLog {
             size: 0,
             pieces: Vec::new(),
         };
-        let limited = self.pick(&mut selected, chunks, up_to, bytes_max, min_one);
+        let limited = self.select(&mut selected, chunks, up_to, bytes_max, min_one);
+
         if limited || selected.size > 0 || from >= up_to || self.deleted {
             Ok(join(selected.size, selected.pieces.iter()))
         } else {
@@ -60,8 +62,9 @@ impl PartitionLog {
         }
     }
 
-    /// Empties a chunk that has become readable again after newer records have got its offsets,
-    /// which it would hide. Such a chunk left a hole of one offset at the end of its segment.
+    /// Empties each chunk that has become readable again after its offsets were given to newer
+    /// records, because it would hide them. Such a chunk left a hole of one offset at the end of
+    /// its segment.
     pub(super) fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
         let mut chunks = chunks.to_vec();
         for chunk in &mut chunks {
@@ -80,7 +83,8 @@ impl PartitionLog {
         chunks
     }
 
-    /// The slow way, which checks every batch of a chunk: the damage may be before the wanted ones.
+    /// The slow path of `supply`. It checks every batch of a chunk, because the damage may lie
+    /// before the wanted ones.
     fn supply_despite_damage(
         &self,
         chunks: &[Chunk],
@@ -97,12 +101,14 @@ impl PartitionLog {
                 .into_iter()
                 .map(move |piece| (chunk, piece))
         };
+
         for (chunk, piece) in chunks.iter().flat_map(pieces) {
             let was_damage = std::mem::replace(&mut follows_damage, piece.is_err());
             let Some((header, range)) = piece.ok().filter(|(header, _)| header.next_offset() > at)
             else {
                 continue;
             };
+
             let base = header.base_offset;
             let is_hole = base > at && (was_damage || !self.may_lack(at, base));
             if is_hole && size == 0 {
@@ -111,6 +117,7 @@ impl PartitionLog {
                     next: Some(base),
                 });
             }
+
             let fits = size + range.len() <= bytes_max || (size == 0 && min_one);
             if is_hole || !fits || header.next_offset() > wanted.end {
                 return Ok(join(size, batches.iter()));
@@ -119,6 +126,7 @@ impl PartitionLog {
             size += range.len();
             batches.push(chunk.bytes.slice(range));
         }
+
         if size > 0 {
             return Ok(join(size, batches.iter()));
         }
@@ -143,7 +151,7 @@ impl PartitionLog {
 
     /// Adds batches to `selected`. True if a limit ended it, false if the next batch is missing or
     /// damaged.
-    fn pick(
+    fn select(
         &self,
         selected: &mut SelectedBatches,
         chunks: &[Chunk],
@@ -155,6 +163,7 @@ impl PartitionLog {
             if chunk.bytes.is_empty() {
                 return false;
             }
+
             let mut run = 0..0;
             let mut end = None;
             for found in self.batches_of(chunk) {
@@ -183,6 +192,7 @@ impl PartitionLog {
                     end = Some(false);
                     break;
                 }
+
                 selected.size += range.len();
                 selected.at = header.next_offset();
                 run = if run.is_empty() {
@@ -191,6 +201,7 @@ impl PartitionLog {
                     run.start..range.end
                 };
             }
+
             if !run.is_empty() {
                 selected.pieces.push(chunk.bytes.slice(run));
             }

@@ -18,7 +18,7 @@ use tabmq_base::types::Offset;
 /// The memory that a batch in the tail takes beside its bytes.
 const BATCH_OVERHEAD: usize = 200;
 
-/// Batches stored as one value.
+/// A chunk in memory: the batches that storage has as one value.
 #[derive(Debug, Clone)]
 pub(super) struct TailChunk {
     pub base: Offset,
@@ -56,7 +56,8 @@ impl TailChunk {
 pub(super) struct StateBefore {
     /// The producer state below that offset.
     pub producers: ProducerState,
-    /// The sums of the segment that contains the offset before, up to there.
+    /// The size and timestamps of the batches below that offset, in the segment of the last of
+    /// them.
     pub facts: SegmentFacts,
 }
 
@@ -151,7 +152,7 @@ impl Tail {
         {
             self.pop_front();
         }
-        // A log that was busy once would keep room for its longest tail.
+        // Otherwise a log that was busy once would keep the capacity for its longest tail.
         self.chunks.shrink_to(4 * self.chunks.len());
     }
 
@@ -210,6 +211,7 @@ impl Tail {
         self.chunks
             .iter()
             .for_each(|chunk| state.note(&chunk.batches, chunk.starts_segment));
+
         let end = self.chunks.back().map_or(self.start, |chunk| chunk.next);
         let facts = if end <= segment_base {
             SegmentFacts::default()
@@ -232,26 +234,28 @@ impl Tail {
         if from < self.start {
             return None;
         }
+
         let first_chunk = match self.chunks.back() {
             // Most reads are of the newest chunk.
             Some(last) if last.base <= from => self.chunks.len() - 1,
             _ => self.chunks.partition_point(|chunk| chunk.next <= from),
         };
-        let mut picked: Vec<&Bytes> = Vec::new();
+
+        let mut selected: Vec<&Bytes> = Vec::new();
         let mut size = 0;
         let batches = self
             .chunks
             .range(first_chunk..)
             .flat_map(|chunk| &chunk.batches);
         for batch in batches.skip_while(|batch| batch.facts.next <= from) {
-            let fits = size + batch.facts.size <= bytes_max || (picked.is_empty() && min_one);
+            let fits = size + batch.facts.size <= bytes_max || (selected.is_empty() && min_one);
             if !fits || batch.facts.next > up_to {
                 break;
             }
             size += batch.facts.size;
-            picked.push(&batch.bytes);
+            selected.push(&batch.bytes);
         }
-        Some(join(size, picked.into_iter()))
+        Some(join(size, selected.into_iter()))
     }
 }
 

@@ -101,11 +101,13 @@ impl ReplicaManager {
             space: None,
             has_lost_storage: false,
         };
+
         let replicas = &mut manager.replicas;
         for (id, mut found) in recovered.logs {
             found.note_stored(manager.checkpoint.high_watermark(id));
             manager.stored.recover(replicas, turn, id, found);
         }
+
         replicas.periodic_tasks.set(
             PeriodicTask::CheckIsrs,
             turn.now + replicas.isr_check_interval(),
@@ -168,6 +170,7 @@ impl ReplicaManager {
         if broker_epoch.is_some() {
             self.replicas.broker_epoch = broker_epoch;
         }
+
         for log in removed {
             self.replicas.directory.forget(log);
             self.remove(turn, log);
@@ -197,6 +200,7 @@ impl ReplicaManager {
             }
             self.replicas.partitions.insert(id, partition);
         }
+
         let Some(transition) = self.replicas.assign(turn, spec) else {
             return;
         };
@@ -273,8 +277,8 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Counts the followers whose fetch waits as heard `now`, and lets these fetches wait until
-    /// `at`.
+    /// Treats each follower with a parked fetch as having fetched `now`, and lets these fetches
+    /// wait until `at`.
     pub fn renew_followers(&mut self, now: Instant, at: Instant) {
         self.fetches.renew_followers(&mut self.replicas, now, at);
     }
@@ -326,25 +330,28 @@ impl ReplicaManager {
     pub fn step(&mut self, turn: &mut Turn<'_>) {
         self.pacing.renew();
         self.take_results(turn);
-        while let Some(intake) = self.pacing.next_produce(&self.replicas, turn) {
-            self.produces.serve(&mut self.replicas, turn, intake);
+        while let Some(validated) = self.pacing.next_produce(&self.replicas, turn) {
+            self.produces.serve(&mut self.replicas, turn, validated);
             self.finish(turn);
         }
     }
 
+    /// Handles the results of storage operations, as far as this step's budget allows.
     fn take_results(&mut self, turn: &mut Turn<'_>) {
-        // Writes that have succeeded one after another share their `finish`.
+        // A series of successful writes needs only one call of `finish`, at its end.
         let mut is_unfinished = false;
         while let Some((io, result)) = self.pacing.next_result(turn.now) {
             let meter = Meter::start();
             let purpose = self.replicas.ios.ended(io);
-            // A log's own reads follow each other without waiting for a client.
+            // A log's own reads count against the budget, because they follow each other without
+            // waiting for a client.
             let bytes = match (purpose, &result) {
                 (Some(IoPurpose::Log { .. } | IoPurpose::Lookup(_)), IoResult::Read(chunks)) => {
                     chunks.iter().map(|chunk| chunk.bytes.len()).sum()
                 }
                 _ => 0,
             };
+
             let is_written = matches!(
                 (purpose, &result),
                 (Some(IoPurpose::Log { .. }), IoResult::Done)
@@ -364,6 +371,7 @@ impl ReplicaManager {
         }
     }
 
+    /// Passes a result to the part that submitted the operation.
     fn take_result(&mut self, turn: &mut Turn<'_>, purpose: Option<IoPurpose>, result: IoResult) {
         let replicas = &mut self.replicas;
         match purpose {
@@ -395,11 +403,12 @@ impl ReplicaManager {
         }
     }
 
-    /// Does what is due.
+    /// Runs the periodic tasks that are due, and answers the requests whose timeout is over.
     pub fn tick(&mut self, turn: &mut Turn<'_>) {
         if self.next_deadline().is_none_or(|at| at > turn.now) {
             return;
         }
+
         self.followers.tick(turn.now);
         let replicas = &mut self.replicas;
         while let Some(at) = replicas.periodic_tasks.next()
@@ -415,6 +424,7 @@ impl ReplicaManager {
             }
         }
         self.finish(turn);
+
         self.produces.expire(&self.replicas, turn);
         self.markers.expire(&self.replicas, turn);
         self.fetches.expire(&mut self.replicas, turn);
@@ -443,10 +453,10 @@ impl ReplicaManager {
     /// Serves a Produce. `verified`: the transaction coordinator's answers for the partitions of
     /// `to_verify`.
     pub fn produce(&mut self, mut call: Call<'_>, request: ProduceRequest, verified: &Verified) {
-        let intake = ProduceValidation::new(&self.replicas, &call, request, verified.clone());
-        if let Some(intake) = self.pacing.admit(&self.replicas, &call.turn, intake) {
+        let validation = ProduceValidation::new(&self.replicas, &call, request, verified.clone());
+        if let Some(validated) = self.pacing.admit(&self.replicas, &call.turn, validation) {
             self.produces
-                .serve(&mut self.replicas, &mut call.turn, intake);
+                .serve(&mut self.replicas, &mut call.turn, validated);
             self.finish(&mut call.turn);
         }
     }
@@ -490,7 +500,9 @@ impl ReplicaManager {
         else {
             return;
         };
+
         let turn = &mut call.turn;
+        // A follower's fetch offset shows what it has stored, which may raise the high watermark.
         if let Some(follower) = fetch.requester.follower {
             self.replicas.reclaim.fetched(follower, bytes_max);
             self.settle(turn);
@@ -498,6 +510,7 @@ impl ReplicaManager {
             self.settle(turn);
             self.fetches.release(&mut self.replicas, turn, follower);
         }
+
         self.fetches.serve(&mut self.replicas, turn, fetch);
         self.finish(turn);
     }
@@ -619,7 +632,7 @@ impl ReplicaManager {
         self.replicas.named(tp).map(|partition| &partition.log)
     }
 
-    /// A cheap summary of each replica on this broker. It differs from the previous one if the
+    /// A fingerprint of each replica on this broker. It differs from the previous one if the
     /// replica has changed.
     pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, Glance)> {
         let partitions = self.replicas.partitions.values();
@@ -642,7 +655,8 @@ impl ReplicaManager {
 
     // --- the end of a turn ---
 
-    /// Every entry point ends with this.
+    /// Does the work that follows from any input: raises high watermarks, answers waiting requests,
+    /// and sends the fetches and ISR changes that are due. Every entry point ends with this.
     fn finish(&mut self, turn: &mut Turn<'_>) {
         self.repairs.advance(&mut self.replicas, turn);
         self.settle(turn);
@@ -667,6 +681,7 @@ impl ReplicaManager {
                 {
                     self.followers.mark_changed(log);
                 }
+
                 if let Some((partition, before)) = self.replicas.advance(turn, log) {
                     self.checkpoint
                         .moved(&partition.log, before..partition.high_watermark);
@@ -682,6 +697,7 @@ impl ReplicaManager {
                 if let Some(partition) = partitions.get_mut(&log) {
                     loss::report_stale(partition, turn);
                 }
+
                 match partitions
                     .get_mut(&log)
                     .map_or(AffectedRequests::All, |partition| {
@@ -694,6 +710,7 @@ impl ReplicaManager {
                         self.markers.wake(&self.replicas, turn, log);
                     }
                 }
+
                 self.fetches.wake(&self.replicas, turn.now, log);
                 self.deletions.wake(&self.replicas, turn, log);
                 self.touched_logs.push(log);

@@ -1,5 +1,5 @@
-//! Holds requests that wait for partitions, until they can be answered or their deadline has
-//! passed. Kafka's name for it.
+//! The purgatory, as Kafka calls it: it holds requests that wait for partitions, until they can be
+//! answered or their deadline has passed.
 
 use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::time::{Instant, Timers};
@@ -104,7 +104,7 @@ impl<T> Purgatory<T> {
         }
     }
 
-    /// False if the operation does not wait any more.
+    /// Sets an operation's deadline. False if the operation does not wait any more.
     pub(super) fn set_deadline(&mut self, id: OperationId, at: Instant) -> bool {
         let waits = self.parked.contains_key(&id);
         if waits {

@@ -29,8 +29,9 @@ use crate::state::partitions::Partitions;
 use crate::state::replicas::{IoPurpose, Replicas};
 
 const FETCH_BYTES: i32 = 1 << 20;
-/// The bytes of one read of the follower's own log, and the most that it keeps for a partition.
+/// The size of one read of the follower's own log.
 const READ_BYTES: usize = 64 << 10;
+/// The most that the follower keeps for one partition.
 const KEPT_BYTES_MAX: usize = 16 << 20;
 const IN_FLIGHT_MAX: usize = 4;
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -40,14 +41,14 @@ const STORAGE_RETRY: Duration = Duration::from_secs(1);
 /// The followers that are reading their leaders' logs.
 #[derive(Debug, Clone)]
 pub(crate) struct Repairs {
-    checks: SortedMap<LogId, Check>,
+    checks: SortedMap<LogId, RepairCheck>,
     /// What storage had kept for the logs that are not open yet.
     stored: SortedMap<LogId, KeptBatches>,
 }
 
 /// One follower's check that it would lose no record by truncating at its damage.
 #[derive(Debug, Clone)]
-struct Check {
+struct RepairCheck {
     /// Each record between the damage and this offset is in the leader's log or in `kept`.
     at: Offset,
     /// The epoch of the record before `at`.
@@ -96,10 +97,12 @@ impl Repairs {
             partition.damage.kept = kept;
             partition.damage.has_lost_end = true;
         }
+
         if !partition.damage.awaits_repair {
             self.checks.remove(&log);
         } else if has_new_role || !self.checks.contains_key(&log) {
-            self.checks.insert(log, Check::new(partition, turn.now));
+            self.checks
+                .insert(log, RepairCheck::new(partition, turn.now));
         }
         if partition.isr.contains(&replicas.node_id) {
             self.release(replicas, turn, log);
@@ -153,6 +156,7 @@ impl Repairs {
                 Step::Passed | Step::Stored => truncate(partition, turn),
                 Step::Failed => partition.damage.is_shared = true,
             }
+
             partition.damage.awaits_repair = false;
             replicas.ios.submit_log(turn, partition);
             replicas.touched.insert(*log);
@@ -183,6 +187,7 @@ impl Repairs {
         else {
             return;
         };
+
         if data.error_code != ErrorCode::CorruptMessage.code() {
             check.take(partition, data, turn);
             return replicas.ios.submit_log(turn, partition);
@@ -190,6 +195,7 @@ impl Repairs {
         if check.restart_if_deleted(partition, turn.now) {
             return;
         }
+
         match partition
             .log
             .read(check.at, partition.log.log_end_offset(), READ_BYTES, true)
@@ -221,6 +227,7 @@ impl Repairs {
         } else {
             Step::Due(now + STORAGE_RETRY)
         };
+
         let IoResult::Read(chunks) = result else {
             return;
         };
@@ -241,7 +248,7 @@ impl Repairs {
 
     /// When `advance` is due.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
-        let due = |check: &Check| {
+        let due = |check: &RepairCheck| {
             if let Step::Due(at) = check.step {
                 Some(at)
             } else {
@@ -266,7 +273,7 @@ impl Repairs {
         &mut self,
         partitions: &'a mut Partitions,
         id: RequestId,
-    ) -> Option<(&mut Check, &'a mut Partition)> {
+    ) -> Option<(&mut RepairCheck, &'a mut Partition)> {
         let (log, check) = self
             .checks
             .iter_mut()
@@ -275,8 +282,8 @@ impl Repairs {
     }
 }
 
-impl Check {
-    fn new(partition: &Partition, now: Instant) -> Check {
+impl RepairCheck {
+    fn new(partition: &Partition, now: Instant) -> RepairCheck {
         let at = partition
             .damage
             .first_offset
@@ -284,7 +291,7 @@ impl Check {
             .max(partition.log.log_start_offset());
         let epoch = partition.log.epoch_at(at.plus(-1));
         let kept = partition.damage.kept.clone();
-        Check {
+        RepairCheck {
             at,
             epoch,
             kept,
@@ -299,7 +306,7 @@ impl Check {
     fn restart_if_deleted(&mut self, partition: &Partition, now: Instant) -> bool {
         let is_deleted = self.at < partition.log.log_start_offset();
         if is_deleted {
-            *self = Check::new(partition, now);
+            *self = RepairCheck::new(partition, now);
         }
         is_deleted
     }
@@ -326,8 +333,9 @@ impl Check {
                 ReplicaState::default().with_replica_id(messages::BrokerId(DEBUGGING_REPLICA)),
             )
             .with_topics(vec![topic]);
-        // This lane is mostly idle. On that of the followers, each fetch would wait for a long
-        // poll.
+
+        // The lane of dead letters is mostly idle. On the followers' lane, each of these fetches
+        // would wait behind a long poll.
         self.last_fetch = Some(turn.fx.request(
             Asker::Followers,
             leader,
@@ -338,13 +346,13 @@ impl Check {
         self.step = Step::Fetching;
     }
 
-    /// Takes any answer of the leader but damage.
+    /// Handles a response of the leader, unless it reports damage.
     fn take(&mut self, partition: &mut Partition, data: &PartitionData, turn: &mut Turn<'_>) {
         let next = match ErrorCode::try_from_code(data.error_code) {
             None if data.diverging_epoch.end_offset >= 0 => {
                 let epoch = LeaderEpoch(data.diverging_epoch.epoch);
                 partition.diverged(epoch, Offset(data.diverging_epoch.end_offset), turn.fx);
-                *self = Check::new(partition, turn.now + RETRY);
+                *self = RepairCheck::new(partition, turn.now + RETRY);
                 return;
             }
             None => data.records.as_ref().and_then(end_of),
@@ -352,20 +360,23 @@ impl Check {
             Some(_) => return,
         };
         self.step = Step::Passed;
-        if let Some(next) =
+        if let Some((at, epoch)) =
             next.filter(|(at, _)| *at > self.at && *at < partition.log.log_end_offset())
         {
-            ((self.at, self.epoch), self.is_unconfirmed, self.step) =
-                (next, false, Step::Due(turn.now));
+            self.at = at;
+            self.epoch = epoch;
+            self.is_unconfirmed = false;
+            self.step = Step::Due(turn.now);
         }
     }
 
-    /// Takes the follower's own batches from `at` on.
+    /// Keeps the follower's own batches from `at` on, because the leader can't read them.
     fn keep(&mut self, batches: Bytes, now: Instant) {
         self.step = Step::Passed;
         let Some(next) = end_of(&batches) else { return };
         self.kept.insert(self.at, self.epoch, batches);
-        ((self.at, self.epoch), self.is_unconfirmed) = (next, true);
+        (self.at, self.epoch) = next;
+        self.is_unconfirmed = true;
         self.step = if self.kept.bytes() > KEPT_BYTES_MAX {
             Step::Failed
         } else {
@@ -380,12 +391,14 @@ fn end_of(records: &Bytes) -> Option<(Offset, Option<LeaderEpoch>)> {
     Some((last.next_offset(), epoch_of(last.partition_leader_epoch.0)))
 }
 
+/// Truncates the log where its damage begins, so that the follower fetches the rest again.
 fn truncate(partition: &mut Partition, turn: &mut Turn<'_>) {
     let Some(at) = partition.damage.first_offset.take() else {
         return;
     };
     partition.damage.has_lost_end = true;
     partition.damage.reported.clear();
+
     let from = partition.log.log_end_offset();
     let to = partition
         .log

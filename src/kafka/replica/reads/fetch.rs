@@ -537,10 +537,11 @@ impl Fetches {
     /// Marks the parked fetches that a change of this partition affects, for `serve_woken`.
     pub(crate) fn wake(&mut self, replicas: &Replicas, now: Instant, log: LogId) {
         let partition = replicas.partitions.get(&log);
-        self.sessions.wake(log, partition, |id, news| match news {
-            Wakeup::Now => drop(self.woken.insert(id)),
-            Wakeup::Within(delay) => self.parked.shorten_deadline(id, now + delay),
-        });
+        self.sessions
+            .wake(log, partition, |id, wakeup| match wakeup {
+                Wakeup::Now => drop(self.woken.insert(id)),
+                Wakeup::Within(delay) => self.parked.shorten_deadline(id, now + delay),
+            });
 
         for id in self.parked.watchers(log) {
             let Some(fetch) = self.parked.operation(id) else {

@@ -39,8 +39,8 @@ struct Stream {
     /// Bytes of the chunks, including those being read.
     size: usize,
     reading: bool,
-    /// A fetch has its chunks, and returns those that it does not send. Until then the stream has a
-    /// gap.
+    /// True while a fetch has borrowed the chunks. It returns those that it does not send, and
+    /// until then the stream has a gap.
     lent: bool,
     /// The fetch that waits for the read under way, and the index of its entry.
     waiter: Option<(u64, usize)>,
@@ -78,8 +78,9 @@ impl ReadAhead {
         if !stream.reading {
             return Prefetched::Ready(stream.chunks);
         }
-        let here: usize = stream.chunks.iter().map(|chunk| chunk.bytes.len()).sum();
-        let ahead = if here < (bytes_max / 2).max(1) {
+
+        let buffered_bytes: usize = stream.chunks.iter().map(|chunk| chunk.bytes.len()).sum();
+        let prefetched = if buffered_bytes < (bytes_max / 2).max(1) {
             // Too little for a response: wait for the read under way.
             stream.waiter = Some(waiter);
             Prefetched::Underway
@@ -88,7 +89,7 @@ impl ReadAhead {
             Prefetched::Ready(std::mem::take(&mut stream.chunks))
         };
         self.streams.push_back(stream);
-        ahead
+        prefetched
     }
 
     /// The stream that lent its chunks to a fetch at `from`.
@@ -111,6 +112,7 @@ impl ReadAhead {
         let Some(partition) = replicas.partitions.get(&log) else {
             return;
         };
+
         chunks = without_superseded(&partition.log, &chunks);
         chunks.retain(|chunk| end_of(chunk) > next);
         if let Some(stream) = self.lender(log, from) {
@@ -119,6 +121,7 @@ impl ReadAhead {
             stream.lent = false;
             return;
         }
+
         let end = chunks.last().map_or(next, end_of);
         let kept: usize = chunks.iter().map(|chunk| chunk.bytes.len()).sum();
         let more = (kept < 2 * bytes_max)
@@ -127,6 +130,7 @@ impl ReadAhead {
         if chunks.is_empty() && more.is_none() {
             return;
         }
+
         let edition = partition.log.edition();
         let id = self.next_id;
         self.next_id += 1;
@@ -160,6 +164,7 @@ impl ReadAhead {
             }
             failed => failed,
         };
+
         match (stream.waiter, result) {
             (Some(waiter), result) => return Some((waiter, result)),
             (None, IoResult::Read(chunks)) => {
@@ -178,6 +183,7 @@ impl ReadAhead {
         None
     }
 
+    /// Adds a stream, and evicts the least recently used ones that no fetch waits for.
     fn add(&mut self, stream: Stream) {
         self.streams.push_back(stream);
         let mut size: usize = self.streams.iter().map(|stream| stream.size).sum();
@@ -185,9 +191,9 @@ impl ReadAhead {
         let mut at = 0;
         self.streams.retain(|stream| {
             at += 1;
-            let goes = size > BYTES_MAX && at <= last && stream.waiter.is_none();
-            size -= if goes { stream.size } else { 0 };
-            !goes
+            let is_evicted = size > BYTES_MAX && at <= last && stream.waiter.is_none();
+            size -= if is_evicted { stream.size } else { 0 };
+            !is_evicted
         });
     }
 }
@@ -196,7 +202,7 @@ impl ReadAhead {
 /// the reader finds the damage and does not skip it.
 fn end_of(chunk: &Chunk) -> Offset {
     let next = |found: Result<(BatchHeader, _), _>| {
-        found.map_or(Offset(i64::MAX), |(h, _)| h.next_offset())
+        found.map_or(Offset(i64::MAX), |(header, _)| header.next_offset())
     };
     stored_batches(chunk, false).last().map_or(chunk.base, next)
 }

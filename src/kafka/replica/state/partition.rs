@@ -60,6 +60,15 @@ pub(crate) enum AffectedRequests {
     All,
 }
 
+/// The offsets of a replica that its events report.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Progress {
+    log_start: Offset,
+    high_watermark: Offset,
+    last_stable: Offset,
+    log_end: Offset,
+}
+
 /// A replica on this broker.
 #[derive(Debug, Clone)]
 pub(crate) struct Partition {
@@ -80,7 +89,8 @@ pub(crate) struct Partition {
     /// The log's end at the last reset that has kept the topic. It is not stored.
     pub(crate) reset_at: Offset,
     pub(crate) cleaning: Cleaning,
-    progress_told: Option<(Offset, Offset, Offset, Offset)>,
+    /// The offsets in the last event.
+    last_progress: Option<Progress>,
     /// The result of `led` at the last `led_changed`.
     last_led: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// The leader epoch, the high watermark and the durable end at the last call of
@@ -89,7 +99,7 @@ pub(crate) struct Partition {
     last_ack_state: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed
     /// ones.
-    segments_told: Option<(Offset, usize, u64)>,
+    last_segments: Option<(Offset, usize, u64)>,
     pub(crate) damage: KnownDamage,
 }
 
@@ -119,10 +129,10 @@ impl Partition {
             role: Role::Offline,
             reset_at: Offset::ZERO,
             cleaning: Cleaning::default(),
-            progress_told: None,
+            last_progress: None,
             last_led: None,
             last_ack_state: None,
-            segments_told: None,
+            last_segments: None,
             damage,
         }
     }
@@ -141,7 +151,8 @@ impl Partition {
         let led = matches!(self.role, Role::Leader(_)).then_some(self.leader_epoch);
         // If an epoch was missed, another broker may have led in it, and followers may have
         // truncated records that this leader counts as theirs.
-        let next = fresh || spec.leader_epoch <= self.leader_epoch.next();
+        let is_consecutive = fresh || spec.leader_epoch <= self.leader_epoch.next();
+
         if new_epoch || spec.partition_epoch > self.partition_epoch {
             self.isr = spec.isr.clone();
             if let Role::Leader(leader) = &mut self.role {
@@ -157,17 +168,19 @@ impl Partition {
             spec.leader.is_some_and(|leader| leader != node_id),
             self.isr.contains(&node_id),
         );
+
         match spec.leader {
-            // Stays offline until a new epoch.
+            // A damaged replica stays offline until a new epoch begins.
             Some(leader)
                 if leader == node_id
                     && self.damage.first_offset.is_some()
                     && led.is_none()
                     && !new_epoch => {}
-            Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, next),
+            Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, is_consecutive),
             Some(_) => self.follow(),
             None => self.role = Role::Offline,
         }
+
         let leads = matches!(self.role, Role::Leader(_));
         RoleTransition {
             resigned: led.filter(|_| !leads || new_epoch),
@@ -179,11 +192,11 @@ impl Partition {
         }
     }
 
-    fn lead(&mut self, now: Instant, node_id: BrokerId, new_epoch: bool, next: bool) {
+    fn lead(&mut self, now: Instant, node_id: BrokerId, new_epoch: bool, is_consecutive: bool) {
         let followers = self.replicas.iter().copied().filter(|id| *id != node_id);
         let end = self.log.log_end_offset();
         match &mut self.role {
-            Role::Leader(leader) if next => {
+            Role::Leader(leader) if is_consecutive => {
                 leader.assign(now, followers, &self.isr);
                 if new_epoch {
                     leader.new_epoch(now, end, &self.isr);
@@ -219,7 +232,7 @@ impl Partition {
         }
     }
 
-    /// The news for the coordinator when this broker stops leading a partition of an internal
+    /// The notice for the coordinator when this broker stops leading a partition of an internal
     /// topic.
     pub(crate) fn resignation(&self) -> Option<RoleChange> {
         let tp = self.tp.clone();
@@ -281,6 +294,7 @@ impl Partition {
             self.last_ack_state = None;
             return AffectedRequests::All;
         }
+
         let acks = self.leading().map(|_| {
             (
                 self.leader_epoch,
@@ -298,23 +312,24 @@ impl Partition {
     /// The event with the replica's offsets, if they have changed since the last call.
     pub(crate) fn progress_event(&mut self) -> Option<ClusterEvent> {
         let last_stable = self.log.last_stable_offset(self.high_watermark);
-        let now = (
-            self.log.log_start_offset(),
-            self.high_watermark,
+        let progress = Progress {
+            log_start: self.log.log_start_offset(),
+            high_watermark: self.high_watermark,
             last_stable,
-            self.log.log_end_offset(),
-        );
-        if self.progress_told == Some(now) {
+            log_end: self.log.log_end_offset(),
+        };
+        if self.last_progress == Some(progress) {
             return None;
         }
-        self.progress_told = Some(now);
+
+        self.last_progress = Some(progress);
         Some(ClusterEvent::PartitionProgress {
             topic: self.tp.topic.clone(),
             partition: self.tp.partition,
-            log_start: now.0,
-            high_watermark: now.1,
-            last_stable: now.2,
-            log_end: now.3,
+            log_start: progress.log_start,
+            high_watermark: progress.high_watermark,
+            last_stable: progress.last_stable,
+            log_end: progress.log_end,
             bytes: self.log.size_bytes(),
         })
     }
@@ -330,10 +345,10 @@ impl Partition {
             closed.len(),
             closed.iter().map(|segment| segment.facts.size_bytes).sum(),
         );
-        if self.segments_told == Some(now) {
+        if self.last_segments == Some(now) {
             return None;
         }
-        self.segments_told = Some(now);
+        self.last_segments = Some(now);
         Some(ClusterEvent::LogSegments {
             topic: self.tp.topic.clone(),
             partition: self.tp.partition,

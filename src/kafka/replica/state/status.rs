@@ -63,7 +63,7 @@ impl ReplicaStatus {
 }
 
 impl Glance {
-    /// A glance at a replica.
+    /// The fingerprint of a replica's current state.
     pub(crate) fn at(partition: &Partition) -> Self {
         Glance {
             leads: partition.leading().is_some(),

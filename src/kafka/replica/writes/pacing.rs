@@ -45,8 +45,9 @@ impl Pacing {
 
     /// Begins a step. Call `next_result` and `next_produce` until they return `None`.
     pub(crate) fn renew(&mut self) {
-        (self.new_budget, self.waiting_budget, self.storage_budget) =
-            (STEP_BYTES, STEP_BYTES, STEP_BYTES);
+        self.new_budget = STEP_BYTES;
+        self.waiting_budget = STEP_BYTES;
+        self.storage_budget = STEP_BYTES;
         self.next_step = None;
     }
 
@@ -55,21 +56,23 @@ impl Pacing {
         self.next_step
     }
 
-    /// Checks a new Produce. Returns it if that is done; otherwise `next_produce` will.
+    /// Validates a new Produce, and returns it if the budget was enough. Otherwise it waits, and
+    /// `next_produce` returns it later.
     pub(crate) fn admit(
         &mut self,
         replicas: &Replicas,
         turn: &Turn<'_>,
-        mut intake: ProduceValidation,
+        mut produce: ProduceValidation,
     ) -> Option<ProduceValidation> {
-        let is_behind = intake.logs().any(|log| self.batches.contains_key(&log));
-        if !is_behind && intake.check(replicas, turn, &mut self.new_budget) {
-            return Some(intake);
+        let is_behind = produce.logs().any(|log| self.batches.contains_key(&log));
+        if !is_behind && produce.check(replicas, turn, &mut self.new_budget) {
+            return Some(produce);
         }
-        intake
+
+        produce
             .logs()
             .for_each(|log| *self.batches.entry(log).or_default() += 1);
-        self.produces.push_back(intake);
+        self.produces.push_back(produce);
         self.next_step.get_or_insert(turn.now + PAUSE);
         None
     }
@@ -88,13 +91,14 @@ impl Pacing {
             self.next_step.get_or_insert(turn.now + PAUSE);
             return None;
         }
-        let intake = self.produces.pop_front()?;
-        for log in intake.logs() {
+
+        let produce = self.produces.pop_front()?;
+        for log in produce.logs() {
             if let Some(count @ 2..) = self.batches.remove(&log) {
                 self.batches.insert(log, count - 1);
             }
         }
-        Some(intake)
+        Some(produce)
     }
 
     /// Keeps the result of a storage operation for `next_result`.
@@ -111,6 +115,7 @@ impl Pacing {
         self.results.pop_front()
     }
 
+    /// Charges the work on a result to the budget of storage.
     pub(crate) fn spend_on_result(&mut self, bytes: usize) {
         self.storage_budget = self.storage_budget.saturating_sub(bytes);
     }

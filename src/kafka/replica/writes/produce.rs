@@ -75,7 +75,7 @@ impl Produces {
         &mut self,
         replicas: &mut Replicas,
         turn: &mut Turn<'_>,
-        intake: ProduceValidation,
+        validated: ProduceValidation,
     ) {
         let ProduceValidation {
             token,
@@ -84,7 +84,7 @@ impl Produces {
             verified,
             batches,
             ..
-        } = intake;
+        } = validated;
         let acks_all = request.acks == -1;
 
         let mut batches = batches.into_iter();
