@@ -1,5 +1,6 @@
-//! The active controller within its broker. Each of its decisions is appended to the metadata log
-//! as one batch; the request that caused it is answered when the quorum has committed the batch.
+//! Runs the active controller inside its broker. Each of the controller's decisions is appended to
+//! the metadata log as one batch. The request that caused it is answered when the quorum has
+//! committed that batch.
 
 use std::collections::VecDeque;
 
@@ -27,7 +28,7 @@ pub struct ControlPlane {
     /// The leader epoch in which this broker is the active controller.
     active: Option<LeaderEpoch>,
     /// In order of their end offsets.
-    parked: VecDeque<UncommittedDecision>,
+    uncommitted: VecDeque<UncommittedDecision>,
     /// The last registration or heartbeat of each broker, while this broker leads the quorum but is
     /// not active yet.
     early: SortedMap<BrokerId, EarlyRequest>,
@@ -65,7 +66,7 @@ impl ControlPlane {
         Self {
             controller,
             active: None,
-            parked: VecDeque::new(),
+            uncommitted: VecDeque::new(),
             early: SortedMap::new(),
             log_queries: SortedMap::new(),
             propagation: Propagation::default(),
@@ -92,14 +93,15 @@ impl Broker {
         if self.control.active.is_some() && self.control.active != leading {
             self.control.active = None;
             self.control.controller.deactivate();
-            for parked in std::mem::take(&mut self.control.parked) {
-                if let Some(waiting) = parked.reply {
+            for decision in std::mem::take(&mut self.control.uncommitted) {
+                if let Some(pending) = decision.reply {
                     self.fx
                         .replies
-                        .push_back((waiting.token, Reply::Response(waiting.refusal)));
+                        .push_back((pending.token, Reply::Response(pending.refusal)));
                 }
             }
         }
+
         // Before this controller decides anything, its image must hold every decision of earlier
         // controllers.
         if let Some(epoch) = leading
@@ -181,6 +183,7 @@ impl Broker {
         if !self.control.is_active() {
             return self.fx.replies.push_back((token, Reply::Response(refusal)));
         }
+
         let client_id = client.map(|client| client.client_id);
         let moment = Moment {
             now,
@@ -193,6 +196,7 @@ impl Broker {
             let offset = Offset(heartbeat.current_metadata_offset);
             self.control.propagation.replayed.insert(broker, offset);
         }
+
         let user = self.user_of(token);
         let must_propagate = waits_for_propagation(&request);
         let decision = self.control.controller.serve_user(&user, request, moment);
@@ -243,6 +247,7 @@ impl Broker {
             response,
             refusal,
         });
+
         let end = if values.len() == 0 {
             self.quorum.log_end_offset()
         } else {
@@ -266,17 +271,17 @@ impl Broker {
                 // The quorum lost its leadership in this turn. `follow_quorum` deactivates the
                 // controller.
                 Err(_) => {
-                    if let Some(waiting) = reply {
+                    if let Some(pending) = reply {
                         self.fx
                             .replies
-                            .push_back((waiting.token, Reply::Response(waiting.refusal)));
+                            .push_back((pending.token, Reply::Response(pending.refusal)));
                     }
                     return;
                 }
             }
         };
         self.control
-            .parked
+            .uncommitted
             .push_back(UncommittedDecision { end, reply, events });
         self.release_committed();
     }
@@ -284,21 +289,21 @@ impl Broker {
     /// Answers the requests whose records the quorum has committed.
     pub(super) fn release_committed(&mut self) {
         let high_watermark = self.quorum.high_watermark();
-        while let Some(parked) = self
+        while let Some(decision) = self
             .control
-            .parked
-            .pop_front_if(|parked| parked.end <= high_watermark)
+            .uncommitted
+            .pop_front_if(|decision| decision.end <= high_watermark)
         {
-            if let Some(waiting) = parked.reply {
+            if let Some(pending) = decision.reply {
                 self.fx
                     .replies
-                    .push_back((waiting.token, Reply::Response(waiting.response)));
+                    .push_back((pending.token, Reply::Response(pending.response)));
             }
-            parked
+            decision
                 .events
                 .iter()
                 .for_each(|event| self.metrics.decided(event));
-            self.fx.events.extend(parked.events);
+            self.fx.events.extend(decision.events);
         }
     }
 }

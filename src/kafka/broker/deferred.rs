@@ -1,13 +1,13 @@
-//! Lets a request wait for what this broker is about to have, instead of refusing it, because its
-//! sender would back off.
+//! Lets a request wait briefly for something that this broker is about to have, such as newer
+//! metadata. A refusal would make the sender back off, which takes longer.
 //!
-//! | a request | waits until | whose |
+//! | a request that | waits until | if it is from |
 //! |---|---|---|
-//! | asks for metadata, or names a partition or leader that this broker does not know | the metadata records that have reached this broker are replayed | anyone's |
-//! | causes the creation of a topic | all brokers have the topic (`propagation`), or its creation has failed | some clients' |
-//! | initializes a transactional producer | the coordinator has loaded its partition, and has a producer id | some clients' |
-//! | goes on with a transactional producer | the markers of its last transaction are written | some clients' |
-//! | joins or describes a group, or fetches its offsets | the coordinator has loaded its partition | some clients' |
+//! | asks for metadata, or names a partition or leader that this broker does not know | the metadata records that have reached this broker are replayed | anyone |
+//! | causes the creation of a topic | all brokers have the topic (`propagation`), or its creation has failed | some clients |
+//! | initializes a transactional producer | the coordinator has loaded its partition, and has a producer id | some clients |
+//! | goes on with a transactional producer | the markers of its last transaction are written | some clients |
+//! | joins or describes a group, or fetches its offsets | the coordinator has loaded its partition | some clients |
 //!
 //! "Some clients" are tabmq's own, and all in the profile `test`. The others get the errors that
 //! they expect of Kafka.
@@ -32,10 +32,11 @@ use tabmq_quorum::Starting;
 use super::connections::Conn;
 use super::{Broker, RequestContext};
 
-/// It is short, because a client may have a short request timeout, and because a follower's fetch
-/// of all its partitions waits if one of them is new.
+/// The longest wait. It is short, because a client may have a short request timeout, and because a
+/// follower's fetch of all its partitions waits if one of them is new.
 const WAIT_MAX: Duration = Duration::from_millis(200);
-/// For the other clients in the profile `test`, whose backoff can be as long.
+/// The longest wait for clients other than tabmq's in the profile `test`. Their backoff can be as
+/// long.
 const TEST_PROFILE_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The requests that wait. It has no `Debug`, because they may contain keys.

@@ -159,7 +159,7 @@ impl Shares {
                 log,
             };
             let Some(records) = &shared.records else {
-                if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= cx.turn.now) {
+                if !shared.awaits_state && shared.retry_at.is_none_or(|at| at <= cx.turn.now) {
                     self.ask_state(cx, &key());
                     self.touch(&key());
                 }

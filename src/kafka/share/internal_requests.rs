@@ -126,7 +126,7 @@ impl Shares {
     fn retry_later(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
         if let Some(shared) = self.partitions.get_mut(key) {
             shared.retry_at = Some(cx.turn.now + RETRY);
-            shared.is_asking = false;
+            shared.awaits_state = false;
         }
     }
 
@@ -138,7 +138,7 @@ impl Shares {
         let Some(shared) = self.partitions.get_mut(key) else {
             return;
         };
-        shared.is_asking = true;
+        shared.awaits_state = true;
         let epoch = shared.epoch;
         let partition = read::PartitionData::default()
             .with_partition(key.log.partition.0)
@@ -374,7 +374,7 @@ impl Shares {
 
     fn begin_sharing(&mut self, key: &ShareKey, records: SharePartition) {
         if let Some(shared) = self.partitions.get_mut(key) {
-            shared.is_asking = false;
+            shared.awaits_state = false;
             shared.records = Some(records);
         }
     }

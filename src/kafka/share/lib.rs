@@ -94,8 +94,8 @@ struct PartitionEntry {
     /// `None` until the group's state is known.
     records: Option<SharePartition>,
     /// A request about the group's state is under way.
-    is_asking: bool,
-    /// Ask nothing before.
+    awaits_state: bool,
+    /// After a failure, no request about the group's state is sent before this time.
     retry_at: Option<Instant>,
     /// Changed only by `change_cache`.
     cache: Cache,
@@ -248,13 +248,13 @@ impl Shares {
                     return false;
                 };
                 records.release(&member, &shared.config);
-                records.has_news()
+                records.has_unreported_changes()
             });
         }
     }
 
-    /// Has a partition and the requests that wait for it visited. Each change of a partition
-    /// outside `tend` needs this.
+    /// Schedules a visit to a partition and to the requests that wait for it. It must follow every
+    /// change of a partition outside `maintain_partition`.
     fn touch(&mut self, key: &ShareKey) {
         // Only once, because each of many requests may change the partition in one pass.
         if self.schedule.mark(Task::Partition(key.clone())) {
@@ -262,8 +262,8 @@ impl Shares {
         }
     }
 
-    /// Makes a partition a candidate of its sessions, and has the requests that wait for it
-    /// visited.
+    /// Makes a partition a candidate of its sessions, and schedules a visit to the requests that
+    /// wait for it.
     fn wake(&mut self, key: &ShareKey) {
         let mut tokens = self.schedule.watchers(key).to_vec();
         for member in self.schedule.sessions(key) {
@@ -278,7 +278,8 @@ impl Shares {
         }
     }
 
-    /// The acknowledgements that the write `number` or an earlier one has are done or have failed.
+    /// Gives `result` to the acknowledgements that waited for the write `number`, or for an earlier
+    /// one.
     fn written(&mut self, key: &ShareKey, number: u64, result: AckResult) {
         for token in self.schedule.watchers(key) {
             let Some(waiting) = self.waiting.get_mut(token) else {
@@ -322,9 +323,11 @@ impl Shares {
         if cx.replicas.is_suspended() {
             return;
         }
+
         self.release_gone();
         let retry = self.retry_jobs(cx);
         while self.pass(cx) {}
+
         let next = earliest(retry, self.schedule.next_deadline());
         // The members that have just left still have records.
         self.next_deadline = if self.gone.is_empty() {
@@ -344,10 +347,10 @@ impl Shares {
             let deadline = match &task {
                 Task::Partition(key) => {
                     self.wake(key);
-                    self.tend(cx, key)
+                    self.maintain_partition(cx, key)
                 }
                 Task::Request(token) => {
-                    has_changed |= self.proceed(cx, *token);
+                    has_changed |= self.advance_request(cx, *token);
                     self.waiting.get(token).and_then(PendingRequest::deadline)
                 }
             };
@@ -359,7 +362,7 @@ impl Shares {
 
     /// Takes back records that members have held for too long, and writes what has changed. Returns
     /// when to call it again.
-    fn tend(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<Instant> {
+    fn maintain_partition(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<Instant> {
         let now = cx.turn.now;
         let led = cx.replicas.led(key.log);
         let shared = self.partitions.get_mut(key)?;
@@ -367,16 +370,18 @@ impl Shares {
             self.forget(key);
             return None;
         };
-        // First, because the originals of dead letters can't be read from below the log start
-        // offset.
+
+        // The log start offset is applied first, because the originals of dead letters can't be
+        // read from below it.
         if let Some(records) = &mut shared.records {
             records.log_begins(log_start.0);
         }
         self.send_dead_letters(cx, key);
+
         let shared = self.partitions.get_mut(key)?;
         let waits = shared.retry_at.filter(|at| *at > now);
         let Some(records) = &mut shared.records else {
-            if !shared.is_asking && waits.is_none() {
+            if !shared.awaits_state && waits.is_none() {
                 self.ask_state(cx, key);
             }
             return self
@@ -384,11 +389,13 @@ impl Shares {
                 .get(key)
                 .and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
+
         records.expire(now, &shared.config);
         let start = records.start();
         shared.change_cache(&mut self.cached_bytes, |cache| cache.drop_before(start));
+
         let records = shared.records.as_mut()?;
-        if records.has_news()
+        if records.has_unreported_changes()
             && let Some(topic) = cx.image.topic(key.log.topic_id)
         {
             let tp = TopicPartition {
@@ -410,6 +417,7 @@ impl Shares {
             self.unload(key);
             return None;
         }
+
         let shared = self.partitions.get(key)?;
         let retry = earliest(
             shared.retry_at.filter(|at| *at > now),
@@ -418,9 +426,9 @@ impl Shares {
         earliest(deadline, retry)
     }
 
-    /// Answers a member's request, or has records read for it. True if a partition's records have
-    /// changed.
-    fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
+    /// Answers a member's request, or starts the reads that it needs. Returns true if a partition's
+    /// records have changed.
+    fn advance_request(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
         let Some(waiting) = self
             .waiting
             .get_mut(&token)
@@ -428,6 +436,7 @@ impl Shares {
         else {
             return false;
         };
+
         let session = self.sessions.get_mut(&waiting.session);
         let has_partition = || {
             session.is_some_and(|session| {
@@ -440,6 +449,7 @@ impl Shares {
         let wants = |fetch: &mut Fetch| {
             fetch.records_max > 0 && fetch.bytes_max > 0 && fetch.first.is_some() && has_partition()
         };
+
         let mut has_changed = false;
         let mut waits = false;
         if let Some(mut fetch) = waiting.fetch.take_if(wants) {
@@ -448,7 +458,7 @@ impl Shares {
             has_changed = self.acquire_for(cx, &session, &mut fetch);
             waits = fetch.found.is_empty()
                 && (!fetch.reading.is_empty() || cx.turn.now < fetch.deadline);
-            // During its reads it has not looked at later records.
+            // The fetch is visited again, because it ignored newer records during its reads.
             if waits && was_reading && fetch.reading.is_empty() {
                 self.schedule.mark(Task::Request(token));
             }
@@ -456,6 +466,7 @@ impl Shares {
                 waiting.fetch = Some(fetch);
             }
         }
+
         if !waits {
             self.answer_member(cx, token);
         }
@@ -469,11 +480,13 @@ impl Shares {
             group: group.to_owned(),
             log,
         };
+
         let known = self.partitions.get(&key).map(|shared| shared.epoch);
         if known != Some(epoch) {
             if known.is_some() {
                 self.forget(&key);
             }
+
             let config = cx.share_config(group);
             if self.differs(group, &config) {
                 self.mixed_configs.insert(group.to_owned());
@@ -483,7 +496,7 @@ impl Shares {
                 state_epoch: 0,
                 config,
                 records: None,
-                is_asking: false,
+                awaits_state: false,
                 retry_at: None,
                 cache: Cache::default(),
                 used_at: Instant::default(),

@@ -20,17 +20,17 @@ const PRODUCER_IS_FENCED: [ErrorCode; 2] =
     [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch];
 
 /// In whose name a request to a coordinator is sent.
-pub(super) enum Requester {
+pub(super) enum ClientIdentity {
     Member { group: StrBytes, id: StrBytes },
     Producer { transactional_id: StrBytes },
 }
 
-pub(super) fn requesters_of(request: &Request) -> Vec<Requester> {
-    let member = |group: &StrBytes, id: &StrBytes| Requester::Member {
+pub(super) fn identities_of(request: &Request) -> Vec<ClientIdentity> {
+    let member = |group: &StrBytes, id: &StrBytes| ClientIdentity::Member {
         group: group.clone(),
         id: id.clone(),
     };
-    let producer = |id: &StrBytes| Requester::Producer {
+    let producer = |id: &StrBytes| ClientIdentity::Producer {
         transactional_id: id.clone(),
     };
 
@@ -81,16 +81,16 @@ impl Broker {
         &mut self,
         now: Instant,
         injected: &Injected,
-        requesters: &[Requester],
+        identities: &[ClientIdentity],
     ) {
         let turn = &mut Turn {
             now,
             fx: &mut self.fx,
         };
 
-        for requester in requesters {
-            match requester {
-                Requester::Member { group, id }
+        for identity in identities {
+            match identity {
+                ClientIdentity::Member { group, id }
                     if injected.has_error(&MEMBER_IS_GONE, Some(group)) =>
                 {
                     remove_member(
@@ -101,7 +101,7 @@ impl Broker {
                         "an injected fault",
                     );
                 }
-                Requester::Producer { transactional_id }
+                ClientIdentity::Producer { transactional_id }
                     if injected.has_error(&PRODUCER_IS_FENCED, None) =>
                 {
                     fence_producer(&mut self.coordinators.transactions, turn, transactional_id);

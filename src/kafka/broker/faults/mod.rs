@@ -190,7 +190,7 @@ impl Broker {
         let api = body.key();
         let client_id = &context.client.as_ref()?.client_id;
         // Beforehand, because `apply` takes parts out of the request.
-        let requesters = causes::requesters_of(body);
+        let identities = causes::identities_of(body);
         let injected = match source {
             Source::Requests(source) => {
                 if !(source.concerns)(api) {
@@ -221,7 +221,7 @@ impl Broker {
                 self.apply(host, &rules, client_id, body)
             }
         };
-        self.make_true(context.now, &injected, &requesters);
+        self.make_true(context.now, &injected, &identities);
         let refusal = match injected.rest {
             Some(Fault::Error(error)) => Some(refusal(body, context.version, error, MESSAGE)),
             _ => None,

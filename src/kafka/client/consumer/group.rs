@@ -1,5 +1,5 @@
-//! A consumer as a member of its group: it passes the membership's events on to the other parts,
-//! and makes a rebalance wait until the host has finished.
+//! Connects a consumer to its consumer group. It passes the membership's events on to the
+//! consumer's other parts, and makes a rebalance wait until the host has finished its batches.
 
 use tabmq_base::time::{Instant, earliest};
 use tabmq_base::types::{Generation, TopicPartition};
@@ -24,7 +24,8 @@ pub(super) struct Group {
 }
 
 impl Consumer {
-    /// Lets the membership act, if there is a group, and does what its events say.
+    /// Calls the membership, if the consumer has a group, and then handles the events that the call
+    /// has caused.
     pub(super) fn in_group(
         &mut self,
         now: Instant,
@@ -46,6 +47,7 @@ impl Consumer {
                 coordinator,
             },
         );
+
         while let Some(event) = self
             .group
             .as_mut()
@@ -63,15 +65,15 @@ impl Consumer {
                 assignor,
                 partitions,
             } => {
-                self.on_assigned(now, generation, &each(&partitions));
+                self.on_assigned(now, generation, &partitions_of(&partitions));
                 self.assigned(generation, leader_id, assignor)
             }
             Event::Revoked(partitions) => {
-                self.on_revoked(&each(&partitions));
+                self.on_revoked(&partitions_of(&partitions));
                 ConsumerEvent::Revoked(partitions)
             }
             Event::Lost { partitions, error } => {
-                let lost = each(&partitions);
+                let lost = partitions_of(&partitions);
                 self.on_lost(now, &lost, error);
                 if lost.is_empty() {
                     return;
@@ -127,13 +129,13 @@ impl Consumer {
             self.fetcher.remove(tp);
         }
 
-        let are_all = self.fetcher.partitions().len() == 0;
-        self.commits.revoke(are_all);
+        let has_revoked_all = self.fetcher.partitions().len() == 0;
+        self.commits.revoke(has_revoked_all);
         // The group has other members, which get the kept partitions, too, if this one is lost.
         let kept = self.fetcher.partitions();
         self.hand_over_starts(&Vec::from_iter(revoked.iter().chain(kept).cloned()));
         if let Some(group) = &mut self.group {
-            group.is_assigned &= !are_all;
+            group.is_assigned &= !has_revoked_all;
         }
     }
 
@@ -158,7 +160,7 @@ impl Consumer {
         }
     }
 
-    /// The event that says which partitions are read by now.
+    /// Builds the event that tells the host which partitions the consumer reads.
     pub(super) fn assigned(
         &self,
         generation: Generation,
@@ -172,6 +174,7 @@ impl Consumer {
                 .or_default()
                 .push(tp.partition.0);
         }
+
         let member_id = self
             .group
             .as_ref()
@@ -198,7 +201,7 @@ impl Consumer {
         })
     }
 
-    /// Joins the group, or tells it of other topics.
+    /// Joins the group, or changes the subscription of a member.
     pub(super) fn join(&mut self, now: Instant) {
         let topics = self.topics.keys().cloned().collect();
         self.in_group(now, |membership, turn| {
@@ -206,6 +209,8 @@ impl Consumer {
         });
     }
 
+    /// Sends the group's requests that are due: to find the coordinator, to keep the membership,
+    /// and to commit offsets.
     pub(super) fn act_in_group(&mut self, now: Instant) {
         let Some(group) = &mut self.group else { return };
         group.coordinator.find(now, &mut self.net);
@@ -249,17 +254,17 @@ impl Consumer {
         self.in_group(now, |membership, turn| membership.check_metadata(turn));
     }
 
-    /// True while the host works on a batch of these partitions, or what it has finished of them is
-    /// to be committed before the member may go. `others`: the number of assigned partitions that
-    /// are not among them.
+    /// True while the host works on a batch of the partitions that `of` accepts, or while their
+    /// offsets must be committed before the member gives them up. `others` is the number of its
+    /// remaining partitions.
     fn is_unfinished(&self, others: usize, of: impl Fn(&TopicPartition) -> bool) -> bool {
         let member = self.group.as_ref().map(|group| group.membership.member());
         self.deliveries.is_busy_with(&of)
             || member.is_some_and(|member| self.commits.are_awaited(member, others, &of))
     }
 
-    /// The host ends before it can hear any answer: commits and leaves at once. The requests have
-    /// one connection, so they are served in this order.
+    /// Commits and leaves at once, for a host that will end before any response can arrive. Both
+    /// requests use one connection, so the broker serves them in this order.
     pub(super) fn depart(&mut self, now: Instant) {
         if self.commit_at_once(now) {
             self.in_group(now, |membership, turn| membership.leave(turn));
@@ -331,7 +336,7 @@ impl Consumer {
 }
 
 /// The partitions of an assignment, one by one.
-fn each(assignment: &Assignment) -> Vec<TopicPartition> {
+fn partitions_of(assignment: &Assignment) -> Vec<TopicPartition> {
     let partitions = assignment.iter().flat_map(|(topic, partitions)| {
         partitions
             .iter()

@@ -1,4 +1,4 @@
-//! One bound for the memory of all buffers.
+//! Limits the memory of all of a consumer's fetch buffers together.
 //!
 //! A fetch asks only for what has room, so partitions wait while the buffers are full. If the host
 //! is slow, that wait would be long. Then buffers are trimmed to an equal share, until half of the
@@ -20,8 +20,8 @@ impl Fetcher {
         BUFFER_BYTES.max(usize::try_from(self.options.max_bytes).unwrap_or(0))
     }
 
-    /// The memory of each, if so many share half of the bound. The other half is for the next
-    /// fetches.
+    /// The bytes for each of `count` buffers that share half of the bound. The other half is kept
+    /// for the next fetches.
     pub(super) fn share(&self, count: usize) -> usize {
         self.bound() / 2 / count.max(1)
     }

@@ -1,4 +1,5 @@
-//! Where each partition is read, with the records that were fetched and wait for the host.
+//! A consumer's position in each partition that it reads, with the fetched records that wait for
+//! the host.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
@@ -7,14 +8,14 @@ use tabmq_protocol::ErrorCode;
 
 use super::buffer::Buffer;
 
-/// All partitions that are read. Each change goes through `change`, so that no turn has to pass
-/// over all of them.
+/// The positions of all partitions that are read. Every change goes through `change`, which updates
+/// the indexes, so that no turn has to visit all partitions.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Positions {
     all: SortedMap<TopicPartition, Position>,
-    /// Those whose part in the next fetch has to be decided.
+    /// The partitions that `Fetcher::plan` has to visit before the next fetch.
     pub unplanned: SortedSet<TopicPartition>,
-    /// Those that have records, each after its `Position::served`.
+    /// The partitions that have records, ordered by `Position::served`.
     with_records: SortedSet<(u64, TopicPartition)>,
     without_offset: SortedSet<TopicPartition>,
     /// The memory that all buffers take.
@@ -26,14 +27,15 @@ impl Positions {
         &self.all
     }
 
-    /// Those that have records for the host. The one whose last turn is longest ago comes first.
+    /// The partitions that have records for the host. The one that was served longest ago comes
+    /// first.
     pub fn with_records(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
         self.with_records
             .iter()
             .filter_map(|(_, tp)| self.all.get_key_value(tp))
     }
 
-    /// How many have records for the host.
+    /// The number of partitions that have records for the host.
     pub fn count_with_records(&self) -> usize {
         self.with_records.len()
     }
@@ -42,14 +44,14 @@ impl Positions {
         self.buffered_bytes
     }
 
-    /// Those of which it is not known where to read.
+    /// The partitions whose offset to read from is not known yet.
     pub fn without_offset(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
         self.without_offset
             .iter()
             .filter_map(|tp| self.all.get_key_value(tp))
     }
 
-    /// How many have an offset to read from.
+    /// The number of partitions that have an offset to read from.
     pub fn located(&self) -> usize {
         self.all.len() - self.without_offset.len()
     }
@@ -82,14 +84,14 @@ impl Positions {
         self.all.remove(tp)
     }
 
-    /// `None` if the partition is not read.
+    /// Changes a position and updates the indexes. Returns `None` if the partition is not read.
     pub fn change<T>(
         &mut self,
         tp: &TopicPartition,
         change: impl FnOnce(&mut Position) -> T,
     ) -> Option<T> {
         let position = self.all.get_mut(tp)?;
-        let before = position.indexed();
+        let before = position.summary();
         let result = change(position);
         self.index(tp, before);
         Some(result)
@@ -99,7 +101,7 @@ impl Positions {
         let Some(position) = self.all.get(tp) else {
             return;
         };
-        let after = position.indexed();
+        let after = position.summary();
 
         self.buffered_bytes = self.buffered_bytes - before.bytes + after.bytes;
         if before.served != after.served {
@@ -118,7 +120,7 @@ impl Positions {
     }
 }
 
-/// What `Positions` has noted of a partition's buffer.
+/// The properties of a partition's buffer that `Positions` indexes.
 #[derive(Clone, Copy)]
 struct BufferSummary {
     bytes: usize,
@@ -156,8 +158,9 @@ pub(super) struct Position {
     pub last_error: Option<(ErrorCode, Instant)>,
     /// The leader whose fetches have the partition, or leave it out for the moment.
     pub leader: Option<BrokerId>,
-    /// True until the records that the host has given back are fetched again. That happens also
-    /// during a pause, since a fetch after its end may have to wait for one that is in flight.
+    /// True until the records that the host has given back are fetched again. They are fetched even
+    /// while the partition is paused, because a fetch after the pause might have to wait for one in
+    /// flight.
     pub is_rereading: bool,
     /// True while the next records are hidden behind an open transaction.
     pub is_behind_transaction: bool,
@@ -185,7 +188,7 @@ impl Position {
         self.version = version;
     }
 
-    fn indexed(&self) -> BufferSummary {
+    fn summary(&self) -> BufferSummary {
         BufferSummary {
             bytes: self.buffer.bytes(),
             served: (!self.buffer.is_empty()).then_some(self.served),

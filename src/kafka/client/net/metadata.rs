@@ -1,7 +1,7 @@
 //! What a client knows of the cluster's brokers and topics, and when it asks again.
 //!
-//! The first request for a topic that the client needs and doesn't know leaves at once, unless
-//! something is failing. All other requests repeat a question, so they back off.
+//! The first request for a topic that the client needs and doesn't know is sent at once, unless
+//! something is failing. All other requests ask again for the same topics, so they back off.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -149,7 +149,7 @@ impl Net {
             .is_some_and(|error| !error.is_retriable())
         {
             self.topics.remove(topic);
-            // The next request repeats a question, so it must not count as a first one.
+            // The next request is a repetition, so it must not count as a first one.
             self.missing.insert(topic.clone());
         }
     }
@@ -286,17 +286,18 @@ impl Net {
     /// Applies a metadata response.
     pub fn learn(&mut self, now: Instant, body: MetadataResponse) {
         self.metadata_version += 1;
-        let earlier = std::mem::take(&mut self.brokers);
+        let previous_brokers = std::mem::take(&mut self.brokers);
         for broker in &body.brokers {
             let id = BrokerId(broker.node_id.0);
             let address = (broker.host.to_string(), broker.port as u16);
-            if !earlier.contains_key(&id) {
+            if !previous_brokers.contains_key(&id) {
                 // The broker is back.
                 self.lost.remove(&address);
             }
             self.brokers.insert(id, address);
         }
         self.controller = (body.controller_id.0 >= 0).then_some(BrokerId(body.controller_id.0));
+
         let mut has_wanted_topic = false;
         for topic in body.topics {
             let Some(name) = topic
@@ -306,6 +307,7 @@ impl Net {
             else {
                 continue;
             };
+
             let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| BrokerId(id.0)).collect();
             let partitions = topic.partitions.iter().map(|partition| {
                 let meta = PartitionMeta {
@@ -318,6 +320,7 @@ impl Net {
                 };
                 (partition.partition_index, meta)
             });
+
             // A broker that lags behind may name an earlier leader. The one with the higher epoch
             // is kept (KIP-320).
             let known = self
@@ -336,6 +339,7 @@ impl Net {
                 internal: topic.is_internal,
                 partitions: partitions.collect(),
             };
+
             if meta.error.is_none() {
                 self.missing.remove(&name);
             }
@@ -343,6 +347,7 @@ impl Net {
             self.drop_old_leaders(&name, &mut meta);
             self.topics.insert(name, meta);
         }
+
         let incomplete = |name: &TopicName| {
             self.topics.get(name).is_none_or(|topic| {
                 topic.error.is_some_and(|error| error.is_retriable())
@@ -352,14 +357,14 @@ impl Net {
                         .any(|partition| partition.leader.is_none())
             })
         };
-        let age = match self.last_refresh_was_partial
+        let refresh_after = match self.last_refresh_was_partial
             || self.wanted.iter().any(incomplete)
             || self.brokers.is_empty()
         {
             true => INCOMPLETE_RETRY,
             false => METADATA_AGE_MAX,
         };
-        self.refresh_at = earliest(self.refresh_at, Some(now + age));
+        self.refresh_at = earliest(self.refresh_at, Some(now + refresh_after));
 
         if self.lacks_something(now) {
             self.slow_down_first_requests(now);
@@ -432,13 +437,13 @@ impl Net {
         let creates = self.allow_create
             && !self.missing.is_empty()
             && (is_first || !self.last_refresh_was_partial);
-        let asked = if creates { &self.missing } else { &self.wanted };
-        self.last_refresh_was_partial = asked.len() < self.wanted.len();
+        let requested = if creates { &self.missing } else { &self.wanted };
+        self.last_refresh_was_partial = requested.len() < self.wanted.len();
         if !(is_first && self.last_refresh_was_partial) {
             self.refresh_at = None;
         }
 
-        let topics = asked.iter().map(|topic| {
+        let topics = requested.iter().map(|topic| {
             let name = messages::TopicName(StrBytes::from_string(topic.to_string()));
             MetadataRequestTopic::default().with_name(Some(name))
         });

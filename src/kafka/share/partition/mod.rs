@@ -317,13 +317,13 @@ impl SharePartition {
             let taken = left.min(run.last - run.first + 1);
             if taken > 0 {
                 until = run.first + taken;
-                left = left - taken;
+                left -= taken;
             }
         }
         let new = left.min(config.locks_max - (self.end() - self.start));
         if new > 0 {
             until = self.end().saturating_add(new);
-            left = left - new;
+            left -= new;
         }
         (until, records - left)
     }
@@ -697,7 +697,7 @@ impl SharePartition {
     }
 
     /// True if the records have changed since the last event.
-    pub(super) fn has_news(&self) -> bool {
+    pub(super) fn has_unreported_changes(&self) -> bool {
         !self.is_reported
     }
 

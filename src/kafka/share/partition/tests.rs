@@ -255,11 +255,11 @@ fn an_event_says_who_has_which_records_and_which_nobody_has_any_more() {
         returned: vec![(Offset(2), Offset(2), 1)],
     };
     assert_eq!(event, told);
-    assert!(!partition.has_news());
+    assert!(!partition.has_unreported_changes());
     partition.begin_write(0, 4);
     partition.end_write(true);
     assert!(
-        partition.has_news(),
+        partition.has_unreported_changes(),
         "the group has finished the first record"
     );
 }
