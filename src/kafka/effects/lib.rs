@@ -134,8 +134,8 @@ pub struct Effects {
     next_request: u64,
     skew: Skew,
     highest_skew: Skew,
-    /// The codes of the events' reasons. They are no fields of the events, whose patterns programs
-    /// have written out.
+    /// The codes of the events' reasons. They are kept apart, because a new field in an event would
+    /// break the patterns of programs that match it.
     codes: SortedMap<String, Coded>,
     /// Requests to send to peers.
     pub requests: VecDeque<PeerRequest>,
@@ -279,8 +279,8 @@ impl Dated for Turn<'_> {
     }
 }
 
-/// The date, had the clock never been set back. Records that were on their way at that moment have
-/// such timestamps.
+/// What the date would be if the clock had never been set back. Records that were on their way when
+/// it was set back have such timestamps.
 pub fn latest_date(turn: &Turn<'_>) -> Instant {
     turn.fx.highest_skew.date(turn.now)
 }

@@ -6,8 +6,8 @@ use super::partition_log::PartitionLog;
 use super::segment::{Checkpoint, Segment, Trailer};
 use crate::io::SegmentRow;
 
-/// A checkpoint follows the last one after at least this many times the size of the state in its
-/// row.
+/// The batches between two checkpoints are at least this many times as large as the state in the
+/// row, so that checkpoints add little to what is written.
 const BYTES_PER_STATE_BYTE: u64 = 8;
 
 impl PartitionLog {
@@ -20,10 +20,11 @@ impl PartitionLog {
     /// Takes a checkpoint at the log's end if one is due. The caller must queue the row, and begin
     /// a chunk.
     pub(super) fn take_checkpoint(&mut self) -> bool {
-        let Some(every) = self.checkpoint_bytes else {
+        let Some(interval) = self.checkpoint_bytes else {
             return false;
         };
-        let (size, state) = self
+
+        let (size_at_last, checkpoint_state_bytes) = self
             .checkpoint
             .as_ref()
             .map_or((0, 0), |last| (last.facts.size_bytes, last.producers.len()));
@@ -33,15 +34,16 @@ impl PartitionLog {
             aborted,
             ..
         } = self.active();
-        let state = state
+        let state_bytes = checkpoint_state_bytes
             + producers_at_base.len()
             + size_of_val(&time_index[..])
             + size_of_val(&aborted[..]);
-        let every = every
+        let interval = interval
             .min(self.config.segment_bytes / 4)
-            .max(BYTES_PER_STATE_BYTE * state as u64);
+            .max(BYTES_PER_STATE_BYTE * state_bytes as u64);
+
         let facts = self.active().facts;
-        let is_due = facts.size_bytes > size + every;
+        let is_due = facts.size_bytes > size_at_last + interval;
         if is_due {
             self.checkpoint = Some(Checkpoint {
                 at: self.log_end,

@@ -1,5 +1,6 @@
-//! The start offset of every leader epoch in the log (KIP-101, KIP-279, KIP-320; Kafka's
-//! `LeaderEpochFileCache`).
+//! The leader epoch cache: the start offset of every leader epoch in the log. By comparing epochs,
+//! a follower or a consumer finds where its log diverges from the leader's (KIP-101, KIP-279,
+//! KIP-320; Kafka's `LeaderEpochFileCache`).
 
 use tabmq_base::types::{LeaderEpoch, Offset};
 
@@ -12,7 +13,8 @@ pub struct EpochEntry {
     pub start: Offset,
 }
 
-/// The epochs of a log, ascending in epoch and (not strictly, at the log's end) in start offset.
+/// The leader epochs of a log. Both the epochs and their start offsets ascend, except that start
+/// offsets at the log's end may be equal.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EpochCache {
     entries: Vec<EpochEntry>,

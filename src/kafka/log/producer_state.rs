@@ -1,4 +1,5 @@
-//! Idempotence: the last batches of each producer in this log (KIP-98, KIP-360; Kafka 4.1's
+//! Makes producers idempotent. The log remembers the last batches of each producer, so that it can
+//! recognise a retry and refuse a batch that is out of order (KIP-98, KIP-360; Kafka 4.1's
 //! `ProducerStateManager` and `ProducerAppendInfo`).
 //!
 //! The rules for a batch from a client, if the log has batches of its producer:
@@ -71,7 +72,7 @@ impl BatchMetadata {
 pub struct ProducerEntry {
     /// Its epoch.
     pub epoch: ProducerEpoch,
-    /// The largest timestamp of its latest batch, ms. The producer expires by it.
+    /// The largest timestamp of its latest batch, in ms. The producer's expiry counts from it.
     pub last_timestamp: i64,
     /// The first offset of its open transaction.
     pub txn_start: Option<Offset>,
@@ -138,9 +139,10 @@ impl ProducerState {
             .producers
             .get(&producer.id)
             .filter(|entry| entry.epoch == producer.epoch)?;
-        let same =
-            |b: &&BatchMetadata| b.last_sequence == last && b.offset_delta == batch.offset_delta();
-        entry.batches.iter().find(same).copied()
+        let is_same = |earlier: &&BatchMetadata| {
+            earlier.last_sequence == last && earlier.offset_delta == batch.offset_delta()
+        };
+        entry.batches.iter().find(is_same).copied()
     }
 
     /// Checks the batches of one append from a client, in order, by the rules above. Does not
@@ -155,15 +157,18 @@ impl ProducerState {
             let Some(producer) = batch.producer else {
                 continue;
             };
+
             let known = self.producers.get(&producer.id);
             if let Some(known) = known {
                 check_txn(known, &producer)?;
             }
+
             let before = match pending.get(&producer.id) {
                 Some(state) => Some(*state),
                 None => known.map(|entry| (entry.epoch, entry.last_sequence())),
             };
-            check_one(before, &producer)?;
+            check_sequence(before, &producer)?;
+
             let last = producer
                 .first_sequence
                 .map(|first| sequence_after(first, batch.offset_delta()));
@@ -185,6 +190,7 @@ impl ProducerState {
             entry.batches.clear();
         }
         entry.last_timestamp = batch.max_timestamp;
+
         let mut ended = None;
         match producer.txn {
             TxnRole::None => {}
@@ -215,6 +221,7 @@ impl ProducerState {
                 }
             }
         }
+
         let Some(first) = producer.first_sequence else {
             return ended;
         };
@@ -274,7 +281,7 @@ impl ProducerState {
         self.producers.iter().map(|(id, entry)| (*id, entry))
     }
 
-    /// The snapshot, as drawn above.
+    /// Encodes the state as a snapshot, in the format that the module's documentation shows.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
         out.put_u32(self.producers.len() as u32);
@@ -289,6 +296,7 @@ impl ProducerState {
                     .last_marker
                     .map_or(-1, |marker| marker.coordinator_epoch),
             );
+
             out.put_u8(entry.batches.len() as u8);
             for batch in &entry.batches {
                 out.put_i32(batch.last_sequence);
@@ -297,6 +305,7 @@ impl ProducerState {
                 out.put_i64(batch.timestamp);
             }
         }
+
         out.put_u32(self.unstable.ended().len() as u32);
         for (first, marker) in self.unstable.ended() {
             out.put_i64(first.0);
@@ -336,6 +345,7 @@ impl ProducerState {
                     .into_iter()
                     .for_each(|start| state.unstable.begin(start));
             }
+
             for _ in 0..reader.u8()? {
                 entry.batches.push_back(BatchMetadata {
                     last_sequence: reader.i32()?,
@@ -346,6 +356,7 @@ impl ProducerState {
             }
             state.producers.insert(id, entry);
         }
+
         let ended = if with_txns { reader.u32()? } else { 0 };
         for _ in 0..ended {
             state
@@ -378,7 +389,9 @@ fn check_txn(known: &ProducerEntry, producer: &ProducerFacts) -> Result<(), Appe
     }
 }
 
-fn check_one(
+/// Checks a batch's epoch and first sequence. `before` is its producer's epoch and last sequence so
+/// far, or `None` for an unknown producer.
+fn check_sequence(
     before: Option<(ProducerEpoch, Option<i32>)>,
     producer: &ProducerFacts,
 ) -> Result<(), AppendError> {
@@ -392,6 +405,7 @@ fn check_one(
             got: producer.epoch,
         });
     }
+
     let Some(first) = producer.first_sequence else {
         return Ok(());
     };

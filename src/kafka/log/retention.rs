@@ -36,12 +36,14 @@ impl PartitionLog {
         if !self.config.delete {
             return None;
         }
+
         let from = self.log_start;
         let bytes_before = self.size_bytes();
         let mut excess = self
             .config
             .retention_bytes
             .map_or(0, |max| bytes_before.saturating_sub(max));
+
         let mut to = from;
         let mut reason = None;
         for (at, segment) in self.segments.iter().enumerate() {
@@ -55,8 +57,9 @@ impl PartitionLog {
             if end > high_watermark {
                 break;
             }
+
             reason = match () {
-                () if self.is_over(segment, now) => Some(RetentionReason::Time),
+                () if self.is_expired(segment, now) => Some(RetentionReason::Time),
                 // This includes the active segment only with `retention.bytes=0`.
                 () if excess >= size => Some(RetentionReason::Size),
                 () => break,
@@ -64,6 +67,7 @@ impl PartitionLog {
             excess = excess.saturating_sub(size);
             to = end;
         }
+
         let reason = reason.filter(|_| to > from)?;
         if self.delete_before(to, now) != to {
             return None;
@@ -83,7 +87,7 @@ impl PartitionLog {
             .expire(now.as_timestamp(), self.config.producer_id_expiration);
     }
 
-    fn is_over(&self, segment: &Segment, now: Instant) -> bool {
+    fn is_expired(&self, segment: &Segment, now: Instant) -> bool {
         let Some(retention) = self.config.retention else {
             return false;
         };

@@ -41,6 +41,7 @@ pub(super) fn seal<'a>(base: Offset, batches: impl Iterator<Item = &'a Bytes> + 
     batches
         .clone()
         .for_each(|batch| bytes.extend_from_slice(batch));
+
     let mut count = 0;
     for batch in batches {
         bytes.put_u32(sum(batch));
@@ -69,11 +70,12 @@ pub fn stored_batches(
         if broken {
             return None;
         }
-        let sum_there = sums
+
+        let stored_sum = sums
             .as_mut()
             .map(|sums| sums.next().copied().map(u32::from_be_bytes));
-        let next = match (found.next(), sum_there) {
-            // Otherwise the chunk belongs to another offset.
+        let next = match (found.next(), stored_sum) {
+            // A chunk whose first batch begins elsewhere belongs to another offset.
             (Some(Ok((header, _))), _)
                 if std::mem::take(&mut first) && header.base_offset != chunk.base =>
             {
@@ -100,6 +102,7 @@ pub fn stored_batches(
             (None, None) if sealed => Err(BatchError::CutShort),
             (None, _) => return None,
         };
+
         broken = next.is_err();
         Some(next)
     })
@@ -123,6 +126,7 @@ pub(super) fn parts(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
     sealed().map_or((bytes, None), |(batches, sums)| (batches, Some(sums)))
 }
 
+/// A batch's checksum in the seal.
 pub(super) fn sum(batch: impl AsRef<[u8]>) -> u32 {
     crc32c(batch.as_ref().get(COVERED).unwrap_or_default())
 }

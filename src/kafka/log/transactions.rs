@@ -15,7 +15,7 @@ impl PartitionLog {
     pub fn last_stable_offset(&self, high_watermark: Offset) -> Offset {
         let unstable = self.producers.first_unstable(high_watermark);
         match unstable.filter(|_| !mutated(Mutation::ReadOpenTransactions)) {
-            // The beginning of a transaction may be deleted.
+            // The first records of a transaction may have been deleted already.
             Some(first) => first.max(self.log_start).min(high_watermark),
             None => high_watermark,
         }
@@ -29,6 +29,7 @@ impl PartitionLog {
             .segments
             .partition_point(|segment| segment.base <= from)
             .saturating_sub(1);
+
         let mut found = Vec::new();
         for aborted in self
             .segments
@@ -44,6 +45,7 @@ impl PartitionLog {
             if aborted.marker >= from && first < to {
                 found.push(*aborted);
             }
+            // No transaction that ends later can have begun below `stable`.
             if aborted.stable >= to {
                 break;
             }
@@ -68,6 +70,7 @@ impl PartitionLog {
             marker,
             ..
         } = ended;
+
         let stable = self.producers.first_open_txn().unwrap_or(marker.plus(1));
         self.active_mut().aborted.push(AbortedTxn {
             producer_id,

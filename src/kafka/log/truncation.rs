@@ -60,6 +60,7 @@ impl PartitionLog {
         self.damage
             .without_rows
             .take_if(|_| offset <= self.log_start);
+
         if self.deleted || offset >= self.log_end {
             return self.log_end;
         }
@@ -99,9 +100,11 @@ impl PartitionLog {
         if offset <= self.log_start || self.deleted || busy {
             return self.log_start;
         }
+
         self.log_start = offset;
         self.epochs.truncate_from_start(offset);
         self.damage.truncate_from_start(offset);
+
         if offset == self.log_end && self.active().facts.size_bytes > 0 {
             // All records are deleted, so a new segment is opened and the active one is deleted as
             // a whole, as in Kafka.
@@ -110,14 +113,15 @@ impl PartitionLog {
             let row = self.open_row();
             self.queue.put_rows(vec![row], self.log_end);
         }
-        let gone = self
+
+        let deleted_count = self
             .segments
             .iter()
             .skip(1)
             .take_while(|next| next.base <= offset)
             .count();
-        self.segments.drain(..gone);
-        if gone > 0 {
+        self.segments.drain(..deleted_count);
+        if deleted_count > 0 {
             self.queue.delete_before(self.first_base());
         }
         self.log_start
@@ -132,10 +136,12 @@ impl PartitionLog {
         if offset <= self.log_start || self.deleted || !self.is_settled() || self.is_cleaning() {
             return self.log_start;
         }
+
         self.log_start = offset;
         self.epochs.truncate_from_start(offset);
         self.damage.truncate_from_start(offset);
         self.checkpoint = None;
+
         let from = self.first_base();
         let mut gone: Vec<Offset> = self.segments.iter().map(|segment| segment.base).collect();
         let below = self
@@ -146,6 +152,7 @@ impl PartitionLog {
             .count();
         self.segments.drain(..below);
         self.tail.evict_below(offset);
+
         let base = self.tail.start();
         if self.segments.len() == 1 && (self.active().base..=offset).contains(&base) {
             let producers = self.tail.begin_segment();
@@ -156,6 +163,7 @@ impl PartitionLog {
             active.facts = facts;
             active.time_index.retain(|entry| entry.offset >= base);
         }
+
         gone.retain(|base| self.segments.iter().all(|segment| segment.base != *base));
         let row = self.open_row();
         self.queue.trim(from, self.first_base(), row, gone);
@@ -188,16 +196,17 @@ impl PartitionLog {
     pub(super) fn write_failed(&mut self, deletion: bool) {
         self.redelete |= self.queue.void() | deletion;
         self.abort_cleaning();
-        let known = std::mem::replace(&mut self.failed, true);
+        let had_failed = std::mem::replace(&mut self.failed, true);
         if self.deleted {
             return;
         }
+
         if self.scan.is_none() {
             self.cut_memory(self.durable_end);
         }
         // The first truncation of the storage is submitted at once. If it fails as well, the owner
         // calls `retry_storage`.
-        if !known {
+        if !had_failed {
             self.queue_cut();
         }
     }
@@ -234,6 +243,7 @@ impl PartitionLog {
         self.queue_cut();
     }
 
+    /// Empties the log, and lets it begin at `offset`.
     fn restart_at(&mut self, offset: Offset) {
         self.abort_cleaning();
         let producers = ProducerState::default();
@@ -249,6 +259,7 @@ impl PartitionLog {
         self.log_start = offset;
         self.durable_end = offset;
         self.truncations += 1;
+
         self.forget_scan();
         self.end_at(offset);
         self.emptied = true;
@@ -265,6 +276,7 @@ impl PartitionLog {
             self.end_at(end);
             return;
         }
+
         while self.segments.len() > 1 && self.active().base > to {
             self.segments.pop();
         }
@@ -289,7 +301,8 @@ impl PartitionLog {
         self.end_at(to);
     }
 
-    /// Truncates everything but the tail to `end`, the new end of the tail.
+    /// Cuts the segments, the epochs and the producer state back to `end`, to which the tail was
+    /// already truncated.
     fn end_at(&mut self, end: Offset) {
         while self.segments.len() > 1 && self.active().base > end {
             self.segments.pop();
@@ -299,9 +312,11 @@ impl PartitionLog {
         let active = self.active_mut();
         active.facts = facts;
         active.truncate_indexes(end);
+
         self.checkpoint.take_if(|checkpoint| checkpoint.at >= end);
         self.epochs.truncate_from_end(end);
         self.damage.truncate_from_end(end);
+
         self.log_end = end;
         self.log_start = self.log_start.min(end);
         self.durable_end = self.durable_end.min(end);
@@ -315,10 +330,11 @@ impl PartitionLog {
             self.queue.scan(scan.at, SCAN_BYTES);
             return;
         }
+
         // The last chunk is written again, because in storage it may end above the new end.
         let first_base = self.first_base();
-        // A large chunk has only one batch, so it does not. Writing it again would use up the
-        // reserve of a full storage.
+        // A large chunk is the exception: it has only one batch, so it can't end above the new end.
+        // Writing it again would use up the reserve of a full storage.
         let is_stored =
             |chunk: &TailChunk| chunk.size > CHUNK_BYTES_MAX && chunk.next <= self.durable_end;
         let keep = self
@@ -326,6 +342,7 @@ impl PartitionLog {
             .last()
             .filter(|chunk| chunk.base >= first_base && !is_stored(chunk));
         let keep = keep.map(TailChunk::to_chunk);
+
         let to = if self.emptied {
             Offset::ZERO
         } else {
@@ -336,6 +353,7 @@ impl PartitionLog {
         self.queue.cut(to, keep, rows);
     }
 
+    /// Abandons the scan. True if there was one.
     fn forget_scan(&mut self) -> bool {
         self.queue.forget_scans();
         self.scan.take().is_some()
@@ -349,6 +367,7 @@ impl PartitionLog {
 }
 
 impl Scan {
+    /// Adds the next chunks of the segment to the rebuilt state, up to the new end.
     fn step(&mut self, chunks: &[Chunk]) -> ScanStep {
         let before = self.at;
         for chunk in chunks {
@@ -362,6 +381,7 @@ impl Scan {
             if chunk.base != self.at && !(self.sparse && chunk.base < self.to) {
                 return ScanStep::Found(Vec::new());
             }
+
             let (batches, whole) = self.front(chunk);
             let Some(next) = batches
                 .last()
@@ -370,13 +390,16 @@ impl Scan {
             else {
                 return ScanStep::Found(batches);
             };
-            // False, because the sums were empty at the segment's base.
+
+            // No chunk needs to start the segment here, because the scan began at its base with
+            // empty sums.
             self.state.note(&batches, false);
             self.at = next;
             if next >= self.to {
                 return ScanStep::Found(Vec::new());
             }
         }
+
         // The read returned nothing new: there are no more chunks.
         if self.at == before {
             ScanStep::Found(Vec::new())

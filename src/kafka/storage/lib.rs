@@ -111,16 +111,17 @@ pub async fn open_logs_with(
             Some(at) => Progress {
                 log,
                 at,
-                or_else: Some(segment),
+                fallback: Some(segment),
             },
             None => Progress {
                 log,
                 at: segment,
-                or_else: None,
+                fallback: None,
             },
         });
         logs.insert(log, opening);
     }
+
     let scan = |id: LogId, mut chunks: Vec<Chunk>| {
         inspect(id, &chunks);
         // The log keeps its last chunks, and they would keep their whole bundle in memory.
@@ -132,14 +133,16 @@ pub async fn open_logs_with(
         }
     };
     read_ends(storage, starts, scan).await?;
-    let again = logs.iter_mut().filter_map(|(log, opening)| {
+
+    // A log that has lost a segment row needs a second scan, from the segment before (`Rescan`).
+    let rescans = logs.iter_mut().filter_map(|(log, opening)| {
         Some(Progress {
             log: *log,
             at: opening.begin_rescan(*log, now)?,
-            or_else: None,
+            fallback: None,
         })
     });
-    read_ends(storage, again.collect(), |id, chunks| {
+    read_ends(storage, rescans.collect(), |id, chunks| {
         if let Some(opening) = logs.get_mut(&id) {
             opening.rescan(id, chunks, now);
         }
@@ -156,12 +159,13 @@ pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
     let starts = rows.iter().map(|(log, rows)| Progress {
         log: *log,
         at: last_base(rows),
-        or_else: None,
+        fallback: None,
     });
     read_ends(storage, starts.collect(), |id, chunks| {
         tails.entry(id).or_default().extend(chunks)
     })
     .await?;
+
     let found = |(id, rows)| {
         (
             id,
@@ -186,7 +190,7 @@ struct Progress {
     log: LogId,
     at: Offset,
     /// Where to begin instead, if no chunk begins at `at`.
-    or_else: Option<Offset>,
+    fallback: Option<Offset>,
 }
 
 /// Passes on the chunks from each start to the end of its log, in slices. The chunks of a log come
@@ -210,6 +214,7 @@ async fn read_ends(
             )
         });
         let results = storage.execute(reads.collect()).await;
+
         for (mut progress, (_, result)) in reading.into_iter().zip(results) {
             let mut chunks = match result {
                 IoResult::Read(chunks) => chunks,
@@ -218,16 +223,16 @@ async fn read_ends(
             };
             // The first chunk may begin before the requested offset. It counts towards the read's
             // limit all the same.
-            let is_all = change::size_of(&chunks) < bytes_max;
+            let reached_end = change::size_of(&chunks) < bytes_max;
             chunks.retain(|chunk| chunk.base >= progress.at);
-            if let Some(at) = progress.or_else.take()
+            if let Some(at) = progress.fallback.take()
                 && chunks.first().is_none_or(|first| first.base != progress.at)
             {
                 waiting.push(Progress { at, ..progress });
             } else if let Some(last) = chunks.last() {
                 progress.at = last.base.plus(1);
                 take(progress.log, chunks);
-                waiting.extend((!is_all).then_some(progress));
+                waiting.extend((!reached_end).then_some(progress));
             }
         }
     }

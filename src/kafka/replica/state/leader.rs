@@ -15,7 +15,8 @@ use tabmq_base::types::{BrokerEpoch, BrokerId, Offset};
 /// every response from before the failure.
 const FETCHES_UNTIL_BELIEVED: u32 = 3;
 
-/// Lasts for one leader epoch, or several in a row with the same leader.
+/// The state of a partition's leader. It lasts for one leader epoch, or for several in a row with
+/// the same leader.
 #[derive(Debug, Clone)]
 pub(crate) struct Leader {
     /// The log end offset when this leader epoch began.
@@ -126,7 +127,7 @@ impl Leader {
         self.followers.iter().map(|(id, follower)| (*id, follower))
     }
 
-    /// One of them.
+    /// The progress of one follower.
     pub(crate) fn follower(&self, id: BrokerId) -> Option<&FollowerProgress> {
         self.followers.get(&id)
     }
@@ -136,6 +137,9 @@ impl Leader {
         let Some(follower) = self.followers.get_mut(&fetch.follower) else {
             return;
         };
+
+        // Under a steady load a follower never reaches the log end. It still counts as caught up at
+        // the time of its previous fetch, if it has everything that the leader had then.
         if fetch.offset >= leader_end {
             follower.last_caught_up = Some(now);
         } else if let Some((at, end)) = follower.last_fetch
@@ -143,10 +147,12 @@ impl Leader {
         {
             follower.last_caught_up = follower.last_caught_up.max(Some(at));
         }
+
         follower.last_fetch = Some((now, leader_end));
         follower.log_end = Some(fetch.offset);
         follower.log_start = fetch.log_start;
         follower.broker_epoch = fetch.broker_epoch;
+
         if let Some(fetches) = self.ahead.get_mut(&fetch.follower) {
             *fetches += 1;
             if *fetches >= FETCHES_UNTIL_BELIEVED && fetch.offset <= leader_end {
@@ -156,9 +162,9 @@ impl Leader {
         }
     }
 
-    /// A fetch session skips a partition of which an in-sync follower has everything. This counts
-    /// that follower's latest fetch for the partition all the same, up to the first call after the
-    /// log has grown.
+    /// Credits followers with the fetches that did not name this partition. A fetch session skips a
+    /// partition of which an in-sync follower has everything, but the follower's latest fetch still
+    /// shows that it is caught up. That holds up to the first call after the log has grown.
     pub(crate) fn count_skipped_fetches(
         &mut self,
         fetched_at: &SortedMap<BrokerId, Instant>,
@@ -202,9 +208,9 @@ impl Leader {
         !self.ahead.is_empty()
     }
 
-    /// True if such a follower is silent and has left the ISR. It may be away for long, and come
-    /// back with those records. Only a new leader epoch distinguishes them from what is appended
-    /// from now on.
+    /// True if a follower that may have records which this leader has lost is silent and has left
+    /// the ISR. It may be away for long, and come back with those records. Only a new leader epoch
+    /// distinguishes them from what is appended from now on.
     pub(crate) fn is_stuck(&self, now: Instant, isr: &[BrokerId], lag_max: Duration) -> bool {
         let gone = |(id, follower): (&BrokerId, &FollowerProgress)| {
             self.ahead.contains_key(id) && !isr.contains(id) && follower.is_silent(now, lag_max)

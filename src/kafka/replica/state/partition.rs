@@ -423,7 +423,7 @@ impl Partition {
         self.log.config().claim == Claim::None
     }
 
-    /// Appends as leader.
+    /// Appends records as leader. With `acks_all` they are refused below `min.insync.replicas`.
     pub(crate) fn append_as_leader(
         &mut self,
         date: Instant,
@@ -459,13 +459,16 @@ impl Partition {
             }
             return Some(Err(ErrorCode::NotLeaderOrFollower));
         }
+        // A failed write has removed the records from the log.
         if self.log.log_end_offset() < required {
             return Some(Err(ErrorCode::KafkaStorageError));
         }
+
         if !acks_all {
             let durable = self.log.durable_end_offset() >= required;
             return (durable || mutated(Mutation::AckOneBeforeDurable)).then_some(Ok(()));
         }
+
         if self.high_watermark < required {
             return None;
         }
@@ -488,6 +491,7 @@ impl Partition {
         if epoch > self.leader_epoch {
             return None;
         }
+
         match self.log.latest_epoch() {
             // An empty log has no epochs: all records of earlier ones are deleted.
             None => Some((epoch, leader.epoch_start)),
@@ -584,6 +588,7 @@ impl Partition {
             } => Some(durable_end.min(*leader_high_watermark)),
             Role::Offline => None,
         };
+
         let moved = reached.is_some_and(|reached| reached > self.high_watermark);
         if let Some(reached) = reached.filter(|_| moved) {
             self.high_watermark = reached;
@@ -592,7 +597,7 @@ impl Partition {
         moved
     }
 
-    /// The log has become shorter by a truncation or a failed write.
+    /// Adjusts the replica after a truncation or a failed write has shortened its log.
     pub(crate) fn log_cut(&mut self) {
         let end = self.log.log_end_offset();
         self.last_ack_state = None;
