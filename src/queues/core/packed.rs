@@ -33,7 +33,9 @@ pub(crate) fn unpack(bytes: &[u8], take: &mut dyn FnMut(Words)) {
         shift += 7;
         if *byte < 0x80 {
             row[column] = row[column].wrapping_add(zigzag >> 1 ^ (zigzag & 1).wrapping_neg());
-            (zigzag, shift, column) = (0, 0, (column + 1) % row.len());
+            zigzag = 0;
+            shift = 0;
+            column = (column + 1) % row.len();
             if column == 0 {
                 take(row);
             }

@@ -21,9 +21,10 @@ use crate::{
 
 /// The beginning of the tags of the page's consumers, which match what they get with the trace.
 const PAGE_TAG: &str = "tabmq-page.";
-/// Dispatch of a backlog pauses while a session has this many outputs, or this many bytes of bodies
-/// in them.
-const RUN_AHEAD: (usize, u64) = (256, 1 << 20);
+/// Dispatch of a backlog pauses while a session has this many outputs.
+const RUN_AHEAD_OUTPUTS: usize = 256;
+/// It also pauses while those outputs have this many bytes of bodies.
+const RUN_AHEAD_BYTES: u64 = 1 << 20;
 
 /// A client's connection, as the queues know it.
 #[derive(Debug, Clone)]
@@ -63,7 +64,7 @@ pub(crate) struct Consumer {
     /// The number of all deliveries when it was last served.
     pub served_at: u64,
     pub unacked: u32,
-    /// Of a stream: the records that were asked for and have not come.
+    /// For a stream, the number of records that were asked for and have not come.
     pub credit: u32,
     pub stream_filter: Option<StreamFilter>,
 }
@@ -132,7 +133,7 @@ impl Keyed for HeldDelivery {
     }
 }
 
-/// A delivery that has not left.
+/// A delivery that waits in its session's outputs.
 #[derive(Debug, Clone)]
 pub(crate) struct OutgoingDelivery {
     /// `None` for a browse.
@@ -141,7 +142,7 @@ pub(crate) struct OutgoingDelivery {
     pub consumer: Option<ConsumerId>,
     pub queue: QueueId,
     pub message_id: MessageId,
-    /// `None`: it is leased.
+    /// `None` while the message is leased, and is read from the journal.
     pub message: Option<Arc<Message>>,
     pub mark: Mark,
     pub body_bytes: u32,
@@ -169,7 +170,7 @@ pub(crate) enum PendingOutput {
     /// It waits for the session's `requests` and `appends` up to these ids, and then for a mark.
     Barrier {
         mark: Mark,
-        /// Of tombstones that may overtake other records.
+        /// The mark of the tombstones that may overtake other records.
         removed: Mark,
         requests: Option<u64>,
         appends: Option<u64>,
@@ -179,15 +180,15 @@ pub(crate) enum PendingOutput {
     Failed(Error),
 }
 
-/// What only a session that goes by a link's credit has.
+/// The extra state of a session that stands for an AMQP 1.0 link, and is limited by its credit.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Link {
     /// The drains that have no barrier yet.
     pub drains: u32,
     /// The drains for which the reader of its stream has not caught up.
     pub unanswered: u32,
-    /// Those of its stream that wait for credit or for the filter. A reader's credit can't be taken
-    /// back.
+    /// The records of its stream that wait for credit or for the filter. They are kept here because
+    /// a reader's credit can't be taken back.
     pub records: VecDeque<OutgoingDelivery>,
     pub filter: Option<Arc<dyn MessageFilter>>,
     /// True while the filter waits for the clock to move.
@@ -198,20 +199,20 @@ pub(crate) struct Link {
 /// is a channel.
 #[derive(Debug, Clone)]
 pub(crate) struct Session {
-    /// Tells it from an earlier session with the same number.
+    /// Distinguishes the session from an earlier one with the same number.
     pub serial: u64,
     pub client: Arc<Client>,
     pub is_writable: bool,
-    /// True once a fault is to close its connection. Its deliveries stay, since its client would
-    /// never get them.
+    /// True once an injected fault is to close the connection. The deliveries then stay here, since
+    /// the client would never get them.
     pub is_cut: bool,
     pub consumers: BTreeSet<ConsumerId>,
     pub reply_queue: Option<Name>,
     pub held: IdMap<HeldDelivery>,
-    /// Those of `held` that count towards `prefetch`.
+    /// The number of deliveries in `held` that count towards `prefetch`.
     pub limited: u32,
     pub prefetch: u32,
-    /// Of a link, or a session with subscribers: the deliveries that it may still get.
+    /// For a link or a session with subscribers, the number of deliveries that it may still get.
     pub credit: Option<i64>,
     pub link: Option<Box<Link>>,
     pub description: Option<Box<LinkDescription>>,
@@ -234,11 +235,11 @@ pub(crate) struct Session {
     /// Consumers that have room, but are passed over because of the session. The one that was
     /// served longest ago comes first.
     pub passed_over: BTreeSet<(u64, ConsumerId)>,
-    /// What it has declared, bound, purged or deleted.
+    /// The mark of the last thing that the session has declared, bound, purged or deleted.
     pub defined: Mark,
-    /// What it has published or settled.
+    /// The mark of the last thing that the session has published or settled.
     pub written: Mark,
-    /// In place of `defined` and `written`, for tombstones that may overtake other records.
+    /// These two replace `defined` and `written` for tombstones, which may overtake other records.
     pub purged: Mark,
     pub acked: Mark,
     /// Its topic requests that are under way, other than appends.
@@ -247,7 +248,7 @@ pub(crate) struct Session {
     pub appends: BTreeSet<u64>,
     /// The exchange that it was last allowed to publish to.
     pub permitted: Option<Name>,
-    /// When its timer is set for.
+    /// The time for which the session's timer is set.
     pub timer: Instant,
     pub meter: Meter,
     pub mode: SessionMode,
@@ -329,7 +330,7 @@ impl Session {
 
     /// True if dispatch is as far ahead of the outputs that have left as it may be.
     pub fn is_far_ahead(&self) -> bool {
-        self.outputs.len() >= RUN_AHEAD.0 || self.output_bytes >= RUN_AHEAD.1
+        self.outputs.len() >= RUN_AHEAD_OUTPUTS || self.output_bytes >= RUN_AHEAD_BYTES
     }
 
     /// True if its shared prefetch or its credit allows no more.
@@ -345,7 +346,7 @@ impl Session {
         self.credit.is_some() && self.link.is_none()
     }
 
-    /// Pays for the last output, which is a delivery.
+    /// Uses up one credit for the last output, which is a delivery.
     pub fn use_credit(&mut self, is_first_of_group: bool) {
         self.credit = self.credit.map(|credit| credit - 1);
         if is_first_of_group

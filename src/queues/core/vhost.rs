@@ -62,16 +62,16 @@ impl Exchange {
 /// Where a message goes.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Route {
-    /// Each once.
+    /// The queues that get the message, without duplicates.
     pub queues: Vec<QueueId>,
-    /// Those that it has passed; only for the trace.
+    /// The exchanges that the message has passed. They are collected only for the trace.
     pub exchanges: Vec<Name>,
-    /// Those that add it to their history.
+    /// The exchanges that add the message to their history.
     pub histories: Vec<Name>,
 }
 
 impl Route {
-    /// Straight into a queue, past all exchanges.
+    /// A route straight into a queue, which bypasses all exchanges.
     pub fn to(queue: Option<QueueId>) -> Self {
         Self {
             queues: Vec::from_iter(queue),
@@ -126,7 +126,7 @@ impl Vhost {
         }
     }
 
-    /// Follows a message from this exchange on. Each exchange is passed once, so cycles end. With
+    /// Routes a message from this exchange on. Each exchange is passed once, so cycles end. With
     /// `has_one_key`, `CC` and `BCC` don't count.
     pub fn route(
         &self,
@@ -139,6 +139,7 @@ impl Vhost {
         let mut ahead = Vec::new();
         let mut seen = SortedSet::new();
         let mut next = Some(first);
+
         while let Some(name) = next {
             if let Some(exchange) = self.exchanges.get(name) {
                 route.exchanges.extend(is_traced.then(|| name.clone()));
@@ -150,10 +151,12 @@ impl Vhost {
             }
             next = ahead.pop();
         }
+
         dedup(&mut route.queues);
         route
     }
 
+    /// Routes a message through one exchange. `go_to` is called for each exchange that comes next.
     fn pass<'a>(
         &'a self,
         name: &Name,
@@ -175,6 +178,7 @@ impl Vhost {
         } else {
             1
         });
+
         if name.is_empty() {
             return queues
                 .extend(keys.filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
@@ -191,6 +195,7 @@ impl Vhost {
                 Destination::Exchange(other) => go_to(other),
             }
         };
+
         if let Some(router) = &exchange.router {
             histories.extend(router.remembers(message).then(|| name.clone()));
             router.route(exchange.bindings.iter(), message, keys, found);
@@ -203,6 +208,7 @@ impl Vhost {
                     found(&binding.destination)
                 });
         }
+
         if let Some(alternate) = exchange.settings.alternate.as_ref().filter(|_| !is_matched) {
             go_to(alternate);
         }

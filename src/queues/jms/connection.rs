@@ -1,4 +1,4 @@
-//! The server's side of one socket, for any protocol of JMS.
+//! The server's side of one socket, for OpenWire and for ActiveMQ's dialects of STOMP and AMQP 1.0.
 
 use std::fmt::Debug;
 
@@ -24,7 +24,8 @@ pub enum Progress {
     Blocked,
 }
 
-/// A protocol: frames in, calls on the client out; its events in, frames out.
+/// The codec of one protocol. It turns frames into calls on the `Client`, and the client's events
+/// into frames.
 pub trait Wire: Debug + DynClone + Send + Sync {
     /// Handles the next frame of the input.
     fn read(&mut self, link: &mut Link, client: &mut Client, context: &mut Context) -> Progress;
@@ -36,7 +37,8 @@ pub trait Wire: Debug + DynClone + Send + Sync {
 
 dyn_clone::clone_trait_object!(Wire);
 
-/// One client's connection: bytes in; bytes and calls on the queues out.
+/// One client's connection. It turns received bytes into calls on the queues, and their outputs
+/// into bytes to send.
 #[derive(Debug, Clone)]
 pub struct Connection {
     wire: Box<dyn Wire>,
@@ -48,14 +50,14 @@ pub struct Connection {
     has_received: bool,
 }
 
-/// Call it when a reset has deleted all messages. It is no method, so that the released
-/// `Connection` gets none.
+/// Tells a connection that a reset has deleted all messages. It is not a method, so that the
+/// released `Connection` gets no new one.
 pub fn messages_deleted(connection: &mut Connection, context: &mut Context) {
     connection.client.free_prefetch(context);
 }
 
 impl Connection {
-    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`.
+    /// A new connection. `name` has the form `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
         let link = Link::new(now, HANDSHAKE_TIMEOUT);
         let client = Client::new(id, name);
@@ -74,13 +76,14 @@ impl Connection {
         self.client.port_users = Some(users);
     }
 
-    /// Received bytes, in chunks of any size.
+    /// Takes received bytes, in chunks of any size.
     pub fn receive(&mut self, bytes: &Bytes, context: &mut Context) {
         let is_first = !self.has_received;
         self.has_received = true;
         self.flow.receive(bytes.len());
         self.link.receive(context.now, bytes);
         self.read(context);
+
         // Artemis serves AMQP 1.0 on the port of OpenWire.
         let is_foreign = is_first && self.client.encode.is_none();
         if is_foreign && matches!(bytes[..], [b'A', b'M', b'Q', b'P', _, 1, 0, 0, ..]) {
@@ -89,6 +92,7 @@ impl Connection {
                 .queues
                 .warn("unsupported protocols", "AMQP 1.0 for JMS", text);
         }
+
         if self.link.input.len() > UNREAD_BYTES_MAX {
             let text =
                 format!("More than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
@@ -96,7 +100,7 @@ impl Connection {
         }
     }
 
-    /// An output of the queues for this connection.
+    /// Takes an output of the queues for this connection.
     pub fn output(&mut self, output: Output, context: &mut Context) {
         self.client.output(output, context);
         self.resume(context);
@@ -127,6 +131,7 @@ impl Connection {
         if self.link.is_closed() {
             return;
         }
+
         self.client.end_pulls(context);
         self.resume(context);
     }
@@ -202,11 +207,13 @@ impl Connection {
                 self.link.input.clear();
                 break None;
             }
+
             let is_busy = self.client.pending_answers() >= PENDING_ANSWERS_MAX;
             // Only the wire knows whether its next frame is a message.
             if self.flow.stalls(self.has_unread_answers(), is_busy, false) {
                 return;
             }
+
             let steps = context.queues.filter_steps();
             match self.wire.read(&mut self.link, &mut self.client, context) {
                 Progress::Handled => self.flow.charge(context.queues.filter_steps() - steps),

@@ -96,15 +96,18 @@ impl Link {
     /// Reads no more, and closes at the latest after `DRAIN_TIMEOUT`.
     pub fn drain(&mut self, now: Instant) {
         if self.phase == Phase::Open {
-            (self.phase, self.timeout, self.silence_max) =
-                (Phase::Draining, Some(now + DRAIN_TIMEOUT), None);
+            self.phase = Phase::Draining;
+            self.timeout = Some(now + DRAIN_TIMEOUT);
+            self.silence_max = None;
         }
     }
 
     /// Closes the socket after the output.
     pub fn close(&mut self) {
-        (self.phase, self.timeout, self.beat_after, self.silence_max) =
-            (Phase::Closed, None, None, None);
+        self.phase = Phase::Closed;
+        self.timeout = None;
+        self.beat_after = None;
+        self.silence_max = None;
     }
 
     /// False while it is draining, too.

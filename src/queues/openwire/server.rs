@@ -30,7 +30,8 @@ pub(crate) struct Reply {
 impl Reply {
     /// Refuses a client without a valid login, and ends its connection.
     pub fn deny(&mut self, error: Error) -> Result<(), Error> {
-        (self.is_denied, self.closes) = (true, true);
+        self.is_denied = true;
+        self.closes = true;
         Err(error)
     }
 }

@@ -48,7 +48,8 @@ impl Pattern {
                 if rest.is_empty() {
                     return Some(true);
                 }
-                (pieces, retry) = (rest, Some((rest, text.clone())));
+                pieces = rest;
+                retry = Some((rest, text.clone()));
                 continue;
             }
             match (pieces, text.next()) {
@@ -63,7 +64,8 @@ impl Pattern {
                         return Some(false);
                     };
                     from.next();
-                    (pieces, text) = (*rest, from.clone());
+                    pieces = *rest;
+                    text = from.clone();
                 }
             }
         }

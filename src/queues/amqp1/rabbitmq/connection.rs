@@ -287,7 +287,8 @@ impl Connection {
         let (user, password) =
             login.unwrap_or_else(|| ("guest".into(), Bytes::from_static(b"guest")));
         let rights = Rights::of(&user, &password, self.port_users.take().as_ref(), queues);
-        (self.client.user, self.client.is_checked) = (user.into(), rights != Some(Rights::All));
+        self.client.user = user.into();
+        self.client.is_checked = rights != Some(Rights::All);
         self.endpoint
             .answer_login(self.flow.now, rights.is_some(), &mut self.socket);
     }
@@ -300,8 +301,8 @@ impl Connection {
         self.links.vhost = vhost.unwrap_or("/").into();
         let id = self.links.connection;
         let mut client = std::mem::take(&mut self.client);
-        (client.vhost, client.properties) =
-            (self.links.vhost.clone(), convert::table(&open.properties));
+        client.vhost = self.links.vhost.clone();
+        client.properties = convert::table(&open.properties);
         client
             .properties
             .set("container_id", tabmq_queues::Value::text(open.container_id));

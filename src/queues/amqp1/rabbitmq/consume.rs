@@ -27,7 +27,8 @@ pub fn begin(
     let filters = filters::read(source.filters());
     source.set_filters(filters.in_effect);
     if is_stream {
-        (spec.arguments, matcher) = (filters.arguments, filters.matcher);
+        spec.arguments = filters.arguments;
+        matcher = filters.matcher;
     }
     if let Some(priority) = attach
         .properties

@@ -122,8 +122,8 @@ impl Publisher {
                 .as_text()
                 .cloned()
         };
-        (message.exchange, message.routing_key) =
-            (exchange, key.or_else(subject).unwrap_or_default());
+        message.exchange = exchange;
+        message.routing_key = key.or_else(subject).unwrap_or_default();
         if queues
             .publish(session, message, id.map(u64::from))?
             .is_some()

@@ -30,6 +30,7 @@ impl Queues {
     ) -> Result<ConsumerId, Error> {
         spec.tag = Bytes::copy_from_slice(&spec.tag);
         spec.arguments = detach(&spec.arguments)?;
+
         if queue == REPLY_TO {
             let queue = self.add_reply_queue(session, &spec)?;
             self.audit_consumer(queue, &spec, false);
@@ -43,6 +44,7 @@ impl Queues {
                 0,
             ));
         }
+
         let queue = self.readable(session, queue)?;
         let settings = ConsumerSettings::new(
             self.clients_skew.date(self.now),
@@ -50,11 +52,14 @@ impl Queues {
             queue.settings.kind,
             &spec.arguments,
         )?;
+
         let asks_exclusive = spec.exclusive;
         // Only classic queues know exclusive consumers.
         spec.exclusive &= queue.settings.kind == QueueType::Classic;
         check_consumer(queue, self.scope(session)?.0, &spec)?;
-        let (queue, topic) = (queue.id, queue.topic().cloned());
+
+        let topic = queue.topic().cloned();
+        let queue = queue.id;
         self.audit_consumer(queue, &spec, asks_exclusive);
         let consumer = self.add_consumer(session, queue, spec, settings.priority);
         if let Some(topic) = topic {
@@ -72,13 +77,14 @@ impl Queues {
         }
     }
 
-    /// Ends a consumer. Requeues nothing. Deliveries that are on their way still come out.
+    /// Ends a consumer without requeuing anything. Deliveries that are on their way are still
+    /// output.
     pub fn cancel(&mut self, consumer: ConsumerId) {
         self.remove_consumer(consumer);
         self.run();
     }
 
-    /// Sets the prefetch that the session's consumers of classic queues share; 0: no limit.
+    /// Sets the prefetch that the session's consumers of classic queues share. 0 means no limit.
     pub fn set_session_prefetch(&mut self, session: SessionId, prefetch: u32) -> Result<(), Error> {
         self.scope(session)?;
         if let Some(state) = self.sessions.get_mut(&session) {
@@ -104,6 +110,7 @@ impl Queues {
                  single active consumer"
             )));
         }
+
         let id = queue.id;
         let Some(queue) = self.queues.get_mut(&id) else {
             return Ok(false);
@@ -112,8 +119,9 @@ impl Queues {
         self.work_list.touch(queue);
         let entry = queue.ready.first(|entry| self.store.can_deliver(entry));
 
-        // A get through the management API has no protocol, and only looks. And no get may hide a
-        // cancelled consumer's work.
+        // A get makes its client the last reader, with two exceptions. One through the management
+        // API, which has no protocol, only inspects. And no get may hide the work that a cancelled
+        // consumer still holds.
         let may_hide_work = queue.held.len() > 0
             && queue
                 .last_reader
@@ -165,11 +173,13 @@ impl Queues {
                 queue.resource()
             ));
         }
+
         let id = queue.id;
         let (Some(queue), Some(state)) = (self.queues.get(&id), self.sessions.get_mut(&session))
         else {
             return Ok(0);
         };
+
         let entries = queue
             .ready
             .iter()
@@ -201,11 +211,13 @@ impl Queues {
         if !spec.no_ack {
             return refuse("reply consumer cannot acknowledge");
         }
+
         let id = QueueId(self.next_id());
         let name = self.generate_name(&format!("{REPLY_TO}."));
         if let Some(state) = self.sessions.get_mut(&session) {
             state.reply_queue = Some(name.clone());
         }
+
         let spec = QueueSpec {
             auto_delete: true,
             ..QueueSpec::default()
@@ -259,6 +271,7 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&consumer.queue) else {
             return;
         };
+
         if let Some(session) = self.sessions.get_mut(&consumer.session) {
             session.consumers.remove(&id);
             session.passed_over.remove(&(consumer.served_at, id));
@@ -267,6 +280,7 @@ impl Queues {
         if let ConsumerKind::Browser { .. } = consumer.kind {
             return queue.selection.browsers.retain(|other| *other != id);
         }
+
         queue.last_reader = Some(Box::new(LastReader {
             client: consumer.client.clone(),
             session: consumer.session,
@@ -275,6 +289,7 @@ impl Queues {
             is_polling: false,
             has_auto_acked: consumer.has_auto_acked(),
         }));
+
         queue.consumers.remove(&id);
         if let Some(turns) = queue
             .turns
@@ -286,6 +301,7 @@ impl Queues {
                 queue.turns.remove(&consumer.priority);
             }
         }
+
         queue.has_exclusive_consumer = false;
         queue.used_at = self.now;
         self.work_list.touch(queue);
@@ -294,6 +310,7 @@ impl Queues {
                 .requests
                 .push_back(TopicRequest::Close(ReaderId(id.0)));
         }
+
         self.pass_on(id, &consumer);
         let Some(queue) = self.queues.get(&consumer.queue) else {
             return;

@@ -22,7 +22,8 @@ use crate::{
 };
 
 impl Queues {
-    /// Declares a queue; with `None`, only finds it. The empty name asks for a generated one.
+    /// Declares a queue. Without a `spec` the declaration is passive, and only finds it. The empty
+    /// name asks for a generated one.
     pub fn declare_queue(
         &mut self,
         session: SessionId,
@@ -32,6 +33,7 @@ impl Queues {
         let (client, vhost) = self.caller(session)?;
         let name = clean(name);
         let missing = || not_found(queue_named(&client.vhost, &name));
+
         if name.starts_with(REPLY_TO) {
             let exists = name == REPLY_TO || vhost.queues.contains_key(&*name);
             return exists
@@ -42,6 +44,7 @@ impl Queues {
                 })
                 .ok_or_else(missing);
         }
+
         let id = match spec {
             Some(spec) => self.ensure_queue(session, &name, "amq.gen-", spec)?,
             None => {
@@ -50,9 +53,11 @@ impl Queues {
                 queue.id
             }
         };
+
         let queue = self.queues.get_mut(&id).ok_or_else(missing)?;
         queue.used_at = self.now;
         self.churn.counts[Stat::QueueDeclared] += 1;
+
         let queue = &self.queues[&id];
         let name = queue.name.clone();
         let consumers = queue.consumers.len() as u32;
@@ -81,12 +86,14 @@ impl Queues {
         let name = clean(name);
         let resource = queue_named(&client.vhost, &name);
         vhost.permit(&client, Access::Configure, resource)?;
+
         let Some(queue) = self
             .lookup(&client.vhost, &name)
             .filter(|queue| queue.is_declared())
         else {
             return Ok(0);
         };
+
         check_owner(queue, session)?;
         if queue.is_quorum() && (if_unused || if_empty) {
             let flag = if if_unused { "if-unused" } else { "if-empty" };
@@ -94,6 +101,7 @@ impl Queues {
                 "cannot delete {resource}. queue.delete operations with {flag} flag set are not supported by quorum queues"
             ));
         }
+
         let id = queue.id;
         let ready = queue.ready.len();
         if if_empty && ready > 0 {
@@ -102,6 +110,7 @@ impl Queues {
         if if_unused && !queue.consumers.is_empty() && queue.topic().is_none() {
             return refuse(format!("{resource} in use"));
         }
+
         self.change(session, |queues| queues.remove_queue(id, Some(session)));
         Ok(ready)
     }
@@ -115,6 +124,7 @@ impl Queues {
                 queue.resource()
             ));
         }
+
         let id = queue.id;
         let ready = queue.ready.len();
         self.change(session, |queues| {
@@ -128,7 +138,8 @@ impl Queues {
         Ok(ready)
     }
 
-    /// Without a name, the queue gets a generated one with this prefix.
+    /// Creates a queue, or checks that the existing one is equivalent. Without a name, the queue
+    /// gets a generated one with this prefix.
     pub(super) fn ensure_queue(
         &mut self,
         session: SessionId,
@@ -137,6 +148,7 @@ impl Queues {
         mut spec: QueueSpec,
     ) -> Result<QueueId, Error> {
         let (client, vhost) = self.caller(session)?;
+
         spec.durable &= !spec.exclusive;
         let default = vhost
             .spec
@@ -149,6 +161,7 @@ impl Queues {
             spec.arguments.set("x-queue-type", Value::text(kind));
         }
         spec.arguments = detach(&spec.arguments)?;
+
         let name: Name = if name.is_empty() {
             let kind = QueueType::of(queue_named(&client.vhost, name), &spec.arguments)?;
             if kind != QueueType::Classic {
@@ -162,9 +175,11 @@ impl Queues {
             check_new_name("queue", name)?;
             name.into()
         };
+
         let (_, vhost) = self.scope(session)?;
         let resource = queue_named(&client.vhost, &name);
         vhost.permit(&client, Access::Configure, resource)?;
+
         let existing = self.lookup(&client.vhost, &name);
         if let Some(queue) = existing.filter(|queue| queue.is_declared()) {
             if queue.owner != spec.exclusive.then_some(session.connection) {
@@ -176,6 +191,7 @@ impl Queues {
             self.audit_redeclaration(resource, current, &spec.arguments);
             return Ok(id);
         }
+
         let kind = QueueSettings::check(resource, &spec)?;
         Filter::of(&spec.arguments)?;
         let argument = |name| spec.arguments.get(name).and_then(Value::as_str);
@@ -191,6 +207,7 @@ impl Queues {
             self.check_source(resource, topic)?;
             self.permit_topic(&client, topic)?;
         }
+
         if let Some(topic) = existing.map(|queue| queue.id) {
             if kind == QueueType::Stream {
                 self.audit_arguments(Place::Queue, &spec.arguments, &resource);
@@ -200,6 +217,7 @@ impl Queues {
             // A queue hides the topic of its name.
             self.remove_queue(topic, None);
         }
+
         let id = QueueId(self.next_id());
         let role = if kind == QueueType::Stream {
             Self::stream_role(&client.vhost, &name, false, self.is_separate())
@@ -215,6 +233,7 @@ impl Queues {
             queue.owner = Some(session.connection);
             connection.exclusive_queues.insert(id);
         }
+
         self.churn.counts[Stat::QueueCreated] += 1;
         self.insert_queue(queue);
         self.store_queue(id);
@@ -301,13 +320,15 @@ impl Queues {
         let Some(mut queue) = self.queues.remove(&id) else {
             return;
         };
+
         self.work_list
             .timers
             .remove(&(queue.timer, Timer::Queue(id)));
         if !queue.is_delay() {
             self.churn.counts[Stat::QueueDeleted] +=
                 u64::from(queue.is_declared() && queue.role != Role::Reply);
-            // First, so that what follows is an orphan if the server ends in between.
+            // The definition is deleted first. If the server ends in between, the next load finds
+            // only orphans.
             self.store
                 .undefine(&record::key(record::QUEUE, &[&queue.vhost, &queue.name]));
             if let Some(vhost) = self.vhosts.get_mut(&queue.vhost) {
@@ -315,14 +336,17 @@ impl Queues {
             }
             self.remove_destination(&queue.vhost, Destination::Queue(queue.name.clone()));
         }
+
         if let Some(connection) = queue
             .owner
             .and_then(|owner| self.connections.get_mut(&owner))
         {
             connection.exclusive_queues.remove(&id);
         }
+
         self.notify_queue(&queue, Notice::Removed);
         self.tell_of_deletion(&queue.watchers);
+
         queue
             .selection
             .reads
@@ -337,6 +361,7 @@ impl Queues {
                     .send(consumer.session, session, PendingOutput::Cancelled(*id));
             }
         }
+
         self.drop_all_entries(&mut queue, DropReason::Deleted);
         self.topology_changed();
 

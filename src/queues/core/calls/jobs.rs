@@ -276,8 +276,8 @@ impl JobQueue {
             body: new.body,
             ..Message::default()
         };
-        (job.properties.content_type, job.properties.headers) =
-            (Some(new.content_type.into()), Some(headers));
+        job.properties.content_type = Some(new.content_type.into());
+        job.properties.headers = Some(headers);
         self.put(queues, id, job, Some(delay))
     }
 
@@ -294,8 +294,10 @@ impl JobQueue {
         } else {
             &self.failed
         };
-        (job.exchange, job.routing_key) = (Name::default(), queue.to_string().into());
-        (job.properties.delivery_mode, job.properties.expiration) = (Some(2), None);
+        job.exchange = Name::default();
+        job.routing_key = queue.to_string().into();
+        job.properties.delivery_mode = Some(2);
+        job.properties.expiration = None;
         let headers = job.properties.headers.get_or_insert_default();
         headers.set(fields::GROUP_ID, Value::text(id));
         headers.remove("x-delay");
@@ -517,7 +519,8 @@ impl JobQueue {
             })
         };
         if self.index.len() > 2 * lists().map(|(_, list)| list.len()).sum::<usize>() {
-            (self.index, self.unindexed) = (BTreeMap::new(), 0);
+            self.index = BTreeMap::new();
+            self.unindexed = 0;
         }
         // A job that moves becomes a new message, and ids rise.
         let from = self.unindexed;

@@ -1,4 +1,5 @@
-//! Outputs leave here, each when what it waits for has happened.
+//! Releases the outputs of the queues to the protocols. Each one is held back until what it depends
+//! on has happened, such as the commit of its records.
 
 use std::sync::Arc;
 
@@ -23,6 +24,7 @@ impl Queues {
         let Some(state) = self.sessions.get_mut(&session) else {
             return;
         };
+
         let mark = if all {
             state.defined.max(state.written)
         } else {
@@ -35,6 +37,7 @@ impl Queues {
         };
         let requests = state.requests.last().copied();
         let appends = state.appends.last().copied().filter(|_| all);
+
         self.work_list.send(
             session,
             state,
@@ -55,8 +58,8 @@ impl Queues {
             .push_back((self.store.journal.mark(), session));
     }
 
-    /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may
-    /// make new records.
+    /// Returns the next output. Dispatch runs only a bounded way ahead of the outputs that were
+    /// taken, so this call continues it, and may make new records.
     pub fn pop_output(&mut self) -> Option<Output> {
         loop {
             match self.next_output() {
@@ -79,9 +82,10 @@ impl Queues {
         {
             return Some(output);
         }
+
         loop {
             while let Some(&session) = self.work_list.listed.front() {
-                if let Some(output) = self.pop_of(session) {
+                if let Some(output) = self.pop_session_output(session) {
                     return Some(output);
                 }
                 self.work_list.listed.pop_front();
@@ -118,7 +122,7 @@ impl Queues {
         }
     }
 
-    /// Looks again at all that waits for a commit, a read or a topic.
+    /// Retries all sessions and queues that wait for a commit, a read or a topic.
     pub(super) fn wake(&mut self) {
         for id in std::mem::take(&mut self.work_list.waiting_sessions) {
             if let Some(session) = self.sessions.get_mut(&id) {
@@ -133,6 +137,7 @@ impl Queues {
         self.run();
     }
 
+    /// The next confirm whose mark is committed, and whose session is still open.
     fn pop_confirm(&mut self) -> Option<Output> {
         loop {
             let committed = self
@@ -147,6 +152,7 @@ impl Queues {
                 accepted,
                 ..
             } = confirm;
+
             if let Some(state) = self
                 .sessions
                 .get_mut(&session)
@@ -161,17 +167,19 @@ impl Queues {
                     accepted,
                 });
             }
+
             if ShovelId::of(session.connection).is_some() {
                 self.confirm_stopped_shovel(ticket, accepted);
             }
         }
     }
 
-    /// A session's next output. After `None` the session counts as not listed.
-    fn pop_of(&mut self, id: SessionId) -> Option<Output> {
+    /// A session's next output, if it may leave. After `None`, the session counts as not listed.
+    fn pop_session_output(&mut self, id: SessionId) -> Option<Output> {
         loop {
             let session = self.sessions.get_mut(&id)?;
             session.advance_barrier();
+
             let store = &self.store;
             let is_cut = session.is_cut;
             let pending = session.outputs.pop_front_if(|pending| match pending {
@@ -194,6 +202,7 @@ impl Queues {
                 }
                 PendingOutput::Cancelled(_) | PendingOutput::Failed(_) => true,
             });
+
             let output = match pending {
                 None => {
                     session.is_listed = false;
@@ -210,7 +219,7 @@ impl Queues {
                 Some(PendingOutput::Failed(error)) => Some(Output::Failed(id, error)),
                 Some(PendingOutput::Delivery(outgoing)) => {
                     session.output_bytes -= u64::from(outgoing.body_bytes);
-                    self.send_off(id, outgoing)
+                    self.finish_delivery(id, outgoing)
                         .map(|delivery| Output::Delivery(id, delivery))
                 }
             };
@@ -220,9 +229,14 @@ impl Queues {
         }
     }
 
-    /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a
-    /// delivery, and gets an empty message with the header `x-tabmq-lost`.
-    fn send_off(&mut self, session: SessionId, outgoing: OutgoingDelivery) -> Option<Delivery> {
+    /// Completes a delivery that leaves the server. Returns `None` if the journal has lost the
+    /// message of a consumer. A get or a browse was promised a delivery, so it gets an empty
+    /// message with the header `x-tabmq-lost`.
+    fn finish_delivery(
+        &mut self,
+        session: SessionId,
+        outgoing: OutgoingDelivery,
+    ) -> Option<Delivery> {
         let OutgoingDelivery {
             id,
             needs_ack,
@@ -233,6 +247,7 @@ impl Queues {
             remaining,
             ..
         } = outgoing;
+
         let mut extra_headers: Table = outgoing
             .header
             .map(|(name, n)| (name, Value::I64(n)))
@@ -241,6 +256,7 @@ impl Queues {
         if outgoing.is_first_of_group {
             extra_headers.set(FIRST_OF_GROUP, Value::Bool(true));
         }
+
         let message = match outgoing
             .message
             .map(Fetched::Message)
@@ -263,6 +279,7 @@ impl Queues {
                 Arc::default()
             }
         };
+
         if let Some(state) = self.sessions.get_mut(&session)
             && let Some(held) = id.and_then(|id| state.held.get_unpacked(id.0).copied())
         {
@@ -280,18 +297,21 @@ impl Queues {
             self.report_delivery(session, &held, redelivered);
             self.record_delivery(session, &held, &message, redelivered, offset);
         }
+
         if consumer
             .and_then(|id| self.consumers.get(&id))
             .is_some_and(Consumer::wants_ids)
         {
             extra_headers.set(TRACE_ID, Value::text(message_id.0.to_string()));
         }
+
         if let Some(held) = id
             .filter(|_| !needs_ack)
             .and_then(|id| self.take_delivery(session, id))
         {
             self.acknowledge(&held);
         }
+
         let id = id.filter(|_| needs_ack);
         Some(Delivery {
             id,
@@ -304,9 +324,11 @@ impl Queues {
         })
     }
 
-    /// A delivery counts when it leaves, since it may wait long for the journal.
+    /// Counts and traces a delivery. That is done only when it leaves, since it may wait long for
+    /// the journal.
     fn report_delivery(&mut self, session: SessionId, held: &HeldDelivery, redelivered: bool) {
         self.store.changes.note(held.queue);
+
         let of_queue = self.queues.get_mut(&held.queue).map(|queue| {
             queue.meter.counts[Stat::of_delivery(held.consumer.is_some(), held.needs_ack)] += 1;
             &mut queue.counters
@@ -315,6 +337,7 @@ impl Queues {
             counters.delivered += 1;
             counters.redelivered += u64::from(redelivered);
         }
+
         if self.trace.is_on
             && let Some(queue) = self.queues.get(&held.queue)
         {
@@ -333,7 +356,8 @@ impl Queues {
     }
 }
 
-/// A message keeps `BCC` in its queues, since its dead letter is routed by it too.
+/// Removes the `BCC` header for a delivery. A message keeps it in its queues, since its dead letter
+/// is routed by it too.
 pub(super) fn without_bcc(mut message: Arc<Message>) -> Arc<Message> {
     if let Some(Value::Array(_)) = message.header("BCC") {
         Arc::make_mut(&mut message)

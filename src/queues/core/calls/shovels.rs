@@ -206,7 +206,8 @@ impl Queues {
                 remaining,
                 ..Transfer::default()
             });
-            (shovel.since, shovel.skew) = (self.now, self.skew);
+            shovel.since = self.now;
+            shovel.skew = self.skew;
         }
         self.start(consumer);
         Ok(())
@@ -224,7 +225,8 @@ impl Queues {
         let Some(shovel) = self.shovels.all.get_mut(&id) else {
             return;
         };
-        (shovel.since, shovel.skew) = (self.now, self.skew);
+        shovel.since = self.now;
+        shovel.skew = self.skew;
         let phase = std::mem::replace(&mut shovel.phase, next);
         let is_published =
             |ticket| matches!(&phase, Phase::Running(it) if it.unconfirmed.contains_key(&ticket));

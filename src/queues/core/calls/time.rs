@@ -44,7 +44,9 @@ impl Queues {
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             self.sample(now);
-            (self.now, self.work_list.work_done, self.shovels.work) = (now, 0, 0);
+            self.now = now;
+            self.work_list.work_done = 0;
+            self.shovels.work = 0;
             self.trace
                 .recording
                 .iter_mut()

@@ -94,7 +94,8 @@ impl Queues {
                     counts.published += 1;
                     counts.unroutable += u64::from(route.queues.is_empty());
                 });
-            (has_share, sender) = (traffic.takes_share(self.now), Some(traffic.party.clone()));
+            has_share = traffic.takes_share(self.now);
+            sender = Some(traffic.party.clone());
         }
         let cause = origin.cause.or_else(|| recording.moved.take());
         let has_failed = route.queues.is_empty() || origin.is_dead_letter;

@@ -30,7 +30,8 @@ impl Store {
             }
         }
         if self.awaits_copies && self.journal.is_committed(self.definitions_written.1) {
-            (self.awaits_copies, self.definitions_written.1) = (false, self.journal.mark());
+            self.awaits_copies = false;
+            self.definitions_written.1 = self.journal.mark();
         }
     }
 

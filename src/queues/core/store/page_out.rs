@@ -42,7 +42,8 @@ impl Store {
                 };
                 self.transient_bytes -= content.memory();
                 let value = record::content(&message, &mut self.scratch);
-                (content.offset, content.bytes) = (UNCOMMITTED, value.len() as u32);
+                content.offset = UNCOMMITTED;
+                content.bytes = value.len() as u32;
                 self.live_bytes += content.journal_bytes();
                 self.write_content(id, value, CommitAction::PagingOut);
                 self.journal.note(CommitAction::PagedOut(id));

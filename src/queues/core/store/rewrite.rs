@@ -58,7 +58,8 @@ impl Store {
         // Or the live bytes must have halved, since acks write little.
         let has_shrunk = 2 * live < self.live_checked;
         ((is_rested || has_shrunk) && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
-            (self.messages_checked, self.live_checked) = (self.extent.bytes(), live);
+            self.messages_checked = self.extent.bytes();
+            self.live_checked = live;
             // Not only the older half, if nearly all is dead: nothing more may be written for long.
             if length > 8 * live + 8 * MESSAGES_AFTER_BYTES {
                 self.extent.end()

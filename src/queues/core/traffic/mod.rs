@@ -76,7 +76,8 @@ impl Recording {
     }
 
     pub(crate) fn set_time(&mut self, now: Instant, skew: Skew) {
-        (self.date, self.skew) = (skew.date(now), skew);
+        self.date = skew.date(now);
+        self.skew = skew;
     }
 
     /// When it was switched on.

@@ -73,7 +73,8 @@ impl Answers {
 impl Client {
     /// Begins a request. All calls until `end_request` are part of it.
     pub fn begin_request(&mut self, wants_answer: bool) {
-        (self.answers.is_wanted, self.answers.awaits_writes) = (wants_answer, false);
+        self.answers.is_wanted = wants_answer;
+        self.answers.awaits_writes = false;
     }
 
     /// True if an `Event::Answer` will follow: if one was wanted, and for each error.

@@ -268,9 +268,10 @@ impl Client {
         if let Some((to, due)) = &consumer.forwards {
             let at = fields::integer(&delivery.message, fields::DUE).map(|ms| Instant(ms as u64));
             message.id = context.queues.new_jms_id().into();
-            (message.is_persistent, message.expiration) = (false, 0);
-            (message.kind, message.original_destination) =
-                (Some("Advisory".into()), vec![sent_to()]);
+            message.is_persistent = false;
+            message.expiration = 0;
+            message.kind = Some("Advisory".into());
+            message.original_destination = vec![sent_to()];
             if let (Ok(copy), true) = (
                 message.into_message(),
                 at.is_some_and(|at| due.contains(&at)),

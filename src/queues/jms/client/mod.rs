@@ -205,7 +205,8 @@ impl Client {
             .connect(self.id, client)
             .inspect_err(|_| context.broker.leave(self.id, context.queues))?;
         context.queues.open_session(control(self.id));
-        (self.client_id, self.has_logged_in) = (Some(client_id), true);
+        self.client_id = Some(client_id);
+        self.has_logged_in = true;
         Ok(())
     }
 

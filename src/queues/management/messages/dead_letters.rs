@@ -70,7 +70,8 @@ pub fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message)
     }
     if to.kind.is_queue() {
         // Unlike `send`, this tells at once if the queue is full.
-        (message.exchange, message.routing_key) = (to.exchange(), to.key().to_string().into());
+        message.exchange = to.exchange();
+        message.routing_key = to.key().to_string().into();
         return queues.publish_to_queue(session, &to.key(), message) == Ok(true);
     }
     queues.send(session, &to, message, None);

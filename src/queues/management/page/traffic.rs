@@ -196,8 +196,9 @@ fn step_json(step: &Step) -> Json {
         StepKind::Became(message) => ("became", json!({ "message": message.0 })),
         _ => ("other", Json::Null),
     };
-    (json["type"], json["at"], json["queue"]) =
-        (kind.into(), step.at.0.into(), step.queue.as_deref().into());
+    json["type"] = kind.into();
+    json["at"] = step.at.0.into();
+    json["queue"] = step.queue.as_deref().into();
     json
 }
 

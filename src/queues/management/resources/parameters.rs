@@ -227,6 +227,8 @@ fn utc(ms: u64) -> String {
                 days + 1
             );
         }
-        (days, year, month) = (days - length, year + month / 12, month % 12 + 1);
+        days -= length;
+        year += month / 12;
+        month = month % 12 + 1;
     }
 }

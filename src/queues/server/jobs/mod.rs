@@ -237,7 +237,8 @@ impl Connection {
         queues.connect(session.connection, client)?;
         queues.open_session(reader);
         self.jobs = Some(JobQueue::open(queues, session, &request.name)?);
-        (self.jobs_name, self.watch.listens) = (request.name.clone(), request.listens);
+        self.jobs_name = request.name.clone();
+        self.watch.listens = request.listens;
         self.adopt_pause(now, request.pause, queues);
         self.follow_pause(now, queues);
         self.send(&Response::Reply {

@@ -31,7 +31,8 @@ impl Connection {
             return;
         };
         let mut pause = JobPause::default();
-        (pause.revision, pause.is_manual) = (facts.revision, facts.is_manual);
+        pause.revision = facts.revision;
+        pause.is_manual = facts.is_manual;
         pause.refusal = facts
             .status
             .map(|status| (status, now + Duration::from_millis(facts.left_ms)));

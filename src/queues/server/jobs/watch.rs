@@ -145,7 +145,8 @@ impl Connection {
             .then(|| watch.ping_at.unwrap_or(now + PING_EVERY));
         let is_back = has_heard && watch.silence.take().is_some();
         if has_heard {
-            (watch.pings, watch.silent_at) = (0, Some(now + SILENT_AFTER));
+            watch.pings = 0;
+            watch.silent_at = Some(now + SILENT_AFTER);
         }
         if is_back {
             jobs.set_silent(queues, false);
@@ -160,11 +161,14 @@ impl Connection {
             && (*revision != jobs.revision(queues)
                 || jobs.counts(queues).is_some_and(|it| it[0] > 0))
         {
-            (*is_pinged, pings) = (true, true);
+            *is_pinged = true;
+            pings = true;
         }
         if watch.ping_at.is_some_and(|at| at <= now) {
             self.is_closed |= watch.pings == PINGS_MAX;
-            (watch.ping_at, watch.pings, pings) = (Some(now + PING_EVERY), watch.pings + 1, true);
+            watch.ping_at = Some(now + PING_EVERY);
+            watch.pings += 1;
+            pings = true;
         }
         if watch.counts_at.take_if(|at| *at <= now).is_some() {
             self.send_counts(queues);

@@ -115,6 +115,7 @@ impl Load {
             if !markers.is_empty() {
                 return Err(half_moved());
             }
+
             queues.set_skew(net.skew());
             queues.loaded(now).map_err(unreadable)?;
             queues
@@ -123,12 +124,16 @@ impl Load {
                 .for_each(|repair| reports.repaired(start..until, repair));
             return Ok(Some((queues, until, reports)));
         }
+
         let Some(term) = partition.term(now, net) else {
             return Ok(None);
         };
         if self.term.replace(term) != Some(term) {
-            (self.pass, self.last_count, self.retry) = (None, None, Retry::default());
+            self.pass = None;
+            self.last_count = None;
+            self.retry = Retry::default();
         }
+
         if self.retry.is_free(now) {
             self.retry.sent(match &self.pass {
                 None if self.until.is_none() => partition.list_offset(now, net, LATEST),
@@ -152,6 +157,7 @@ impl Load {
         if !self.retry.ends(tag) {
             return Ok(());
         }
+
         let has_advanced = if tag.api == ApiKey::ListOffsets {
             self.begin(now, net.skew(), answer)?
         } else {
@@ -163,6 +169,8 @@ impl Load {
         Ok(())
     }
 
+    /// Takes an offset from ListOffsets. The log's start begins a pass. False if it must be asked
+    /// again.
     fn begin(
         &mut self,
         now: Instant,
@@ -197,6 +205,7 @@ impl Load {
         }
     }
 
+    /// Takes the response to a Fetch. False if it has brought no progress.
     fn read(&mut self, net: &Net, answer: RequestResult) -> Result<bool, FatalError> {
         let (Some(pass), Some(until)) = (&mut self.pass, self.until) else {
             return Ok(false);
@@ -223,6 +232,7 @@ impl Load {
                 } else {
                     until
                 });
+
                 for (key, is_set) in markers {
                     pass.markers.retain(|own| *own != key);
                     pass.markers
@@ -231,6 +241,7 @@ impl Load {
                 foreign
                     .into_iter()
                     .for_each(|offsets| pass.reports.foreign(offsets));
+
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;
                 for (offset, record) in records

@@ -27,7 +27,7 @@ use crate::retry::RequestResult;
 pub use tabmq_files::journal::FENCE_KEY;
 
 /// The identity of an idempotent producer.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Producer {
     pub id: ProducerId,
     pub epoch: ProducerEpoch,

@@ -71,7 +71,7 @@ impl Removals {
         }
     }
 
-    /// True if `answered` takes the response to this request.
+    /// True if `handle_response` takes the response to this request.
     pub fn has_sent(&self, tag: Tag) -> bool {
         self.retry.has_sent(tag)
     }

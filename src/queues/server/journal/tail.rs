@@ -33,21 +33,28 @@ pub struct Tail {
     end: i64,
     /// No other server has written before this offset. At least `end`.
     checked_to: i64,
-    /// When no other server had written at all.
+    /// The last time at which the journal was known to have no record of another server.
     checked_at: Option<Instant>,
     /// When the last Fetch was sent that has found only this server's records.
     proven_at: Option<Instant>,
-    /// The offset and the time of the Fetch in flight.
-    in_flight: (i64, Instant),
+    /// The Fetch in flight.
+    in_flight: Check,
+    /// True if a check has been asked for.
     is_wanted: bool,
     pages: Pages,
     retry: Retry,
 }
 
+/// A Fetch of what follows the records that were checked.
+#[derive(Debug, Clone, Copy, Default)]
+struct Check {
+    from: i64,
+    sent_at: Instant,
+}
+
 impl Tail {
     /// The tail of a journal that was loaded up to `end`.
     pub fn new(fence: Bytes, has_fenced: bool, end: i64, pages: Pages) -> Self {
-        let (in_flight, retry) = Default::default();
         Self {
             fence,
             has_fenced,
@@ -55,10 +62,10 @@ impl Tail {
             checked_to: end,
             checked_at: None,
             proven_at: None,
-            in_flight,
+            in_flight: Check::default(),
             is_wanted: false,
             pages,
-            retry,
+            retry: Retry::default(),
         }
     }
 
@@ -82,9 +89,11 @@ impl Tail {
             self.is_wanted = true;
             return Ok(false);
         }
+
         self.end = base_offset + i64::from(count);
-        (self.has_fenced, self.checked_to, self.checked_at) =
-            (true, self.checked_to.max(self.end), Some(now));
+        self.has_fenced = true;
+        self.checked_to = self.checked_to.max(self.end);
+        self.checked_at = Some(now);
         Ok(true)
     }
 
@@ -113,7 +122,10 @@ impl Tail {
     pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
         self.was_checked_within(now, CHECK_INTERVAL);
         if std::mem::take(&mut self.is_wanted) && self.retry.is_free(now) {
-            self.in_flight = (self.checked_to, now);
+            self.in_flight = Check {
+                from: self.checked_to,
+                sent_at: now,
+            };
             self.retry.sent(
                 self.pages
                     .fetch(now, net, partition, self.checked_to, FETCH_BYTES),
@@ -121,7 +133,7 @@ impl Tail {
         }
     }
 
-    /// True if this is the request in flight, whose response `answered` takes.
+    /// True if this is the request in flight, whose response `handle_response` takes.
     pub fn ends(&mut self, tag: Tag) -> bool {
         self.retry.ends(tag)
     }
@@ -135,7 +147,7 @@ impl Tail {
         queues: &mut Queues,
         reports: &mut Reports,
     ) -> Result<(), FatalError> {
-        let (from, sent_at) = self.in_flight;
+        let Check { from, sent_at } = self.in_flight;
         match self.pages.read(net, answer, from..i64::MAX)? {
             // A successor's fence may have been there. A new server reports the damage.
             Page::Damaged(_) => return Err(FatalError::Fenced),
@@ -155,10 +167,12 @@ impl Tail {
                 {
                     return Err(FatalError::Fenced);
                 }
+
                 queues.removals_found(&removals);
                 foreign
                     .into_iter()
                     .for_each(|offsets| reports.foreign(offsets));
+
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {
                     self.proven_at = Some(sent_at);

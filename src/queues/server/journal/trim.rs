@@ -60,7 +60,8 @@ impl Trim {
         } else if tail.was_checked_within(now, CHECK_AGE_MAX)
             && let Some(tag) = partition.delete_before(now, net, offset)
         {
-            (self.in_flight, self.due_at) = (Some((tag, offset)), None);
+            self.in_flight = Some((tag, offset));
+            self.due_at = None;
         }
     }
 

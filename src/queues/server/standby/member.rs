@@ -334,7 +334,7 @@ impl Member {
             self.found(answer)
                 .inspect_err(|_| self.finding.failed(now, &mut self.net))
         } else if let Some(heartbeat) = self.heartbeat.take_if(|heartbeat| heartbeat.tag == tag) {
-            self.heartbeat_answered(now, heartbeat, answer)
+            self.handle_heartbeat_response(now, heartbeat, answer)
         } else if self.phase == Phase::Leaving(Some(tag)) {
             self.phase = Phase::Leaving(None);
             self.left(answer)
@@ -371,7 +371,7 @@ impl Member {
         Ok(())
     }
 
-    fn heartbeat_answered(
+    fn handle_heartbeat_response(
         &mut self,
         now: Instant,
         heartbeat: Heartbeat,
@@ -431,7 +431,9 @@ impl Member {
     }
 
     fn send_sync(&mut self, now: Instant, joined: JoinGroupResponse) {
-        (self.id, self.generation, self.is_known) = (joined.member_id, joined.generation_id, true);
+        self.id = joined.member_id;
+        self.generation = joined.generation_id;
+        self.is_known = true;
         // Only the leader gets the members.
         let metadata: Vec<&[u8]> = joined
             .members
@@ -458,8 +460,12 @@ impl Member {
     }
 
     fn forget_id(&mut self) {
-        (self.id, self.generation, self.is_known) = (StrBytes::default(), -1, false);
-        (self.phase, self.contact, self.heartbeat) = (Phase::Unjoined, None, None);
+        self.id = StrBytes::default();
+        self.generation = -1;
+        self.is_known = false;
+        self.phase = Phase::Unjoined;
+        self.contact = None;
+        self.heartbeat = None;
     }
 
     fn heard(&mut self, now: Instant) {
@@ -473,7 +479,9 @@ impl Member {
             .map(|(_, address)| address)
             .filter(|_| matches!(failure, Failure::Net(_)));
         self.finding.failed(now, &mut self.net);
-        (self.contact, self.heartbeat, self.heartbeat_at) = (None, None, now);
+        self.contact = None;
+        self.heartbeat = None;
+        self.heartbeat_at = now;
         match self.phase {
             Phase::Joining(_) | Phase::Syncing(_) => self.phase = Phase::Unjoined,
             Phase::Leaving(_) => self.phase = Phase::Leaving(None),
@@ -482,7 +490,8 @@ impl Member {
         if failure.is_retriable() {
             self.failure = Some(failure);
         } else {
-            (self.refusal, self.join_at) = (Some(failure), now + REFUSED_PAUSE);
+            self.refusal = Some(failure);
+            self.join_at = now + REFUSED_PAUSE;
         }
     }
 

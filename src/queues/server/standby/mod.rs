@@ -125,7 +125,7 @@ impl Failover {
         }
     }
 
-    /// True once the journal may be fenced. Until then `answered` takes the responses on the
+    /// True once the journal may be fenced. Until then `handle_response` takes the responses on the
     /// journal's connections.
     pub fn is_active(&self) -> bool {
         matches!(self.stage, Stage::Active)
@@ -177,8 +177,11 @@ impl Failover {
     /// The host is ready for clients, who find it at `label`.
     pub fn admit(&mut self, now: Instant, label: String) {
         if self.is_asking() {
-            (self.member.status.is_active, self.member.status.label) = (true, label);
-            (self.stage, self.began_at, self.reason) = (Stage::Claiming, now, None);
+            self.member.status.is_active = true;
+            self.member.status.label = label;
+            self.stage = Stage::Claiming;
+            self.began_at = now;
+            self.reason = None;
             self.member.join();
         }
     }
@@ -189,8 +192,9 @@ impl Failover {
         if self.is_asking() && self.is_standby {
             self.member.status.is_active = false;
             self.member.status.declines = self.member.status.declines.saturating_add(1);
-            (self.stage, self.ask_at, self.reason) =
-                (Stage::Waiting(None), now + DECLINE_PAUSE, Some(reason));
+            self.stage = Stage::Waiting(None);
+            self.ask_at = now + DECLINE_PAUSE;
+            self.reason = Some(reason);
         }
     }
 
@@ -237,14 +241,12 @@ impl Failover {
         if let Stage::Checking(preflight) = &mut self.stage
             && preflight.advance(now, net)?
         {
-            (self.stage, self.began_at) = (
-                if self.is_standby {
-                    Stage::Waiting(None)
-                } else {
-                    Stage::Asking
-                },
-                now,
-            );
+            self.stage = if self.is_standby {
+                Stage::Waiting(None)
+            } else {
+                Stage::Asking
+            };
+            self.began_at = now;
             if self.is_standby {
                 self.member.join();
             }
@@ -352,7 +354,8 @@ impl Failover {
         let (_, candidacy) = next.get_or_insert_with(|| (generation, Box::default()));
         if let Some(cleared_at) = candidacy.cleared_at {
             if self.member.was_confirmed_at(cleared_at) {
-                (self.stage, self.elected_in) = (Stage::Asking, Some(contact));
+                self.stage = Stage::Asking;
+                self.elected_in = Some(contact);
                 self.member.status.is_active = true;
             }
             return;

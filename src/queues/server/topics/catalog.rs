@@ -130,7 +130,7 @@ impl Catalog {
         self.round
     }
 
-    /// True if `answered` takes the response to this request.
+    /// True if `handle_response` takes the response to this request.
     pub fn has_sent(&self, tag: Tag) -> bool {
         self.metadata.has_sent(tag) || self.lookups.contains_key(&tag)
     }

@@ -117,7 +117,8 @@ impl Cursor {
             StreamOffset::Offset(offset) => (Position::At(offset.min(found).max(0)), offset),
             _ => (Position::At(found), found),
         };
-        (self.position, self.given_to) = (position, given_to);
+        self.position = position;
+        self.given_to = given_to;
     }
 }
 
@@ -351,8 +352,8 @@ impl Reader {
                 Err(_) => {
                     cursor.batches.clear();
                     cursor.goal = Goal::Reached;
-                    (cursor.position, cursor.not_before) =
-                        (Position::At(base_offset), now + UNREADABLE_PAUSE);
+                    cursor.position = Position::At(base_offset);
+                    cursor.not_before = now + UNREADABLE_PAUSE;
                 }
             }
             has_freed |= cursor.batches.is_empty();

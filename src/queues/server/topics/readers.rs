@@ -433,7 +433,8 @@ impl Readers {
                     }
                     cursor.not_before = now + FAILURE_PAUSE;
                     if *failure == Failure::Code(ErrorCode::TopicAuthorizationFailed) {
-                        (cursor.not_before, cursor.goal) = (now + DENIED_PAUSE, Goal::Reached);
+                        cursor.not_before = now + DENIED_PAUSE;
+                        cursor.goal = Goal::Reached;
                         self.warnings.add(denied(&requested.partition.topic));
                     }
                     net.refresh(now);

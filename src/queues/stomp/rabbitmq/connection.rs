@@ -294,7 +294,8 @@ impl Connection {
         let Some(end) = &session.end else { return };
         self.link.drain(self.flow.now);
         self.link.input.clear();
-        (self.stalled, self.flow.stall) = (None, None);
+        self.stalled = None;
+        self.flow.stall = None;
         if session.pending_replies() > 0 {
             return;
         }
@@ -314,7 +315,8 @@ impl Connection {
         ) {
             self.link.output.extend_from_slice(last_frame);
         }
-        (self.stalled, self.flow.stall) = (None, None);
+        self.stalled = None;
+        self.flow.stall = None;
         self.link.input.clear();
         self.link.close();
     }

@@ -66,7 +66,8 @@ impl Queues {
             }
         }
         let pause = SWEEP_PAUSE + Duration::from_millis(queue.ready.len() / SWEPT_PER_MS);
-        (queue.selection.next_expiry, queue.selection.rests_until) = (next, self.now + pause);
+        queue.selection.next_expiry = next;
+        queue.selection.rests_until = self.now + pause;
         for entry in &expired {
             queue.ready.remove(entry.level, entry.message);
         }

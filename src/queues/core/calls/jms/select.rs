@@ -58,7 +58,8 @@ impl Queues {
                 let Some(lower) = priority.checked_sub(1) else {
                     return false;
                 };
-                (priority, at) = (lower, 0);
+                priority = lower;
+                at = 0;
                 continue;
             };
             let turn = self.take_turn(id, next);

@@ -65,7 +65,8 @@ impl Queues {
                 })
                 .all(|queue| {
                     let (count, bytes) = added.entry(queue.id).or_default();
-                    (*count, *bytes) = (*count + 1, *bytes + message.body.len() as u64);
+                    *count += 1;
+                    *bytes += message.body.len() as u64;
                     !queue.exceeds_limit(*count, *bytes)
                 })
         })
@@ -109,10 +110,8 @@ impl Queues {
         let Some(vhost) = self.vhosts.get(self.jms.vhost()) else {
             return;
         };
-        (message.exchange, message.routing_key) = (
-            topic.exchange(),
-            Bytes::copy_from_slice(topic.name.as_bytes()),
-        );
+        message.exchange = topic.exchange();
+        message.routing_key = Bytes::copy_from_slice(topic.name.as_bytes());
         let route = match only {
             Some(name) => Route::to(vhost.queues.get(name).copied()),
             None => vhost.route(&message.exchange, &message, true, self.trace.is_watched()),
