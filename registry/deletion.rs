@@ -2,17 +2,17 @@
 
 use serde_json::json;
 
-use crate::answer::{Answer, Code, Outcome};
-use crate::record::{Key, KeyType, Record, Stored};
+use crate::record::{Key, KeyType, Record, StoredSchema};
 use crate::request::{Request, version_number};
-use crate::state::{By, State, Version};
+use crate::response::{ApiResult, Code, Response};
+use crate::state::{IndexKey, State, Version};
 use crate::{lookup, settings};
 
 const SOFT_FIRST: &str = "must be soft-deleted before it is deleted permanently.";
 const PERMANENT_NEXT: &str =
     "is soft-deleted already. Add ?permanent=true to delete it permanently.";
 
-pub fn subject(state: &State, request: &Request, subject: &str) -> Outcome {
+pub fn subject(state: &State, request: &Request, subject: &str) -> ApiResult {
     let permanent = request.flag("permanent");
     let last = lookup::latest(state, subject, true)?.stored.version;
     let versions: Vec<_> = state.versions(subject, permanent).collect();
@@ -40,7 +40,7 @@ pub fn subject(state: &State, request: &Request, subject: &str) -> Outcome {
     for version in &versions {
         check_unreferenced(state, version, permanent, Some(subject))?;
     }
-    Ok(Answer::json(
+    Ok(Response::json(
         versions
             .iter()
             .map(|version| version.stored.version)
@@ -49,7 +49,7 @@ pub fn subject(state: &State, request: &Request, subject: &str) -> Outcome {
     .storing(records))
 }
 
-pub fn version(state: &State, request: &Request, subject: &str, number: &str) -> Outcome {
+pub fn version(state: &State, request: &Request, subject: &str, number: &str) -> ApiResult {
     let permanent = request.flag("permanent");
     let version = lookup::version(
         state,
@@ -66,7 +66,7 @@ pub fn version(state: &State, request: &Request, subject: &str, number: &str) ->
         }
         (true, _) => tombstones(state, &[version]),
         (false, true) => {
-            let record = Stored {
+            let record = StoredSchema {
                 deleted: true,
                 ..version.read()?.clone()
             }
@@ -81,7 +81,7 @@ pub fn version(state: &State, request: &Request, subject: &str, number: &str) ->
     };
     settings::check_writable(state, Some(subject))?;
     check_unreferenced(state, version, permanent, None)?;
-    Ok(Answer::json(version.stored.version).storing(records))
+    Ok(Response::json(version.stored.version).storing(records))
 }
 
 fn tombstones(state: &State, versions: &[&Version]) -> Vec<Record> {
@@ -108,8 +108,8 @@ fn check_unreferenced(
     version: &Version,
     permanent: bool,
     except: Option<&str>,
-) -> Outcome<()> {
-    let mut referrers = state.find(By::Reference(
+) -> ApiResult<()> {
+    let mut referrers = state.find(IndexKey::Reference(
         version.stored.subject.clone(),
         version.stored.version,
     ));

@@ -1,7 +1,17 @@
-//! A schema registry with Confluent's API, and the codecs of its records. It does no I/O:
-//! `www/sdk/registry` gives it requests and the records of `_schemas`.
+//! A schema registry with Confluent's REST API, and the codecs of Avro and Protobuf records. It
+//! does no I/O: `www/sdk/registry` passes it HTTP requests and the records of the topic `_schemas`,
+//! and stores the records that it returns.
+//!
+//! | Modules | Contents |
+//! | --- | --- |
+//! | `web` | The functions that JavaScript calls |
+//! | `request`, `routes`, `response` | HTTP requests, their routing, and responses |
+//! | `lookup`, `registration`, `deletion`, `settings` | The handlers of the routes |
+//! | `record`, `state` | The records of `_schemas`, and the state that results from them |
+//! | `schema`, `format`, `references`, `fingerprint` | What all types of schema have in common |
+//! | `avro`, `protobuf`, `json_schema` | Parsing, compatibility and codecs of each type |
+//! | `framing`, `number` | The schema id before a payload, and the rounding of floats |
 
-mod answer;
 mod avro;
 mod deletion;
 mod fingerprint;
@@ -15,6 +25,7 @@ mod record;
 mod references;
 mod registration;
 mod request;
+mod response;
 mod routes;
 mod schema;
 mod settings;

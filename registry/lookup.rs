@@ -7,17 +7,17 @@ use apache_avro::Uuid;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::answer::{Answer, Code, Outcome, invalid_schema, to_json, unsupported};
-use crate::record::{Reference, Stored};
+use crate::record::{Reference, StoredSchema};
 use crate::references;
 use crate::request::{Request, unqualified, version_number};
+use crate::response::{ApiResult, Code, Response, invalid_schema, to_json, unsupported};
 use crate::schema::{AVRO, PROTOBUF};
-use crate::state::{By, State, Version};
+use crate::state::{IndexKey, State, Version};
 
 /// A schema as the API shows it.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Shown<'a> {
+struct SchemaResponse<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,8 +41,8 @@ struct Shown<'a> {
     max_id: Option<i32>,
 }
 
-impl<'a> Shown<'a> {
-    fn of(state: &State, request: &Request, version: &'a Version) -> Outcome<Self> {
+impl<'a> SchemaResponse<'a> {
+    fn of(state: &State, request: &Request, version: &'a Version) -> ApiResult<Self> {
         let stored = version.read()?;
         let parsed = match (request.text("format"), stored.kind()) {
             ("serialized", PROTOBUF) => {
@@ -70,7 +70,7 @@ impl<'a> Shown<'a> {
     }
 }
 
-pub fn latest<'a>(state: &'a State, subject: &str, with_deleted: bool) -> Outcome<&'a Version> {
+pub fn latest<'a>(state: &'a State, subject: &str, with_deleted: bool) -> ApiResult<&'a Version> {
     state
         .latest(subject, with_deleted)
         .ok_or_else(|| Code::NoSubject.because(format!("Subject '{subject}' not found.")))
@@ -81,7 +81,7 @@ pub fn version<'a>(
     subject: &str,
     number: &str,
     with_deleted: bool,
-) -> Outcome<&'a Version> {
+) -> ApiResult<&'a Version> {
     let number = version_number(number)?;
     latest(state, subject, with_deleted)?;
     let found = state.version(subject, number, with_deleted);
@@ -89,7 +89,7 @@ pub fn version<'a>(
 }
 
 /// A version that holds the schema, and a readable one if there is any.
-pub fn schema<'a>(state: &'a State, name: &str, by: Option<By>) -> Outcome<&'a Version> {
+pub fn schema<'a>(state: &'a State, name: &str, by: Option<IndexKey>) -> ApiResult<&'a Version> {
     by.and_then(|by| {
         state
             .find(by.clone())
@@ -99,37 +99,37 @@ pub fn schema<'a>(state: &'a State, name: &str, by: Option<By>) -> Outcome<&'a V
     .ok_or_else(|| Code::NoSchema.because(format!("Schema {name} not found")))
 }
 
-pub fn show_version(state: &State, request: &Request, version: &Version) -> Outcome {
-    Shown::of(state, request, version).map(Answer::json)
+pub fn show_version(state: &State, request: &Request, version: &Version) -> ApiResult {
+    SchemaResponse::of(state, request, version).map(Response::json)
 }
 
-pub fn show_schema(state: &State, request: &Request, version: &Version) -> Outcome {
+pub fn show_schema(state: &State, request: &Request, version: &Version) -> ApiResult {
     let asked = unqualified(request.text("subject"))?;
     let used = state
         .versions(asked, true)
         .rfind(|it| it.stored.id == version.stored.id)
         .map(|it| &it.stored);
-    let shown = Shown {
+    let shown = SchemaResponse {
         subject: used.map(|it| it.subject.as_str()),
         version: used.map(|it| it.version),
         deleted: false,
-        ..Shown::of(state, request, version)?
+        ..SchemaResponse::of(state, request, version)?
     };
     if used.is_some() || shown.max_id.is_some() || matches!(shown.schema, Cow::Owned(_)) {
-        return Ok(Answer::json(shown));
+        return Ok(Response::json(shown));
     }
-    Ok(Answer::text(String::from(
+    Ok(Response::text(String::from(
         &**version.shown.get_or_init(|| to_json(&shown).into()),
     )))
 }
 
-pub fn show_text(state: &State, request: &Request, version: &Version) -> Outcome {
-    Ok(Answer::text(
-        Shown::of(state, request, version)?.schema.into(),
+pub fn show_text(state: &State, request: &Request, version: &Version) -> ApiResult {
+    Ok(Response::text(
+        SchemaResponse::of(state, request, version)?.schema.into(),
     ))
 }
 
-pub fn schemas(state: &State, request: &Request) -> Outcome {
+pub fn schemas(state: &State, request: &Request) -> ApiResult {
     let with_deleted = request.flag("deleted");
     let latest_only = request.flag("latestOnly");
     let versions = state
@@ -141,19 +141,19 @@ pub fn schemas(state: &State, request: &Request) -> Outcome {
         });
     let page = request.page(versions.filter(|version| version.is_readable))?;
     page.iter()
-        .map(|version| Shown::of(state, request, version))
-        .collect::<Outcome<Vec<_>>>()
-        .map(Answer::json)
+        .map(|version| SchemaResponse::of(state, request, version))
+        .collect::<ApiResult<Vec<_>>>()
+        .map(Response::json)
 }
 
-pub fn subjects(state: &State, request: &Request) -> Outcome {
+pub fn subjects(state: &State, request: &Request) -> ApiResult {
     let all = state.subjects(request.subject_prefix()?);
     request
         .page(all.filter(|subject| is_listed(request, state.latest(subject, false).is_some())))
-        .map(Answer::json)
+        .map(Response::json)
 }
 
-pub fn versions(state: &State, request: &Request, subject: &str) -> Outcome {
+pub fn versions(state: &State, request: &Request, subject: &str) -> ApiResult {
     latest(state, subject, is_listed(request, false))?;
     let listed = state
         .versions(subject, true)
@@ -167,30 +167,30 @@ pub fn versions(state: &State, request: &Request, subject: &str) -> Outcome {
     };
     request
         .page(listed.map(|version| sign(version) * version.stored.version))
-        .map(Answer::json)
+        .map(Response::json)
 }
 
-pub fn subjects_of(state: &State, request: &Request, schema: &Version) -> Outcome {
+pub fn subjects_of(state: &State, request: &Request, schema: &Version) -> ApiResult {
     let mut seen = BTreeSet::new();
-    let subjects =
-        listed(state, request, By::Id(schema.stored.id)).map(|stored| stored.subject.as_str());
+    let subjects = listed(state, request, IndexKey::Id(schema.stored.id))
+        .map(|stored| stored.subject.as_str());
     request
         .page(subjects.filter(|subject| seen.insert(*subject)))
-        .map(Answer::json)
+        .map(Response::json)
 }
 
-pub fn versions_of(state: &State, request: &Request, schema: &Version) -> Outcome {
-    let uses = listed(state, request, By::Id(schema.stored.id));
+pub fn versions_of(state: &State, request: &Request, schema: &Version) -> ApiResult {
+    let uses = listed(state, request, IndexKey::Id(schema.stored.id));
     request
         .page(uses.map(|stored| json!({ "subject": stored.subject, "version": stored.version })))
-        .map(Answer::json)
+        .map(Response::json)
 }
 
-pub fn referrers(state: &State, request: &Request, to: &Version) -> Outcome {
+pub fn referrers(state: &State, request: &Request, to: &Version) -> ApiResult {
     let referrers = listed(
         state,
         request,
-        By::Reference(to.stored.subject.clone(), to.stored.version),
+        IndexKey::Reference(to.stored.subject.clone(), to.stored.version),
     );
     request
         .page(
@@ -199,10 +199,14 @@ pub fn referrers(state: &State, request: &Request, to: &Version) -> Outcome {
                 .collect::<BTreeSet<_>>()
                 .into_iter(),
         )
-        .map(Answer::json)
+        .map(Response::json)
 }
 
-fn listed<'a>(state: &'a State, request: &Request, by: By) -> impl Iterator<Item = &'a Stored> {
+fn listed<'a>(
+    state: &'a State,
+    request: &Request,
+    by: IndexKey,
+) -> impl Iterator<Item = &'a StoredSchema> {
     state
         .find(by)
         .filter(|version| is_listed(request, version.is_live()))

@@ -2,7 +2,7 @@
 //!
 //! | `keytype` | value |
 //! | --- | --- |
-//! | SCHEMA | [`Stored`], or none after a permanent deletion |
+//! | SCHEMA | [`StoredSchema`], or none after a permanent deletion |
 //! | CONFIG, MODE | the settings of the key's subject, or the global ones |
 //! | DELETE_SUBJECT | `{subject, version}`: the versions up to this one are soft-deleted |
 //! | CLEAR_SUBJECT | `{subject}`: the soft-deleted versions are gone. Only Confluent writes it |
@@ -13,14 +13,15 @@ use md5::{Digest, Md5};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Map, Value, json};
 
-use crate::answer::to_json;
 use crate::protobuf::NOTE;
+use crate::response::to_json;
 use crate::schema::AVRO;
 
 pub const HIGHEST_ID: &str = "tabmq.highest-id";
 
 pub type Fields = Map<String, Value>;
 
+/// A record to write to `_schemas`. One without a value is a tombstone.
 pub struct Record {
     pub key: String,
     pub value: Option<String>,
@@ -74,6 +75,7 @@ impl Key {
     }
 }
 
+/// A schema's reference to a version of another subject, under the name by which it imports it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Reference {
     pub name: String,
@@ -84,7 +86,7 @@ pub struct Reference {
 /// One version of a subject.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Stored {
+pub struct StoredSchema {
     pub subject: String,
     pub version: i32,
     pub id: i32,
@@ -102,7 +104,7 @@ pub struct Stored {
     pub others: Fields,
 }
 
-impl Stored {
+impl StoredSchema {
     pub fn key(&self) -> Key {
         Key {
             version: Some(self.version),

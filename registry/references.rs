@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::answer::{Code, Outcome};
 use crate::format::{DEPTH_MAX, Import};
-use crate::record::{Reference, Stored};
-use crate::schema::Parsed;
+use crate::record::{Reference, StoredSchema};
+use crate::response::{ApiResult, Code};
+use crate::schema::ParsedSchema;
 use crate::state::{State, Version};
 
 /// The most schemas that one refers to, directly or not, and their total length.
@@ -31,7 +31,7 @@ pub fn target<'a>(
     state: &'a State,
     to: &Reference,
     with_deleted: bool,
-) -> Result<&'a Stored, String> {
+) -> Result<&'a StoredSchema, String> {
     let Reference {
         name,
         subject,
@@ -47,23 +47,24 @@ pub fn target<'a>(
     })
 }
 
-pub fn parse(state: &State, stored: &Stored) -> Result<Parsed, String> {
+pub fn parse(state: &State, stored: &StoredSchema) -> Result<ParsedSchema, String> {
     let mut walk = Walk {
         state,
         names: BTreeSet::new(),
         imports: Vec::new(),
     };
     walk.visit(stored, 0)?;
-    Parsed::new(stored.kind(), &stored.schema, &walk.imports)
+    ParsedSchema::new(stored.kind(), &stored.schema, &walk.imports)
 }
 
 /// Another registry may have stored what this one cannot parse.
-pub fn parse_version(state: &State, version: &Version) -> Outcome<Parsed> {
+pub fn parse_version(state: &State, version: &Version) -> ApiResult<ParsedSchema> {
     parse(state, version.read()?).map_err(|reason| {
         Code::InvalidSchema.because(format!("The stored {version} is invalid: {reason}"))
     })
 }
 
+/// Collects the schemas that one refers to, directly or through others.
 struct Walk<'a> {
     state: &'a State,
     /// A name is followed only the first time, which also ends cycles.
@@ -72,7 +73,7 @@ struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    fn visit(&mut self, stored: &'a Stored, depth: usize) -> Result<(), String> {
+    fn visit(&mut self, stored: &'a StoredSchema, depth: usize) -> Result<(), String> {
         if depth > DEPTH_MAX {
             return Err(format!(
                 "The references are nested more than {DEPTH_MAX} levels deep."

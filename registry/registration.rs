@@ -7,25 +7,25 @@ use apache_avro::Uuid;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::answer::{Answer, Code, Outcome, invalid_schema, unsupported};
 use crate::fingerprint::fingerprint;
 use crate::format::Problem;
-use crate::record::{Fields, Reference, Stored, digest, first_set};
+use crate::record::{Fields, Reference, StoredSchema, digest, first_set};
 use crate::request::{Request, subject_name};
-use crate::schema::{AVRO, Parsed};
-use crate::state::{By, State, Version};
+use crate::response::{ApiResult, Code, Response, invalid_schema, unsupported};
+use crate::schema::{AVRO, ParsedSchema};
+use crate::state::{IndexKey, State, Version};
 use crate::{lookup, protobuf, references, settings};
 
 /// The longest value of a record. With its key, it fits a topic that has Kafka's default
 /// `max.message.bytes`.
 const VALUE_BYTES_MAX: usize = 1_000_000;
 
-pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
+pub fn register(state: &State, request: &Request, subject: &str) -> ApiResult {
     let candidate = Candidate::new(state, request, subject)?;
     let id = candidate.id;
     let number = candidate.number;
     let warnings = candidate.parsed.warnings();
-    let is_asked_for = |known: &Stored| {
+    let is_asked_for = |known: &StoredSchema| {
         id.is_none_or(|id| id == known.id)
             && number.is_none_or(|number| number == known.version)
             && (candidate.is_file || candidate.counts_like(known))
@@ -56,14 +56,14 @@ pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
         }
     };
     let schema = match twin {
-        Some(twin) => Stored {
+        Some(twin) => StoredSchema {
             others: Fields::new(),
             deleted: false,
             ..twin.stored.clone()
         },
         None => candidate.into_new(id.map_or_else(|| state.next_id(), Ok)?),
     };
-    let stored = Stored {
+    let stored = StoredSchema {
         subject: subject.into(),
         version,
         ..schema
@@ -82,15 +82,15 @@ pub fn register(state: &State, request: &Request, subject: &str) -> Outcome {
 }
 
 /// Without the text, which Python's client would cache and then take for Protobuf's base64.
-fn registered(stored: &Stored, warnings: Vec<String>) -> Answer {
+fn registered(stored: &StoredSchema, warnings: Vec<String>) -> Response {
     let mut body = json!({ "id": stored.id, "version": stored.version, "guid": stored.guid() });
     if !warnings.is_empty() {
         body["warnings"] = warnings.into();
     }
-    Answer::json(body)
+    Response::json(body)
 }
 
-pub fn look_up(state: &State, request: &Request, subject: &str) -> Outcome {
+pub fn look_up(state: &State, request: &Request, subject: &str) -> ApiResult {
     let with_deleted = request.flag("deleted");
     lookup::latest(state, subject, with_deleted)?;
     let candidate = Candidate::new(state, request, subject)?;
@@ -105,15 +105,16 @@ pub fn look_up(state: &State, request: &Request, subject: &str) -> Outcome {
 }
 
 /// Compares with `only` that version, or else with those that a registration would.
-pub fn test(state: &State, request: &Request, subject: &str, only: Option<&Version>) -> Outcome {
+pub fn test(state: &State, request: &Request, subject: &str, only: Option<&Version>) -> ApiResult {
     let messages = Candidate::new(state, request, subject)?.incompatibilities(only)?;
     let mut body = json!({ "is_compatible": messages.is_empty() });
     if request.flag("verbose") {
         body["messages"] = messages.into();
     }
-    Ok(Answer::json(body))
+    Ok(Response::json(body))
 }
 
+/// The JSON body of a request that brings a schema.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", expecting = "an object with a schema")]
 struct Body {
@@ -131,10 +132,10 @@ struct Candidate<'a> {
     state: &'a State,
     subject: &'a str,
     /// The type, the references, and the text as it was sent.
-    sent: Stored,
+    sent: StoredSchema,
     id: Option<i32>,
     number: Option<i32>,
-    parsed: Parsed,
+    parsed: ParsedSchema,
     text: String,
     normalize: bool,
     /// Nothing says how the sender counts the entries of maps, so a version of 0.5.0 keeps its id.
@@ -143,7 +144,7 @@ struct Candidate<'a> {
 }
 
 impl<'a> Candidate<'a> {
-    fn new(state: &'a State, request: &Request, subject: &'a str) -> Outcome<Self> {
+    fn new(state: &'a State, request: &Request, subject: &'a str) -> ApiResult<Self> {
         let mut body: Body = request.json()?;
         let contract = [
             "metadata",
@@ -163,14 +164,14 @@ impl<'a> Candidate<'a> {
                 .version;
         }
         let schema = body.schema.filter(|text| !text.trim().is_empty());
-        let mut sent = Stored {
+        let mut sent = StoredSchema {
             schema: schema
                 .ok_or_else(|| invalid_schema("The field 'schema' is missing or empty.".into()))?,
             schema_type: body
                 .schema_type
                 .filter(|kind| !kind.is_empty() && kind != AVRO),
             references: body.references.filter(|references| !references.is_empty()),
-            ..Stored::default()
+            ..StoredSchema::default()
         };
         // Clients send 0 or -1 to leave the choice to the registry.
         let [id, number] = [body.id, body.version].map(|given| given.filter(|given| *given > 0));
@@ -202,8 +203,8 @@ impl<'a> Candidate<'a> {
     }
 
     /// False for an equal text of 0.5.0, whose id counts the entries that this schema does not.
-    fn counts_like(&self, known: &Stored) -> bool {
-        let is_old = |parsed: Parsed| parsed.protobuf().is_some_and(protobuf::Schema::is_old);
+    fn counts_like(&self, known: &StoredSchema) -> bool {
+        let is_old = |parsed: ParsedSchema| parsed.protobuf().is_some_and(protobuf::Schema::is_old);
         !self.text.starts_with(protobuf::NOTE)
             || !references::parse(self.state, known).is_ok_and(is_old)
     }
@@ -242,7 +243,7 @@ impl<'a> Candidate<'a> {
             && self.parsed.protobuf().is_none_or(|ours| {
                 parsed
                     .as_ref()
-                    .and_then(Parsed::protobuf)
+                    .and_then(ParsedSchema::protobuf)
                     .is_some_and(|it| ours.may_use(it, is_lookup))
             })
     }
@@ -253,7 +254,7 @@ impl<'a> Candidate<'a> {
         &self,
         is_lookup: bool,
         with_deleted: bool,
-        counts: &dyn Fn(&Stored) -> bool,
+        counts: &dyn Fn(&StoredSchema) -> bool,
     ) -> Option<&'a Version> {
         let newest = |fits: &dyn Fn(&Version) -> bool| {
             self.state
@@ -272,7 +273,7 @@ impl<'a> Candidate<'a> {
     /// A version of any subject whose id this schema shares.
     fn twin(&self) -> Option<&'a Version> {
         let by = |text: &str| {
-            By::Fingerprint(fingerprint(self.sent.kind(), text, self.sent.references()))
+            IndexKey::Fingerprint(fingerprint(self.sent.kind(), text, self.sent.references()))
         };
         let similar = self
             .state
@@ -289,7 +290,7 @@ impl<'a> Candidate<'a> {
     }
 
     /// An import overwrites nothing. Returns a version that has the id already.
-    fn check_import(&self, id: i32, number: i32) -> Outcome<Option<&'a Version>> {
+    fn check_import(&self, id: i32, number: i32) -> ApiResult<Option<&'a Version>> {
         if let Some(taken) = self
             .state
             .version(self.subject, number, true)
@@ -297,7 +298,7 @@ impl<'a> Candidate<'a> {
         {
             return Err(Code::NotPermitted.because(format!("The {taken} exists with another id.")));
         }
-        match self.state.find(By::Id(id)).next_back() {
+        match self.state.find(IndexKey::Id(id)).next_back() {
             Some(other) if other.stored.has_contract() || !self.equals(other) => {
                 Err(Code::NotPermitted
                     .because(format!("The id {id} belongs to another schema, {other}.")))
@@ -306,7 +307,7 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    fn check_compatible(&self) -> Outcome<()> {
+    fn check_compatible(&self) -> ApiResult<()> {
         let messages = self.incompatibilities(None)?;
         if messages.is_empty() {
             return Ok(());
@@ -320,7 +321,7 @@ impl<'a> Candidate<'a> {
     }
 
     /// The problems with the newest version that has any.
-    fn incompatibilities(&self, only: Option<&Version>) -> Outcome<Vec<String>> {
+    fn incompatibilities(&self, only: Option<&Version>) -> ApiResult<Vec<String>> {
         let level = settings::CONFIG.choice(self.state, Some(self.subject))?;
         let count = match level {
             "NONE" => 0,
@@ -361,15 +362,20 @@ impl<'a> Candidate<'a> {
         Ok(messages)
     }
 
-    fn into_new(self, id: i32) -> Stored {
-        let mut stored = Stored {
+    fn into_new(self, id: i32) -> StoredSchema {
+        let mut stored = StoredSchema {
             id,
             schema: self.text,
             ..self.sent
         };
         // A text such as `{"type":"string"}` is both Avro and JSON Schema, but a GUID must name one
         // schema.
-        if self.state.find(By::Guid(stored.guid())).next().is_some() {
+        if self
+            .state
+            .find(IndexKey::Guid(stored.guid()))
+            .next()
+            .is_some()
+        {
             stored.guid = Some(digest(&format!("{id} {}", stored.guid()), &[]));
         }
         stored

@@ -2,12 +2,13 @@
 
 use serde::de::DeserializeOwned;
 
-use crate::answer::{Code, Outcome, unsupported};
+use crate::response::{ApiResult, Code, unsupported};
 
 /// Room for the longest schema as a JSON string.
 pub const BODY_BYTES_MAX: usize = 2 << 20;
 const SUBJECT_BYTES_MAX: usize = 4096;
 
+/// An HTTP request, with its URL split into segments and parameters.
 pub struct Request<'a> {
     pub path: Vec<String>,
     parameters: Vec<(&'a str, String)>,
@@ -15,7 +16,7 @@ pub struct Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    pub fn new(url: &'a str, body: &'a [u8]) -> Outcome<Self> {
+    pub fn new(url: &'a str, body: &'a [u8]) -> ApiResult<Self> {
         if body.len() > BODY_BYTES_MAX {
             return Err(Code::TooLarge.because(format!(
                 "The request is longer than {BODY_BYTES_MAX} bytes."
@@ -52,14 +53,14 @@ impl<'a> Request<'a> {
         self.text(name).eq_ignore_ascii_case("true")
     }
 
-    pub fn subject_prefix(&self) -> Outcome<&str> {
+    pub fn subject_prefix(&self) -> ApiResult<&str> {
         let prefix = self.text("subjectPrefix");
         // This stands for all contexts.
         unqualified(prefix.strip_prefix(":*:").unwrap_or(prefix))
     }
 
     /// The items that `offset` and `limit` select. A negative limit is none.
-    pub fn page<T>(&self, items: impl Iterator<Item = T>) -> Outcome<Vec<T>> {
+    pub fn page<T>(&self, items: impl Iterator<Item = T>) -> ApiResult<Vec<T>> {
         let count = |name| match self.text(name) {
             "" => Ok(None),
             text => match text.parse::<i32>() {
@@ -73,7 +74,7 @@ impl<'a> Request<'a> {
             .collect())
     }
 
-    pub fn json<T: DeserializeOwned>(&self) -> Outcome<T> {
+    pub fn json<T: DeserializeOwned>(&self) -> ApiResult<T> {
         serde_json::from_slice(self.body).map_err(|error| {
             Code::BadRequest.because(format!("The request's JSON is invalid: {error}."))
         })
@@ -81,7 +82,7 @@ impl<'a> Request<'a> {
 }
 
 /// Removes the name of the default context, and refuses any other.
-pub fn unqualified(name: &str) -> Outcome<&str> {
+pub fn unqualified(name: &str) -> ApiResult<&str> {
     let name = name.strip_prefix(":.:").unwrap_or(name);
     if name.starts_with(":.") {
         Err(unsupported("schema contexts"))
@@ -90,7 +91,7 @@ pub fn unqualified(name: &str) -> Outcome<&str> {
     }
 }
 
-pub fn subject_name(name: &str) -> Outcome<&str> {
+pub fn subject_name(name: &str) -> ApiResult<&str> {
     let name = unqualified(name)?;
     if name.is_empty() || name.len() > SUBJECT_BYTES_MAX || name.contains(char::is_control) {
         return Err(Code::InvalidSubject.because(format!(
@@ -101,7 +102,7 @@ pub fn subject_name(name: &str) -> Outcome<&str> {
 }
 
 /// Gives -1 for the latest version.
-pub fn version_number(text: &str) -> Outcome<i32> {
+pub fn version_number(text: &str) -> ApiResult<i32> {
     match text.parse() {
         Ok(number @ (-1 | 1..)) => Ok(number),
         _ if text.eq_ignore_ascii_case("latest") => Ok(-1),

@@ -2,36 +2,45 @@
 
 use serde_json::json;
 
-use crate::answer::{Answer, Code, Outcome, unsupported};
 use crate::request::{Request, subject_name, unqualified, version_number};
+use crate::response::{ApiResult, Code, Response, unsupported};
 use crate::schema::{AVRO, JSON, PROTOBUF};
-use crate::state::{By, State};
+use crate::state::{IndexKey, State};
 use crate::{deletion, lookup, registration, settings};
 
-pub fn handle(state: &State, method: &str, url: &str, body: &[u8]) -> Answer {
+/// Answers one HTTP request. It leaves the state as it is: a change is made by the records in the
+/// response, once they are stored and applied.
+pub fn handle(state: &State, method: &str, url: &str, body: &[u8]) -> Response {
     let method = if method == "HEAD" { "GET" } else { method };
     Request::new(url, body)
         .and_then(|request| route(state, method, &request))
-        .unwrap_or_else(Answer::from)
+        .unwrap_or_else(Response::from)
 }
 
-fn route(state: &State, method: &str, request: &Request) -> Outcome {
+fn route(state: &State, method: &str, request: &Request) -> ApiResult {
     unqualified(request.text("subject"))?;
     let path: Vec<_> = request.path.iter().map(String::as_str).collect();
+
     let subject = |name| {
         subject_name(name).and_then(|name| settings::check_no_alias(state, name).map(|()| name))
     };
     let scope = || path.get(1).copied().map(subject_name).transpose();
     let version =
         |name, number| lookup::version(state, subject(name)?, number, request.flag("deleted"));
-    let by_id =
-        |id: &str| lookup::schema(state, id, id.parse().ok().filter(|id| *id > 0).map(By::Id));
-    let by_guid = |guid: &str| lookup::schema(state, guid, guid.parse().ok().map(By::Guid));
+    let by_id = |id: &str| {
+        lookup::schema(
+            state,
+            id,
+            id.parse().ok().filter(|id| *id > 0).map(IndexKey::Id),
+        )
+    };
+    let by_guid = |guid: &str| lookup::schema(state, guid, guid.parse().ok().map(IndexKey::Guid));
+
     match (method, &path[..]) {
-        ("GET" | "POST", [""]) => Ok(Answer::json(json!({}))),
+        ("GET" | "POST", [""]) => Ok(Response::json(json!({}))),
 
         ("GET", ["schemas"]) => lookup::schemas(state, request),
-        ("GET", ["schemas", "types"]) => Ok(Answer::json([JSON, PROTOBUF, AVRO])),
+        ("GET", ["schemas", "types"]) => Ok(Response::json([JSON, PROTOBUF, AVRO])),
         ("GET", ["schemas", "ids", id]) => lookup::show_schema(state, request, by_id(id)?),
         ("GET", ["schemas", "ids", id, "schema"]) => lookup::show_text(state, request, by_id(id)?),
         ("GET", ["schemas", "ids", id, "subjects"]) => {
@@ -41,7 +50,7 @@ fn route(state: &State, method: &str, request: &Request) -> Outcome {
             lookup::versions_of(state, request, by_id(id)?)
         }
         ("GET", ["schemas", "guids", guid]) => lookup::show_schema(state, request, by_guid(guid)?),
-        ("GET", ["schemas", "guids", guid, "ids"]) => Ok(Answer::json(
+        ("GET", ["schemas", "guids", guid, "ids"]) => Ok(Response::json(
             json!([{ "context": ".", "id": by_guid(guid)?.stored.id }]),
         )),
 
@@ -70,11 +79,11 @@ fn route(state: &State, method: &str, request: &Request) -> Outcome {
         }
         ("POST", ["compatibility", "subjects", name, "versions", number]) => {
             // A build that tests a subject's first schema against `latest` passes.
-            let only = match version_number(number)? {
+            let only_version = match version_number(number)? {
                 -1 => state.latest(subject(name)?, false),
                 _ => Some(version(name, number)?),
             };
-            registration::test(state, request, subject(name)?, only)
+            registration::test(state, request, subject(name)?, only_version)
         }
 
         ("GET", ["config"] | ["config", _]) => settings::CONFIG.get(state, request, scope()?),
@@ -87,10 +96,10 @@ fn route(state: &State, method: &str, request: &Request) -> Outcome {
         ("PUT", ["mode"] | ["mode", _]) => settings::put_mode(state, request, scope()?),
         ("DELETE", ["mode"] | ["mode", _]) => settings::MODE.delete(state, scope()?),
 
-        ("GET", ["v1", "metadata", "version"]) => Ok(Answer::json(
+        ("GET", ["v1", "metadata", "version"]) => Ok(Response::json(
             json!({ "version": env!("CARGO_PKG_VERSION"), "commitId": "unknown" }),
         )),
-        ("GET", ["contexts"]) => Ok(Answer::json(["."])),
+        ("GET", ["contexts"]) => Ok(Response::json(["."])),
         (_, ["contexts", ..]) => Err(unsupported("schema contexts")),
         (_, ["exporters", ..]) => Err(unsupported("exporters")),
         (

@@ -7,7 +7,8 @@ pub const AVRO: &str = "AVRO";
 pub const JSON: &str = "JSON";
 pub const PROTOBUF: &str = "PROTOBUF";
 
-pub enum Parsed {
+/// A parsed Avro, JSON or Protobuf schema.
+pub enum ParsedSchema {
     Avro(Box<avro::Schema>),
     Json(Box<json_schema::Schema>),
     Protobuf(Box<protobuf::Schema>),
@@ -16,14 +17,14 @@ pub enum Parsed {
 macro_rules! dispatch {
     ($parsed:ident.$($call:tt)*) => {
         match $parsed {
-            Parsed::Avro(schema) => schema.$($call)*,
-            Parsed::Json(schema) => schema.$($call)*,
-            Parsed::Protobuf(schema) => schema.$($call)*,
+            ParsedSchema::Avro(schema) => schema.$($call)*,
+            ParsedSchema::Json(schema) => schema.$($call)*,
+            ParsedSchema::Protobuf(schema) => schema.$($call)*,
         }
     };
 }
 
-impl Parsed {
+impl ParsedSchema {
     pub fn new(kind: &str, text: &str, imports: &[Import]) -> Result<Self, String> {
         if text.len() > SCHEMA_BYTES_MAX {
             return Err(format!(

@@ -2,11 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::answer::{Answer, Code, Outcome, unsupported};
 use crate::record::{Fields, Key, KeyType, Record, first_set, is_set};
 use crate::request::Request;
+use crate::response::{ApiResult, Code, Response, unsupported};
 use crate::state::State;
 
+/// Describes one of the two settings: the compatibility level or the mode.
 pub struct Setting {
     keytype: KeyType,
     field: &'static str,
@@ -53,18 +54,18 @@ const CONTRACT_CONFIGS: &[&str] = &[
 
 impl Setting {
     /// The choice in effect. It fails for one that only another registry knows.
-    pub fn choice(&self, state: &State, subject: Option<&str>) -> Outcome<&'static str> {
+    pub fn choice(&self, state: &State, subject: Option<&str>) -> ApiResult<&'static str> {
         self.inherited(state, subject, self.field)
             .map_or(Ok(self.fallback(state)), |value| self.parse(value))
     }
 
-    pub fn get(&self, state: &State, request: &Request, subject: Option<&str>) -> Outcome {
+    pub fn get(&self, state: &State, request: &Request, subject: Option<&str>) -> ApiResult {
         let inherits =
             request.flag("defaultToGlobal") && state.settings(self.keytype, subject).is_none();
         self.show(state, subject.filter(|_| !inherits), self.missing)
     }
 
-    pub fn delete(&self, state: &State, subject: Option<&str>) -> Outcome {
+    pub fn delete(&self, state: &State, subject: Option<&str>) -> ApiResult {
         Ok(self
             .show(state, subject, Code::NoSubject)?
             .storing(self.tombstones(state, subject)))
@@ -99,7 +100,7 @@ impl Setting {
             .unwrap_or(self.choices[0])
     }
 
-    pub fn parse(&self, value: &Value) -> Outcome<&'static str> {
+    pub fn parse(&self, value: &Value) -> ApiResult<&'static str> {
         let Self { noun, choices, .. } = self;
         let found = choices
             .iter()
@@ -112,7 +113,7 @@ impl Setting {
         })
     }
 
-    fn show(&self, state: &State, subject: Option<&str>, missing: Code) -> Outcome {
+    fn show(&self, state: &State, subject: Option<&str>, missing: Code) -> ApiResult {
         let stored = state.settings(self.keytype, subject);
         if let (Some(subject), None) = (subject, stored) {
             return Err(missing.because(format!(
@@ -129,7 +130,7 @@ impl Setting {
             self.field.into(),
             choice.unwrap_or_else(|| self.fallback(state).into()),
         );
-        Ok(Answer::json(fields))
+        Ok(Response::json(fields))
     }
 
     /// The stored fields with another choice.
@@ -143,7 +144,7 @@ impl Setting {
     }
 }
 
-pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> Outcome {
+pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> ApiResult {
     let mut level = None;
     let mut normalize = None;
     for (name, value) in request.json::<Fields>()? {
@@ -171,14 +172,14 @@ pub fn put_config(state: &State, request: &Request, subject: Option<&str>) -> Ou
         .into_iter()
         .chain([("compatibility".into(), level.into())])
         .collect();
-    Ok(Answer::json(body).storing(vec![Key::new(KeyType::Config, subject).record(&fields)]))
+    Ok(Response::json(body).storing(vec![Key::new(KeyType::Config, subject).record(&fields)]))
 }
 
-pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> Outcome {
+pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> ApiResult {
     let mode = match request.json::<Fields>()?.get("mode") {
         Some(Value::Null) => {
             return Ok(
-                Answer::json(json!({ "mode": null })).storing(MODE.tombstones(state, subject))
+                Response::json(json!({ "mode": null })).storing(MODE.tombstones(state, subject))
             );
         }
         given => MODE.parse(given.unwrap_or(&Value::Null))?,
@@ -194,7 +195,7 @@ pub fn put_mode(state: &State, request: &Request, subject: Option<&str>) -> Outc
         );
     }
     let record = Key::new(KeyType::Mode, subject).record(&MODE.updated(state, subject, mode));
-    Ok(Answer::json(json!({ "mode": mode })).storing(vec![record]))
+    Ok(Response::json(json!({ "mode": mode })).storing(vec![record]))
 }
 
 pub fn normalizes(state: &State, subject: &str) -> bool {
@@ -203,7 +204,7 @@ pub fn normalizes(state: &State, subject: &str) -> bool {
         .is_some_and(is_set)
 }
 
-pub fn check_writable(state: &State, subject: Option<&str>) -> Outcome<()> {
+pub fn check_writable(state: &State, subject: Option<&str>) -> ApiResult<()> {
     if MODE.choice(state, subject)?.starts_with("READONLY")
         || matches!(MODE.choice(state, None), Ok("READONLY_OVERRIDE"))
     {
@@ -216,7 +217,7 @@ pub fn check_writable(state: &State, subject: Option<&str>) -> Outcome<()> {
 }
 
 /// Another registry may have stored an alias.
-pub fn check_no_alias(state: &State, subject: &str) -> Outcome<()> {
+pub fn check_no_alias(state: &State, subject: &str) -> ApiResult<()> {
     match state
         .settings(KeyType::Config, Some(subject))
         .and_then(|fields| first_set(fields, &["alias"]))
@@ -230,7 +231,7 @@ pub fn check_no_alias(state: &State, subject: &str) -> Outcome<()> {
 
 /// In the registry that stored a contract, a new version inherits it from the config or the latest
 /// version.
-pub fn check_no_contract(state: &State, subject: &str) -> Outcome<()> {
+pub fn check_no_contract(state: &State, subject: &str) -> ApiResult<()> {
     if CONTRACT_CONFIGS.iter().any(|name| {
         CONFIG
             .inherited(state, Some(subject), name)

@@ -1,4 +1,5 @@
-//! What the records of `_schemas` add up to. Applying a record parses no schema.
+//! The registry's state, which is built by applying the records of `_schemas` in order. Applying a
+//! record parses no schema.
 
 use std::cell::{Cell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,23 +9,27 @@ use std::rc::Rc;
 use apache_avro::Uuid;
 use serde_json::json;
 
-use crate::answer::{Code, Outcome, to_json};
 use crate::fingerprint::fingerprint;
-use crate::record::{Fields, HIGHEST_ID, Key, KeyType, Record, Stored, salvaged_id};
+use crate::record::{Fields, HIGHEST_ID, Key, KeyType, Record, StoredSchema, salvaged_id};
+use crate::response::{ApiResult, Code, to_json};
 
 /// The id of an unreadable record in which none was found.
 const UNKNOWN_ID: i32 = 0;
 
+/// One version of a subject, which may be soft-deleted.
 pub struct Version {
-    pub stored: Stored,
+    pub stored: StoredSchema,
     pub guid: Uuid,
-    /// If not, `stored` has only the subject, the version and perhaps the id.
+    /// False if the record's value could not be parsed. Then `stored` has only the subject, the
+    /// version and perhaps the id.
     pub is_readable: bool,
-    /// The digests of its identity, without and with normalization, once they were needed.
+    /// The digests by which equal schemas are recognized, without and with normalization. Each is
+    /// computed when it is first needed.
     pub identities: [OnceCell<Uuid>; 2],
-    /// The usual answer to a lookup by id, once it was needed.
+    /// The cached body of the usual response to a lookup by id.
     pub shown: OnceCell<Box<str>>,
     is_deleted: Cell<bool>,
+    /// Orders the versions as their records were applied.
     position: u64,
 }
 
@@ -33,7 +38,8 @@ impl Version {
         !self.is_deleted.get()
     }
 
-    pub fn read(&self) -> Outcome<&Stored> {
+    /// The version's schema, or an error if its record is unreadable.
+    pub fn read(&self) -> ApiResult<&StoredSchema> {
         if self.is_readable {
             return Ok(&self.stored);
         }
@@ -53,16 +59,18 @@ impl std::fmt::Display for Version {
     }
 }
 
-/// What versions can be found by.
+/// A key by which versions can be found.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum By {
+pub enum IndexKey {
     Id(i32),
     Guid(Uuid),
     Fingerprint(u64),
+    /// A subject and a version number. It finds the versions that refer to that one.
     Reference(String, i32),
 }
 
-impl By {
+impl IndexKey {
+    /// A version's entries in the index.
     fn all(version: &Version) -> impl Iterator<Item = (Self, u64)> {
         let stored = &version.stored;
         let fingerprint = fingerprint(stored.kind(), &stored.schema, stored.references());
@@ -78,16 +86,17 @@ impl By {
                 .iter()
                 .map(|to| Self::Reference(to.subject.clone(), to.version)),
         )
-        .map(|by| (by, version.position))
+        .map(|index_key| (index_key, version.position))
     }
 }
 
+/// The subjects with their versions, and the settings.
 #[derive(Default)]
 pub struct State {
     /// The compatibility level while no record sets one.
     pub default_level: Option<&'static str>,
     subjects: BTreeMap<String, BTreeMap<i32, Rc<Version>>>,
-    index: BTreeMap<(By, u64), Rc<Version>>,
+    index: BTreeMap<(IndexKey, u64), Rc<Version>>,
     settings: BTreeMap<(KeyType, Option<String>), Fields>,
     /// The other spellings that a key has in the topic. Each needs its own tombstone, or compaction
     /// would revive it.
@@ -99,10 +108,10 @@ pub struct State {
 }
 
 impl State {
-    /// In the order of their records, including the soft-deleted ones.
-    pub fn find(&self, by: By) -> impl DoubleEndedIterator<Item = &Version> {
+    /// The versions with this key, in the order of their records. Soft-deleted ones are included.
+    pub fn find(&self, index_key: IndexKey) -> impl DoubleEndedIterator<Item = &Version> {
         self.index
-            .range((by.clone(), 0)..=(by, u64::MAX))
+            .range((index_key.clone(), 0)..=(index_key, u64::MAX))
             .map(|(_, version)| &**version)
     }
 
@@ -115,7 +124,7 @@ impl State {
             .take_while(move |name| name.starts_with(prefix))
     }
 
-    /// Oldest first.
+    /// A subject's versions, oldest first.
     pub fn versions<'a>(
         &'a self,
         subject: &str,
@@ -151,23 +160,25 @@ impl State {
         self.highest_id
     }
 
-    /// Fails while an unreadable record could hold any id.
-    pub fn next_id(&self) -> Outcome<i32> {
-        self.find(By::Id(UNKNOWN_ID))
+    /// The id for a new schema. This fails while there is an unreadable record that could hold any
+    /// id.
+    pub fn next_id(&self) -> ApiResult<i32> {
+        self.find(IndexKey::Id(UNKNOWN_ID))
             .try_for_each(|version| version.read().map(drop))?;
         self.highest_id
             .checked_add(1)
             .ok_or_else(|| Code::Store.because("All schema ids are used up."))
     }
 
-    /// The record that keeps the highest id taken once its schema is compacted away, unless it is
-    /// stored already.
+    /// A record that keeps the highest id from being reused after compaction has removed its
+    /// schema. Returns `None` if such a record is stored already.
     pub fn id_mark(&self) -> Option<Record> {
         (self.marked_id < self.highest_id).then(|| {
             Key::new(KeyType::Noop, Some(HIGHEST_ID)).record(&json!({ "id": self.highest_id }))
         })
     }
 
+    /// The records that delete a key in each of its spellings.
     pub fn tombstones(&self, key: &Key) -> Vec<Record> {
         let key = to_json(key);
         let others = self.spellings.get(&key).into_iter().flatten().cloned();
@@ -177,20 +188,24 @@ impl State {
             .collect()
     }
 
+    /// Applies the next record of `_schemas`. A record without a value is a tombstone.
     pub fn apply(&mut self, key_bytes: &[u8], value: Option<&[u8]>) {
         let value = value.filter(|value| !matches!(*value, b"" | b"null"));
-        // A context has ids of its own, which would be mistaken for those of the default one.
+
+        // Records of a schema context are skipped. A context has ids of its own, which would be
+        // mistaken for those of the default context.
         let in_context = |key: &Key| {
             key.subject
                 .as_ref()
                 .is_some_and(|subject| subject.starts_with(":."))
         };
         let Some(key) = Key::read(key_bytes).filter(|key| !in_context(key)) else {
-            return self.reserve(
+            return self.reserve_id(
                 value.filter(|value| String::from_utf8_lossy(value).contains("\"subject\"")),
             );
         };
         self.note_spelling(&key, key_bytes, value.is_some());
+
         let fields = || serde_json::from_slice::<Fields>(value?).ok();
         match (key.keytype, key.subject, key.version) {
             (KeyType::Schema, Some(subject), Some(number @ 1..)) => {
@@ -199,7 +214,7 @@ impl State {
                     self.insert(subject, number, value);
                 }
             }
-            (KeyType::Schema, ..) => self.reserve(value),
+            (KeyType::Schema, ..) => self.reserve_id(value),
             (keytype @ (KeyType::Config | KeyType::Mode), subject, _) => {
                 match fields() {
                     Some(fields) => self.settings.insert((keytype, subject), fields),
@@ -219,13 +234,14 @@ impl State {
             }
             (KeyType::Noop, Some(subject), _) if subject == HIGHEST_ID => {
                 self.marked_id = value.and_then(salvaged_id).unwrap_or(0);
-                self.reserve(value);
+                self.reserve_id(value);
             }
             _ => {}
         }
     }
 
-    fn reserve(&mut self, value: Option<&[u8]>) {
+    /// Keeps the id in a record's value from being given to a new schema.
+    fn reserve_id(&mut self, value: Option<&[u8]>) {
         self.highest_id = self
             .highest_id
             .max(value.and_then(salvaged_id).unwrap_or(0));
@@ -245,17 +261,18 @@ impl State {
     }
 
     fn insert(&mut self, subject: String, number: i32, value: &[u8]) {
-        let read = serde_json::from_slice::<Stored>(value).ok();
-        let is_readable = read.is_some();
-        let salvage = || Stored {
+        let parsed = serde_json::from_slice::<StoredSchema>(value).ok();
+        let is_readable = parsed.is_some();
+        let salvage = || StoredSchema {
             id: salvaged_id(value).unwrap_or(UNKNOWN_ID),
-            ..Stored::default()
+            ..StoredSchema::default()
         };
-        let stored = Stored {
+        let stored = StoredSchema {
             subject: subject.clone(),
             version: number,
-            ..read.unwrap_or_else(salvage)
+            ..parsed.unwrap_or_else(salvage)
         };
+
         self.highest_id = self.highest_id.max(stored.id);
         self.position += 1;
         let version = Rc::new(Version {
@@ -267,8 +284,9 @@ impl State {
             position: self.position,
             stored,
         });
+
         self.index
-            .extend(By::all(&version).map(|by| (by, version.clone())));
+            .extend(IndexKey::all(&version).map(|index_key| (index_key, version.clone())));
         self.subjects
             .entry(subject)
             .or_default()
@@ -282,14 +300,16 @@ impl State {
         let Some(version) = versions.remove(&number) else {
             return;
         };
+
         if versions.is_empty() {
             self.subjects.remove(subject);
         }
-        for by in By::all(&version) {
-            self.index.remove(&by);
+        for index_key in IndexKey::all(&version) {
+            self.index.remove(&index_key);
         }
     }
 
+    /// Removes the soft-deleted versions of one subject, or of all subjects.
     fn clear(&mut self, subject: Option<&str>) {
         let deleted: Vec<_> = self
             .subjects(subject.unwrap_or(""))

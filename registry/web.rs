@@ -4,7 +4,7 @@ use wasm_bindgen::prelude::*;
 
 use crate::format::{Import, Payload};
 use crate::framing::{self, SchemaId};
-use crate::schema::Parsed;
+use crate::schema::ParsedSchema;
 use crate::state::State;
 use crate::{protobuf, request, routes, settings};
 
@@ -27,7 +27,7 @@ impl Registry {
         let level = level
             .map(|level| settings::CONFIG.parse(&level.into()))
             .transpose();
-        state.default_level = thrown(level.map_err(|refusal| refusal.message))?;
+        state.default_level = thrown(level.map_err(|error| error.message))?;
         Ok(Self(state))
     }
 
@@ -45,12 +45,12 @@ impl Registry {
     /// applied record, before the answer is sent. Every body goes out as
     /// `application/vnd.schemaregistry.v1+json`.
     pub fn handle(&self, method: &str, url: &str, body: &[u8]) -> Vec<String> {
-        let answer = routes::handle(&self.0, method, url, body);
-        let records = answer
+        let response = routes::handle(&self.0, method, url, body);
+        let records = response
             .records
             .into_iter()
             .flat_map(|record| [record.key, record.value.unwrap_or_default()]);
-        [answer.status.to_string(), answer.body]
+        [response.status.to_string(), response.body]
             .into_iter()
             .chain(records)
             .collect()
@@ -67,7 +67,7 @@ pub fn body_bytes_max() -> usize {
 /// A parsed schema, which must be freed. `message` always names a Protobuf message, by default the
 /// file's first one.
 #[wasm_bindgen]
-pub struct Schema(Parsed);
+pub struct Schema(ParsedSchema);
 
 #[wasm_bindgen]
 impl Schema {
@@ -81,7 +81,7 @@ impl Schema {
             .iter()
             .map(|[name, text]| Import { name, text })
             .collect();
-        thrown(Parsed::new(kind, text, &imports).map(Self))
+        thrown(ParsedSchema::new(kind, text, &imports).map(Self))
     }
 
     /// One line of JSON for a key or value in which `schemaId`, given the same arguments, finds an

@@ -11,9 +11,9 @@ use tabmq_base::types::{BrokerId, PartitionIndex};
 
 use crate::actors::Actor;
 use crate::command::Broker;
-use crate::fact::{About, Fact, FactId, RecordId, What, type_of};
+use crate::fact::{Fact, FactId, FactKind, FramePurpose, RecordId, type_of};
 use crate::figures::{Check, Figure};
-use crate::input::{InputError, Read, Whole, read};
+use crate::input::{InputError, InputResult, Whole, read};
 use crate::queues::QueueSide;
 use crate::queues::spec::Number;
 use crate::queues::step::Step;
@@ -34,6 +34,7 @@ const LISTED_MAX: usize = 400;
     rename_all_fields = "camelCase",
     deny_unknown_fields
 )]
+/// One request of the page.
 enum Call {
     Seek {
         to: i32,
@@ -69,7 +70,7 @@ enum Call {
     },
     /// The last frames, storage operations and decisions up to now.
     Traffic {
-        about: Vec<About>,
+        about: Vec<FramePurpose>,
         last: usize,
     },
     /// The last notable facts up to now.
@@ -120,7 +121,7 @@ enum Call {
 
 impl Run {
     /// Answers a call of the page. A call that fails changes nothing.
-    pub fn call(&mut self, call: &Value) -> Read<Value> {
+    pub fn call(&mut self, call: &Value) -> InputResult<Value> {
         Ok(match read(call)? {
             Call::Seek { to } => {
                 self.seek(to);
@@ -175,7 +176,7 @@ impl Run {
                     facts
                         .filter(|fact| matches!(
                             fact.what,
-                            What::Event { .. } | What::Process { .. }
+                            FactKind::Event { .. } | FactKind::Process { .. }
                         ))
                         .collect::<Vec<_>>()
                 )
@@ -254,15 +255,15 @@ impl Run {
         is_settled
     }
 
-    fn traffic(&self, about: &[About], last: usize) -> Value {
+    fn traffic(&self, about: &[FramePurpose], last: usize) -> Value {
         self.list(latest(self.facts(), last, |fact| match &fact.what {
-            What::Frame(frame) => about.contains(&frame.about),
-            What::Stored { .. } => about.contains(if fact.records.is_empty() {
-                &About::Routine
+            FactKind::Frame(frame) => about.contains(&frame.about),
+            FactKind::Stored { .. } => about.contains(if fact.records.is_empty() {
+                &FramePurpose::Routine
             } else {
-                &About::Records
+                &FramePurpose::Records
             }),
-            What::Committed { .. } => about.contains(&About::Records),
+            FactKind::Committed { .. } => about.contains(&FramePurpose::Records),
             _ => fact.is_notable(),
         }))
     }
@@ -346,13 +347,13 @@ impl Run {
                 return false;
             };
             match &fact.what {
-                What::Appended { place: first } => {
+                FactKind::Appended { place: first } => {
                     place = Some((
                         (&first.tp.topic, first.tp.partition),
                         first.offset.plus(index as i64),
                     ))
                 }
-                What::Lost { .. } => place = None,
+                FactKind::Lost { .. } => place = None,
                 _ => {}
             }
             true
@@ -380,8 +381,9 @@ impl Run {
         if let Some(arrives) = fact.frame().and_then(|frame| frame.arrives) {
             let then = &self.facts()[self.facts().partition_point(|other| other.at < arrives)..];
             let mut then = then.iter().take_while(|other| other.at == arrives);
-            if then.any(|other| other.cause == Some(fact.id) && matches!(other.what, What::Dropped))
-            {
+            if then.any(|other| {
+                other.cause == Some(fact.id) && matches!(other.what, FactKind::Dropped)
+            }) {
                 json["arrives"] = Value::Null;
             }
         }
@@ -417,10 +419,10 @@ fn is_of(kind: &str, fact: &Fact) -> bool {
                 || has_payload(fact)
                 || fact
                     .frame()
-                    .is_some_and(|frame| frame.about != About::Routine)
+                    .is_some_and(|frame| frame.about != FramePurpose::Routine)
         }
         "frame" => fact.frame().is_some(),
-        "storage" => matches!(fact.what, What::Stored { .. }),
+        "storage" => matches!(fact.what, FactKind::Stored { .. }),
         "decision" => fact.is_decision() || fact.of_queues().is_some_and(|fact| fact.is_notable()),
         _ => fact.is_decision() && fact.event().is_some_and(|event| type_of(event) == kind),
     }
@@ -439,7 +441,7 @@ fn is_mark(fact: &Fact) -> bool {
     fact.is_order()
         || matches!(
             fact.what,
-            What::Violation { .. } | What::Lost { acked: 1.., .. }
+            FactKind::Violation { .. } | FactKind::Lost { acked: 1.., .. }
         )
         || fact
             .of_queues()

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::fields::{Described, Field, choices, commands, spec, with_defaults};
-use crate::input::{InputError, Read, Whole, read, require};
+use crate::input::{InputError, InputResult, Whole, read, require};
 use crate::queues::jms::spec::{ReceiverSpec, SenderSpec};
 use crate::queues::spec::{BindingSpec, ExchangeSpec, PublisherSpec, QueueSpec, WorkerSpec};
 use crate::service::Service;
@@ -71,7 +71,7 @@ pub struct Timed {
 impl Timed {
     /// Reads `{ "at": 100, "do": "crash", "broker": 1 }`. `at` counts from `begin`, and is 0 by
     /// default.
-    pub fn read(json: &Value, begin: i32) -> Read<Self> {
+    pub fn read(json: &Value, begin: i32) -> InputResult<Self> {
         let mut fields = json
             .as_object()
             .ok_or_else(|| InputError::new("", "must be an object"))?
@@ -91,7 +91,7 @@ impl Timed {
                 );
                 Command::read(&name, &fields, &service)
             })
-            .collect::<Read<_>>()?;
+            .collect::<InputResult<_>>()?;
         let at = begin + at.0;
         let mut json = json.clone();
         json["at"] = at.into();
@@ -160,7 +160,7 @@ commands! {
 }
 
 impl Command {
-    fn read(name: &str, fields: &Map<String, Value>, service: &Rc<Service>) -> Read<Self> {
+    fn read(name: &str, fields: &Map<String, Value>, service: &Rc<Service>) -> InputResult<Self> {
         let fields = with_defaults(fields.clone(), Self::fields(name));
         // In this form serde can name the field that is wrong.
         let mut command: Command = read(&json!({ name: fields })).map_err(|error| {
@@ -235,7 +235,7 @@ impl Command {
     }
 
     /// Checks the fields that depend on each other.
-    fn check(&self) -> Read<()> {
+    fn check(&self) -> InputResult<()> {
         match self {
             Command::Link { from, to, .. } => require(from != to, "to", "must be another broker"),
             Command::Seek { offset, time, .. } => require(

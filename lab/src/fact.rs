@@ -37,6 +37,7 @@ pub type FactId = usize;
 /// A record's position in the ledger.
 pub type RecordId = usize;
 
+/// One event of a run, with its time and its cause.
 #[derive(Debug, Serialize)]
 pub struct Fact {
     pub id: FactId,
@@ -49,9 +50,10 @@ pub struct Fact {
     /// The records concerned.
     pub records: Vec<RecordId>,
     #[serde(flatten)]
-    pub what: What,
+    pub what: FactKind,
 }
 
+/// The broker or client at which a fact happens.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum Node {
@@ -61,7 +63,7 @@ pub enum Node {
 
 /// Where a record is.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Place {
+pub struct RecordLocation {
     #[serde(flatten)]
     pub tp: TopicPartition,
     pub offset: Offset,
@@ -73,7 +75,8 @@ pub struct Place {
     rename_all = "camelCase",
     rename_all_fields = "camelCase"
 )]
-pub enum What {
+/// What happened in a fact, with its details.
+pub enum FactKind {
     Command {
         #[serde(serialize_with = "as_written")]
         command: Rc<Timed>,
@@ -112,7 +115,7 @@ pub enum What {
     Sent,
     /// The producer reported success. With acks=0 it knows no place.
     Acked {
-        place: Option<Place>,
+        place: Option<RecordLocation>,
     },
     /// A client reported an error to its program.
     Failed {
@@ -120,26 +123,26 @@ pub enum What {
     },
     /// The leader appended records, the first one at `place`.
     Appended {
-        place: Place,
+        place: RecordLocation,
     },
     /// The high watermark has passed the records, and is at `place`.
     Committed {
-        place: Place,
+        place: RecordLocation,
     },
     /// A new leader lacks these records, the first one at `place`. `acked` of them were
     /// acknowledged.
     Lost {
-        place: Place,
+        place: RecordLocation,
         acked: usize,
     },
     /// A consumer's program has begun to work on a record.
     Delivered {
-        place: Place,
+        place: RecordLocation,
         times: u32,
     },
     /// It has finished the record.
     Processed {
-        place: Place,
+        place: RecordLocation,
     },
     /// A consumer has these partitions now.
     Assigned {
@@ -150,6 +153,7 @@ pub enum What {
     Queue(QueueFact),
 }
 
+/// The state of a broker's or a client's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Process {
@@ -180,6 +184,7 @@ impl Process {
     }
 }
 
+/// A request or a response of Kafka's protocol that was sent.
 #[derive(Debug, Serialize)]
 pub struct Frame {
     pub to: Node,
@@ -190,7 +195,7 @@ pub struct Frame {
     pub answers: Option<FactId>,
     /// `None` if the network loses the frame.
     pub arrives: Option<i32>,
-    pub about: About,
+    pub about: FramePurpose,
     /// Kafka's name of the first error in a response.
     pub error: Option<String>,
     #[serde(skip)]
@@ -200,7 +205,7 @@ pub struct Frame {
 /// What a frame is for, so that a diagram can leave some out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum About {
+pub enum FramePurpose {
     Records,
     /// Groups and transactions.
     Groups,
@@ -212,7 +217,7 @@ pub enum About {
 
 impl Fact {
     pub fn frame(&self) -> Option<&Frame> {
-        if let What::Frame(frame) = &self.what {
+        if let FactKind::Frame(frame) = &self.what {
             Some(frame)
         } else {
             None
@@ -220,7 +225,7 @@ impl Fact {
     }
 
     pub fn event(&self) -> Option<&ClusterEvent> {
-        if let What::Event { event, .. } = &self.what {
+        if let FactKind::Event { event, .. } = &self.what {
             Some(event)
         } else {
             None
@@ -228,7 +233,7 @@ impl Fact {
     }
 
     pub fn of_queues(&self) -> Option<&QueueFact> {
-        if let What::Queue(fact) = &self.what {
+        if let FactKind::Queue(fact) = &self.what {
             Some(fact)
         } else {
             None
@@ -269,7 +274,7 @@ impl Fact {
     /// True for a command that a person gave. The page's other views may send thousands of
     /// requests.
     pub fn is_order(&self) -> bool {
-        let What::Command { command } = &self.what else {
+        let FactKind::Command { command } = &self.what else {
             return false;
         };
         !matches!(
@@ -280,7 +285,7 @@ impl Fact {
 
     /// True for what belongs into the story of a run: commands, decisions, and what went wrong.
     pub fn is_notable(&self) -> bool {
-        use What::*;
+        use FactKind::*;
         self.is_decision()
             || self.is_order()
             || self.of_queues().is_some_and(QueueFact::is_notable)

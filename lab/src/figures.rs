@@ -9,8 +9,8 @@ use tabmq_protocol::ErrorCode;
 use tabmq_protocol::error::wire_name;
 
 use crate::command::{Feature, Name};
-use crate::fact::{Place, Process, RecordId};
-use crate::ledger::{Entry, Fate, Ledger, Partition, Reading, Slot, Told};
+use crate::fact::{Process, RecordId, RecordLocation};
+use crate::ledger::{Entry, GroupProgress, Ledger, Partition, RecordStatus, SendOutcome, Slot};
 use crate::queues::{Counted, QueueSide};
 use crate::stage::Stage;
 
@@ -200,7 +200,7 @@ impl Figure {
                     .sum::<i64>(),
             )
         };
-        let read = |of: &dyn Fn(&Reading) -> Vec<RecordId>| {
+        let read = |of: &dyn Fn(&GroupProgress) -> Vec<RecordId>| {
             places(
                 self.groups(ledger)
                     .flat_map(of)
@@ -226,12 +226,12 @@ impl Figure {
             Sent => places(self.records(ledger)),
             Acked => places(
                 self.records(ledger)
-                    .filter(|entry| matches!(entry.told, Told::Acked(_))),
+                    .filter(|entry| matches!(entry.send_outcome, SendOutcome::Acked(_))),
             ),
-            Waiting => with_fate(Fate::Waiting),
-            Failed => with_fate(Fate::Failed),
-            Lost => with_fate(Fate::Lost),
-            Missing => with_fate(Fate::Missing),
+            Waiting => with_fate(RecordStatus::Waiting),
+            Failed => with_fate(RecordStatus::Failed),
+            Lost => with_fate(RecordStatus::Lost),
+            Missing => with_fate(RecordStatus::Missing),
             InLog => slots(|slot| !slot.is_deleted),
             Deleted => slots(|slot| slot.is_deleted),
             Aborted => slots(|slot| slot.is_aborted),
@@ -281,8 +281,9 @@ impl Figure {
                 )
             }
             PausedMs => {
-                let open =
-                    |group: &Reading| group.unowned.values().map(|since| now - since).sum::<i32>();
+                let open = |group: &GroupProgress| {
+                    group.unowned.values().map(|since| now - since).sum::<i32>()
+                };
                 plain(
                     self.groups(ledger)
                         .map(|group| group.paused_ms + open(group))
@@ -408,7 +409,7 @@ impl Figure {
         ledger.partitions.iter().filter(|(tp, _)| self.covers(tp))
     }
 
-    fn groups<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = &'a Reading> {
+    fn groups<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = &'a GroupProgress> {
         ledger
             .groups
             .iter()
@@ -416,7 +417,7 @@ impl Figure {
             .map(|(_, group)| group)
     }
 
-    fn slots<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = (Place, &'a Slot)> {
+    fn slots<'a>(&self, ledger: &'a Ledger) -> impl Iterator<Item = (RecordLocation, &'a Slot)> {
         let all = ledger
             .partitions
             .iter()
@@ -424,7 +425,7 @@ impl Figure {
         all.filter(|(_, (_, slot))| self.concerns(&ledger.records[slot.record]))
             .map(|(tp, (offset, slot))| {
                 (
-                    Place {
+                    RecordLocation {
                         tp: tp.clone(),
                         offset: *offset,
                     },
@@ -446,7 +447,7 @@ impl Figure {
 
     fn latency(&self, ledger: &Ledger) -> Count {
         let took = |entry: &Entry| {
-            if let Told::Acked(at) = entry.told {
+            if let SendOutcome::Acked(at) = entry.send_outcome {
                 Some(i64::from(at - entry.sent_at))
             } else {
                 None
@@ -490,7 +491,7 @@ impl Figure {
                 });
                 found.extend(slots.map(|(offset, slot)| {
                     (
-                        Place {
+                        RecordLocation {
                             tp: tp.clone(),
                             offset: *offset,
                         },
@@ -529,7 +530,7 @@ pub fn is_skipped(
 
 /// Each time that a group processed a record for the first time, or not for the first time. Two
 /// copies of one original are the same record for whoever gets them.
-fn processed(ledger: &Ledger, group: &Reading, first: bool) -> Vec<RecordId> {
+fn processed(ledger: &Ledger, group: &GroupProgress, first: bool) -> Vec<RecordId> {
     let mut seen = BTreeSet::new();
     let each = group
         .uses
@@ -540,7 +541,10 @@ fn processed(ledger: &Ledger, group: &Reading, first: bool) -> Vec<RecordId> {
 }
 
 /// The records that were processed after one of the same `series` that was sent later.
-fn overtaken<S: Ord>(group: &Reading, series: impl Fn(RecordId) -> Option<S>) -> Vec<RecordId> {
+fn overtaken<S: Ord>(
+    group: &GroupProgress,
+    series: impl Fn(RecordId) -> Option<S>,
+) -> Vec<RecordId> {
     let mut newest = BTreeMap::new();
     let mut is_late = |id: RecordId, series| {
         let newest = newest.entry(series).or_insert(id);
@@ -573,11 +577,11 @@ fn places<'a>(entries: impl Iterator<Item = &'a Entry>) -> Count {
     tally(entries.map(|entry| (entry.place.clone(), entry)))
 }
 
-fn in_slots<'a>(ledger: &Ledger, slots: impl Iterator<Item = (Place, &'a Slot)>) -> Count {
+fn in_slots<'a>(ledger: &Ledger, slots: impl Iterator<Item = (RecordLocation, &'a Slot)>) -> Count {
     tally(slots.map(|(place, slot)| (Some(place), &ledger.records[slot.record])))
 }
 
-fn tally<'a>(records: impl Iterator<Item = (Option<Place>, &'a Entry)>) -> Count {
+fn tally<'a>(records: impl Iterator<Item = (Option<RecordLocation>, &'a Entry)>) -> Count {
     let mut numbers = Vec::new();
     let mut partitions = BTreeMap::<TopicPartition, Vec<i64>>::new();
     for (place, entry) in records {
@@ -626,6 +630,7 @@ pub struct Check(Vec<(Figure, Comparison, Operand)>);
 
 type Comparison = fn(&i64, &i64) -> bool;
 
+/// The right side of a comparison.
 #[derive(Debug, Clone)]
 enum Operand {
     Number(i64),

@@ -9,7 +9,7 @@ use tabmq_protocol::error::wire_name;
 use tabmq_protocol::records::{Record, RecordHeader, decode_records};
 use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_request, decode_response};
 
-use crate::fact::{About, Frame, Place, RecordId};
+use crate::fact::{Frame, FramePurpose, RecordId, RecordLocation};
 
 /// Each record of the Lab's producers has its number in the ledger in this header.
 const ID_HEADER: &str = "lab.record";
@@ -23,10 +23,10 @@ pub fn id_of(record: &Record) -> Option<RecordId> {
 }
 
 /// Where the original of a dead letter is (KIP-1191).
-pub fn source_of_dead_letter(record: &Record) -> Option<Place> {
+pub fn source_of_dead_letter(record: &Record) -> Option<RecordLocation> {
     let topic: String = header(record, "__dlq.errors.topic")?;
     let tp = TopicPartition::new(topic.as_str(), header(record, "__dlq.errors.partition")?);
-    Some(Place {
+    Some(RecordLocation {
         tp,
         offset: Offset(header(record, "__dlq.errors.offset")?),
     })
@@ -129,17 +129,17 @@ pub fn error_in(response: &Response) -> Option<String> {
 }
 
 /// What the frames of an API are for, unless they carry records or an error.
-pub fn about(api: ApiKey) -> About {
+pub fn about(api: ApiKey) -> FramePurpose {
     use ApiKey::*;
     match api {
-        Produce | ShareAcknowledge => About::Records,
+        Produce | ShareAcknowledge => FramePurpose::Records,
         Fetch
         | ShareFetch
         | ApiVersions
         | Heartbeat
         | BrokerHeartbeat
         | ConsumerGroupHeartbeat
-        | ShareGroupHeartbeat => About::Routine,
+        | ShareGroupHeartbeat => FramePurpose::Routine,
         FindCoordinator
         | JoinGroup
         | SyncGroup
@@ -155,8 +155,8 @@ pub fn about(api: ApiKey) -> About {
         | WriteTxnMarkers
         | ReadShareGroupState
         | WriteShareGroupState
-        | InitializeShareGroupState => About::Groups,
-        _ => About::Cluster,
+        | InitializeShareGroupState => FramePurpose::Groups,
+        _ => FramePurpose::Cluster,
     }
 }
 

@@ -15,7 +15,7 @@ use tabmq_sim::{ClientConn, Latencies, ToClient, World};
 
 use crate::command::Name;
 use crate::frames::body;
-use crate::observed::Observed;
+use crate::observed::ObservedWorld;
 
 pub const GUEST: &str = "page";
 /// How far the copy runs for a request that waits for something.
@@ -23,6 +23,7 @@ const PEEK_MAX: Duration = Duration::from_millis(50);
 /// A timestamp this close to the browser's clock was set by the producer, not by a person, in ms.
 const RECENT_MS: u64 = 120_000;
 
+/// The connections of the page's own clients.
 #[derive(Clone, Default)]
 pub struct Guests {
     /// The world's connection for each number of the page.
@@ -32,7 +33,7 @@ pub struct Guests {
 }
 
 impl Guests {
-    pub fn send(&mut self, lab: &mut Observed, number: u32, broker: BrokerId, frame: &[u8]) {
+    pub fn send(&mut self, lab: &mut ObservedWorld, number: u32, broker: BrokerId, frame: &[u8]) {
         let conn = *self
             .conns
             .entry(number)
@@ -41,7 +42,7 @@ impl Guests {
         lab.world.send(conn, Bytes::copy_from_slice(frame));
     }
 
-    pub fn hang_up(&mut self, lab: &mut Observed, number: u32) {
+    pub fn hang_up(&mut self, lab: &mut ObservedWorld, number: u32) {
         if let Some(conn) = self.conns.remove(&number) {
             lab.world.disconnect(conn);
         }

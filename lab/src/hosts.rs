@@ -8,15 +8,16 @@ use tabmq_base::types::BrokerId;
 use tabmq_sim::Impairment;
 
 use crate::command::{BROKERS_MAX, Broker};
-use crate::fact::{Node, Process, What};
-use crate::observed::Observed;
+use crate::fact::{FactKind, Node, Process};
+use crate::observed::ObservedWorld;
 use crate::script::Cluster;
 
-/// Done, or the reason why not.
-pub type Done<T = ()> = Result<T, Coded>;
+/// The result of a command, or the reason why it is refused.
+pub type CommandResult<T = ()> = Result<T, Coded>;
 
 pub const CUT_PERMILLE: u64 = 1000;
 
+/// The state of each broker's process, and the faults of the links between brokers.
 #[derive(Clone, Default)]
 pub struct Hosts {
     pub states: BTreeMap<BrokerId, Process>,
@@ -32,18 +33,18 @@ impl Hosts {
             .map(|(id, _)| *id)
     }
 
-    pub fn known(&self, broker: Broker) -> Done<BrokerId> {
+    pub fn known(&self, broker: Broker) -> CommandResult<BrokerId> {
         self.ids()
             .find(|id| id.0 == broker.0)
             .ok_or_else(|| coded!("noBroker", "there is no broker {id}", id = broker.0))
     }
 
-    pub fn all_known(&self, brokers: &[Broker]) -> Done<Vec<BrokerId>> {
+    pub fn all_known(&self, brokers: &[Broker]) -> CommandResult<Vec<BrokerId>> {
         brokers.iter().map(|broker| self.known(*broker)).collect()
     }
 
     /// Starts a new broker with the next id.
-    pub fn add(&mut self, lab: &mut Observed, cluster: &Cluster) -> Done {
+    pub fn add(&mut self, lab: &mut ObservedWorld, cluster: &Cluster) -> CommandResult {
         let id = BrokerId(self.states.len() as i32 + 1);
         if id.0 > BROKERS_MAX {
             return Err(coded!(
@@ -61,7 +62,12 @@ impl Hosts {
         Ok(())
     }
 
-    pub fn change(&mut self, lab: &mut Observed, broker: Broker, to: Process) -> Done {
+    pub fn change(
+        &mut self,
+        lab: &mut ObservedWorld,
+        broker: Broker,
+        to: Process,
+    ) -> CommandResult {
         use Process::*;
         let id = self.known(broker)?;
         match (self.states[&id], to) {
@@ -99,7 +105,7 @@ impl Hosts {
     }
 
     /// Notes the end of controlled shutdowns.
-    pub fn notice_stops(&mut self, lab: &mut Observed) {
+    pub fn notice_stops(&mut self, lab: &mut ObservedWorld) {
         for (id, state) in &mut self.states {
             if *state == Process::Stopping && lab.world.broker(*id).is_none() {
                 *state = Process::Stopped;
@@ -107,7 +113,7 @@ impl Hosts {
                     Node::Broker(*id),
                     None,
                     Vec::new(),
-                    What::Process { state: *state },
+                    FactKind::Process { state: *state },
                 );
             }
         }
@@ -116,7 +122,7 @@ impl Hosts {
     /// Changes the faults of each direction of a link that is `chosen`.
     pub fn impair(
         &mut self,
-        lab: &mut Observed,
+        lab: &mut ObservedWorld,
         chosen: impl Fn(BrokerId, BrokerId) -> bool,
         change: impl Fn(&mut Impairment),
     ) {
@@ -134,9 +140,9 @@ impl Hosts {
         self.links.retain(|_, link| *link != Impairment::default());
     }
 
-    fn set(&mut self, lab: &mut Observed, id: BrokerId, state: Process) {
+    fn set(&mut self, lab: &mut ObservedWorld, id: BrokerId, state: Process) {
         self.states.insert(id, state);
         lab.recorder
-            .note(Node::Broker(id), Vec::new(), What::Process { state });
+            .note(Node::Broker(id), Vec::new(), FactKind::Process { state });
     }
 }

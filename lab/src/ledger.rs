@@ -11,18 +11,19 @@ use tabmq_base::types::{
 use tabmq_protocol::ApiKey;
 
 use crate::command::{Content, Name};
-use crate::fact::{Fact, Node, Place, RecordId, is_internal, type_of};
+use crate::fact::{Fact, Node, RecordId, RecordLocation, is_internal, type_of};
 
 /// A record that was sent with acks=0 is under way for at most this long, in ms. Later it counts as
 /// missing.
 const UNDER_WAY_MS: i32 = 100;
 
+/// What is known of each record, partition and group of a run.
 #[derive(Clone, Default)]
 pub struct Ledger {
     pub records: Vec<Entry>,
     /// Without those of internal topics.
     pub partitions: BTreeMap<TopicPartition, Partition>,
-    pub groups: BTreeMap<Name, Reading>,
+    pub groups: BTreeMap<Name, GroupProgress>,
     /// Of the copies that consumers have written: see `Service::onward`.
     pub routes: BTreeMap<RecordId, Name>,
     /// Counts by a figure's name and its subject, such as `("errors", "NOT_ENOUGH_REPLICAS")`.
@@ -43,9 +44,9 @@ pub struct Entry {
     /// The record from which a program made this one; otherwise the record itself.
     pub original: RecordId,
     pub sent_at: i32,
-    pub told: Told,
+    pub send_outcome: SendOutcome,
     /// Where the record is, or was last.
-    pub place: Option<Place>,
+    pub place: Option<RecordLocation>,
     /// The partition that the producer has reported. With acks=0 the record may never have arrived
     /// there.
     pub sent_to: Option<i32>,
@@ -53,9 +54,9 @@ pub struct Entry {
     pub copies: u32,
 }
 
-/// What the producer told its program.
+/// The result of a send, as the producer reported it to its program.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Told {
+pub enum SendOutcome {
     Nothing,
     /// With acks=0, at this time.
     Written(i32),
@@ -65,9 +66,10 @@ pub enum Told {
     Unknown,
 }
 
+/// What has become of a record, according to the result of its send and the leader's log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Fate {
+pub enum RecordStatus {
     Waiting,
     Acked,
     /// Nobody has confirmed the record, and nobody will.
@@ -88,14 +90,16 @@ impl Entry {
             .or(self.sent_to)
     }
 
-    pub fn fate(&self, now: i32) -> Fate {
-        match self.told {
-            Told::Nothing => Fate::Waiting,
-            Told::Acked(_) if self.copies == 0 => Fate::Lost,
-            Told::Acked(_) => Fate::Acked,
-            Told::Written(at) if self.copies == 0 && now >= at + UNDER_WAY_MS => Fate::Missing,
-            Told::Written(_) | Told::Unknown => Fate::Unconfirmed,
-            Told::Failed => Fate::Failed,
+    pub fn fate(&self, now: i32) -> RecordStatus {
+        match self.send_outcome {
+            SendOutcome::Nothing => RecordStatus::Waiting,
+            SendOutcome::Acked(_) if self.copies == 0 => RecordStatus::Lost,
+            SendOutcome::Acked(_) => RecordStatus::Acked,
+            SendOutcome::Written(at) if self.copies == 0 && now >= at + UNDER_WAY_MS => {
+                RecordStatus::Missing
+            }
+            SendOutcome::Written(_) | SendOutcome::Unknown => RecordStatus::Unconfirmed,
+            SendOutcome::Failed => RecordStatus::Failed,
         }
     }
 }
@@ -119,6 +123,7 @@ pub struct Partition {
     pub is_compacted: bool,
 }
 
+/// The offsets of a replica's log.
 #[derive(Clone, Default)]
 pub struct Progress {
     pub start: Offset,
@@ -142,9 +147,9 @@ pub struct Slot {
 
 /// What a group has done.
 #[derive(Clone, Default)]
-pub struct Reading {
+pub struct GroupProgress {
     pub topics: Vec<TopicName>,
-    pub uses: BTreeMap<RecordId, Use>,
+    pub uses: BTreeMap<RecordId, DeliveryCounts>,
     /// By original: how often it or a copy of it was processed.
     pub times: BTreeMap<RecordId, u32>,
     /// The records in the order in which they were first processed.
@@ -157,7 +162,7 @@ pub struct Reading {
     pub paused_ms: i32,
 }
 
-impl Reading {
+impl GroupProgress {
     pub fn has_processed(&self, record: RecordId) -> bool {
         self.uses
             .get(&record)
@@ -165,8 +170,9 @@ impl Reading {
     }
 }
 
+/// How often a group has received a record, and how often it has processed it.
 #[derive(Clone, Copy, Default, Serialize)]
-pub struct Use {
+pub struct DeliveryCounts {
     pub delivered: u32,
     pub processed: u32,
 }
@@ -232,7 +238,8 @@ impl Ledger {
                 if *partition_epoch >= known.partition_epoch {
                     (known.leader, known.leader_epoch, known.partition_epoch) =
                         (*leader, *leader_epoch, *partition_epoch);
-                    (known.replicas, known.isr) = (replicas.clone(), isr.clone());
+                    known.replicas = replicas.clone();
+                    known.isr = isr.clone();
                     if let PartitionChanged { elr, .. } = event {
                         known.elr.clone_from(elr);
                     }

@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::command::{Feature, TIME_MAX, Timed};
-use crate::fact::About;
+use crate::fact::FramePurpose;
 use crate::figures::{Check, Count, Figure};
-use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require};
+use crate::input::{InputError, InputResult, Whole, parse, read, read_versioned, require};
 use crate::run::Run;
 use crate::script::Script;
 
@@ -78,7 +78,7 @@ struct Step {
     #[serde(rename = "show")]
     _show: Option<Panel>,
     #[serde(rename = "about")]
-    _about: Option<Vec<About>>,
+    _about: Option<Vec<FramePurpose>>,
     layers: Option<Vec<Layer>>,
     ms: Whole<1, 60_000>,
     #[serde(default)]
@@ -176,7 +176,7 @@ pub struct Outcome {
 
 impl Lesson {
     /// Reads a lesson's file.
-    pub fn read(text: &str) -> Read<Self> {
+    pub fn read(text: &str) -> InputResult<Self> {
         let json = parse(text)?;
         let lesson = Self {
             version: json["version"].as_u64().unwrap_or(0),
@@ -265,7 +265,7 @@ impl Lesson {
 
     /// Plays every run. Fails if a command is refused, or if a figure is about something that no
     /// run has.
-    pub fn play(&self) -> Read<Vec<Outcome>> {
+    pub fn play(&self) -> InputResult<Vec<Outcome>> {
         let named = self.named_figures()?;
         let answers = self
             .answers
@@ -333,7 +333,7 @@ impl Lesson {
 
     /// Fails unless each run has given the answer that the file says and one finding for each row
     /// of the comparison, and each goal is met where the file says.
-    pub fn confirm(&self, outcomes: &[Outcome]) -> Read<()> {
+    pub fn confirm(&self, outcomes: &[Outcome]) -> InputResult<()> {
         for (index, (run, outcome)) in self.runs.iter().zip(outcomes).enumerate() {
             let what = match &outcome.answers[..] {
                 [] => "no answer's check holds at the end of this run".to_owned(),
@@ -367,7 +367,7 @@ impl Lesson {
         })
     }
 
-    fn allows(&self, feature: Feature, place: &str) -> Read<()> {
+    fn allows(&self, feature: Feature, place: &str) -> InputResult<()> {
         let name = feature.name();
         let version = feature.lesson_version();
         require(
@@ -391,7 +391,7 @@ impl Lesson {
     }
 
     /// Returns the run at its end, and `Outcome::goals`.
-    fn play_run(&self, index: usize) -> Read<(Run, Vec<Vec<usize>>)> {
+    fn play_run(&self, index: usize) -> InputResult<(Run, Vec<Vec<usize>>)> {
         let commands = self.commands(index)?;
         let cluster = self
             .cluster
@@ -419,7 +419,7 @@ impl Lesson {
 
     /// The commands of a run, each with its place in the file, and whether the cluster may refuse
     /// it.
-    fn commands(&self, run: usize) -> Read<Vec<(String, Rc<Timed>, bool)>> {
+    fn commands(&self, run: usize) -> InputResult<Vec<(String, Rc<Timed>, bool)>> {
         let mut commands = Vec::new();
         let mut begin = 1;
         for (number, step) in self.steps.iter().enumerate() {
@@ -442,7 +442,7 @@ impl Lesson {
         run: usize,
         begin: i32,
         step_ms: i32,
-    ) -> Read<Option<(Timed, bool)>> {
+    ) -> InputResult<Option<(Timed, bool)>> {
         let mut json = self.for_run(json, run)?;
         let mut take = |name| {
             json.as_object_mut()
@@ -470,7 +470,7 @@ impl Lesson {
     }
 
     /// Replaces each `{ "byRun": [a, b] }` by the value of one run.
-    fn for_run(&self, json: &Value, run: usize) -> Read<Value> {
+    fn for_run(&self, json: &Value, run: usize) -> InputResult<Value> {
         let Value::Object(fields) = json else {
             return Ok(json.clone());
         };
@@ -496,7 +496,7 @@ impl Lesson {
 
     /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts and findings:
     /// place, name, figure.
-    fn named_figures(&self) -> Read<Vec<(String, &str, Figure)>> {
+    fn named_figures(&self) -> InputResult<Vec<(String, &str, Figure)>> {
         let listed = self
             .figures
             .iter()

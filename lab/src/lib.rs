@@ -1,21 +1,24 @@
-//! The Lab: the simulator's world, driven by a script. Build, seed and commands determine
-//! everything, so a run can go back and forth in time. `docs/dev/lessons.md` is the guide.
+//! The Lab: a simulated cluster that is driven by a script. The build, the seed and the commands
+//! determine everything, so a run can go back and forth in time. `docs/dev/lessons.md` is the
+//! guide.
 //!
 //! ```text
 //! script ─► stage ─► actors, world ─► recorder ─► facts ─► why, diagram
 //!  (lesson)  (one ms a tick)       └► ledger ───► figures, scene
 //! ```
 //!
-//! - `input`, `command`, `service`, `script`, `lesson`: what people write, and its checks. `fields`
-//!   and `rules` describe it to the page.
-//! - `stage`: everything that exists at one moment. `hosts`, `operator`, `actors` and `guests`
-//!   carry out its commands.
-//! - `observed`: the world with its observers. `recorder` turns the world's reports into `fact`s,
-//!   with the help of `frames`. `ledger` and `logs` know what became of each record.
-//! - `queues`: the queue server and its AMQP and STOMP clients, in a run that has commands about
-//!   them.
-//! - `run`: a stage with its past. `calls`: what the page asks of a run; `scene`, `figures` and
-//!   `why` answer.
+//! | Modules | Contents |
+//! | --- | --- |
+//! | `input`, `command`, `service`, `script`, `lesson` | What people write, and its validation |
+//! | `fields`, `rules` | A description of that input for the page |
+//! | `stage` | The whole state of a run at one moment |
+//! | `hosts`, `operator`, `actors`, `guests` | The brokers and clients that carry out commands |
+//! | `queues` | The queue server and its AMQP and STOMP clients, if the run has any |
+//! | `observed` | The world, together with everything that observes it |
+//! | `recorder`, `frames`, `fact` | Turn the world's reports into facts: events with causes |
+//! | `ledger`, `logs` | What became of each record |
+//! | `run` | A stage with its past |
+//! | `calls`, `scene`, `figures`, `why` | The page's requests, and their answers |
 
 mod actors;
 mod calls;

@@ -14,9 +14,9 @@ use tabmq_sim::invariants::read;
 use tabmq_sim::storage::FaultyStorage;
 
 use crate::command::{Content, Name};
-use crate::fact::{Node, Place, RecordId, What};
+use crate::fact::{FactKind, Node, RecordId, RecordLocation};
 use crate::frames::{id_of, source_of_dead_letter};
-use crate::ledger::{Entry, Ledger, Partition, Progress, Slot, Told};
+use crate::ledger::{Entry, Ledger, Partition, Progress, SendOutcome, Slot};
 use crate::recorder::Recorder;
 
 /// Looks at the replicas of a broker that has had a turn.
@@ -75,6 +75,7 @@ pub fn known_id(records: &[Entry], tp: &TopicPartition, record: &Record) -> Opti
     })
 }
 
+/// A partition's leader, with the parts of the ledger that are updated from its log.
 struct Leader<'a> {
     id: BrokerId,
     tp: &'a TopicPartition,
@@ -112,7 +113,7 @@ impl Leader<'_> {
             let passed = passed.map(|(_, slot)| slot.record).collect();
             self.note(
                 passed,
-                What::Committed {
+                FactKind::Committed {
                     place: self.place(now.high_watermark),
                 },
             );
@@ -141,11 +142,11 @@ impl Leader<'_> {
                 .map(|id| &self.records[*id])
                 .filter(|entry| entry.copies == 0);
             let acked = lost
-                .filter(|entry| matches!(entry.told, Told::Acked(_)))
+                .filter(|entry| matches!(entry.send_outcome, SendOutcome::Acked(_)))
                 .count();
             self.note(
                 gone,
-                What::Lost {
+                FactKind::Lost {
                     place: self.place(first),
                     acked,
                 },
@@ -167,7 +168,8 @@ impl Leader<'_> {
                 .values_mut()
                 .filter(|slot| open.is_some() && slot.open == open)
             {
-                (slot.open, slot.is_aborted) = (None, is_aborted);
+                slot.open = None;
+                slot.is_aborted = is_aborted;
             }
             return;
         }
@@ -189,7 +191,7 @@ impl Leader<'_> {
         }
         self.note(
             appended,
-            What::Appended {
+            FactKind::Appended {
                 place: self.place(header.base_offset),
             },
         );
@@ -216,7 +218,7 @@ impl Leader<'_> {
             content: Content::Plain,
             original: id,
             sent_at: self.recorder.now,
-            told: Told::Unknown,
+            send_outcome: SendOutcome::Unknown,
             place: None,
             sent_to: None,
             copies: 0,
@@ -234,14 +236,14 @@ impl Leader<'_> {
         }
     }
 
-    fn place(&self, offset: Offset) -> Place {
-        Place {
+    fn place(&self, offset: Offset) -> RecordLocation {
+        RecordLocation {
             tp: self.tp.clone(),
             offset,
         }
     }
 
-    fn note(&mut self, records: Vec<RecordId>, what: What) {
+    fn note(&mut self, records: Vec<RecordId>, what: FactKind) {
         self.recorder.note(Node::Broker(self.id), records, what);
     }
 }

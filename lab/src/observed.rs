@@ -8,13 +8,14 @@ use tabmq_base::types::{BrokerId, LogId};
 use tabmq_sim::invariants::{Checker, Violation};
 use tabmq_sim::{Tapped, World};
 
-use crate::fact::{Node, What};
+use crate::fact::{FactKind, Node};
 use crate::ledger::Ledger;
 use crate::logs;
 use crate::recorder::Recorder;
 
+/// The simulated world, with everything that watches it.
 #[derive(Clone)]
-pub struct Observed {
+pub struct ObservedWorld {
     pub world: World,
     pub recorder: Recorder,
     pub ledger: Ledger,
@@ -25,7 +26,7 @@ pub struct Observed {
     pub reported: BTreeSet<&'static str>,
 }
 
-impl Observed {
+impl ObservedWorld {
     pub fn new(mut world: World, rng: Rng) -> Self {
         world.take_reports();
         let (recorder, ledger, checker, reported) = Default::default();
@@ -93,7 +94,7 @@ impl Observed {
             self.recorder.note(
                 Node::Broker(id),
                 Vec::new(),
-                What::Violation { invariant, what },
+                FactKind::Violation { invariant, what },
             );
         }
     }

@@ -8,11 +8,11 @@ use tabmq_base::types::BrokerId;
 use tabmq_client::{Admin, AdminCall, AdminReply, CallId, NewTopic};
 use tabmq_sim::Said;
 
-use crate::actors::{Line, client_options};
+use crate::actors::{KafkaClient, client_options};
 use crate::command::{Configs, Name, TopicSpec};
-use crate::fact::{FactId, Node, What, duration, instant};
-use crate::hosts::{Done, Hosts};
-use crate::observed::Observed;
+use crate::fact::{FactId, FactKind, Node, duration, instant};
+use crate::hosts::{CommandResult, Hosts};
+use crate::observed::ObservedWorld;
 
 pub const OPERATOR: &str = "admin";
 const TIMEOUT_MS: i32 = 5000;
@@ -21,9 +21,10 @@ pub const TOPICS_MAX: usize = 8;
 pub const TOPIC: i8 = 2;
 pub const GROUP: i8 = 32;
 
+/// The run's Kafka admin client, with its open calls.
 #[derive(Clone)]
 pub struct Operator {
-    pub line: Line<Admin>,
+    pub kafka_client: KafkaClient<Admin>,
     /// The command of each call that has no result yet. For a seek also the consumer that waits for
     /// the offsets.
     calls: BTreeMap<CallId, (FactId, Option<Name>)>,
@@ -36,7 +37,7 @@ impl Operator {
         let name = Name::of(OPERATOR);
         let admin = Admin::new(client_options(&name, brokers), duration(TIMEOUT_MS));
         Self {
-            line: Line::new(name, admin),
+            kafka_client: KafkaClient::new(name, admin),
             calls: BTreeMap::new(),
             topics: BTreeMap::new(),
         }
@@ -46,9 +47,9 @@ impl Operator {
         self.calls.is_empty()
     }
 
-    pub fn call(&mut self, lab: &mut Observed, command: FactId, call: AdminCall) {
+    pub fn call(&mut self, lab: &mut ObservedWorld, command: FactId, call: AdminCall) {
         self.calls
-            .insert(self.line.call(lab, call), (command, None));
+            .insert(self.kafka_client.call(lab, call), (command, None));
     }
 
     /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who
@@ -58,7 +59,7 @@ impl Operator {
         command: FactId,
         hosts: &Hosts,
         spec: &TopicSpec,
-    ) -> Done<AdminCall> {
+    ) -> CommandResult<AdminCall> {
         let brokers = spec
             .on
             .as_ref()
@@ -108,7 +109,7 @@ impl Operator {
     /// Asks for the offsets at a time of the run. `act` returns them.
     pub fn look_up(
         &mut self,
-        lab: &mut Observed,
+        lab: &mut ObservedWorld,
         command: FactId,
         consumer: &Name,
         topic: &Name,
@@ -120,15 +121,17 @@ impl Operator {
             partitions: None,
             read_committed: false,
         };
-        self.calls
-            .insert(self.line.call(lab, call), (command, Some(consumer.clone())));
+        self.calls.insert(
+            self.kafka_client.call(lab, call),
+            (command, Some(consumer.clone())),
+        );
     }
 
     /// Takes results. Returns the seeks that can be done now: consumer, partition, offset.
-    pub fn act(&mut self, lab: &mut Observed) -> Vec<(Name, i32, i64)> {
+    pub fn act(&mut self, lab: &mut ObservedWorld) -> Vec<(Name, i32, i64)> {
         let mut seeks = Vec::new();
-        while let Some(said) = self.line.next(lab) {
-            let Said::Reply(call, result) = said else {
+        while let Some(notification) = self.kafka_client.next(lab) {
+            let Said::Reply(call, result) = notification else {
                 continue;
             };
             let Some((command, consumer)) = self.calls.remove(&call) else {
@@ -165,13 +168,13 @@ pub fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
     }
 }
 
-pub fn refuse(lab: &mut Observed, command: FactId, coded: Coded) {
+pub fn refuse(lab: &mut ObservedWorld, command: FactId, coded: Coded) {
     lab.ledger.count("refusals", "");
     lab.recorder.add(
         Node::Client(Name::of(OPERATOR)),
         Some(command),
         Vec::new(),
-        What::Refused {
+        FactKind::Refused {
             reason: coded.to_string(),
             coded,
         },

@@ -11,13 +11,14 @@ use tabmq_protocol::{ApiKey, decode_request, decode_response};
 use tabmq_sim::{ClientConn, Tapped, Ticket, Wire, World};
 
 use crate::command::Name;
-use crate::fact::{About, Fact, FactId, Frame, Node, RecordId, What, run_time};
+use crate::fact::{Fact, FactId, FactKind, Frame, FramePurpose, Node, RecordId, run_time};
 use crate::frames;
 
 /// The most unanswered requests that are remembered for a connection. With acks=0 none is ever
 /// answered.
 const UNANSWERED_MAX: usize = 64;
 
+/// Creates the facts of a run, and tracks the cause of the current turn.
 #[derive(Clone, Default)]
 pub struct Recorder {
     /// The time of the facts, in ms.
@@ -57,6 +58,7 @@ struct Exchange {
     last_response: Option<Rc<Fact>>,
 }
 
+/// A storage operation that is under way.
 #[derive(Clone)]
 struct Operation {
     broker: BrokerId,
@@ -67,7 +69,7 @@ struct Operation {
 
 impl Recorder {
     /// Adds a result of the current turn.
-    pub fn note(&mut self, node: Node, records: Vec<RecordId>, what: What) -> Rc<Fact> {
+    pub fn note(&mut self, node: Node, records: Vec<RecordId>, what: FactKind) -> Rc<Fact> {
         let cause = self.cause();
         self.add(node, cause, records, what)
     }
@@ -77,7 +79,7 @@ impl Recorder {
         node: Node,
         cause: Option<FactId>,
         records: Vec<RecordId>,
-        what: What,
+        what: FactKind,
     ) -> Rc<Fact> {
         let fact = Rc::new(Fact {
             id: self.count,
@@ -122,7 +124,7 @@ impl Recorder {
                 return Some(self.note(
                     Node::Broker(broker),
                     Vec::new(),
-                    What::Event {
+                    FactKind::Event {
                         coded: world.code_of(&event).cloned().map(Box::new),
                         event: Box::new(event),
                     },
@@ -168,7 +170,7 @@ impl Recorder {
                     frame.to.clone(),
                     Some(sent.id),
                     sent.records.clone(),
-                    What::Dropped,
+                    FactKind::Dropped,
                 )
                 .id,
             );
@@ -177,7 +179,7 @@ impl Recorder {
 
     fn cause(&mut self) -> Option<FactId> {
         if let Cause::Timer(node) = self.cause.clone() {
-            self.cause = Cause::Fact(self.add(node, None, Vec::new(), What::Timer).id);
+            self.cause = Cause::Fact(self.add(node, None, Vec::new(), FactKind::Timer).id);
         }
         if let Cause::Fact(id) = self.cause {
             Some(id)
@@ -219,7 +221,7 @@ impl Recorder {
             error: None,
             bytes,
         };
-        let fact = self.note(from, records, What::Frame(frame));
+        let fact = self.note(from, records, FactKind::Frame(frame));
         let unanswered = &mut self.wires.entry(wire).or_default().unanswered;
         unanswered.push((request.correlation_id, fact.clone()));
         unanswered.drain(..unanswered.len().saturating_sub(UNANSWERED_MAX));
@@ -251,10 +253,10 @@ impl Recorder {
             frames::ids_in(fetched.iter().copied())
         };
         let about = match (wire, api) {
-            _ if !records.is_empty() => About::Records,
-            (Wire::Peer(.., Lane::QuorumFetch), _) if !fetched.is_empty() => About::Cluster,
-            (Wire::Client(..), ApiKey::Fetch) if error.is_some() => About::Records,
-            (_, ApiKey::Heartbeat) if error.is_some() => About::Groups,
+            _ if !records.is_empty() => FramePurpose::Records,
+            (Wire::Peer(.., Lane::QuorumFetch), _) if !fetched.is_empty() => FramePurpose::Cluster,
+            (Wire::Client(..), ApiKey::Fetch) if error.is_some() => FramePurpose::Records,
+            (_, ApiKey::Heartbeat) if error.is_some() => FramePurpose::Groups,
             _ => frames::about(api),
         };
         let to = request.node.clone();
@@ -269,7 +271,7 @@ impl Recorder {
             error,
             bytes,
         };
-        let fact = self.note(from.clone(), records, What::Frame(frame));
+        let fact = self.note(from.clone(), records, FactKind::Frame(frame));
         self.wires.get_mut(&wire)?.last_response = arrives.map(|_| fact.clone());
         Some(fact)
     }
@@ -306,7 +308,7 @@ impl Recorder {
             Node::Broker(broker),
             cause,
             records,
-            What::Stored {
+            FactKind::Stored {
                 op,
                 since,
                 partition,

@@ -14,7 +14,7 @@ use crate::command::Name;
 use crate::fact::RecordId;
 use crate::figures::{Figure, Kind, Measure, is_skipped};
 use crate::hosts::CUT_PERMILLE;
-use crate::ledger::{Fate, Partition, Reading, Slot};
+use crate::ledger::{GroupProgress, Partition, RecordStatus, Slot};
 use crate::logs::{each_batch, known_id};
 use crate::stage::Stage;
 
@@ -199,7 +199,7 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
             .records
             .iter()
             .filter(|entry| entry.producer.as_ref() == Some(&actor.name));
-        let mut fates = BTreeMap::<Fate, u32>::new();
+        let mut fates = BTreeMap::<RecordStatus, u32>::new();
         own.for_each(|entry| *fates.entry(entry.fate(stage.now())).or_default() += 1);
         client["fates"] = json!(fates);
     } else {
@@ -261,7 +261,12 @@ fn lost(stage: &Stage, tp: &TopicPartition, known: &Partition) -> Vec<Value> {
     let records = stage.lab.ledger.records.iter().enumerate();
     let vanished = records
         .filter(|(_, entry)| entry.topic == tp.topic && entry.lane() == Some(tp.partition.0))
-        .filter(|(_, entry)| matches!(entry.fate(stage.now()), Fate::Lost | Fate::Missing))
+        .filter(|(_, entry)| {
+            matches!(
+                entry.fate(stage.now()),
+                RecordStatus::Lost | RecordStatus::Missing
+            )
+        })
         .map(|(id, entry)| (id, entry.place.as_ref().map(|place| place.offset), None));
     let deleted = known.slots.iter().filter(|(_, slot)| slot.is_deleted);
     let unread = deleted
@@ -286,7 +291,8 @@ fn mark(stage: &Stage, tp: &TopicPartition, offset: Offset, slot: &Slot) -> Opti
         return Some("skipped");
     }
     let original = ledger.records[slot.record].original;
-    let repeats = |group: &Reading| group.has_processed(slot.record) && group.times[&original] > 1;
+    let repeats =
+        |group: &GroupProgress| group.has_processed(slot.record) && group.times[&original] > 1;
     ledger.groups.values().any(repeats).then_some("twice")
 }
 
@@ -343,7 +349,13 @@ fn stored(
             };
             let entry = &records[id];
             let state = match slot {
-                None if matches!(entry.fate(stage.now()), Fate::Lost | Fate::Missing) => "lost",
+                None if matches!(
+                    entry.fate(stage.now()),
+                    RecordStatus::Lost | RecordStatus::Missing
+                ) =>
+                {
+                    "lost"
+                }
                 None => "stale",
                 Some(slot) if slot.is_aborted => "aborted",
                 Some(slot) if slot.open.is_some() => "open",

@@ -8,7 +8,7 @@ use tabmq_base::config::{BrokerConfig, Profile};
 use tabmq_base::types::BrokerId;
 
 use crate::command::{Broker, Configs, Feature, PARTITIONS_MAX, Time, Timed};
-use crate::input::{InputError, Read, read, read_versioned, require, whole};
+use crate::input::{InputError, InputResult, read, read_versioned, require, whole};
 
 /// The newest version of scripts: see `Feature`.
 const VERSION: u64 = 5;
@@ -42,6 +42,7 @@ const REPLICATION_FACTORS: [&str; 4] = [
     "transaction.state.log.replication.factor",
 ];
 
+/// A validated script.
 #[derive(Debug, Clone)]
 pub struct Script {
     pub seed: u32,
@@ -52,6 +53,7 @@ pub struct Script {
     pub until: i32,
 }
 
+/// A script as its JSON file has it.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -67,7 +69,7 @@ struct File {
 }
 
 impl Script {
-    pub fn read(json: &Value) -> Read<Self> {
+    pub fn read(json: &Value) -> InputResult<Self> {
         let file: File = read_versioned(json, VERSION)?;
         let commands = file.commands.iter().enumerate().map(|(index, json)| {
             Timed::read(json, 0)
@@ -77,7 +79,7 @@ impl Script {
         let script = Self::new(
             file.seed,
             file.cluster,
-            commands.collect::<Read<_>>()?,
+            commands.collect::<InputResult<_>>()?,
             file.until.0,
         )?;
         let version = script.feature().script_version();
@@ -96,7 +98,7 @@ impl Script {
         cluster: Option<Value>,
         mut commands: Vec<Rc<Timed>>,
         until: i32,
-    ) -> Read<Self> {
+    ) -> InputResult<Self> {
         require(
             commands.len() <= COMMANDS_MAX,
             "commands",
@@ -142,7 +144,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    fn read(json: Value) -> Read<Self> {
+    fn read(json: Value) -> InputResult<Self> {
         let cluster = Self {
             json: json.clone(),
             ..read(&json)?
@@ -171,7 +173,7 @@ impl Cluster {
         }
     }
 
-    pub fn config_of(&self, id: BrokerId) -> Read<BrokerConfig> {
+    pub fn config_of(&self, id: BrokerId) -> InputResult<BrokerConfig> {
         let mut config = BrokerConfig::new(Profile::Lab, id, self.voters());
         config.cluster_id = "lab".to_owned();
         let replicas = self.brokers.0.min(3).to_string();

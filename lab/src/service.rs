@@ -7,7 +7,7 @@ use tabmq_base::rng::Rng;
 
 use crate::command::Name;
 use crate::fields::{Described, Field, Spec, spec, with_defaults};
-use crate::input::{Read, Whole, read, require};
+use crate::input::{InputResult, Whole, read, require};
 
 pub const OUTPUTS_MAX: usize = 8;
 /// Of a destination. The queue of a virtual topic has a long one.
@@ -55,7 +55,7 @@ impl Service {
     }
 
     /// Takes its fields out of those of a command.
-    pub fn take(command: &str, fields: &mut Map<String, Value>) -> Read<Self> {
+    pub fn take(command: &str, fields: &mut Map<String, Value>) -> InputResult<Self> {
         let kinds: &[Kind] = match command {
             "consumer" => &[Kind::Topic],
             "receiver" => &[Kind::Queue, Kind::Topic],

@@ -1,5 +1,4 @@
-//! Everything that exists at one moment of a run. A copy of a stage goes on exactly as the original
-//! would.
+//! The state of a run at one moment, and the commands that change it.
 
 use std::rc::Rc;
 
@@ -12,11 +11,11 @@ use tabmq_sim::{Impairment, Latencies, World};
 
 use crate::actors::{Actor, Spec};
 use crate::command::{Command, Name, TIME_MAX, Timed};
-use crate::fact::{FactId, Node, Process, What, duration, instant};
+use crate::fact::{FactId, FactKind, Node, Process, duration, instant};
 use crate::guests::{GUEST, Guests};
-use crate::hosts::{CUT_PERMILLE, Done, Hosts};
-use crate::input::{InputError, Read};
-use crate::observed::Observed;
+use crate::hosts::{CUT_PERMILLE, CommandResult, Hosts};
+use crate::input::{InputError, InputResult};
+use crate::observed::ObservedWorld;
 use crate::operator::{GROUP, OPERATOR, Operator, TOPIC, configuration, refuse};
 use crate::queues::QueueSide;
 use crate::recorder::Cause;
@@ -25,6 +24,7 @@ use crate::service::Service;
 
 /// The cluster starts this long before the run, in ms.
 const BOOT_MS: i32 = 2500;
+/// The most seeds that `Stage::boot` tries.
 const BOOTS_MAX: u64 = 100;
 /// The time in which the timer of the last voter starts the first election, and that election ends.
 const HEAD_START_MS: i32 = 300;
@@ -34,13 +34,16 @@ const LATENCY_MS: i32 = 3;
 pub const CLIENTS_MAX: usize = 24;
 const RECORDS_MAX: usize = 5000;
 const FACTS_MAX: usize = 200_000;
-/// Also ends a run whose configs let a timer be due again and again in one ms.
+/// The most events of a run. This also ends a run whose configs make a timer fire again and again
+/// within one ms.
 const EVENTS_MAX: u64 = 2_000_000;
 const FRAME_BYTES_MAX: usize = 24 << 20;
 
+/// Everything that exists at one moment of a run: the world, the brokers and the clients. A clone
+/// continues exactly as the original would.
 #[derive(Clone)]
 pub struct Stage {
-    pub lab: Observed,
+    pub lab: ObservedWorld,
     pub hosts: Hosts,
     pub actors: Vec<Actor>,
     pub operator: Operator,
@@ -56,7 +59,7 @@ impl Stage {
     /// The winner of an election depends on the seed, but the text of a lesson names brokers. So
     /// clusters are started with one seed after the other, until the last voter wins the first
     /// election.
-    pub fn boot(script: &Script) -> Read<Self> {
+    pub fn boot(script: &Script) -> InputResult<Self> {
         let wanted = script.cluster.voters().pop();
         for attempt in 0..BOOTS_MAX {
             let mut stage = Self::new(
@@ -69,6 +72,7 @@ impl Stage {
             {
                 stage.tick(&[]);
             }
+
             let runs = |id| {
                 stage
                     .lab
@@ -86,7 +90,7 @@ impl Stage {
         ))
     }
 
-    fn new(seed: u64, cluster: Rc<Cluster>) -> Read<Self> {
+    fn new(seed: u64, cluster: Rc<Cluster>) -> InputResult<Self> {
         let latency = duration(LATENCY_MS);
         let mut world = World::new(seed, instant(-BOOT_MS), Vec::new(), Latencies::default());
         world.set_latencies(
@@ -96,10 +100,13 @@ impl Stage {
                 storage_max: latency,
             },
         );
-        let mut lab = Observed::new(world, Rng::new(!seed));
+
+        let mut lab = ObservedWorld::new(world, Rng::new(!seed));
         let mut hosts = Hosts::default();
         lab.recorder.now = -BOOT_MS;
-        // The lowest voter stands as soon as the others are connected, and would always win.
+
+        // The voter with the lowest id becomes a candidate as soon as the others are connected, so
+        // without a delay it would always win.
         delay_other_voters(&mut lab.world, &cluster, duration(HEAD_START_MS));
         for _ in 0..cluster.brokers.0 {
             hosts
@@ -108,6 +115,7 @@ impl Stage {
         }
         delay_other_voters(&mut lab.world, &cluster, duration(0));
         lab.observe();
+
         let operator = Operator::new(lab.world.ids());
         Ok(Self {
             lab,
@@ -136,7 +144,7 @@ impl Stage {
         newest.is_leader().then_some(id)
     }
 
-    /// The voters, according to the broker that knows most.
+    /// The voters, according to the broker that has replayed most of the metadata log.
     pub fn voters(&self) -> Vec<BrokerId> {
         let brokers = self.hosts.ids().filter_map(|id| self.lab.world.broker(id));
         let newest = brokers.max_by_key(|broker| broker.replayed());
@@ -148,7 +156,7 @@ impl Stage {
 
     /// The limit that the run has reached, if any. It can't go on then.
     pub fn limit(&self) -> Option<&'static str> {
-        let Observed {
+        let ObservedWorld {
             world,
             recorder,
             ledger,
@@ -158,6 +166,7 @@ impl Stage {
             .queues
             .as_ref()
             .map_or(0, |queues| queues.ledger.messages.len());
+
         let limits = [
             (self.now() >= TIME_MAX, "time"),
             (ledger.records.len() + messages >= RECORDS_MAX, "records"),
@@ -177,8 +186,9 @@ impl Stage {
     pub fn tick(&mut self, commands: &[Rc<Timed>]) {
         self.lab.recorder.now += 1;
         self.run_world();
+
         for timed in commands {
-            let what = What::Command {
+            let what = FactKind::Command {
                 command: timed.clone(),
             };
             let id = self
@@ -188,13 +198,15 @@ impl Stage {
                 .id;
             self.lab.recorder.cause = Cause::Fact(id);
             self.lab.reported.clear();
-            let mut all = [&timed.command].into_iter().chain(&timed.instances);
-            if let Err(reason) = all.try_for_each(|command| self.carry_out(id, command)) {
+            let mut instances = [&timed.command].into_iter().chain(&timed.instances);
+            if let Err(reason) = instances.try_for_each(|command| self.carry_out(id, command)) {
                 refuse(&mut self.lab, id, reason);
             }
             self.lab.observe();
         }
-        self.lab.recorder.cause = Cause::Timer(Node::Client(self.operator.line.name.clone()));
+
+        self.lab.recorder.cause =
+            Cause::Timer(Node::Client(self.operator.kafka_client.name.clone()));
         let seeks = self.operator.act(&mut self.lab);
         for actor in &mut self.actors {
             self.lab.recorder.cause = Cause::Timer(Node::Client(actor.name.clone()));
@@ -208,6 +220,7 @@ impl Stage {
         if let Some(queues) = &mut self.queues {
             queues.act(&mut self.lab);
         }
+
         self.run_world();
         self.hosts.notice_stops(&mut self.lab);
     }
@@ -217,7 +230,7 @@ impl Stage {
         while lab.world.steps() < EVENTS_MAX && lab.world.step(instant(lab.now())) {
             lab.observe();
             while let Some(what) = lab.world.pop_inbox() {
-                if !self.operator.line.take(lab, &what)
+                if !self.operator.kafka_client.take(lab, &what)
                     && !self.actors.iter_mut().any(|actor| actor.take(lab, &what))
                     && !self
                         .queues
@@ -230,12 +243,13 @@ impl Stage {
         }
     }
 
-    fn carry_out(&mut self, id: FactId, command: &Command) -> Done {
+    fn carry_out(&mut self, id: FactId, command: &Command) -> CommandResult {
         if let Some((name, service)) = command.new_client()
             && !self.is_replaced(command, name, service)
         {
-            self.admit(name)?;
+            self.check_new_client(name)?;
         }
+
         let Self {
             lab,
             hosts,
@@ -252,6 +266,7 @@ impl Stage {
         {
             return queues.carry_out(lab, id, command);
         }
+
         match command {
             Command::Crash { broker } => hosts.change(lab, *broker, Process::Crashed)?,
             Command::Stop { broker } => hosts.change(lab, *broker, Process::Stopping)?,
@@ -362,19 +377,19 @@ impl Stage {
                 );
             }
 
-            Command::Producer(spec) => self.enter(Spec::Producer(spec.clone()), Vec::new())?,
+            Command::Producer(spec) => self.add_actor(Spec::Producer(spec.clone()), Vec::new())?,
             Command::Consumer(spec) => {
-                self.enter(Spec::Consumer(spec.clone()), spec.written().collect())?
+                self.add_actor(Spec::Consumer(spec.clone()), spec.written().collect())?
             }
             Command::Send { client, key, kind } => {
-                named(actors, client)?.send(lab, key.clone(), *kind)?
+                actor_named(actors, client)?.send(lab, key.clone(), *kind)?
             }
             Command::Seek {
                 client,
                 offset,
                 time,
             } => {
-                let actor = named(actors, client)?;
+                let actor = actor_named(actors, client)?;
                 let partitions = actor.seekable()?;
                 match offset {
                     Some(offset) => partitions
@@ -385,17 +400,17 @@ impl Stage {
                     }
                 }
             }
-            Command::Pace { client, ms } => named(actors, client)?.status.pace_ms = ms.0,
-            Command::KeepSending { client } => named(actors, client)?.status.count = None,
-            Command::LoseAck { client } => named(actors, client)?.loses_ack = true,
+            Command::Pace { client, ms } => actor_named(actors, client)?.status.pace_ms = ms.0,
+            Command::KeepSending { client } => actor_named(actors, client)?.status.count = None,
+            Command::LoseAck { client } => actor_named(actors, client)?.loses_ack = true,
             Command::CrashClient { client } => {
-                named(actors, client)?.change(lab, Process::Crashed)?
+                actor_named(actors, client)?.change(lab, Process::Crashed)?
             }
             Command::StopClient { client } => {
-                named(actors, client)?.change(lab, Process::Stopping)?
+                actor_named(actors, client)?.change(lab, Process::Stopping)?
             }
             Command::StartClient { client } => {
-                named(actors, client)?.change(lab, Process::Running)?
+                actor_named(actors, client)?.change(lab, Process::Running)?
             }
 
             Command::Exchange(_)
@@ -442,14 +457,15 @@ impl Stage {
     }
 
     /// Fails unless the run can have one more client of this name.
-    fn admit(&self, name: &Name) -> Done {
-        let of_queues = self.queues.iter().flat_map(QueueSide::client_names);
+    fn check_new_client(&self, name: &Name) -> CommandResult {
+        let queue_clients = self.queues.iter().flat_map(QueueSide::client_names);
         let names: Vec<&Name> = self
             .actors
             .iter()
             .map(|actor| &actor.name)
-            .chain(of_queues)
+            .chain(queue_clients)
             .collect();
+
         if [OPERATOR, GUEST].contains(&&**name) || names.contains(&name) {
             return Err(coded!("nameTaken", "the name {name} is taken", name));
         }
@@ -463,15 +479,23 @@ impl Stage {
         Ok(())
     }
 
-    fn enter(&mut self, spec: Spec, written: Vec<&Name>) -> Done {
+    /// Starts a producer or a consumer. Its topic and those in `written` must exist or be
+    /// requested. The instances of a service that it replaces are stopped. If one of them has the
+    /// same name, the new actor starts when that one has stopped.
+    fn add_actor(&mut self, spec: Spec, written: Vec<&Name>) -> CommandResult {
         let mut actor = Actor::new(spec);
         for topic in written.into_iter().chain([&actor.topic]) {
-            if !self.operator.topics.values().any(|asked| asked == topic)
+            if !self
+                .operator
+                .topics
+                .values()
+                .any(|requested| requested == topic)
                 && self.lab.ledger.partitions_of(topic).next().is_none()
             {
                 return Err(coded!("noTopic", "there is no topic {topic}", topic));
             }
         }
+
         for old in self
             .actors
             .iter_mut()
@@ -482,17 +506,19 @@ impl Stage {
                 old.change(&mut self.lab, Process::Stopping)?;
             }
         }
+
         if let Some(old) = self.actors.iter_mut().find(|old| old.name == actor.name) {
             old.next = Some(actor.spec);
             return Ok(());
         }
+
         actor.change(&mut self.lab, Process::Running)?;
         self.actors.push(actor);
         Ok(())
     }
 }
 
-fn named<'a>(actors: &'a mut [Actor], name: &Name) -> Done<&'a mut Actor> {
+fn actor_named<'a>(actors: &'a mut [Actor], name: &Name) -> CommandResult<&'a mut Actor> {
     actors
         .iter_mut()
         .find(|actor| actor.name == *name)

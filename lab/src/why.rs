@@ -14,7 +14,7 @@ use tabmq_base::types::{BrokerId, PartitionIndex, TopicName};
 use tabmq_protocol::ApiKey;
 
 use crate::command::{Command, Name, TopicSpec};
-use crate::fact::{About, Fact, FactId, Frame, Node, Process, What};
+use crate::fact::{Fact, FactId, FactKind, Frame, FramePurpose, Node, Process};
 use crate::frames::committing_group;
 
 const STEPS_MAX: usize = 24;
@@ -124,7 +124,7 @@ pub fn last_change<'a>(
             ),
         ) => group == of && is(topic, partition),
         (Property::HighWatermark, _) => {
-            matches!(&fact.what, What::Committed { place } if is(&place.tp.topic, &place.tp.partition))
+            matches!(&fact.what, FactKind::Committed { place } if is(&place.tp.topic, &place.tp.partition))
         }
         _ => false,
     })
@@ -147,36 +147,38 @@ impl<'a> Past<'a> {
     fn reason(self) -> Option<Steps<'a>> {
         let node = &self.fact.node;
         let special = match &self.fact.what {
-            What::Event { event, .. } => self.of_event(event),
+            FactKind::Event { event, .. } => self.of_event(event),
             // A fetch or a heartbeat follows the one before it, for ever.
-            What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => {
+            FactKind::Frame(frame)
+                if frame.about == FramePurpose::Routine && frame.answers.is_none() =>
+            {
                 return None;
             }
-            What::Frame(frame) => self.of_frame(frame),
-            What::Lost { place, .. } => because(last_change(
+            FactKind::Frame(frame) => self.of_frame(frame),
+            FactKind::Lost { place, .. } => because(last_change(
                 self.until_then,
                 &place.tp.topic,
                 place.tp.partition,
                 &Property::Leader,
             )),
-            What::Violation { .. } => {
-                because(self.in_turn(|fact| matches!(fact.what, What::Lost { .. })))
+            FactKind::Violation { .. } => {
+                because(self.in_turn(|fact| matches!(fact.what, FactKind::Lost { .. })))
             }
-            What::Delivered { .. } => because(
+            FactKind::Delivered { .. } => because(
                 self.with_record(|fact| fact.frame().is_some_and(|frame| frame.to == *node)),
             ),
-            What::Assigned { .. } if self.input()?.frame().is_some() => {
+            FactKind::Assigned { .. } if self.input()?.frame().is_some() => {
                 let is_own = |member: &GroupMember| matches!(node, Node::Client(name) if **name == *member.client_id);
                 let state = self.last(|fact| matches!(fact.event(), Some(GroupState { members, .. }) if members.iter().any(is_own)));
                 Some([because(self.input())?, because(state).unwrap_or_default()].concat())
             }
-            What::Processed { .. } => {
-                because(self.with_record(|fact| matches!(fact.what, What::Delivered { .. })))
+            FactKind::Processed { .. } => {
+                because(self.with_record(|fact| matches!(fact.what, FactKind::Delivered { .. })))
             }
-            What::Sent
+            FactKind::Sent
                 if !matches!(
                     self.input()?.what,
-                    What::Command { .. } | What::Processed { .. }
+                    FactKind::Command { .. } | FactKind::Processed { .. }
                 ) =>
             {
                 because(self.process_of(node))
@@ -227,7 +229,7 @@ impl<'a> Past<'a> {
                 self.silence(&Node::Broker(*id), |frame| frame.api == BrokerHeartbeat)
             }
             BrokerUnfenced { id } | BrokerRegistered { id } => {
-                let asked = self.heard(&Node::Broker(*id), |frame| {
+                let asked = self.host_event(&Node::Broker(*id), |frame| {
                     matches!(frame.api, BrokerHeartbeat | BrokerRegistration)
                 });
                 let started = self.process_of(&Node::Broker(*id))?;
@@ -316,7 +318,7 @@ impl<'a> Past<'a> {
                 else {
                     return because(before);
                 };
-                let joined = self.heard(&new, |frame| {
+                let joined = self.host_event(&new, |frame| {
                     matches!(
                         frame.api,
                         JoinGroup | ConsumerGroupHeartbeat | ShareGroupHeartbeat
@@ -379,7 +381,7 @@ impl<'a> Past<'a> {
         };
         // A leader that is the controller asks without a frame.
         let asked = because(
-            self.heard(&leader, |frame| frame.api == ApiKey::AlterPartition)
+            self.host_event(&leader, |frame| frame.api == ApiKey::AlterPartition)
                 .filter(is_recent),
         );
         let fetch = |frame: &Frame| {
@@ -387,7 +389,7 @@ impl<'a> Past<'a> {
         };
         let follower = match was.iter().find(|id| !isr.contains(id)) {
             Some(gone) => ordered.or_else(|| self.silence(&Node::Broker(*gone), fetch)),
-            None => because(self.heard(
+            None => because(self.host_event(
                 &Node::Broker(*isr.iter().find(|id| !was.contains(id))?),
                 fetch,
             )),
@@ -416,28 +418,26 @@ impl<'a> Past<'a> {
                             .map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
                 }))
             }
-            (_, Node::Client(_)) => {
-                because(self.with_record(|fact| {
-                    is_own(fact) && matches!(fact.what, What::Committed { .. })
-                }))
-            }
-            _ if frame.answers.is_some() => because(
-                self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Appended { .. })),
-            ),
+            (_, Node::Client(_)) => because(self.with_record(|fact| {
+                is_own(fact) && matches!(fact.what, FactKind::Committed { .. })
+            })),
+            _ if frame.answers.is_some() => because(self.with_record(|fact| {
+                is_own(fact) && matches!(fact.what, FactKind::Appended { .. })
+            })),
             _ => None,
         }
     }
 
     /// The last frame that got through from a node, and the fault that may have silenced the node.
     fn silence(self, node: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<Steps<'a>> {
-        let heard = self.heard(node, chosen);
-        let listener = heard
+        let host_event = self.host_event(node, chosen);
+        let listener = host_event
             .and_then(Fact::frame)
             .map_or(&self.fact.node, |frame| &frame.to);
         let process = self.process_of(node).filter(|fact| {
             !matches!(
                 fact.what,
-                What::Process {
+                FactKind::Process {
                     state: Process::Running
                 }
             )
@@ -451,16 +451,16 @@ impl<'a> Past<'a> {
                 }
                 // What was healed before the last sign of life is no cause.
                 Some(Command::Heal {}) => {
-                    heard.is_some_and(|heard| fact.at + DECISION_MS < heard.at)
+                    host_event.is_some_and(|host_event| fact.at + DECISION_MS < host_event.at)
                 }
                 Some(command) => separates(command, *id, listener),
                 None => false,
             });
             found.filter(|fact| !matches!(command(fact), Some(Command::Heal {})))
         });
-        let heard = heard.map(|fact| (Link::LastHeard, fact));
+        let host_event = host_event.map(|fact| (Link::LastHeard, fact));
         Some(
-            heard
+            host_event
                 .into_iter()
                 .chain(fault.map(|fact| (Link::Fault, fact)))
                 .collect(),
@@ -468,7 +468,7 @@ impl<'a> Past<'a> {
     }
 
     fn process_of(self, node: &Node) -> Option<&'a Fact> {
-        self.last(|fact| fact.node == *node && matches!(fact.what, What::Process { .. }))
+        self.last(|fact| fact.node == *node && matches!(fact.what, FactKind::Process { .. }))
     }
 
     fn group_state(self, of: &str) -> Option<&'a Fact> {
@@ -482,7 +482,7 @@ impl<'a> Past<'a> {
         })
     }
 
-    fn heard(self, from: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<&'a Fact> {
+    fn host_event(self, from: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<&'a Fact> {
         let has_arrived = |frame: &Frame| frame.arrives.is_some_and(|at| at <= self.fact.at);
         self.last(|fact| {
             fact.node == *from
@@ -518,7 +518,7 @@ impl<'a> Past<'a> {
 }
 
 fn command(fact: &Fact) -> Option<&Command> {
-    if let What::Command { command } = &fact.what {
+    if let FactKind::Command { command } = &fact.what {
         Some(&command.command)
     } else {
         None

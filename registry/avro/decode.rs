@@ -2,11 +2,11 @@
 
 use super::decimal::Content;
 use super::types::{Id, Shape, Type, Union};
-use super::{Fault, Schema};
+use super::{Schema, ValueError};
 use crate::format::{DEPTH_MAX, JSON_BYTES_MAX, SCHEMA_BYTES_MAX};
 use std::fmt::{Debug, Write};
 
-pub(super) fn decode(schema: &Schema, bytes: &[u8]) -> Result<String, Fault> {
+pub(super) fn decode(schema: &Schema, bytes: &[u8]) -> Result<String, ValueError> {
     // Nulls and empty records take no bytes, so a few bytes can stand for billions of them.
     let out_max = bytes
         .len()
@@ -40,9 +40,9 @@ struct Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    fn value(&mut self, id: Id, depth: usize) -> Result<(), Fault> {
+    fn value(&mut self, id: Id, depth: usize) -> Result<(), ValueError> {
         if depth > DEPTH_MAX {
-            return Err(Fault::too_deep());
+            return Err(ValueError::too_deep());
         }
         match &self.types[id] {
             Type::Null => self.print("null"),
@@ -96,7 +96,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    fn union(&mut self, union: &Union, depth: usize) -> Result<(), Fault> {
+    fn union(&mut self, union: &Union, depth: usize) -> Result<(), ValueError> {
         let position = self.position(union.branches.len(), "branch")?;
         let id = union.branches[position];
         let start = self.out.len();
@@ -117,8 +117,8 @@ impl<'a> Decoder<'a> {
     fn blocks(
         &mut self,
         [open, close]: [&str; 2],
-        item: impl Fn(&mut Self, usize) -> Result<(), Fault>,
-    ) -> Result<(), Fault> {
+        item: impl Fn(&mut Self, usize) -> Result<(), ValueError>,
+    ) -> Result<(), ValueError> {
         self.print(open)?;
         let mut index = 0;
         loop {
@@ -140,7 +140,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    fn number(&mut self, number: &dyn Debug) -> Result<(), Fault> {
+    fn number(&mut self, number: &dyn Debug) -> Result<(), ValueError> {
         self.print(match format!("{number:?}").as_str() {
             "NaN" => "\"NaN\"",
             "inf" => "\"Infinity\"",
@@ -149,12 +149,12 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    fn string(&mut self) -> Result<&'a str, Fault> {
+    fn string(&mut self) -> Result<&'a str, ValueError> {
         let text = str::from_utf8(self.sized()?).map_err(|_| "is not UTF-8")?;
         self.quote(text.chars(), char::is_control).map(|()| text)
     }
 
-    fn bytes(&mut self, bytes: &[u8], content: Content) -> Result<(), Fault> {
+    fn bytes(&mut self, bytes: &[u8], content: Content) -> Result<(), ValueError> {
         let number = match content {
             Content::Any => {
                 return self.quote(bytes.iter().map(|&byte| byte.into()), |c| {
@@ -179,7 +179,7 @@ impl<'a> Decoder<'a> {
         &mut self,
         text: impl Iterator<Item = char>,
         escapes: impl Fn(char) -> bool,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), ValueError> {
         self.out.push('"');
         for c in text {
             match c {
@@ -197,7 +197,7 @@ impl<'a> Decoder<'a> {
         self.print("\"")
     }
 
-    fn print(&mut self, text: &str) -> Result<(), Fault> {
+    fn print(&mut self, text: &str) -> Result<(), ValueError> {
         if self.out.len() + text.len() > self.out_max {
             return Err(format!("makes the JSON longer than {} bytes", self.out_max).into());
         }
@@ -205,7 +205,7 @@ impl<'a> Decoder<'a> {
         Ok(())
     }
 
-    fn position(&mut self, count: usize, what: &str) -> Result<usize, Fault> {
+    fn position(&mut self, count: usize, what: &str) -> Result<usize, ValueError> {
         let long = self.long()?;
         let position = usize::try_from(long)
             .ok()
@@ -213,7 +213,7 @@ impl<'a> Decoder<'a> {
         position.ok_or_else(|| format!("has no {what} with the index {long}").into())
     }
 
-    fn long(&mut self) -> Result<i64, Fault> {
+    fn long(&mut self) -> Result<i64, ValueError> {
         let mut zigzag = 0;
         for group in 0..10 {
             let [byte] = self.array()?;
@@ -225,7 +225,7 @@ impl<'a> Decoder<'a> {
         Err("has a number of more than 64 bits".into())
     }
 
-    fn sized(&mut self) -> Result<&'a [u8], Fault> {
+    fn sized(&mut self) -> Result<&'a [u8], ValueError> {
         let length = self.long()?;
         self.take(
             length
@@ -234,12 +234,12 @@ impl<'a> Decoder<'a> {
         )
     }
 
-    fn array<const N: usize>(&mut self) -> Result<[u8; N], Fault> {
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], ValueError> {
         self.take(N)
             .map(|bytes| std::array::from_fn(|at| bytes[at]))
     }
 
-    fn take(&mut self, length: usize) -> Result<&'a [u8], Fault> {
+    fn take(&mut self, length: usize) -> Result<&'a [u8], ValueError> {
         Ok(self
             .rest
             .split_off(..length)

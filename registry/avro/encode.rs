@@ -1,7 +1,7 @@
 //! From JSON to Avro's binary encoding. The JSON is split one level at a time, so numbers keep
 //! every digit.
 
-use super::Fault;
+use super::ValueError;
 use super::decimal::{Content, Decimal, unscaled};
 use super::types::{Field, Id, Positions, Shape, Type, Union, list};
 use crate::format::{DEPTH_MAX, JSON_BYTES_MAX};
@@ -37,9 +37,9 @@ impl<'a> Encoder<'a> {
     }
 
     /// `json` must be valid, and have no spaces around it.
-    pub fn value(&mut self, id: Id, json: &str, depth: usize) -> Result<(), Fault> {
+    pub fn value(&mut self, id: Id, json: &str, depth: usize) -> Result<(), ValueError> {
         if depth > DEPTH_MAX {
-            return Err(Fault::too_deep());
+            return Err(ValueError::too_deep());
         }
         self.spend(32 + json.len())?;
         let types = self.types;
@@ -120,7 +120,7 @@ impl<'a> Encoder<'a> {
         Ok(())
     }
 
-    pub fn default_of(&mut self, field: &Field, depth: usize) -> Result<(), Fault> {
+    pub fn default_of(&mut self, field: &Field, depth: usize) -> Result<(), ValueError> {
         let default = field
             .default
             .as_ref()
@@ -152,7 +152,7 @@ impl<'a> Encoder<'a> {
         self.out.extend(bytes);
     }
 
-    pub fn spend(&mut self, work: usize) -> Result<(), Fault> {
+    pub fn spend(&mut self, work: usize) -> Result<(), ValueError> {
         self.budget = if self.out.len() > JSON_BYTES_MAX {
             0
         } else {
@@ -171,14 +171,14 @@ impl<'a> Encoder<'a> {
         known: &Positions,
         members: &Members,
         depth: usize,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), ValueError> {
         if let Some(unknown) = members
             .keys()
             .find(|&key| !known.contains_key(key) && !self.is_in_default)
         {
             let names = list(fields.iter().map(|field| field.name.as_str()));
             return Err(
-                Fault::from(format!("is an unknown field. The fields are: {names}"))
+                ValueError::from(format!("is an unknown field. The fields are: {names}"))
                     .in_field(unknown),
             );
         }
@@ -192,7 +192,7 @@ impl<'a> Encoder<'a> {
     }
 
     /// Gives `None` if no branch has the value's shape.
-    fn union(&mut self, union: &Union, json: &str, depth: usize) -> Result<Option<()>, Fault> {
+    fn union(&mut self, union: &Union, json: &str, depth: usize) -> Result<Option<()>, ValueError> {
         let shape = match Shape::of(json) {
             // "NaN" and the bytes of a decimal are strings.
             Shape::String if union.by_shape[Shape::String as usize].is_empty() => Shape::Number,
@@ -212,7 +212,7 @@ impl<'a> Encoder<'a> {
         };
         self.spend(candidates.len())?;
         let mut chosen = None;
-        let mut closest: Option<(usize, Fault)> = None;
+        let mut closest: Option<(usize, ValueError)> = None;
         for position in candidates {
             let label = self.types[union.branches[position]].label();
             let start = self.out.len();
@@ -245,7 +245,7 @@ impl<'a> Encoder<'a> {
         position: usize,
         json: &str,
         depth: usize,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), ValueError> {
         self.long(position as i64);
         self.value(union.branches[position], json, depth)
     }
@@ -259,7 +259,7 @@ impl<'a> Encoder<'a> {
         }
     }
 
-    fn bytes(&mut self, json: &str, content: Content) -> Result<Vec<u8>, Fault> {
+    fn bytes(&mut self, json: &str, content: Content) -> Result<Vec<u8>, ValueError> {
         match (content, Shape::of(json)) {
             (
                 Content::Decimal(
@@ -305,7 +305,7 @@ impl<'a> Encoder<'a> {
     }
 }
 
-fn read<'a, T: Deserialize<'a>>(json: &'a str) -> Result<T, Fault> {
+fn read<'a, T: Deserialize<'a>>(json: &'a str) -> Result<T, ValueError> {
     // The syntax and the shape are known to be right, but a string may have half of a surrogate
     // pair.
     serde_json::from_str(json).map_err(|_| "is not valid Unicode".into())
@@ -329,7 +329,7 @@ fn is_text(json: &str) -> bool {
         && !text.chars().all(|c| matches!(c, 'À'..='ÿ'))
 }
 
-fn mismatch(expected: &str, json: &str) -> Fault {
+fn mismatch(expected: &str, json: &str) -> ValueError {
     format!(
         "must be {expected}, but is {}",
         excerpt(json).replace(char::is_control, " ")

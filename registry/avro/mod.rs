@@ -21,6 +21,7 @@ use crate::format::{Format, Import, Payload, Problem};
 use crate::json_schema::text;
 use types::{Id, Type};
 
+/// A parsed Avro schema.
 pub struct Schema {
     text: String,
     identity: String,
@@ -94,12 +95,12 @@ impl Schema {
 }
 
 /// Why a value does not fit its type. The path grows as the error is returned.
-struct Fault {
+struct ValueError {
     path: String,
     reason: String,
 }
 
-impl<T: Into<String>> From<T> for Fault {
+impl<T: Into<String>> From<T> for ValueError {
     fn from(reason: T) -> Self {
         Self {
             path: String::new(),
@@ -108,7 +109,7 @@ impl<T: Into<String>> From<T> for Fault {
     }
 }
 
-impl Fault {
+impl ValueError {
     fn in_field(self, name: &str) -> Self {
         Self {
             path: format!(".{}{}", text::excerpt(name).escape_debug(), self.path),

@@ -9,6 +9,7 @@ pub type Id = usize;
 /// The positions of names in a list.
 pub type Positions = BTreeMap<String, usize>;
 
+/// One type in a schema. It refers to other types by their ids.
 pub enum Type {
     Null,
     Boolean,

@@ -13,6 +13,7 @@ pub const TYPES: [&str; 7] = [
 ];
 pub const UNIONS: [&str; 2] = ["anyOf", "oneOf"];
 
+/// The constraints of one schema or subschema.
 #[derive(Default)]
 pub struct Node {
     /// A bit for each of `TYPES` that is not allowed.

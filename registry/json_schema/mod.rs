@@ -12,6 +12,7 @@ pub mod text;
 use crate::format::{Format, Import, Payload, Problem};
 use graph::{Id, Node};
 
+/// A parsed JSON schema.
 pub struct Schema {
     text: String,
     identity: String,

@@ -77,7 +77,8 @@ impl Check {
                 self.count(depth)?;
             }
             if b"{};:<".contains(&token[0]) {
-                (keyword, length) = (None, 0);
+                keyword = None;
+                length = 0;
             }
         }
         Ok(())

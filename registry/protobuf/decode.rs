@@ -9,12 +9,12 @@ use prost_reflect::{Kind, MessageDescriptor};
 use serde::Serialize;
 
 use super::mapping::{
-    Field, Misfit, Shape, TYPE, UNKNOWN, camel_case, has_null, held, shape, snake_case,
+    Field, Shape, TYPE, UNKNOWN, ValueError, camel_case, has_null, held, shape, snake_case,
 };
 use super::wire::{Budget, Entry, bits, nesting, take};
 use crate::format::JSON_BYTES_MAX;
 
-type Result<T = ()> = std::result::Result<T, Misfit>;
+type Result<T = ()> = std::result::Result<T, ValueError>;
 
 pub fn decode(
     message: &MessageDescriptor,

@@ -9,12 +9,12 @@ use prost_reflect::prost_types::{Duration, Timestamp};
 use prost_reflect::{Kind, MessageDescriptor};
 use serde_json::{Map, Value};
 
-use super::mapping::{Field, Misfit, Shape, TYPE, UNKNOWN, has_null, held, shape, snake_case};
+use super::mapping::{Field, Shape, TYPE, UNKNOWN, ValueError, has_null, held, shape, snake_case};
 use super::wire::Budget;
 use crate::format::JSON_BYTES_MAX;
 use crate::number::{self, Float};
 
-type Result<T = ()> = std::result::Result<T, Misfit>;
+type Result<T = ()> = std::result::Result<T, ValueError>;
 
 /// For the parsed JSON, by an estimate from its punctuation.
 const MEMORY_BYTES_MAX: u64 = 96 << 20;

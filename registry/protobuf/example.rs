@@ -3,7 +3,7 @@
 use prost_reflect::{Kind, MessageDescriptor};
 
 use super::decode::Decoder;
-use super::mapping::{Misfit, Shape, shape};
+use super::mapping::{Shape, ValueError, shape};
 
 /// Beyond these, only required fields are added.
 const FIELDS_MAX: usize = 500;
@@ -17,7 +17,12 @@ pub fn example(message: &MessageDescriptor) -> String {
         .unwrap_or_else(|_| "{}".into())
 }
 
-fn value(out: &mut Decoder, kind: &Kind, outer: &[&Kind], count: &mut usize) -> Result<(), Misfit> {
+fn value(
+    out: &mut Decoder,
+    kind: &Kind,
+    outer: &[&Kind],
+    count: &mut usize,
+) -> Result<(), ValueError> {
     let message = match kind {
         Kind::Message(message) if shape(message) == Shape::Object => message,
         Kind::Enum(values) => return out.string(values.default_value().name()),

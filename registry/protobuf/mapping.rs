@@ -131,13 +131,14 @@ pub fn snake_case(name: &str) -> String {
         .collect()
 }
 
-/// An error, which collects the names of the fields around its place.
-pub struct Misfit {
+/// Why a value does not fit its type. The error collects the names of the enclosing fields as it is
+/// returned.
+pub struct ValueError {
     path: String,
     reason: String,
 }
 
-impl Misfit {
+impl ValueError {
     pub fn within(mut self, name: &str) -> Self {
         if !self.path.starts_with(".…") {
             self.path = format!(
@@ -154,7 +155,7 @@ impl Misfit {
     }
 }
 
-impl<T: Into<String>> From<T> for Misfit {
+impl<T: Into<String>> From<T> for ValueError {
     fn from(reason: T) -> Self {
         Self {
             path: String::new(),

@@ -29,6 +29,7 @@ use crate::format::{Format, Import, Payload, Problem};
 
 type Result<T> = std::result::Result<T, String>;
 
+/// A parsed and linked .proto file.
 pub struct Schema {
     file: FileDescriptor,
     numbering: Numbering,

@@ -4,7 +4,7 @@ use prost_reflect::Kind;
 use prost_reflect::prost::encoding::WireType;
 
 use super::decode::Decoder;
-use super::mapping::Misfit;
+use super::mapping::ValueError;
 use super::wire::{Entry, bits, needs_indexes, read_indexes};
 
 /// JSON by field numbers, if the bytes are a message with fields. Numbers of a fixed width are in
@@ -22,7 +22,7 @@ pub fn readable(mut bytes: &[u8], has_indexes: bool) -> Option<String> {
     message(&mut out, &entries).and_then(|()| out.finish()).ok()
 }
 
-fn message(out: &mut Decoder, entries: &[Entry]) -> Result<(), Misfit> {
+fn message(out: &mut Decoder, entries: &[Entry]) -> Result<(), ValueError> {
     out.nested(b"{}", &mut |out| {
         entries
             .chunk_by(|a, b| a.number == b.number)
@@ -38,7 +38,7 @@ fn message(out: &mut Decoder, entries: &[Entry]) -> Result<(), Misfit> {
     })
 }
 
-fn value(out: &mut Decoder, entry: &Entry) -> Result<(), Misfit> {
+fn value(out: &mut Decoder, entry: &Entry) -> Result<(), ValueError> {
     let bits = bits(entry.value, entry.wire);
     let text = |allowed: &str| {
         str::from_utf8(entry.value).ok().filter(|text| {

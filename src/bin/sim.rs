@@ -1,4 +1,4 @@
-//! The simulator from the command line: `tabmq::sim` with a clock, threads and arguments around it.
+//! The simulator's command. It runs seeds on several threads, and prints the violations.
 //!
 //! ```text
 //! sim --first 1 --seeds 100000     runs these seeds; the exit status is 1 at the first violation
@@ -30,7 +30,7 @@ mod native {
     use tabmq_sim::{Failure, FullPlan, shrink_full};
 
     /// The result of one seed, of either simulator.
-    struct Ran {
+    struct SeedResult {
         events: u64,
         digest: u64,
         duration: Duration,
@@ -40,6 +40,14 @@ mod native {
         failure: Option<String>,
     }
 
+    /// In how many seeds a situation of interest was reached, and how often in all.
+    #[derive(Default)]
+    struct Coverage {
+        seeds: u64,
+        times: u64,
+    }
+
+    /// The options of the command line.
     struct Arguments {
         queues: bool,
         first: u64,
@@ -53,21 +61,20 @@ mod native {
 
     fn arguments() -> Result<Arguments, String> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let faults = None;
-        let trace_lines = None;
-        let mut read = Arguments {
+        let mut parsed = Arguments {
             queues: false,
             first: 1,
             seeds: 1,
-            faults,
+            faults: None,
             threads: cores,
             violations: 1,
-            trace_lines,
+            trace_lines: None,
         };
+
         let mut words = std::env::args().skip(1);
         while let Some(name) = words.next() {
             if name == "--queues" {
-                read.queues = true;
+                parsed.queues = true;
                 continue;
             }
             let value = words.next().ok_or(format!("{name} needs a value"))?;
@@ -77,22 +84,25 @@ mod native {
                     .map_err(|_| format!("{name}: {value} is not a number"))
             };
             match name.as_str() {
-                "--first" => read.first = number()?,
-                "--seeds" => read.seeds = number()?,
-                "--seed" => (read.first, read.seeds) = (number()?, 1),
-                "--violations" => read.violations = number()?,
-                "--trace" => read.trace_lines = Some(number()? as usize),
-                "--threads" | "--jobs" => read.threads = number()?.max(1) as usize,
-                "--faults" if value == "none" => read.faults = Some(Vec::new()),
+                "--first" => parsed.first = number()?,
+                "--seeds" => parsed.seeds = number()?,
+                "--seed" => {
+                    parsed.first = number()?;
+                    parsed.seeds = 1;
+                }
+                "--violations" => parsed.violations = number()?,
+                "--trace" => parsed.trace_lines = Some(number()? as usize),
+                "--threads" | "--jobs" => parsed.threads = number()?.max(1) as usize,
+                "--faults" if value == "none" => parsed.faults = Some(Vec::new()),
                 "--faults" => {
                     let numbers = value.split(',').map(str::parse).collect::<Result<_, _>>();
-                    read.faults =
+                    parsed.faults =
                         Some(numbers.map_err(|_| format!("{name}: {value} is not a list"))?);
                 }
                 _ => return Err(format!("unknown argument {name}")),
             }
         }
-        Ok(read)
+        Ok(parsed)
     }
 
     pub fn main() -> ExitCode {
@@ -103,40 +113,44 @@ mod native {
                 return ExitCode::from(2);
             }
         };
-        let told = arguments.seeds == 1 && arguments.trace_lines.is_some();
-        if arguments.faults.is_some() || told {
+
+        let is_traced = arguments.seeds == 1 && arguments.trace_lines.is_some();
+        if arguments.faults.is_some() || is_traced {
             return replay(&arguments);
         }
-        let begun = Instant::now();
-        let next = AtomicU64::new(arguments.first);
+
+        let started_at = Instant::now();
+        let next_seed = AtomicU64::new(arguments.first);
         let stop = AtomicBool::new(false);
         let done = AtomicU64::new(0);
         let events = AtomicU64::new(0);
         let millis = AtomicU64::new(0);
         let digest = AtomicU64::new(0);
         let failures: Mutex<Vec<String>> = Mutex::new(Vec::new());
-        // For each situation, in how many seeds and how often.
-        let reached: Mutex<BTreeMap<&str, (u64, u64)>> = Mutex::default();
+        let reached: Mutex<BTreeMap<&str, Coverage>> = Mutex::default();
+
         let end = arguments.first.saturating_add(arguments.seeds);
         std::thread::scope(|scope| {
             for _ in 0..arguments.threads {
                 scope.spawn(|| {
                     while !stop.load(Ordering::Relaxed) {
-                        let seed = next.fetch_add(1, Ordering::Relaxed);
+                        let seed = next_seed.fetch_add(1, Ordering::Relaxed);
                         if seed >= end {
                             return;
                         }
+
                         let outcome = run(seed, &arguments, false);
                         done.fetch_add(1, Ordering::Relaxed);
                         events.fetch_add(outcome.events, Ordering::Relaxed);
-                        // Threads finish their seeds in any order, so the operation must not depend
-                        // on it.
+                        // Threads finish their seeds in any order, and XOR does not depend on it.
                         digest.fetch_xor(outcome.digest, Ordering::Relaxed);
                         millis.fetch_add(outcome.duration.as_millis() as u64, Ordering::Relaxed);
+
                         if let Ok(mut reached) = reached.lock() {
                             for (what, times) in outcome.reached {
-                                let counts = reached.entry(what).or_default();
-                                *counts = (counts.0 + 1, counts.1 + times);
+                                let coverage = reached.entry(what).or_default();
+                                coverage.seeds += 1;
+                                coverage.times += times;
                             }
                         }
                         if let Some(failure) = outcome.failure
@@ -150,14 +164,16 @@ mod native {
                 });
             }
         });
+
         let failures = failures.into_inner().unwrap_or_default();
         failures.iter().for_each(|failure| println!("{failure}\n"));
-        for (what, (seeds, times)) in reached.into_inner().unwrap_or_default() {
+        for (what, Coverage { seeds, times }) in reached.into_inner().unwrap_or_default() {
             println!("{seeds:>7} seeds, {times:>9} times: {what}");
         }
+
         let done = done.into_inner();
         let events = events.into_inner();
-        let minutes = begun.elapsed().as_secs_f64() / 60.0;
+        let minutes = started_at.elapsed().as_secs_f64() / 60.0;
         println!(
             "{:.0} events/s, {:.1} cluster-hours simulated per minute, {:.1} s, digest {:016x}",
             events as f64 / (minutes * 60.0),
@@ -169,6 +185,7 @@ mod native {
             "{done} seeds, {events} events, {} violations",
             failures.len()
         );
+
         if failures.is_empty() {
             ExitCode::SUCCESS
         } else {
@@ -176,7 +193,7 @@ mod native {
         }
     }
 
-    fn run(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
+    fn run(seed: u64, arguments: &Arguments, is_traced: bool) -> SeedResult {
         if arguments.queues {
             run_queues(seed, arguments, is_traced)
         } else {
@@ -184,10 +201,11 @@ mod native {
         }
     }
 
-    fn run_kafka(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
+    fn run_kafka(seed: u64, arguments: &Arguments, is_traced: bool) -> SeedResult {
         let drawn = FullPlan::draw(seed);
         let numbers = arguments.faults.clone().unwrap_or_else(|| drawn.numbers());
         let (outcome, reached) = drawn.with_faults(&numbers).run(is_traced);
+
         let failure = outcome.violation.is_some().then(|| {
             let failure = shrink_full(&drawn, numbers, outcome.clone());
             let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
@@ -197,6 +215,7 @@ mod native {
             }
             .to_string()
         });
+
         let tabmq::sim::Outcome {
             events,
             digest,
@@ -204,7 +223,7 @@ mod native {
             trace,
             ..
         } = outcome;
-        Ran {
+        SeedResult {
             events,
             digest,
             duration,
@@ -214,7 +233,7 @@ mod native {
         }
     }
 
-    fn run_queues(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
+    fn run_queues(seed: u64, arguments: &Arguments, is_traced: bool) -> SeedResult {
         let drawn = queues::Plan::draw(seed);
         let numbers = arguments
             .faults
@@ -226,6 +245,7 @@ mod native {
         } else {
             queues::run(&plan)
         };
+
         let failure = outcome.violation.is_some().then(|| {
             let failure = queues::shrink(&drawn, numbers, outcome.clone());
             let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
@@ -235,6 +255,7 @@ mod native {
             }
             .to_string()
         });
+
         let queues::Outcome {
             events,
             digest,
@@ -243,7 +264,7 @@ mod native {
             trace,
             ..
         } = outcome;
-        Ran {
+        SeedResult {
             events,
             digest,
             duration,

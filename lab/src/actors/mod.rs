@@ -1,12 +1,12 @@
 //! The programs that use the cluster. Each has real clients, and runs on the world's clock.
 
-mod desk;
-mod line;
-mod outlet;
+mod kafka_client;
+mod processor;
 mod reader;
 mod sender;
 mod status;
 mod worker;
+mod writer;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -17,9 +17,9 @@ use tabmq_protocol::error::wire_name;
 use tabmq_sim::ToClient;
 
 use crate::command::{ConsumerSpec, Content, Name, ProducerSpec, Protocol};
-use crate::fact::{Node, Process, RecordId, What};
-use crate::hosts::Done;
-use crate::observed::Observed;
+use crate::fact::{FactKind, Node, Process, RecordId};
+use crate::hosts::CommandResult;
+use crate::observed::ObservedWorld;
 use crate::recorder::Cause;
 use crate::service::Service;
 use reader::Reader;
@@ -27,8 +27,9 @@ use sender::Sender;
 use status::Status;
 use worker::Worker;
 
-pub use line::{Line, client_options};
+pub use kafka_client::{KafkaClient, client_options};
 
+/// A named producer or consumer of a run. It outlives its program, which can crash and start again.
 #[derive(Clone)]
 pub struct Actor {
     pub name: Name,
@@ -43,12 +44,14 @@ pub struct Actor {
     program: Option<Program>,
 }
 
+/// The fields of the command that created an actor.
 #[derive(Clone)]
 pub enum Spec {
     Producer(Rc<ProducerSpec>),
     Consumer(Rc<ConsumerSpec>),
 }
 
+/// What an actor runs: a producer, a member of a consumer group, or a member of a share group.
 #[derive(Clone)]
 enum Program {
     Sender(Box<Sender>),
@@ -106,7 +109,7 @@ impl Actor {
     /// True while it has records to send, results to wait for, or a record to process.
     pub fn is_busy(&self) -> bool {
         match &self.program {
-            Some(Program::Sender(sender)) => self.status.has_more() || !sender.outlet.is_idle(),
+            Some(Program::Sender(sender)) => self.status.has_more() || !sender.writer.is_idle(),
             _ => self.status.working.is_some(),
         }
     }
@@ -116,28 +119,32 @@ impl Actor {
         let Some(Program::Reader(reader)) = &self.program else {
             return false;
         };
-        reader.desk.tasks.iter().any(|task| task.record == record)
+        reader
+            .processor
+            .tasks
+            .iter()
+            .any(|task| task.record == record)
     }
 
     /// Kafka's name of the error because of which a producer tries again.
-    pub fn hindrance(&self, lab: &Observed) -> Option<String> {
+    pub fn hindrance(&self, lab: &ObservedWorld) -> Option<String> {
         let Some(Program::Sender(sender)) = &self.program else {
             return None;
         };
         sender
-            .outlet
-            .line
+            .writer
+            .kafka_client
             .client()
             .delay(lab.world.now())?
             .error
             .map(wire_name)
     }
 
-    pub fn change(&mut self, lab: &mut Observed, to: Process) -> Done {
+    pub fn change(&mut self, lab: &mut ObservedWorld, to: Process) -> CommandResult {
         use Process::*;
         self.status.state.allows(&self.name, to)?;
         self.status.state = to;
-        line::note(lab, &self.name, None, What::Process { state: to });
+        kafka_client::note(lab, &self.name, None, FactKind::Process { state: to });
         match to {
             Running => self.start(lab),
             Crashed => self.end(lab),
@@ -146,7 +153,12 @@ impl Actor {
         Ok(())
     }
 
-    pub fn send(&mut self, lab: &mut Observed, key: Option<Name>, content: Content) -> Done {
+    pub fn send(
+        &mut self,
+        lab: &mut ObservedWorld,
+        key: Option<Name>,
+        content: Content,
+    ) -> CommandResult {
         let Some(Program::Sender(sender)) = &mut self.program else {
             return Err(coded!(
                 "notProducer",
@@ -159,7 +171,7 @@ impl Actor {
     }
 
     /// Checks that it can seek, and returns its partitions.
-    pub fn seekable(&self) -> Done<Vec<i32>> {
+    pub fn seekable(&self) -> CommandResult<Vec<i32>> {
         match &self.program {
             Some(Program::Reader(_)) if !self.status.partitions.is_empty() => {
                 Ok(self.status.partitions.clone())
@@ -172,14 +184,14 @@ impl Actor {
         }
     }
 
-    pub fn seek(&mut self, lab: &mut Observed, partition: i32, offset: i64) {
+    pub fn seek(&mut self, lab: &mut ObservedWorld, partition: i32, offset: i64) {
         if let Some(Program::Reader(reader)) = &mut self.program {
             reader.seek(lab, partition, offset);
         }
     }
 
     /// Takes what has arrived. Returns false if it is for somebody else.
-    pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         let closed = ToClient::Closed(what.conn());
         let what = if self.breaks_connection(lab, what) {
             &closed
@@ -187,12 +199,12 @@ impl Actor {
             what
         };
         let is_taken = match &mut self.program {
-            Some(Program::Sender(sender)) => sender.outlet.line.take(lab, what),
+            Some(Program::Sender(sender)) => sender.writer.kafka_client.take(lab, what),
             Some(Program::Reader(reader)) => {
-                reader.line.take(lab, what) || reader.desk.take(lab, what)
+                reader.kafka_client.take(lab, what) || reader.processor.take(lab, what)
             }
             Some(Program::Worker(worker)) => {
-                worker.line.take(lab, what) || worker.desk.take(lab, what)
+                worker.kafka_client.take(lab, what) || worker.processor.take(lab, what)
             }
             None => false,
         };
@@ -203,7 +215,7 @@ impl Actor {
     }
 
     /// Does what is due.
-    pub fn act(&mut self, lab: &mut Observed) {
+    pub fn act(&mut self, lab: &mut ObservedWorld) {
         if let Some(spec) = self.next.take_if(|_| self.program.is_none()) {
             let done = self.status.done;
             *self = Self::new(spec);
@@ -222,14 +234,14 @@ impl Actor {
                 Node::Client(self.name.clone()),
                 None,
                 Vec::new(),
-                What::Process { state },
+                FactKind::Process { state },
             );
             lab.recorder.cause = Cause::Fact(ended.id);
             self.end(lab);
         }
     }
 
-    fn breaks_connection(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+    fn breaks_connection(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         if !self.loses_ack || lab.recorder.owner(what.conn()) != Some(&self.name) {
             return false;
         }
@@ -244,7 +256,7 @@ impl Actor {
         true
     }
 
-    fn start(&mut self, lab: &mut Observed) {
+    fn start(&mut self, lab: &mut ObservedWorld) {
         self.program = Some(match self.spec.clone() {
             Spec::Producer(spec) => Program::Sender(Box::new(Sender::start(lab, spec))),
             Spec::Consumer(spec) if spec.protocol == Protocol::Share => {
@@ -254,17 +266,17 @@ impl Actor {
         });
     }
 
-    fn end(&mut self, lab: &mut Observed) {
+    fn end(&mut self, lab: &mut ObservedWorld) {
         self.status.working = None;
         match self.program.take() {
-            Some(Program::Sender(mut sender)) => sender.outlet.hang_up(lab),
+            Some(Program::Sender(mut sender)) => sender.writer.hang_up(lab),
             Some(Program::Reader(mut reader)) => {
-                reader.line.hang_up(lab);
-                reader.desk.close(lab, &mut self.status);
+                reader.kafka_client.hang_up(lab);
+                reader.processor.close(lab, &mut self.status);
             }
             Some(Program::Worker(mut worker)) => {
-                worker.line.hang_up(lab);
-                worker.desk.close(lab, &mut self.status);
+                worker.kafka_client.hang_up(lab);
+                worker.processor.close(lab, &mut self.status);
             }
             None => {}
         }

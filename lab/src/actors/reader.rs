@@ -20,29 +20,33 @@ use tabmq_client::{
 };
 use tabmq_sim::Said;
 
-use super::desk::Desk;
-use super::line::{Line, client_options, fail};
+use super::kafka_client::{KafkaClient, client_options, fail};
+use super::processor::Processor;
 use super::status::Status;
 use crate::command::{Commit, ConsumerSpec, Protocol};
 use crate::fact::{Process, duration};
-use crate::observed::Observed;
+use crate::observed::ObservedWorld;
 
 const SESSION_TIMEOUT_MS: i32 = 2000;
 const HEARTBEAT_MS: i32 = 300;
 pub const FETCH_WAIT_MS: i32 = 500;
 pub const POLL_WAIT_MS: i32 = 100;
 
+/// A running member of a consumer group.
 #[derive(Clone)]
 pub struct Reader {
-    pub line: Line<Consumer>,
-    pub desk: Desk,
+    pub kafka_client: KafkaClient<Consumer>,
+    pub processor: Processor,
     topic: TopicName,
     phase: Phase,
     awaited: Option<CallId>,
-    /// The batch's partition, and the offset at which to go on after it.
-    batch: (i32, i64),
+    /// The partition of the current batch.
+    batch_partition: i32,
+    /// The offset at which to go on after the current batch.
+    next_offset: i64,
 }
 
+/// How far a reader is with its current batch.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
     Poll,
@@ -54,29 +58,31 @@ enum Phase {
 }
 
 impl Reader {
-    pub fn start(lab: &mut Observed, spec: Rc<ConsumerSpec>) -> Self {
+    pub fn start(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
         let topic = TopicName::from(&*spec.topic);
-        let mut line = Line::new(spec.client.clone(), Consumer::new(options(lab, &spec)));
-        line.call(
+        let mut kafka_client =
+            KafkaClient::new(spec.client.clone(), Consumer::new(options(lab, &spec)));
+        kafka_client.call(
             lab,
             ConsumerCall::Subscribe {
                 topics: vec![topic.clone()],
                 from_beginning: spec.from_beginning,
             },
         );
-        line.call(lab, ConsumerCall::Start);
+        kafka_client.call(lab, ConsumerCall::Start);
         Self {
-            line,
-            desk: Desk::new(lab, spec),
+            kafka_client,
+            processor: Processor::new(lab, spec),
             topic,
             phase: Phase::Poll,
             awaited: None,
-            batch: (0, 0),
+            batch_partition: 0,
+            next_offset: 0,
         }
     }
 
-    pub fn seek(&mut self, lab: &mut Observed, partition: i32, offset: i64) {
-        self.line.call(
+    pub fn seek(&mut self, lab: &mut ObservedWorld, partition: i32, offset: i64) {
+        self.kafka_client.call(
             lab,
             ConsumerCall::Seek {
                 topic: self.topic.clone(),
@@ -86,9 +92,9 @@ impl Reader {
         );
     }
 
-    pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
+    pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         self.listen(lab, status);
-        if self.desk.flush(lab, status)
+        if self.processor.flush(lab, status)
             && self.awaited.is_none()
             && status.state != Process::Crashed
         {
@@ -96,42 +102,44 @@ impl Reader {
         }
     }
 
-    fn listen(&mut self, lab: &mut Observed, status: &mut Status) {
-        while let Some(said) = self.line.next(lab) {
-            if let Said::Reply(call, _) = &said {
+    fn listen(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+        while let Some(notification) = self.kafka_client.next(lab) {
+            if let Said::Reply(call, _) = &notification {
                 self.awaited.take_if(|awaited| awaited == call);
             }
-            match said {
+            match notification {
                 Said::Reply(_, Ok(ConsumerReply::Batches(batches))) => {
                     let Some(batch) = batches.first() else {
                         continue;
                     };
-                    self.desk.put(lab, batch, 0);
-                    self.batch = (
-                        batch.partition,
-                        batch.records.last().map_or(0, |last| last.offset.0 + 1),
-                    );
+                    self.processor.put(lab, batch, 0);
+                    self.batch_partition = batch.partition;
+                    self.next_offset = batch.records.last().map_or(0, |last| last.offset.0 + 1);
                     self.phase = Phase::Prepare;
                 }
                 Said::Reply(_, Ok(_)) => {}
-                Said::Reply(_, Err(error)) => fail(lab, &self.line.name, None, &error),
-                Said::Event(event) => self.desk.hear(lab, status, event),
+                Said::Reply(_, Err(error)) => fail(lab, &self.kafka_client.name, None, &error),
+                Said::Event(event) => self.processor.hear(lab, status, event),
             }
         }
     }
 
     /// Does what the phase asks for, and returns the next phase.
-    fn go_on(&mut self, lab: &mut Observed, status: &mut Status) -> Phase {
-        let spec = self.desk.spec.clone();
+    fn go_on(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> Phase {
+        let spec = self.processor.spec.clone();
         let topic = self.topic.clone();
-        let (partition, next) = self.batch;
+        let partition = self.batch_partition;
+        let next = self.next_offset;
         let commit = |when| {
             (spec.commit == when)
                 .then(|| ConsumerCall::Commit(vec![(topic.clone(), partition, next, None)]))
         };
         let (call, phase) = match (
             self.phase,
-            self.desk.outlet.as_mut().filter(|_| spec.transactional),
+            self.processor
+                .writer
+                .as_mut()
+                .filter(|_| spec.transactional),
         ) {
             (Phase::Poll, _) if status.state == Process::Stopping => {
                 (Some(ConsumerCall::Close), Phase::Closed)
@@ -149,13 +157,17 @@ impl Reader {
             }
             (Phase::Prepare, None) => (commit(Commit::Before), Phase::Work),
             (Phase::Work, _) => {
-                if let Some(task) = self.desk.work(lab, status).filter(|task| task.is_poison) {
-                    self.desk.tasks.clear();
-                    self.batch.1 = task.place.offset.0;
+                if let Some(task) = self
+                    .processor
+                    .work(lab, status)
+                    .filter(|task| task.is_poison)
+                {
+                    self.processor.tasks.clear();
+                    self.next_offset = task.place.offset.0;
                 }
                 (
                     None,
-                    if self.desk.tasks.is_empty() {
+                    if self.processor.tasks.is_empty() {
                         Phase::Commit
                     } else {
                         Phase::Work
@@ -190,12 +202,12 @@ impl Reader {
                 (None, Phase::Closed)
             }
         };
-        self.awaited = call.map(|call| self.line.call(lab, call));
+        self.awaited = call.map(|call| self.kafka_client.call(lab, call));
         phase
     }
 }
 
-fn options(lab: &mut Observed, spec: &ConsumerSpec) -> ConsumerOptions {
+fn options(lab: &mut ObservedWorld, spec: &ConsumerSpec) -> ConsumerOptions {
     ConsumerOptions {
         client: client_options(&spec.client, lab.world.ids()),
         group_id: Some(spec.group.to_string()),

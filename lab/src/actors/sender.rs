@@ -5,21 +5,22 @@ use std::rc::Rc;
 use tabmq_base::types::BrokerId;
 use tabmq_client::{Partitioner, ProducerOptions};
 
-use super::outlet::{Draft, Outlet, producer_options};
 use super::status::Status;
+use super::writer::{Draft, RecordWriter, producer_options};
 use crate::command::{Acks, Content, Name, Placement, ProducerSpec};
 use crate::fact::{Process, duration};
-use crate::observed::Observed;
+use crate::observed::ObservedWorld;
 
+/// A running producer.
 #[derive(Clone)]
 pub struct Sender {
     spec: Rc<ProducerSpec>,
-    pub outlet: Outlet,
+    pub writer: RecordWriter,
     last_at: Option<i32>,
 }
 
 impl Sender {
-    pub fn start(lab: &mut Observed, spec: Rc<ProducerSpec>) -> Self {
+    pub fn start(lab: &mut ObservedWorld, spec: Rc<ProducerSpec>) -> Self {
         let given = spec
             .bootstrap
             .as_ref()
@@ -36,13 +37,13 @@ impl Sender {
             ..producer_options(&spec.client, given.unwrap_or_else(|| lab.world.ids()))
         };
         Self {
-            outlet: Outlet::new(lab, spec.acks, options),
+            writer: RecordWriter::new(lab, spec.acks, options),
             spec,
             last_at: None,
         }
     }
 
-    pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
+    pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         if status.has_more()
             && self
                 .last_at
@@ -58,15 +59,15 @@ impl Sender {
                 .cloned();
             self.send(lab, status, key, Content::Plain);
         }
-        self.outlet.act(lab);
-        if status.state == Process::Stopping && self.outlet.is_idle() {
+        self.writer.act(lab);
+        if status.state == Process::Stopping && self.writer.is_idle() {
             status.state = Process::Stopped;
         }
     }
 
     pub fn send(
         &mut self,
-        lab: &mut Observed,
+        lab: &mut ObservedWorld,
         status: &mut Status,
         key: Option<Name>,
         content: Content,
@@ -85,7 +86,7 @@ impl Sender {
             .filter(|entry| entry.topic.as_str() == &*self.spec.topic);
         let number = earlier.count() as i32 + 1;
         let topic = (*self.spec.topic).into();
-        self.outlet.send(
+        self.writer.send(
             lab,
             Draft {
                 topic,

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::fact::{Process, RecordId};
 
+/// The state of an actor that is kept across its restarts.
 #[derive(Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {

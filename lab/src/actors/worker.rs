@@ -5,18 +5,19 @@ use std::rc::Rc;
 use tabmq_client::{CallId, Outcome, ShareCall, ShareConsumer, ShareOptions, ShareReply};
 use tabmq_sim::Said;
 
-use super::desk::{Desk, Task};
-use super::line::{Line, client_options, fail};
+use super::kafka_client::{KafkaClient, client_options, fail};
+use super::processor::{Processor, Task};
 use super::reader::{FETCH_WAIT_MS, POLL_WAIT_MS};
 use super::status::Status;
 use crate::command::ConsumerSpec;
 use crate::fact::{Process, duration};
-use crate::observed::Observed;
+use crate::observed::ObservedWorld;
 
+/// A running member of a share group.
 #[derive(Clone)]
 pub struct Worker {
-    pub line: Line<ShareConsumer>,
-    pub desk: Desk,
+    pub kafka_client: KafkaClient<ShareConsumer>,
+    pub processor: Processor,
     awaited: Option<CallId>,
     /// It waits for its outputs to be stored.
     finished: Option<Task>,
@@ -24,7 +25,7 @@ pub struct Worker {
 }
 
 impl Worker {
-    pub fn start(lab: &mut Observed, spec: Rc<ConsumerSpec>) -> Self {
+    pub fn start(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
         let consumer = ShareConsumer::new(ShareOptions {
             client: client_options(&spec.client, lab.world.ids()),
             group_id: spec.group.to_string(),
@@ -36,24 +37,24 @@ impl Worker {
             // So that a slow worker loses its record, as with Java's client.
             extends_locks: false,
         });
-        let mut line = Line::new(spec.client.clone(), consumer);
-        line.call(lab, ShareCall::Subscribe(vec![(*spec.topic).into()]));
-        line.call(lab, ShareCall::Start);
+        let mut kafka_client = KafkaClient::new(spec.client.clone(), consumer);
+        kafka_client.call(lab, ShareCall::Subscribe(vec![(*spec.topic).into()]));
+        kafka_client.call(lab, ShareCall::Start);
         Self {
-            line,
-            desk: Desk::new(lab, spec),
+            kafka_client,
+            processor: Processor::new(lab, spec),
             awaited: None,
             finished: None,
             is_closed: false,
         }
     }
 
-    pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
+    pub fn act(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         self.listen(lab, status);
         if self.finished.is_none() {
-            self.finished = self.desk.work(lab, status);
+            self.finished = self.processor.work(lab, status);
         }
-        if !self.desk.flush(lab, status) {
+        if !self.processor.flush(lab, status) {
             return;
         }
         if let Some(task) = self.finished.take() {
@@ -62,7 +63,7 @@ impl Worker {
             } else {
                 Outcome::Accept
             };
-            self.line.call(
+            self.kafka_client.call(
                 lab,
                 ShareCall::Finish {
                     delivery: task.delivery,
@@ -70,7 +71,7 @@ impl Worker {
                 },
             );
         }
-        if self.awaited.is_some() || !self.desk.tasks.is_empty() {
+        if self.awaited.is_some() || !self.processor.tasks.is_empty() {
             return;
         }
         if self.is_closed {
@@ -79,10 +80,10 @@ impl Worker {
         }
         self.is_closed = status.state == Process::Stopping;
         let poll = ShareCall::Poll {
-            records_max: self.desk.spec.batch.0 as usize,
+            records_max: self.processor.spec.batch.0 as usize,
             wait: duration(POLL_WAIT_MS),
         };
-        self.awaited = Some(self.line.call(
+        self.awaited = Some(self.kafka_client.call(
             lab,
             if self.is_closed {
                 ShareCall::Close
@@ -92,20 +93,21 @@ impl Worker {
         ));
     }
 
-    fn listen(&mut self, lab: &mut Observed, status: &mut Status) {
-        while let Some(said) = self.line.next(lab) {
-            if let Said::Reply(call, _) = &said {
+    fn listen(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+        while let Some(notification) = self.kafka_client.next(lab) {
+            if let Said::Reply(call, _) = &notification {
                 self.awaited.take_if(|awaited| awaited == call);
             }
-            match said {
+            match notification {
                 Said::Reply(_, Ok(ShareReply::Batches(batches))) => {
                     batches.iter().for_each(|locked| {
-                        self.desk.put(lab, &locked.batch, locked.first_delivery)
+                        self.processor
+                            .put(lab, &locked.batch, locked.first_delivery)
                     });
                 }
                 Said::Reply(_, Ok(_)) => {}
-                Said::Reply(_, Err(error)) => fail(lab, &self.line.name, None, &error),
-                Said::Event(event) => self.desk.hear(lab, status, event),
+                Said::Reply(_, Err(error)) => fail(lab, &self.kafka_client.name, None, &error),
+                Said::Event(event) => self.processor.hear(lab, status, event),
             }
         }
     }

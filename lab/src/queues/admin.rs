@@ -9,18 +9,19 @@ use tabmq_queue_server::ProtocolKind;
 use tabmq_queue_sim::{Host, Method, methods};
 use tabmq_queues::{Table, Value};
 
-use super::connection::{Connection, Said};
+use super::connection::{Connection, ConnectionEvent};
 use super::spec::{BindingSpec, ExchangeSpec, QueueSpec};
 use crate::command::Name;
 use crate::fact::FactId;
-use crate::hosts::Done;
-use crate::observed::Observed;
+use crate::hosts::CommandResult;
+use crate::observed::ObservedWorld;
 use crate::operator::{OPERATOR, refuse};
 
 /// Of exchanges, and of queues.
 pub const NAMES_MAX: usize = 8;
 pub const BINDINGS_MAX: usize = 32;
 
+/// The run's AMQP admin client, with the declarations that it has yet to send.
 #[derive(Clone)]
 pub struct Admin {
     pub connection: Connection,
@@ -52,7 +53,7 @@ impl Admin {
         self.calls.is_empty()
     }
 
-    pub fn declare_exchange(&mut self, command: FactId, spec: &ExchangeSpec) -> Done {
+    pub fn declare_exchange(&mut self, command: FactId, spec: &ExchangeSpec) -> CommandResult {
         admit(&mut self.exchanges, spec.exchange.clone(), NAMES_MAX)?;
         let method =
             methods::declare_exchange(&spec.exchange, spec.r#type.name(), Table::default());
@@ -60,7 +61,7 @@ impl Admin {
         Ok(())
     }
 
-    pub fn declare_queue(&mut self, command: FactId, spec: &QueueSpec) -> Done {
+    pub fn declare_queue(&mut self, command: FactId, spec: &QueueSpec) -> CommandResult {
         self.knows(spec.dead_letter_exchange.as_ref(), None)?;
         admit(&mut self.queues, spec.queue.clone(), NAMES_MAX)?;
         // A key alone names a queue behind the default exchange.
@@ -103,7 +104,7 @@ impl Admin {
             queue,
             pattern,
         }: &BindingSpec,
-    ) -> Done {
+    ) -> CommandResult {
         self.knows(Some(exchange), Some(queue))?;
         admit(
             &mut self.bindings,
@@ -123,7 +124,7 @@ impl Admin {
             queue,
             pattern,
         }: &BindingSpec,
-    ) -> Done {
+    ) -> CommandResult {
         self.knows(Some(exchange), Some(queue))?;
         self.bindings
             .remove(&(exchange.clone(), queue.clone(), pattern.to_string()));
@@ -140,7 +141,7 @@ impl Admin {
     }
 
     /// Fails unless earlier commands have declared these.
-    pub fn knows(&self, exchange: Option<&Name>, queue: Option<&Name>) -> Done {
+    pub fn knows(&self, exchange: Option<&Name>, queue: Option<&Name>) -> CommandResult {
         if let Some(exchange) = exchange.filter(|name| !self.exchanges.contains(name)) {
             return Err(coded!(
                 "labNoExchange",
@@ -155,17 +156,20 @@ impl Admin {
     }
 
     /// Takes results, and sends the next call. After a lost connection the open call is sent again.
-    pub fn act(&mut self, lab: &mut Observed, host: &mut Host) {
-        while let Some(said) = self.connection.next() {
-            match said {
-                Said::Opened => self.is_open = true,
-                Said::Closed => (self.is_open, self.is_sent) = (false, false),
-                Said::Received(received) if received.channel != 0 => {
+    pub fn act(&mut self, lab: &mut ObservedWorld, host: &mut Host) {
+        while let Some(connection_event) = self.connection.next() {
+            match connection_event {
+                ConnectionEvent::Opened => self.is_open = true,
+                ConnectionEvent::Closed => {
+                    self.is_open = false;
+                    self.is_sent = false;
+                }
+                ConnectionEvent::Received(received) if received.channel != 0 => {
                     self.calls.pop_front();
                     self.is_sent = false;
                 }
-                Said::Received(_) | Said::Frame(_) => {}
-                Said::Refused(text) => {
+                ConnectionEvent::Received(_) | ConnectionEvent::Frame(_) => {}
+                ConnectionEvent::Refused(text) => {
                     if let Some((command, _)) = self.calls.pop_front() {
                         refuse(lab, command, Coded::other(text));
                     }
@@ -182,7 +186,7 @@ impl Admin {
     }
 }
 
-fn admit<T: Ord>(known: &mut BTreeSet<T>, new: T, max: usize) -> Done {
+fn admit<T: Ord>(known: &mut BTreeSet<T>, new: T, max: usize) -> CommandResult {
     if known.len() >= max && !known.contains(&new) {
         return Err(coded!(
             "labQueuesMax",

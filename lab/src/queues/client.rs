@@ -8,18 +8,19 @@ use tabmq_base::coded;
 use tabmq_queue_server::ProtocolKind;
 use tabmq_queue_sim::{Heard, Host};
 
-use super::connection::{Connection, Said};
+use super::connection::{Connection, ConnectionEvent};
 use super::ledger::Ledger;
 use super::publisher::Publisher;
 use super::spec::{PublisherSpec, WorkerSpec};
 use super::status::Status;
 use super::worker::{Task, Worker};
 use crate::command::{Content, Name};
-use crate::fact::{FactId, Node, Process, What};
-use crate::hosts::Done;
-use crate::observed::Observed;
+use crate::fact::{FactId, FactKind, Node, Process};
+use crate::hosts::CommandResult;
+use crate::observed::ObservedWorld;
 use crate::service::Service;
 
+/// A named client of the queue server. It outlives its program, which can crash and start again.
 #[derive(Clone)]
 pub struct Client {
     pub spec: Spec,
@@ -61,7 +62,7 @@ enum Program {
 
 /// What a client acts on.
 pub struct Context<'a> {
-    pub lab: &'a mut Observed,
+    pub lab: &'a mut ObservedWorld,
     pub host: &'a mut Host,
     pub ledger: &'a mut Ledger,
     /// False until the declarations of earlier commands are done.
@@ -117,13 +118,13 @@ impl Client {
         }
     }
 
-    pub fn change(&mut self, at: &mut Context<'_>, to: Process) -> Done {
+    pub fn change(&mut self, at: &mut Context<'_>, to: Process) -> CommandResult {
         self.status.state.allows(&self.status.name, to)?;
         self.status.state = to;
         self.status.changed = at
             .lab
             .recorder
-            .note(self.node(), Vec::new(), What::Process { state: to })
+            .note(self.node(), Vec::new(), FactKind::Process { state: to })
             .id;
         match (to, &self.spec) {
             (Process::Running, Spec::Publisher(spec)) => {
@@ -138,7 +139,7 @@ impl Client {
         Ok(())
     }
 
-    pub fn send(&mut self, command: FactId, key: Option<Name>, content: Content) -> Done {
+    pub fn send(&mut self, command: FactId, key: Option<Name>, content: Content) -> CommandResult {
         match &mut self.running {
             Some((Program::Publisher(publisher), _)) if content != Content::Tombstone => {
                 publisher.send(key, content, command);
@@ -163,10 +164,10 @@ impl Client {
     }
 
     /// Takes what has arrived. Returns false if it is for somebody else.
-    pub fn take(&mut self, host: &mut Host, now: i32, heard: &Heard) -> bool {
+    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &Heard) -> bool {
         self.running
             .as_mut()
-            .is_some_and(|(_, connection)| connection.take(host, now, heard))
+            .is_some_and(|(_, connection)| connection.take(host, now, host_event))
     }
 
     /// Does what is due.
@@ -185,25 +186,34 @@ impl Client {
         };
         let recorder = &mut at.lab.recorder;
         let mut cause = None;
-        while let Some(said) = connection.next() {
-            if let Said::Refused(error) = &said {
+        while let Some(connection_event) = connection.next() {
+            if let ConnectionEvent::Refused(error) = &connection_event {
                 at.lab.ledger.count("failures", &self.status.name);
-                let what = What::Failed {
+                let what = FactKind::Failed {
                     error: error.clone(),
                 };
                 let failed = recorder
                     .add(node.clone(), Some(self.status.changed), Vec::new(), what)
                     .id;
                 at.ledger.cut_off(recorder, Some(&self.status.name), failed);
-                (self.status.state, cause) = (Process::Crashed, Some(failed));
+                self.status.state = Process::Crashed;
+                cause = Some(failed);
             }
             match program {
-                Program::Publisher(publisher) => {
-                    publisher.hear(recorder, at.ledger, connection, said, at.server_end)
-                }
-                Program::Worker(worker) => {
-                    worker.hear(recorder, at.ledger, connection, said, at.server_end)
-                }
+                Program::Publisher(publisher) => publisher.hear(
+                    recorder,
+                    at.ledger,
+                    connection,
+                    connection_event,
+                    at.server_end,
+                ),
+                Program::Worker(worker) => worker.hear(
+                    recorder,
+                    at.ledger,
+                    connection,
+                    connection_event,
+                    at.server_end,
+                ),
             }
         }
         match program {
@@ -220,7 +230,7 @@ impl Client {
         }
         if let state @ (Process::Stopped | Process::Crashed) = self.status.state {
             self.status.changed = recorder
-                .add(node, cause, Vec::new(), What::Process { state })
+                .add(node, cause, Vec::new(), FactKind::Process { state })
                 .id;
             return self.end(at);
         }

@@ -16,9 +16,9 @@ const CHANNEL: u16 = 1;
 /// The pause before the next attempt to connect, in ms.
 const RECONNECT_MS: i32 = 200;
 
-/// What a connection tells its program.
+/// An event that a connection reports to its program.
 #[derive(Clone)]
-pub enum Said {
+pub enum ConnectionEvent {
     /// The channel is open, or CONNECTED has come.
     Opened,
     Received(Box<Received>),
@@ -29,6 +29,7 @@ pub enum Said {
     Closed,
 }
 
+/// A connection to the queue server that reopens itself.
 #[derive(Clone)]
 pub struct Connection {
     name: Name,
@@ -36,9 +37,10 @@ pub struct Connection {
     open: Option<(SocketId, Wire)>,
     /// When to connect, while there is no socket.
     connect_at: i32,
-    said: VecDeque<Said>,
+    events: VecDeque<ConnectionEvent>,
 }
 
+/// The protocol client of an open connection.
 #[derive(Clone)]
 enum Wire {
     Amqp(Box<AmqpClient>),
@@ -52,7 +54,7 @@ impl Connection {
             protocol,
             open: None,
             connect_at: 0,
-            said: VecDeque::new(),
+            events: VecDeque::new(),
         }
     }
 
@@ -115,18 +117,19 @@ impl Connection {
     }
 
     /// Takes what has arrived. Returns false if it is for another connection.
-    pub fn take(&mut self, host: &mut Host, now: i32, heard: &Heard) -> bool {
+    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &Heard) -> bool {
         let Some((own, wire)) = &mut self.open else {
             return false;
         };
-        match heard {
+        match host_event {
             Heard::Bytes(socket, bytes) if socket == own => match wire {
                 Wire::Amqp(client) => client.receive(bytes.clone()),
                 Wire::Stomp(client) => client.receive(bytes),
             },
             Heard::Closed(socket) if socket == own => {
-                (self.open, self.connect_at) = (None, now + RECONNECT_MS);
-                self.said.push_back(Said::Closed);
+                self.open = None;
+                self.connect_at = now + RECONNECT_MS;
+                self.events.push_back(ConnectionEvent::Closed);
             }
             _ => return false,
         }
@@ -140,12 +143,14 @@ impl Connection {
             && let Some(received) = client.pop()
         {
             match &received.method {
-                Method::ChannelOpenOk => self.said.push_back(Said::Opened),
+                Method::ChannelOpenOk => self.events.push_back(ConnectionEvent::Opened),
                 Method::ChannelClose { reply_text, .. }
                 | Method::ConnectionClose { reply_text, .. } => {
                     self.refused(host, now, String::from_utf8_lossy(reply_text).into());
                 }
-                _ => self.said.push_back(Said::Received(Box::new(received))),
+                _ => self
+                    .events
+                    .push_back(ConnectionEvent::Received(Box::new(received))),
             }
         }
     }
@@ -155,8 +160,12 @@ impl Connection {
             && let Some(read) = client.pop().transpose()
         {
             match read {
-                Ok(frame) if frame.command == "CONNECTED" => self.said.push_back(Said::Opened),
-                Ok(frame) if frame.command != "ERROR" => self.said.push_back(Said::Frame(frame)),
+                Ok(frame) if frame.command == "CONNECTED" => {
+                    self.events.push_back(ConnectionEvent::Opened)
+                }
+                Ok(frame) if frame.command != "ERROR" => {
+                    self.events.push_back(ConnectionEvent::Frame(frame))
+                }
                 // Its last connection may still have the client id. The server closes this one, and
                 // another follows.
                 Ok(_) if !client.is_connected => {}
@@ -167,12 +176,13 @@ impl Connection {
     }
 
     fn refused(&mut self, host: &mut Host, now: i32, text: String) {
-        self.said.extend([Said::Refused(text), Said::Closed]);
+        self.events
+            .extend([ConnectionEvent::Refused(text), ConnectionEvent::Closed]);
         self.hang_up(host, now);
     }
 
     /// The next thing that has happened.
-    pub fn next(&mut self) -> Option<Said> {
-        self.said.pop_front()
+    pub fn next(&mut self) -> Option<ConnectionEvent> {
+        self.events.pop_front()
     }
 }

@@ -10,7 +10,7 @@ use super::jms::subscriptions::subject_of;
 use super::spec::{PublisherSpec, WorkerSpec};
 use super::step::{QueueFact, Step};
 use crate::command::Name;
-use crate::fact::{FactId, Node, What};
+use crate::fact::{FactId, FactKind, Node};
 use crate::recorder::{Cause, Recorder};
 
 /// The queue server's name in facts. No client can have it.
@@ -20,7 +20,7 @@ const TOPIC_EXCHANGE: &str = "amq.topic";
 
 /// What is counted for each message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Counted {
+pub enum Counter {
     Published,
     Republished,
     Confirmed,
@@ -39,7 +39,12 @@ pub enum Counted {
 }
 
 /// A message's number, with the queue and the worker concerned.
-type Place = (i32, Option<Name>, Option<Name>);
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct CountKey {
+    number: i32,
+    queue: Option<Name>,
+    worker: Option<Name>,
+}
 
 /// A message as it was first published.
 #[derive(Clone)]
@@ -52,11 +57,12 @@ pub struct Entry {
     caption: Option<Name>,
 }
 
+/// What is known of each message of a run.
 #[derive(Clone, Default)]
 pub struct Ledger {
     /// Message #1 is the first.
     pub messages: Vec<Entry>,
-    counts: BTreeMap<Counted, BTreeMap<Place, usize>>,
+    counts: BTreeMap<Counter, BTreeMap<CountKey, usize>>,
     /// Published, and not routed yet.
     pub under_way: BTreeSet<i32>,
     /// What the server has, ready or unacked, by queue and the server's id.
@@ -90,22 +96,26 @@ pub fn number_in(body: &str) -> Option<i32> {
 impl Ledger {
     /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was
     /// counted.
-    pub fn counted(&self, what: Counted, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
-        let is_chosen = |(number, queue, worker): &Place| {
+    pub fn counted(&self, what: Counter, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
+        let is_chosen = |CountKey {
+                             number,
+                             queue,
+                             worker,
+                         }: &CountKey| {
             queue
                 .iter()
                 .chain(worker)
                 .chain(self.publisher_of(*number))
                 .any(|name| chosen(subject_of(name)))
         };
-        let places = self
+        let chosen_counts = self
             .counts
             .get(&what)
             .into_iter()
             .flatten()
-            .filter(|(place, _)| is_chosen(place));
-        places
-            .flat_map(|(place, count)| std::iter::repeat_n(place.0, *count))
+            .filter(|(count_key, _)| is_chosen(count_key));
+        chosen_counts
+            .flat_map(|(count_key, count)| std::iter::repeat_n(count_key.number, *count))
             .collect()
     }
 
@@ -189,9 +199,9 @@ impl Ledger {
             caption,
         });
         let number = self.messages.len() as i32;
-        self.count(Counted::Published, number, None, None);
+        self.count(Counter::Published, number, None, None);
         if by.confirms {
-            self.count(Counted::Unconfirmed, number, None, None);
+            self.count(Counter::Unconfirmed, number, None, None);
         }
         self.under_way.insert(number);
         self.note(
@@ -207,30 +217,30 @@ impl Ledger {
 
     /// `cause` is the server's end.
     pub fn republish(&mut self, to: &mut Recorder, by: &Name, number: i32, cause: Option<FactId>) {
-        self.count(Counted::Republished, number, None, None);
+        self.count(Counter::Republished, number, None, None);
         self.under_way.insert(number);
         self.note(to, by, cause, number, None, Step::Republished);
     }
 
     pub fn confirm(&mut self, to: &mut Recorder, by: &Name, number: i32) {
-        self.forget(Counted::Unconfirmed, number, None);
-        self.count(Counted::Confirmed, number, None, None);
+        self.forget(Counter::Unconfirmed, number, None);
+        self.count(Counter::Confirmed, number, None, None);
         self.note(to, by, None, number, None, Step::Confirmed);
     }
 
     /// Returns true if the message was finished from this queue before.
     pub fn finish(&mut self, to: &mut Recorder, by: &Name, number: i32, queue: &Name) -> bool {
-        let is_again = self.has(Counted::Finished, number, Some(queue));
+        let is_again = self.has(Counter::Finished, number, Some(queue));
         let what = if is_again {
-            Counted::FinishedAgain
+            Counter::FinishedAgain
         } else {
-            Counted::Finished
+            Counter::Finished
         };
         self.count(what, number, Some(queue), Some(by));
         let of_key = self
             .key_of(number)
-            .map(|key| (Counted::KeyOvertaken, Some(key.clone())));
-        for (what, key) in of_key.into_iter().chain([(Counted::Overtaken, None)]) {
+            .map(|key| (Counter::KeyOvertaken, Some(key.clone())));
+        for (what, key) in of_key.into_iter().chain([(Counter::Overtaken, None)]) {
             let newest = self.newest.entry((queue.clone(), key)).or_default();
             *newest = number.max(*newest);
             if number < *newest && !is_again {
@@ -259,7 +269,7 @@ impl Ledger {
         queue: &Name,
         requeue: Option<bool>,
     ) {
-        self.count(Counted::Rejected, number, Some(queue), Some(by));
+        self.count(Counter::Rejected, number, Some(queue), Some(by));
         self.note(
             to,
             by,
@@ -422,7 +432,7 @@ impl Ledger {
                     to: worker?.clone(),
                     redelivered: is_again,
                 };
-                (step, redelivered.then_some(Counted::Redelivered))
+                (step, redelivered.then_some(Counter::Redelivered))
             }
             Requeued { .. } => {
                 // A worker that gives a message back has released it. Otherwise its connection has
@@ -435,11 +445,11 @@ impl Ledger {
             }
             DeadLettered { reason, .. } => (
                 Step::DeadLettered { reason: *reason },
-                Some(Counted::DeadLettered),
+                Some(Counter::DeadLettered),
             ),
             Dropped { reason, .. } => (
                 Step::Discarded { reason: *reason },
-                Some(Counted::Discarded),
+                Some(Counter::Discarded),
             ),
             _ => (Step::Acked, None),
         };
@@ -483,10 +493,10 @@ impl Ledger {
         };
         let fact = self.note(to, &Name::of(SERVER), None, number, None, step);
         if into.is_empty() {
-            self.count(Counted::Unrouted, number, None, None);
+            self.count(Counter::Unrouted, number, None, None);
         }
         for queue in into {
-            self.count(Counted::Queued, number, Some(&queue), None);
+            self.count(Counter::Queued, number, Some(&queue), None);
             self.hold(number, &queue, id.0);
             self.last.insert((number, Some(queue)), fact);
         }
@@ -495,7 +505,7 @@ impl Ledger {
     fn hold(&mut self, number: i32, queue: &Name, id: u64) {
         self.held.insert((queue.clone(), id), number);
         self.ids.insert((number, queue.clone()), id);
-        self.forget(Counted::Vanished, number, Some(queue));
+        self.forget(Counter::Vanished, number, Some(queue));
     }
 
     /// Counts messages as vanished, unless their work is done or their publisher still waits for a
@@ -513,11 +523,11 @@ impl Ledger {
                 .iter()
                 .any(|(own, from)| own == number && Some(from) != queue.as_ref());
             let is_sent_again =
-                **by == *SERVER && (is_copy || self.has(Counted::Unconfirmed, *number, None));
-            !is_sent_again && !self.has(Counted::Finished, *number, queue.as_ref())
+                **by == *SERVER && (is_copy || self.has(Counter::Unconfirmed, *number, None));
+            !is_sent_again && !self.has(Counter::Finished, *number, queue.as_ref())
         });
         for (number, queue) in &gone {
-            self.count(Counted::Vanished, *number, queue.as_ref(), Some(by));
+            self.count(Counter::Vanished, *number, queue.as_ref(), Some(by));
         }
         let messages: BTreeSet<i32> = gone.into_iter().map(|(number, _)| number).collect();
         if !messages.is_empty() {
@@ -530,14 +540,14 @@ impl Ledger {
                 Node::Client(by.clone()),
                 cause,
                 Vec::new(),
-                What::Queue(fact),
+                FactKind::Queue(fact),
             );
         }
     }
 
     pub fn count(
         &mut self,
-        what: Counted,
+        what: Counter,
         number: i32,
         queue: Option<&Name>,
         worker: Option<&Name>,
@@ -546,36 +556,46 @@ impl Ledger {
             .counts
             .entry(what)
             .or_default()
-            .entry((number, queue.cloned(), worker.cloned()))
+            .entry(CountKey {
+                number,
+                queue: queue.cloned(),
+                worker: worker.cloned(),
+            })
             .or_default() += 1;
     }
 
-    fn places(
+    fn count_keys(
         &self,
-        what: Counted,
+        what: Counter,
         number: i32,
         queue: Option<&Name>,
-    ) -> impl Iterator<Item = &Place> {
-        let from = self
-            .counts
-            .get(&what)
-            .into_iter()
-            .flat_map(move |all| all.range((number, queue.cloned(), None)..));
-        from.map(|(place, _)| place)
-            .take_while(move |place| place.0 == number && place.1.as_ref() == queue)
+    ) -> impl Iterator<Item = &CountKey> {
+        let from = self.counts.get(&what).into_iter().flat_map(move |all| {
+            all.range(
+                CountKey {
+                    number,
+                    queue: queue.cloned(),
+                    worker: None,
+                }..,
+            )
+        });
+        from.map(|(count_key, _)| count_key)
+            .take_while(move |count_key| {
+                count_key.number == number && count_key.queue.as_ref() == queue
+            })
     }
 
-    fn has(&self, what: Counted, number: i32, queue: Option<&Name>) -> bool {
-        self.places(what, number, queue).next().is_some()
+    fn has(&self, what: Counter, number: i32, queue: Option<&Name>) -> bool {
+        self.count_keys(what, number, queue).next().is_some()
     }
 
-    fn forget(&mut self, what: Counted, number: i32, queue: Option<&Name>) {
-        for place in self
-            .places(what, number, queue)
+    fn forget(&mut self, what: Counter, number: i32, queue: Option<&Name>) {
+        for count_key in self
+            .count_keys(what, number, queue)
             .cloned()
             .collect::<Vec<_>>()
         {
-            self.counts.entry(what).or_default().remove(&place);
+            self.counts.entry(what).or_default().remove(&count_key);
         }
     }
 
@@ -601,7 +621,7 @@ impl Ledger {
                 Node::Client(by.clone()),
                 cause,
                 Vec::new(),
-                What::Queue(fact),
+                FactKind::Queue(fact),
             )
             .id;
         self.last.insert(key, id);

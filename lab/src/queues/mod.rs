@@ -31,9 +31,9 @@ use tabmq_queues::{ConnectionId, Event};
 use tabmq_sim::ToClient;
 
 use crate::command::{Command, Name};
-use crate::fact::{FactId, Node, Process, What, duration};
-use crate::hosts::Done;
-use crate::observed::Observed;
+use crate::fact::{FactId, FactKind, Node, Process, duration};
+use crate::hosts::CommandResult;
+use crate::observed::ObservedWorld;
 use crate::recorder::Cause;
 use crate::service::{Kind, Service};
 use admin::Admin;
@@ -44,7 +44,7 @@ use ledger::{Ledger, SERVER, number_in};
 use step::{QueueFact, Step};
 
 pub use admin::{BINDINGS_MAX, NAMES_MAX};
-pub use ledger::Counted;
+pub use ledger::Counter;
 
 /// The Lab's one virtual host.
 const VHOST: &str = "/";
@@ -55,6 +55,7 @@ pub const DESTINATIONS_MAX: usize = 8;
 /// More messages than a queue of a run can have.
 const MESSAGES_ALL: u16 = u16::MAX;
 
+/// The queue server of a run, with its clients and their ledger.
 #[derive(Clone)]
 pub struct QueueSide {
     host: Host,
@@ -81,9 +82,10 @@ pub struct QueueSide {
 
 impl QueueSide {
     /// Starts the server. A frame between it and a client takes from `latency_ms` to twice as long.
-    pub fn start(lab: &mut Observed, latency_ms: i32) -> Self {
+    pub fn start(lab: &mut ObservedWorld, latency_ms: i32) -> Self {
         let mut host = Host::new(lab.rng.next_u64());
-        (host.latency_min, host.latency_spread) = (duration(latency_ms), duration(latency_ms));
+        host.latency_min = duration(latency_ms);
+        host.latency_spread = duration(latency_ms);
         host.set_tracing(true);
         let (is_loaded, started, ended, last_seen, clients, receivers, ledger, events) =
             Default::default();
@@ -199,7 +201,12 @@ impl QueueSide {
     }
 
     /// Carries out a command about queues, or about a client of queues. `id` is its fact.
-    pub fn carry_out(&mut self, lab: &mut Observed, id: FactId, command: &Command) -> Done {
+    pub fn carry_out(
+        &mut self,
+        lab: &mut ObservedWorld,
+        id: FactId,
+        command: &Command,
+    ) -> CommandResult {
         match command {
             Command::Exchange(spec) => self.admin.declare_exchange(id, spec),
             Command::Queue(spec) => self.admin.declare_queue(id, spec),
@@ -238,7 +245,7 @@ impl QueueSide {
     }
 
     /// Takes what has arrived from a broker. Returns false if it is for somebody else.
-    pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         lab.recorder.client = Some(Name::of(SERVER));
         let is_taken = self.host.take(&mut lab.world, what);
         self.listen(lab);
@@ -246,7 +253,7 @@ impl QueueSide {
     }
 
     /// Does what is due.
-    pub fn act(&mut self, lab: &mut Observed) {
+    pub fn act(&mut self, lab: &mut ObservedWorld) {
         lab.recorder.client = Some(Name::of(SERVER));
         lab.recorder.cause = Cause::Timer(Node::Client(Name::of(SERVER)));
         self.host.wake(&mut lab.world);
@@ -258,7 +265,7 @@ impl QueueSide {
             .for_each(|client| client.act(&mut context));
     }
 
-    fn context<'a>(&'a mut self, lab: &'a mut Observed) -> (&'a mut Vec<Client>, Context<'a>) {
+    fn context<'a>(&'a mut self, lab: &'a mut ObservedWorld) -> (&'a mut Vec<Client>, Context<'a>) {
         let Self {
             host,
             ledger,
@@ -279,7 +286,7 @@ impl QueueSide {
         )
     }
 
-    fn admit(&mut self, named: &Destination) -> Done {
+    fn admit(&mut self, named: &Destination) -> CommandResult {
         if self.destinations.len() >= DESTINATIONS_MAX && !self.destinations.contains(named) {
             return Err(coded!(
                 "labDestinationsMax",
@@ -291,7 +298,7 @@ impl QueueSide {
         Ok(())
     }
 
-    fn enter(&mut self, lab: &mut Observed, spec: Spec) -> Done {
+    fn enter(&mut self, lab: &mut ObservedWorld, spec: Spec) -> CommandResult {
         let (clients, mut context) = self.context(lab);
         let mut client = Client::new(spec);
         for old in clients
@@ -315,7 +322,12 @@ impl QueueSide {
         Ok(())
     }
 
-    fn command_client(&mut self, lab: &mut Observed, id: FactId, command: &Command) -> Done {
+    fn command_client(
+        &mut self,
+        lab: &mut ObservedWorld,
+        id: FactId,
+        command: &Command,
+    ) -> CommandResult {
         let (clients, mut context) = self.context(lab);
         let Some(client) = clients
             .iter_mut()
@@ -335,7 +347,7 @@ impl QueueSide {
         Ok(())
     }
 
-    fn change(&mut self, lab: &mut Observed, to: Process) -> Done {
+    fn change(&mut self, lab: &mut ObservedWorld, to: Process) -> CommandResult {
         use Process::*;
         let server = self.host.newest();
         match (self.state, to) {
@@ -365,22 +377,24 @@ impl QueueSide {
     }
 
     /// Notes the server's new state, and returns the fact.
-    fn set(&mut self, lab: &mut Observed, state: Process) -> FactId {
+    fn set(&mut self, lab: &mut ObservedWorld, state: Process) -> FactId {
         self.state = state;
         lab.recorder.client = Some(Name::of(SERVER));
         lab.recorder
             .note(
                 Node::Client(Name::of(SERVER)),
                 Vec::new(),
-                What::Process { state },
+                FactKind::Process { state },
             )
             .id
     }
 
-    fn end(&mut self, lab: &mut Observed) {
+    fn end(&mut self, lab: &mut ObservedWorld) {
         let end = self.set(lab, Process::Crashed);
-        (self.ended, self.is_loaded) = (Some(end), false);
-        (self.receivers, self.subscriptions) = Default::default();
+        self.ended = Some(end);
+        self.is_loaded = false;
+        self.receivers = Default::default();
+        self.subscriptions = Default::default();
         self.ledger.cut_off(&mut lab.recorder, None, end);
     }
 
@@ -413,41 +427,42 @@ impl QueueSide {
     }
 
     /// Takes everything that the host has to tell.
-    fn listen(&mut self, lab: &mut Observed) {
-        while let Some(mut heard) = self.host.pop() {
+    fn listen(&mut self, lab: &mut ObservedWorld) {
+        while let Some(mut host_event) = self.host.pop() {
             let now = lab.now();
-            if let Heard::Event(_, event) = &mut heard {
+            if let Heard::Event(_, event) = &mut host_event {
                 self.subscriptions
                     .rename_in_event(self.host.queues(), event);
             }
-            match &heard {
+            match &host_event {
                 Heard::Event(_, event) => self.trace(lab, event),
                 Heard::State(_, state) => self.server_is(lab, state),
-                _ if self.admin.connection.take(&mut self.host, now, &heard) => {}
+                _ if self.admin.connection.take(&mut self.host, now, &host_event) => {}
                 _ => drop(
                     self.clients
                         .iter_mut()
-                        .any(|client| client.take(&mut self.host, now, &heard)),
+                        .any(|client| client.take(&mut self.host, now, &host_event)),
                 ),
             }
         }
         lab.observe();
     }
 
-    fn server_is(&mut self, lab: &mut Observed, state: &State) {
+    fn server_is(&mut self, lab: &mut ObservedWorld, state: &State) {
         let node = Node::Client(Name::of(SERVER));
         match state {
             State::Loading => {}
             State::Running | State::Blocked(_) if self.is_loaded => {}
             State::Running | State::Blocked(_) => {
-                (self.is_loaded, self.last_seen) = (true, None);
+                self.is_loaded = true;
+                self.last_seen = None;
                 let fact = QueueFact {
                     messages: Vec::new(),
                     queue: None,
                     step: Step::Loaded,
                 };
                 lab.recorder
-                    .add(node, Some(self.started), Vec::new(), What::Queue(fact));
+                    .add(node, Some(self.started), Vec::new(), FactKind::Queue(fact));
                 let seen = self.seen(MESSAGES_ALL);
                 let found = scene::each(&seen["queues"]).flat_map(|queue| {
                     scene::each(&queue["messages"]).filter_map(|message| {
@@ -472,7 +487,7 @@ impl QueueSide {
                 let failed = lab.recorder.note(
                     node,
                     Vec::new(),
-                    What::Failed {
+                    FactKind::Failed {
                         error: error.to_owned(),
                     },
                 );
@@ -482,7 +497,7 @@ impl QueueSide {
         }
     }
 
-    fn trace(&mut self, lab: &mut Observed, event: &Event) {
+    fn trace(&mut self, lab: &mut ObservedWorld, event: &Event) {
         let worker = match event {
             Event::Delivered { connection, .. } => self.receiver(*connection),
             Event::Routed {

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use tabmq_queue_sim::{Method, methods};
 
-use super::connection::{Connection, Said};
+use super::connection::{Connection, ConnectionEvent};
 use super::ledger::Ledger;
 use super::spec::PublisherSpec;
 use super::status::Status;
@@ -70,12 +70,13 @@ impl Publisher {
         to: &mut Recorder,
         ledger: &mut Ledger,
         via: &mut Connection,
-        said: Said,
+        connection_event: ConnectionEvent,
         server_end: Option<FactId>,
     ) {
-        match said {
-            Said::Opened => {
-                (self.is_open, self.last_tag) = (true, 0);
+        match connection_event {
+            ConnectionEvent::Opened => {
+                self.is_open = true;
+                self.last_tag = 0;
                 if self.spec.confirms && self.spec.jms.is_none() {
                     via.send(&methods::confirm_select());
                 }
@@ -84,7 +85,7 @@ impl Publisher {
                     self.publish(via, message);
                 }
             }
-            Said::Received(received) => {
+            ConnectionEvent::Received(received) => {
                 // No queue of the Lab refuses a message, so there are no nacks.
                 let Method::BasicAck {
                     delivery_tag,
@@ -101,14 +102,14 @@ impl Publisher {
                     ledger.confirm(to, &self.spec.client, number);
                 }
             }
-            Said::Frame(receipt) => {
+            ConnectionEvent::Frame(receipt) => {
                 let tag = receipt.text("receipt-id").and_then(|id| id.parse().ok());
                 if let Some(message) = tag.and_then(|tag| self.unconfirmed.remove(&tag)) {
                     ledger.confirm(to, &self.spec.client, message.number);
                 }
             }
-            Said::Refused(_) => self.is_open = false,
-            Said::Closed => {
+            ConnectionEvent::Refused(_) => self.is_open = false,
+            ConnectionEvent::Closed => {
                 self.is_open = false;
                 // It may have published between the server's end and now.
                 if let Some(end) = server_end {

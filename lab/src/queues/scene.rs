@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::client::{Client, Spec};
 use super::jms::spec::Destination;
-use super::ledger::{Counted, Ledger};
+use super::ledger::{Counter, Ledger};
 use super::spec::WorkerSpec;
 
 /// How many messages of a queue, of a worker, or of those that are gone are drawn.
@@ -23,7 +23,7 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
                 let count = |what| ledger.counted(what, |name| *name == *spec.client).len();
                 json!({
                     "exchange": spec.exchange.as_deref().unwrap_or(""), "published": status.done, "count": status.count,
-                    "confirmed": spec.confirms.then(|| count(Counted::Confirmed)), "unconfirmed": count(Counted::Unconfirmed),
+                    "confirmed": spec.confirms.then(|| count(Counter::Confirmed)), "unconfirmed": count(Counter::Unconfirmed),
                 })
             }
             Spec::Worker(spec) => consumer(id, client, spec, &seen, ledger),
@@ -51,7 +51,7 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
         "queues": Value::from_iter(each(&seen["queues"]).map(|known| queue(known, ledger))),
         "underWay": Value::from_iter(ledger.under_way.iter().copied().take(MESSAGES_MAX.into())),
         "producers": producers, "consumers": consumers,
-        "gone": { "vanished": last(Counted::Vanished), "unrouted": last(Counted::Unrouted), "discarded": last(Counted::Discarded) },
+        "gone": { "vanished": last(Counter::Vanished), "unrouted": last(Counter::Unrouted), "discarded": last(Counter::Discarded) },
     })
 }
 

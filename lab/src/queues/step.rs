@@ -6,6 +6,7 @@ use tabmq_queues::{DeathReason, DropReason};
 
 use crate::command::Name;
 
+/// The details of a fact about queues.
 #[derive(Debug, Serialize)]
 pub struct QueueFact {
     /// The numbers of the messages.

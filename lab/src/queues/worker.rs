@@ -10,8 +10,8 @@ use tabmq_queue_sim::{Method, Received, methods};
 use tabmq_queues::{Message, Table, Value};
 use tabmq_stomp::frame::Frame;
 
-use super::connection::{Connection, Said};
-use super::ledger::{Counted, Ledger, number_in};
+use super::connection::{Connection, ConnectionEvent};
+use super::ledger::{Counter, Ledger, number_in};
 use super::publisher::POISON;
 use super::spec::{CrashPoint, OnFailure, WorkerSpec};
 use super::status::Status;
@@ -40,6 +40,7 @@ pub struct Worker {
     verdict: Option<bool>,
 }
 
+/// A delivery that is to be processed.
 #[derive(Clone)]
 pub struct Task {
     pub number: i32,
@@ -79,14 +80,14 @@ impl Worker {
         to: &mut Recorder,
         ledger: &mut Ledger,
         via: &mut Connection,
-        said: Said,
+        connection_event: ConnectionEvent,
         server_end: Option<FactId>,
     ) {
-        if let Said::Opened | Said::Closed = said {
-            self.may_send = matches!(said, Said::Opened);
+        if let ConnectionEvent::Opened | ConnectionEvent::Closed = connection_event {
+            self.may_send = matches!(connection_event, ConnectionEvent::Opened);
         }
-        match said {
-            Said::Opened => match &self.spec.jms {
+        match connection_event {
+            ConnectionEvent::Opened => match &self.spec.jms {
                 Some(receiver) => via.write(|client| client.subscribe(receiver)),
                 None => {
                     if self.spec.service.is_given {
@@ -100,17 +101,19 @@ impl Worker {
                     ));
                 }
             },
-            Said::Frame(frame) if frame.command == "RECEIPT" => self.confirmed(),
-            Said::Received(received) if matches!(received.method, Method::BasicAck { .. }) => {
+            ConnectionEvent::Frame(frame) if frame.command == "RECEIPT" => self.confirmed(),
+            ConnectionEvent::Received(received)
+                if matches!(received.method, Method::BasicAck { .. }) =>
+            {
                 self.confirmed()
             }
-            Said::Frame(message) => self.tasks.extend(task_in(&message)),
-            Said::Received(received) => self.tasks.extend(task_of(&received)),
+            ConnectionEvent::Frame(message) => self.tasks.extend(task_in(&message)),
+            ConnectionEvent::Received(received) => self.tasks.extend(task_of(&received)),
             // Its acks would be void, and the server delivers the messages again.
-            Said::Refused(_) | Said::Closed if !self.spec.auto_ack => {
+            ConnectionEvent::Refused(_) | ConnectionEvent::Closed if !self.spec.auto_ack => {
                 (self.tasks, self.since, self.copies, self.verdict) = Default::default()
             }
-            Said::Refused(_) | Said::Closed => {
+            ConnectionEvent::Refused(_) | ConnectionEvent::Closed => {
                 let has = |number| self.tasks.iter().any(|task| task.number == number);
                 ledger.miss(to, &self.spec.client, has, server_end);
             }
@@ -150,7 +153,8 @@ impl Worker {
             && spec.crash_point == CrashPoint::Midway
             && worked_ms >= status.pace_ms / 2
         {
-            (status.state, status.has_crashed) = (Process::Crashed, true);
+            status.state = Process::Crashed;
+            status.has_crashed = true;
             return;
         }
         if worked_ms < status.pace_ms {
@@ -173,7 +177,7 @@ impl Worker {
                 (!is_acked && !spec.auto_ack).then_some(spec.on_failure == OnFailure::Requeue);
             ledger.reject(to, client, number, queue, requeue);
             if service.dead_letters.is_some() {
-                ledger.count(Counted::DeadLettered, number, Some(queue), Some(client));
+                ledger.count(Counter::DeadLettered, number, Some(queue), Some(client));
             } else if requeue.is_none() {
                 ledger.abandon(to, client, number, queue);
             }
@@ -236,7 +240,8 @@ impl Worker {
         self.since = None;
         let is_fatal = self.is_fatal(number, status);
         if is_fatal {
-            (status.state, status.has_crashed) = (Process::Crashed, true);
+            status.state = Process::Crashed;
+            status.has_crashed = true;
         }
         if spec.auto_ack || !is_fatal {
             ledger.release(number, &spec.queue);

@@ -18,6 +18,7 @@ use super::world::World;
 
 const WAIT: Duration = Duration::from_millis(500);
 
+/// The verifying consumer, with the records that it has read.
 pub(super) struct Audit {
     handle: Handle<Consumer>,
     poll: CallId,

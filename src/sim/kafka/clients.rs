@@ -8,7 +8,7 @@ use std::rc::Rc;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::{CallId, Client, ClientError, ClientInput, Producer};
 
-use super::happening::ToClient;
+use super::event::ToClient;
 use super::wired::{Said, Wired, wire_with_date};
 use super::world::World;
 
@@ -25,7 +25,7 @@ pub struct Driven<C: Client> {
     /// The number of inputs that the client has received.
     pub turns: u64,
     /// Shared by all clients: see `Clients::take_news`.
-    news: Rc<Cell<bool>>,
+    has_news: Rc<Cell<bool>>,
 }
 
 impl<C: Client> Driven<C> {
@@ -42,9 +42,9 @@ impl<C: Client> Driven<C> {
     fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
         self.turns += 1;
         let now = world.now();
-        let wake_at = self.wired.give(world, input, |said| {
-            self.news.set(true);
-            match said {
+        let wake_at = self.wired.give(world, input, |notification| {
+            self.has_news.set(true);
+            match notification {
                 Said::Reply(call, result) => {
                     assert!(
                         self.unanswered.remove(&call),
@@ -59,14 +59,15 @@ impl<C: Client> Driven<C> {
     }
 }
 
-trait Runs {
+/// A client of any type, so that `Clients` can keep them all in one list.
+trait AnyClient {
     fn wake(&mut self, world: &mut World);
     /// Passes an input to this client. Returns false if the input is for another client.
     fn take(&mut self, world: &mut World, what: &ToClient) -> bool;
     fn hang_up(&mut self, world: &mut World);
 }
 
-impl<C: Client> Runs for Driven<C> {
+impl<C: Client> AnyClient for Driven<C> {
     fn wake(&mut self, world: &mut World) {
         self.give(world, ClientInput::Tick);
     }
@@ -86,7 +87,7 @@ impl<C: Client> Runs for Driven<C> {
 
 /// A client that runs in `Clients`.
 pub struct Handle<C: Client> {
-    name: usize,
+    id: usize,
     driven: Rc<RefCell<Driven<C>>>,
 }
 
@@ -117,11 +118,12 @@ impl<C: Client> Handle<C> {
     }
 }
 
-struct Running {
-    name: usize,
-    client: Rc<RefCell<dyn Runs>>,
-    /// A copy of the client's own time: `Clients::step` reads it for every client before every
-    /// step.
+/// A client in the list of `Clients`.
+struct RunningClient {
+    id: usize,
+    client: Rc<RefCell<dyn AnyClient>>,
+    /// When the client needs a tick. It is shared with the client, because `Clients::step` reads it
+    /// for every client before every step.
     wake_at: Rc<Cell<Option<Instant>>>,
 }
 
@@ -129,9 +131,9 @@ struct Running {
 #[derive(Default)]
 pub struct Clients {
     /// In the order in which they started.
-    running: Vec<Running>,
-    next_name: usize,
-    news: Rc<Cell<bool>>,
+    running: Vec<RunningClient>,
+    last_id: usize,
+    has_news: Rc<Cell<bool>>,
 }
 
 impl Clients {
@@ -155,23 +157,24 @@ impl Clients {
             replies: Vec::new(),
             events: Vec::new(),
             turns: 0,
-            news: self.news.clone(),
+            has_news: self.has_news.clone(),
         }));
-        self.next_name += 1;
-        self.running.push(Running {
-            name: self.next_name,
+
+        self.last_id += 1;
+        self.running.push(RunningClient {
+            id: self.last_id,
             client: driven.clone(),
             wake_at,
         });
         Handle {
-            name: self.next_name,
+            id: self.last_id,
             driven,
         }
     }
 
     /// True if any client has a new result or event since the last call.
     pub fn take_news(&self) -> bool {
-        self.news.take()
+        self.has_news.take()
     }
 
     /// Ends a client's process. Its connections close.
@@ -179,7 +182,7 @@ impl Clients {
         if let Some(at) = self
             .running
             .iter()
-            .position(|running| running.name == client.name)
+            .position(|running| running.id == client.id)
         {
             self.running.remove(at).client.borrow_mut().hang_up(world);
         }
@@ -187,7 +190,7 @@ impl Clients {
 
     /// Stops a client without closing its connections.
     pub fn silence<C: Client>(&mut self, client: &Handle<C>) {
-        self.running.retain(|running| running.name != client.name);
+        self.running.retain(|running| running.id != client.id);
     }
 
     /// Runs the next event of the world or of a client. If that event is later than `until`, this
@@ -200,6 +203,7 @@ impl Clients {
             .fold(None, earliest);
         let limit = wake_at.map_or(until, |at| at.min(until));
         let stepped = world.step(limit.max(world.now()));
+
         while let Some(what) = world.pop_inbox() {
             for running in &self.running {
                 if running.client.borrow_mut().take(world, &what) {
@@ -210,6 +214,7 @@ impl Clients {
         if stepped {
             return true;
         }
+
         let mut woken = false;
         for running in &self.running {
             if running.wake_at.get().is_some_and(|at| at <= world.now()) {

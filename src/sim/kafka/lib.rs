@@ -1,20 +1,26 @@
-//! Simulates a whole cluster under virtual time, determined by one seed: real brokers on simulated
-//! hosts, real clients, and faults, while invariants are checked. `docs/dev/testing.md` is the
-//! guide.
+//! Simulates a whole cluster in virtual time. Real brokers and real clients run on simulated hosts,
+//! faults are injected, and invariants are checked after every step. One seed determines the whole
+//! run. `docs/dev/testing.md` is the guide.
 //!
-//! - `world`: the brokers' hosts, the network and virtual time. `node` and `storage`: one host.
-//!   `queue`: the events that are scheduled, each a `happening`. `tap`: reports for the Lab.
-//!   `wired`: one client's connections.
-//! - `clients`: runs clients in a world. `workload`: what the clients do in a run, with `transfers`
-//!   (transactions), `audit` (their reader), `relay` (read, process, write) and `workers` (a share
-//!   group).
-//!   `membership`: a broker that joins and leaves.
-//! - `fault`: the faults of a run, as data. `schedule`: begins and ends them. `contest`: a fault
-//!   with a file of its own. `computer`: sleep, jumps of the `wall_clock`, and storage that loses
-//!   values or stalls. `host_bug`: known bugs of hosts.
-//! - `run`: one seed from beginning to end. `shrink`: removes the faults that a failure does not
-//!   need.
-//! - `history`: the committed records. `invariants`: the rules that must hold, one file each.
+//! Start with `run`, which plays one seed from beginning to end.
+//!
+//! | Modules | Contents |
+//! | --- | --- |
+//! | `world` | The brokers' hosts, the network and virtual time |
+//! | `node`, `storage`, `journaled` | One host, with its storage and write-ahead log |
+//! | `event`, `queue` | The scheduled events, and their queue |
+//! | `tap` | Reports of what the world does, for the Lab |
+//! | `wired`, `clients` | One client's connections, and a runner for many clients |
+//! | `workload` | What the clients do in a run |
+//! | `transfers`, `audit` | Transactional producers, and the consumer that verifies them |
+//! | `relay`, `workers` | A consume-transform-produce program, and a share group |
+//! | `membership` | A broker that joins and leaves |
+//! | `fault`, `schedule` | The faults of a run as data, and their injection |
+//! | `contest`, `outage` | A forced quorum election, and an outage of all brokers |
+//! | `computer`, `wall_clock` | Sleep, jumps of the date, and storage that loses values or stalls |
+//! | `host_bug` | Imitations of the real hosts' known bugs |
+//! | `history`, `invariants` | The committed records, and the rules that must hold |
+//! | `shrink` | Removes the faults that a failure does not need |
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -23,8 +29,8 @@ mod audit;
 pub mod clients;
 mod computer;
 mod contest;
+mod event;
 mod fault;
-mod happening;
 mod history;
 mod host_bug;
 pub mod invariants;
@@ -50,8 +56,8 @@ mod workload;
 mod world;
 
 pub use computer::ComputerFault;
+pub use event::ToClient;
 pub use fault::{Fault, FaultKind};
-pub use happening::ToClient;
 pub use host_bug::HostBug;
 pub use run::{FullPlan, Outcome, Plan, run, run_and_trace};
 pub use schedule::{Affected, Reached, Schedule, WithComputer};

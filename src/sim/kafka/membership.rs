@@ -38,7 +38,7 @@ enum State {
     Gone,
 }
 
-/// See the file's head.
+/// Adds one broker to the cluster during a run, and decommissions it again.
 pub struct Membership {
     id: BrokerId,
     config: BrokerConfig,
@@ -96,10 +96,10 @@ impl Membership {
         })
     }
 
-    /// Takes the next step if it is due. `told` is the highest offset up to which any broker has
-    /// replayed the metadata log: a broker that has replayed less does not know which partitions
-    /// are on the leaving broker.
-    pub fn act(&mut self, world: &mut World, told: Offset, rng: &mut Rng) {
+    /// Takes the next step if it is due. `replayed_max` is the highest offset up to which any
+    /// broker has replayed the metadata log: a broker that has replayed less does not know which
+    /// partitions are on the leaving broker.
+    pub fn act(&mut self, world: &mut World, replayed_max: Offset, rng: &mut Rng) {
         for (_, call, result) in self.admin.take_replies() {
             if self.call == Some(call) {
                 self.call = None;
@@ -121,12 +121,13 @@ impl Membership {
             State::Member if !self.took => {
                 if world.broker(self.id).is_some_and(Broker::is_running) {
                     self.took = true;
-                    let moves = newest(world, self.id, told).map(|image| self.taken(image, rng));
+                    let moves =
+                        newest(world, self.id, replayed_max).map(|image| self.taken(image, rng));
                     self.call(world, moves.unwrap_or_default());
                 }
             }
             State::Member => self.state = State::Moving,
-            State::Moving | State::Stopping | State::Gone => self.move_on(world, told, rng),
+            State::Moving | State::Stopping | State::Gone => self.move_on(world, replayed_max, rng),
             State::Unregistering => {
                 let call = AdminCall::UnregisterBroker(self.id.0);
                 self.call = Some(self.admin.call(world, call));
@@ -134,8 +135,9 @@ impl Membership {
         }
     }
 
-    fn move_on(&mut self, world: &mut World, told: Offset, rng: &mut Rng) {
-        let Some(moves) = newest(world, self.id, told).map(|image| self.given_away(image, rng))
+    fn move_on(&mut self, world: &mut World, replayed_max: Offset, rng: &mut Rng) {
+        let Some(moves) =
+            newest(world, self.id, replayed_max).map(|image| self.given_away(image, rng))
         else {
             return;
         };
@@ -229,11 +231,11 @@ impl Membership {
 }
 
 /// The newest image among the other brokers; `None` while all of them have replayed less than
-/// `told`.
-fn newest(world: &World, but: BrokerId, told: Offset) -> Option<&MetadataImage> {
+/// `replayed_max`.
+fn newest(world: &World, but: BrokerId, replayed_max: Offset) -> Option<&MetadataImage> {
     let others = world.ids().into_iter().filter(|id| *id != but);
     let newest = others
         .filter_map(|id| world.broker(id))
         .max_by_key(|broker| broker.replayed())?;
-    (newest.replayed() >= told).then(|| newest.image())
+    (newest.replayed() >= replayed_max).then(|| newest.image())
 }

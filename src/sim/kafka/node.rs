@@ -76,12 +76,13 @@ pub(super) struct ArmedCrash {
     pub(super) seed: u64,
 }
 
+/// The simulated machine of one broker.
 #[derive(Clone)]
 pub(super) struct Node {
     pub(super) config: BrokerConfig,
     pub(super) storage: FaultyStorage,
     /// True if the last input told the broker that its storage is full.
-    pub(super) told_full: bool,
+    pub(super) was_full: bool,
     /// The broker's previous storage, which a fault has removed.
     pub(super) lost: Option<FaultyStorage>,
     /// `None` while the broker is stopped or crashed.
@@ -107,7 +108,7 @@ impl Node {
         Self {
             config,
             storage: FaultyStorage::default(),
-            told_full: false,
+            was_full: false,
             lost: None,
             broker: None,
             incarnation: 0,
@@ -126,7 +127,7 @@ impl Node {
     pub(super) fn start(&mut self, seed: u64, now: Instant, origin_ms: i64) {
         self.config.has_run |= self.incarnation > 0;
         self.incarnation += 1;
-        self.told_full = false;
+        self.was_full = false;
         self.started_at = now;
         self.clock.set_origin(origin_ms);
         let now = self.clock.read(now);

@@ -9,14 +9,20 @@ use std::collections::BinaryHeap;
 
 use tabmq_base::time::Instant;
 
-/// The time of an event, and its number in the order of addition.
-type Due = (Instant, u64);
+/// An event's entry in the heap. The order of the fields is the order of the events.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    at: Instant,
+    /// The event's number in the order of addition.
+    number: u64,
+    /// The index of the event's slot. The slot is empty if `take_all` has taken the event.
+    slot: usize,
+}
 
-/// See the file's head.
+/// A priority queue of events, from which the earliest is taken first.
 #[derive(Debug, Clone)]
 pub(super) struct Queue<T> {
-    /// The key and the slot of each event. The slot is empty if `take_all` has taken the event.
-    heap: BinaryHeap<Reverse<(Due, usize)>>,
+    heap: BinaryHeap<Reverse<Key>>,
     slots: Vec<Option<T>>,
     free: Vec<usize>,
     next_number: u64,
@@ -36,15 +42,19 @@ impl<T> Default for Queue<T> {
 }
 
 impl<T> Queue<T> {
-    pub(super) fn push(&mut self, at: Instant, thing: T) {
+    pub(super) fn push(&mut self, at: Instant, event: T) {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.slots.push(None);
             self.slots.len() - 1
         });
-        if let Some(place) = self.slots.get_mut(slot) {
-            *place = Some(thing);
+        if let Some(entry) = self.slots.get_mut(slot) {
+            *entry = Some(event);
         }
-        self.heap.push(Reverse(((at, self.next_number), slot)));
+        self.heap.push(Reverse(Key {
+            at,
+            number: self.next_number,
+            slot,
+        }));
         self.next_number += 1;
     }
 
@@ -61,16 +71,16 @@ impl<T> Queue<T> {
     /// Takes the first event if it is due at `until` or before.
     pub(super) fn pop(&mut self, until: Instant) -> Option<(Instant, T)> {
         loop {
-            let Reverse(((at, number), slot)) = *self.heap.peek()?;
+            let Reverse(Key { at, number, slot }) = *self.heap.peek()?;
             let taken_before = self.slots.get(slot).is_none_or(Option::is_none);
             if at > until && !taken_before {
                 return None;
             }
             self.heap.pop();
             self.free.push(slot);
-            if let Some(thing) = self.slots.get_mut(slot).and_then(Option::take) {
+            if let Some(event) = self.slots.get_mut(slot).and_then(Option::take) {
                 self.last_popped = number;
-                return Some((at, thing));
+                return Some((at, event));
             }
         }
     }
@@ -81,7 +91,7 @@ impl<T> Queue<T> {
         until: Instant,
         chosen: impl Fn(&T) -> bool,
     ) -> Option<(Instant, T)> {
-        let Reverse((_, slot)) = *self.heap.peek()?;
+        let Reverse(Key { slot, .. }) = *self.heap.peek()?;
         self.slots
             .get(slot)?
             .as_ref()
@@ -97,16 +107,16 @@ impl<T> Queue<T> {
                 .and_then(Option::as_ref)
                 .is_some_and(&chosen)
         };
-        let mut keys: Vec<(Due, usize)> = self
+        let mut keys: Vec<Key> = self
             .heap
             .iter()
             .map(|Reverse(key)| *key)
-            .filter(|(_, slot)| is_chosen(*slot))
+            .filter(|key| is_chosen(key.slot))
             .collect();
         keys.sort_unstable();
         // `pop` frees the slots when it reaches their keys.
         keys.into_iter()
-            .filter_map(|(_, slot)| self.slots.get_mut(slot)?.take())
+            .filter_map(|key| self.slots.get_mut(key.slot)?.take())
             .collect()
     }
 }
@@ -118,8 +128,8 @@ mod tests {
     #[test]
     fn things_come_by_time_and_then_in_the_order_they_were_put_in() {
         let mut queue = Queue::default();
-        for (at, thing) in [(7, "c"), (5, "a"), (5, "b"), (9, "d")] {
-            queue.push(Instant(at), thing);
+        for (at, event) in [(7, "c"), (5, "a"), (5, "b"), (9, "d")] {
+            queue.push(Instant(at), event);
         }
         assert_eq!(queue.pop(Instant(4)), None);
         assert_eq!(queue.pop(Instant(5)), Some((Instant(5), "a")));
@@ -134,10 +144,10 @@ mod tests {
     #[test]
     fn what_was_taken_out_of_turn_does_not_come_again_nor_stand_in_the_way() {
         let mut queue = Queue::default();
-        for (at, thing) in [(7, 3), (5, 1), (6, 2), (5, 4)] {
-            queue.push(Instant(at), thing);
+        for (at, event) in [(7, 3), (5, 1), (6, 2), (5, 4)] {
+            queue.push(Instant(at), event);
         }
-        assert_eq!(queue.take_all(|thing| thing % 2 == 1), [1, 3]);
+        assert_eq!(queue.take_all(|event| event % 2 == 1), [1, 3]);
         queue.push(Instant(5), 5);
         assert_eq!(queue.pop(Instant(5)), Some((Instant(5), 4)));
         assert_eq!(queue.pop(Instant(5)), Some((Instant(5), 5)));

@@ -6,8 +6,8 @@ use bytes::Bytes;
 
 use tabmq_base::time::Instant;
 
-/// The results that clients got, with their times.
-pub(super) type Told = Vec<(Instant, String)>;
+/// Lines for a run's trace, each with its time.
+pub(super) type TraceLines = Vec<(Instant, String)>;
 
 /// The name of a record, unique in a run: its value begins with it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

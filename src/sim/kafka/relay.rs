@@ -20,7 +20,7 @@ use tabmq_client::{
 
 use super::clients::{Clients, Handle};
 use super::invariants::{Checker, RESULTS};
-use super::records::Told;
+use super::records::TraceLines;
 use super::workers::LEDGER;
 use super::world::World;
 
@@ -31,6 +31,7 @@ const WAIT: Duration = Duration::from_millis(500);
 /// One in this many steps starts a new process.
 const STEPS_PER_PROCESS: u64 = 30;
 
+/// How far a process is with its current transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
     Beginning,
@@ -43,6 +44,7 @@ enum Step {
     Ended,
 }
 
+/// One instance of the program, with its consumer and its transactional producer.
 struct Process {
     name: String,
     producer: Handle<Producer>,
@@ -128,14 +130,14 @@ impl Relay {
         &mut self,
         world: &mut World,
         clients: &mut Clients,
-        told: &mut Told,
+        trace: &mut TraceLines,
         checker: &Checker,
     ) {
         let mut starts = false;
         let newest = self.processes.len().saturating_sub(1);
         for (at, process) in self.processes.iter_mut().enumerate() {
             let before = process.step;
-            process.gather(world, told);
+            process.gather(world, trace);
             if process.step == before || at != newest {
                 continue;
             }
@@ -156,7 +158,7 @@ impl Relay {
             .processes
             .extract_if(.., |process| process.step == Step::Ended)
         {
-            told.push((world.now(), format!("{}: its process ends", process.name)));
+            trace.push((world.now(), format!("{}: its process ends", process.name)));
             clients.kill(world, &process.producer);
             clients.kill(world, &process.consumer);
         }
@@ -185,9 +187,9 @@ fn missing(checker: &Checker) -> Option<i64> {
 }
 
 impl Process {
-    fn gather(&mut self, world: &mut World, told: &mut Told) {
+    fn gather(&mut self, world: &mut World, trace: &mut TraceLines) {
         for (when, _, result) in self.producer.take_replies() {
-            told.push((when, format!("{}: {result:?}", self.name)));
+            trace.push((when, format!("{}: {result:?}", self.name)));
             self.step = if result.is_ok() {
                 self.proceed(world)
             } else {
@@ -205,7 +207,7 @@ impl Process {
             };
             self.step = match batches.first() {
                 Some(batch) => {
-                    told.push((when, format!("{}: reads {:?}", self.name, batch.offsets())));
+                    trace.push((when, format!("{}: reads {:?}", self.name, batch.offsets())));
                     self.process(world, batch)
                 }
                 None => self.read(world),

@@ -21,7 +21,7 @@ use super::world::{Latencies, World};
 const START: Instant = Instant(1_800_000_000_000);
 /// A new cluster runs within this time.
 const BOOT_MAX: Duration = Duration::from_secs(15);
-/// The most turns of a run. The longest run so far took a tenth; a run with more is in a loop.
+/// A run with more turns than this is in a loop. The longest run so far took a tenth of it.
 const TURNS_MAX: u64 = 1_000_000;
 /// Within this time after the last fault, every call has its result, every partition has a leader,
 /// and every replica and group has caught up. The slowest timeouts in it are a producer's delivery
@@ -56,6 +56,7 @@ impl Plan {
             storage_max: Duration::from_millis(1 + rng.below(12)),
         };
         let span = Duration::from_millis(3000 + rng.below(5000));
+
         let mut faults = fault::draw(&mut rng, brokers, CONSUMERS, span);
         faults.extend(fault::draw_contest(seed, brokers, span));
         faults.extend(fault::draw_return(seed, brokers, span));
@@ -77,7 +78,7 @@ impl Plan {
             .faults
             .iter()
             .enumerate()
-            .filter(|(at, _)| kept.contains(at));
+            .filter(|(number, _)| kept.contains(number));
         Plan {
             faults: faults.map(|(_, fault)| fault.clone()).collect(),
             ..self.clone()
@@ -102,7 +103,8 @@ impl Plan {
     }
 }
 
-/// A plan with the faults of the computer. Their numbers follow those of the cluster's faults.
+/// A plan that also has faults of the computer, such as sleep. These are numbered after the
+/// cluster's faults.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct FullPlan {
@@ -129,16 +131,16 @@ impl FullPlan {
 
     /// The same plan with only these of its faults, by number.
     pub fn with_faults(&self, kept: &[usize]) -> FullPlan {
-        let own = (self.cluster.faults.len()..)
+        let computer = (self.cluster.faults.len()..)
             .zip(&self.computer)
-            .filter(|(at, _)| kept.contains(at));
+            .filter(|(number, _)| kept.contains(number));
         FullPlan {
             cluster: self.cluster.with_faults(kept),
-            computer: own.map(|(_, fault)| *fault).collect(),
+            computer: computer.map(|(_, fault)| *fault).collect(),
         }
     }
 
-    /// As [`run_and_trace`], and counts the faults of the computer.
+    /// Like [`run_and_trace`], but also injects the faults of the computer, and counts them.
     pub fn run(&self, always_traces: bool) -> (Outcome, Reached) {
         run_with(&self.cluster, &self.computer, always_traces)
     }
@@ -160,14 +162,14 @@ fn config(id: i32) -> BrokerConfig {
 }
 
 const CONFIGS: [(&str, &str); 16] = [
-    // A run writes some kilobytes of metadata.
+    // A run writes only a few kilobytes of metadata, which must be enough for snapshots.
     ("metadata.log.max.record.bytes.between.snapshots", "1500"),
     ("controller.quorum.fetch.snapshot.max.bytes", "700"),
     ("min.insync.replicas", "2"),
     ("default.replication.factor", "3"),
     ("offsets.topic.replication.factor", "3"),
     ("offsets.topic.num.partitions", "2"),
-    // As the consumers ask for in the classic protocol.
+    // These match what the consumers request in the classic protocol.
     ("group.consumer.session.timeout.ms", "1500"),
     ("group.consumer.heartbeat.interval.ms", "200"),
     ("group.share.min.heartbeat.interval.ms", "100"),
@@ -176,7 +178,7 @@ const CONFIGS: [(&str, &str); 16] = [
     ("share.coordinator.state.topic.num.partitions", "2"),
     ("transaction.state.log.num.partitions", "2"),
     ("leader.imbalance.check.interval.seconds", "3"),
-    // For the dead letters of a share group, in some runs.
+    // In some runs, a share group writes dead letters.
     ("errors.deadletterqueue.auto.create.topics.enable", "true"),
     ("request.timeout.ms", "5000"),
 ];
@@ -198,8 +200,8 @@ pub struct Outcome {
     pub trace: Vec<String>,
 }
 
-/// Runs a plan to its end, or to the first violation, of which the outcome has the trace. A broken
-/// assertion of the core is a violation as well, where panics unwind.
+/// Runs a plan to its end, or to the first violation. After a violation, the outcome has the trace.
+/// Where panics unwind, a failed assertion in the engine counts as a violation too.
 pub fn run(plan: &Plan) -> Outcome {
     run_and_trace(plan, false)
 }
@@ -211,8 +213,8 @@ pub fn run_and_trace(plan: &Plan, always: bool) -> Outcome {
 
 fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, Reached) {
     let mut run = Run::new(plan, computer);
-    let ended = catch_unwind(AssertUnwindSafe(|| run.go()));
-    let violation = match ended {
+    let result = catch_unwind(AssertUnwindSafe(|| run.run_phases()));
+    let violation = match result {
         Ok(checked) => checked.err(),
         Err(panic) => {
             let text = panic.downcast_ref::<String>().map(String::as_str);
@@ -224,6 +226,7 @@ fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, 
             })
         }
     };
+
     let trace = if always || violation.is_some() {
         run.trace()
     } else {
@@ -231,6 +234,7 @@ fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, 
     };
     let mut reached = run.schedule.reached();
     reached.extend((run.dates.expiries > 0).then_some(("records expire", run.dates.expiries)));
+
     let outcome = Outcome {
         events: run.world.steps(),
         digest: run.world.digest(),
@@ -242,6 +246,7 @@ fn run_with(plan: &Plan, computer: &[ComputerFault], always: bool) -> (Outcome, 
     (outcome, reached)
 }
 
+/// The state of a run in progress.
 struct Run<'a> {
     plan: &'a Plan,
     world: World,
@@ -249,6 +254,7 @@ struct Run<'a> {
     checker: Checker,
     schedule: Schedule,
     dates: DatesHold,
+    /// True if a fault of this run makes the wall clock jump.
     date_moves: bool,
     turns: u64,
 }
@@ -267,24 +273,27 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn go(&mut self) -> Result<(), Violation> {
-        self.until(BOOT_MAX, "a new cluster starts", |run| {
+    fn run_phases(&mut self) -> Result<(), Violation> {
+        self.wait_until(BOOT_MAX, "a new cluster starts", |run| {
             let ids = run.world.ids();
-            let idle = ids
+            let not_running = ids
                 .iter()
                 .find(|id| !run.world.broker(**id).is_some_and(Broker::is_running));
-            idle.map(|id| format!("broker {id} does not run"))
+            not_running.map(|id| format!("broker {id} does not run"))
         })?;
+
         self.workload
             .create_topics(&mut self.world, self.date_moves);
-        self.until(BOOT_MAX, "the first topics exist", |run| {
-            let asked = (!run.workload.admin_is_idle())
+        self.wait_until(BOOT_MAX, "the first topics exist", |run| {
+            let pending = (!run.workload.admin_is_idle())
                 .then(|| "the admin client waits for results".to_owned());
-            asked.or_else(|| metadata_caught_up(&run.world))
+            pending.or_else(|| metadata_caught_up(&run.world))
         })?;
-        self.faults_happen()?;
+
+        self.inject_faults()?;
+
         self.workload.probe(&mut self.world);
-        self.until(
+        self.wait_until(
             RECOVERY_MAX,
             "the cluster recovers after the faults",
             |run| {
@@ -293,23 +302,27 @@ impl<'a> Run<'a> {
                     .or_else(|| all_caught_up(&run.world, &run.checker.history))
             },
         )?;
+
         self.workload.at_the_end(&self.checker)
     }
 
-    fn faults_happen(&mut self) -> Result<(), Violation> {
+    /// Lets the clients work until the plan's span is over and the last fault has ended.
+    fn inject_faults(&mut self) -> Result<(), Violation> {
         let begin = self.world.now();
         let joining = config(self.plan.brokers as i32 + 1);
         self.workload
             .start(&mut self.world, self.plan.span, joining);
         self.schedule.start(begin);
+
         let end = begin + self.plan.span;
         while self.world.now() < end || self.schedule.next_at().is_some() {
-            let over = (self.world.now() < end).then_some(end);
-            let due = self.schedule.next_at();
-            let next = [over, due, self.workload.next_at()]
+            let span_end = (self.world.now() < end).then_some(end);
+            let next_fault = self.schedule.next_at();
+            let next = [span_end, next_fault, self.workload.next_at()]
                 .into_iter()
                 .fold(None, earliest);
             self.run_to(next.unwrap_or(end))?;
+
             while self
                 .schedule
                 .advance(&mut self.world, &mut self.checker, &mut self.workload)
@@ -322,23 +335,24 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Runs until `missing` returns `None`. If that takes longer than `limit`, the missing part is
-    /// a violation.
-    fn until(
+    /// Runs until `missing` returns `None`. If that takes longer than `limit`, the run has failed
+    /// to make progress, and the violation says what was still missing.
+    fn wait_until(
         &mut self,
         limit: Duration,
         what: &str,
         missing: impl Fn(&Run<'_>) -> Option<String>,
     ) -> Result<(), Violation> {
         let end = self.world.now() + limit;
-        while let Some(still) = missing(self) {
+        while let Some(reason) = missing(self) {
             if self.world.now() >= end {
-                let what = format!("not within {limit:?}: {what}: {still}");
+                let what = format!("not within {limit:?}: {what}: {reason}");
                 return Err(Violation {
                     invariant: "progress",
                     what,
                 });
             }
+
             let next = (self.world.now() + Duration::from_millis(50)).min(end);
             self.run_to(next)?;
             self.workload.act(&mut self.world, &self.checker);
@@ -366,25 +380,29 @@ impl<'a> Run<'a> {
         while let Some(id) = self.world.next_touched() {
             self.checker.look_at(&self.world, id)?;
         }
-        let stable = if self.schedule.has_disturbed {
+
+        let stable_brokers = if self.schedule.has_disturbed {
             0
         } else {
             self.plan.brokers
         };
-        self.dates.look(&self.world, &self.checker, stable)?;
+        self.dates
+            .check(&self.world, &self.checker, stable_brokers)?;
         self.workload.gather(&mut self.world, &self.checker)
     }
 
+    /// The lines of the trace, by time. Within one ms, faults and clients come before brokers.
     fn trace(&self) -> Vec<String> {
-        let told = self
+        let notes = self
             .schedule
             .told
             .iter()
-            .chain(&self.workload.told)
+            .chain(&self.workload.trace)
             .map(|(at, text)| (*at, 0, format!("-- {text}")));
         let events = self.world.events().iter();
         let events = events.map(|(at, id, event)| (*at, 1, format!("broker {id}: {event:?}")));
-        let mut lines: Vec<(Instant, u8, String)> = told.chain(events).collect();
+
+        let mut lines: Vec<(Instant, u8, String)> = notes.chain(events).collect();
         lines.sort_by_key(|(at, order, _)| (*at, *order));
         lines
             .into_iter()

@@ -18,12 +18,12 @@ use super::world::{HasWallClock, World};
 /// A broker notices every pause that is at least this long: a session in the profile `lab`.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
 
-/// The loss of values waits for a moment at which the cluster can survive it: so long each time,
-/// and so often in a run.
-const WAIT: Duration = Duration::from_millis(150);
-const WAITS_MAX: u32 = 30;
+/// A fault that makes values unreadable waits for a moment at which the cluster can survive it. It
+/// is postponed by this long each time, and at most `POSTPONEMENTS_MAX` times in a run.
+const POSTPONEMENT: Duration = Duration::from_millis(150);
+const POSTPONEMENTS_MAX: u32 = 30;
 /// Longer than any run.
-const FOR_EVER: Duration = Duration::from_secs(3600);
+const FOREVER: Duration = Duration::from_secs(3600);
 
 /// How often a run has reached each situation of interest.
 pub type Reached = BTreeMap<&'static str, u64>;
@@ -49,14 +49,14 @@ pub trait Affected {
 
 /// The beginning or the end of a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Due {
+struct Transition {
     at: Instant,
     begins: bool,
     fault: usize,
 }
 
-impl Due {
-    fn tell(self, fault: &dyn Display) -> String {
+impl Transition {
+    fn describe(self, fault: &dyn Display) -> String {
         format!(
             "fault {} {}: {fault}",
             self.fault,
@@ -65,17 +65,17 @@ impl Due {
     }
 }
 
-/// See the file's head.
+/// The beginnings and ends of a run's faults that are still to come.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     faults: Vec<Fault>,
     computer: Vec<ComputerFault>,
     reached: Reached,
-    waits: u32,
+    postponements: u32,
     /// True once a fault has done more than move the date.
     pub(super) has_disturbed: bool,
     /// By time, the latest first.
-    due: Vec<Due>,
+    due: Vec<Transition>,
     /// The outages that have begun, by the numbers of their faults.
     outages: BTreeMap<usize, Outage>,
     /// The brokers that start after an outage, by time.
@@ -104,7 +104,7 @@ impl Schedule {
             faults,
             computer: Vec::new(),
             reached: Reached::new(),
-            waits: 0,
+            postponements: 0,
             has_disturbed: false,
             due: Vec::new(),
             outages: BTreeMap::new(),
@@ -113,7 +113,7 @@ impl Schedule {
         }
     }
 
-    /// Counts the times of the faults from `begin`.
+    /// Schedules the faults, whose times count from `begin`.
     pub fn start(&mut self, begin: Instant) {
         let times = self.faults.iter().map(|fault| (fault.at_ms, fault.for_ms));
         let all = times
@@ -128,12 +128,12 @@ impl Schedule {
                 let at = begin + Duration::from_millis(at_ms);
                 let end = at + Duration::from_millis(for_ms);
                 [
-                    Due {
+                    Transition {
                         at,
                         begins: true,
                         fault: number,
                     },
-                    Due {
+                    Transition {
                         at: end,
                         begins: false,
                         fault: number,
@@ -169,6 +169,7 @@ impl Schedule {
             world.start(id);
             return true;
         }
+
         let due = self.due.pop_if(|due| due.at <= world.now());
         due.map(|due| self.change(due, world, checker, clients))
             .is_some()
@@ -176,7 +177,7 @@ impl Schedule {
 
     fn change(
         &mut self,
-        due: Due,
+        due: Transition,
         world: &mut World,
         checker: &mut Checker,
         clients: &mut impl Affected,
@@ -184,8 +185,10 @@ impl Schedule {
         let Some(fault) = self.faults.get(due.fault) else {
             return self.change_computer(due, world, checker, clients.is_idle());
         };
-        self.told.push((world.now(), due.tell(fault)));
+
+        self.told.push((world.now(), due.describe(fault)));
         self.has_disturbed = true;
+
         match &fault.kind {
             FaultKind::KillConsumer { index, silent } => {
                 if due.begins {
@@ -239,7 +242,7 @@ impl Schedule {
 
     fn change_computer(
         &mut self,
-        due: Due,
+        due: Transition,
         world: &mut World,
         checker: &mut Checker,
         is_idle: bool,
@@ -247,6 +250,7 @@ impl Schedule {
         let Some(&fault) = self.computer.get(due.fault - self.faults.len()) else {
             return;
         };
+
         let is_risky = || {
             !world
                 .ids()
@@ -255,14 +259,16 @@ impl Schedule {
         };
         if matches!(fault.kind, Kind::Unreadable { .. })
             && due.begins
-            && self.waits < WAITS_MAX
+            && self.postponements < POSTPONEMENTS_MAX
             && is_risky()
         {
             return self.postpone(due);
         }
-        self.told.push((world.now(), due.tell(&fault)));
+
+        self.told.push((world.now(), due.describe(&fault)));
         self.has_disturbed |= !fault.moves_date();
         *self.reached.entry(fault.name()).or_default() += u64::from(due.begins);
+
         match (fault.kind, due.begins) {
             (Kind::Sleep { ms } | Kind::Jump { by_ms: ms }, true) => world.jump_date(ms),
             (Kind::Unreadable { seed }, true) => {
@@ -275,7 +281,7 @@ impl Schedule {
             (Kind::Stall { broker }, true) => {
                 world.stall_storage(broker, Duration::from_millis(fault.for_ms))
             }
-            (Kind::Hang { broker, .. }, true) => world.stall_storage(broker, FOR_EVER),
+            (Kind::Hang { broker, .. }, true) => world.stall_storage(broker, FOREVER),
             (Kind::Hang { broker, seed }, false) => {
                 world.abandon_storage_calls(broker, Rng::new(seed))
             }
@@ -283,13 +289,13 @@ impl Schedule {
         }
     }
 
-    fn postpone(&mut self, begin: Due) {
-        self.waits += 1;
+    fn postpone(&mut self, begin: Transition) {
+        self.postponements += 1;
         self.due.push(begin);
         self.due
             .iter_mut()
             .filter(|due| due.fault == begin.fault)
-            .for_each(|due| due.at = due.at + WAIT);
+            .for_each(|due| due.at = due.at + POSTPONEMENT);
         self.due.sort_by(|a, b| b.cmp(a));
     }
 
@@ -329,6 +335,7 @@ impl Schedule {
         let losses = &checker.losses;
         let is_repaired =
             losses.is_empty() || (!losses.in_sight(world) && metadata_caught_up(world).is_none());
+
         // Damage to older records stays until they are read.
         let mut storages = ids.iter().filter_map(|id| world.storage(*id));
         let has_damage = storages.any(|storage| {
@@ -337,11 +344,12 @@ impl Schedule {
                 .into_iter()
                 .any(|log| storage.was_damaged(log))
         });
+
         let newest = ids
             .iter()
             .filter_map(|id| world.broker(*id))
             .max_by_key(|broker| broker.replayed());
-        let spared = newest
+        let has_other_replicas = newest
             .filter(|broker| broker.replayed() >= checker.metadata_told())
             .is_some_and(|broker| {
                 broker.image().partitions().all(|(.., state)| {
@@ -353,11 +361,12 @@ impl Schedule {
                     !state.replicas.contains(&id) || complete.any(|other| *other != id)
                 })
             });
-        is_repaired && !has_damage && spared && self.outages.is_empty()
+
+        is_repaired && !has_damage && has_other_replicas && self.outages.is_empty()
     }
 
-    /// As `may_lose_records`, and the quorum can tell the new storage from the lost one: all
-    /// brokers know its directory id, and the voters are not being changed.
+    /// True if `may_lose_records` is, and the quorum can tell the new storage from the lost one.
+    /// That needs all brokers to know its directory id, and no change of voters to be under way.
     fn may_lose_storage(
         &self,
         id: BrokerId,

@@ -52,6 +52,7 @@ pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> F
             .as_ref()
             .map(|violation| violation.invariant)
     };
+
     let mut best = outcome;
     let mut at = kept.len();
     while at > 0 {
@@ -66,6 +67,7 @@ pub fn shrink_full(plan: &FullPlan, mut kept: Vec<usize>, outcome: Outcome) -> F
             at = kept.len();
         }
     }
+
     let plan = plan.cluster.with_faults(&kept);
     Failure {
         seed: plan.seed,
@@ -85,6 +87,7 @@ impl std::fmt::Display for Failure {
         {
             writeln!(f, "{line}")?;
         }
+
         let plan = &self.plan;
         writeln!(
             f,
@@ -104,9 +107,11 @@ impl std::fmt::Display for Failure {
         }) {
             writeln!(f, "  {number}: {fault}")?;
         }
+
         if let Some(violation) = &self.outcome.violation {
             writeln!(f, "violated: {violation}")?;
         }
+
         let kept: Vec<String> = self.kept.iter().map(ToString::to_string).collect();
         let kept = if kept.is_empty() {
             "none".to_owned()

@@ -293,11 +293,13 @@ impl FaultyStorage {
         if let (Some(size), Some(quota)) = (size, &mut self.quota) {
             let fits = |set_aside| size + set_aside <= quota.bytes;
             if fits(quota.reserve_bytes + quota.headroom_bytes) {
-                (quota.released, quota.space) = (0, Space::Open);
+                quota.released = 0;
+                quota.space = Space::Open;
             } else if quota.space == Space::AllSpent
                 && fits(quota.reserve_bytes / PARTS + HEADROOM_BYTES)
             {
-                (quota.released, quota.space) = (1, Space::HalfSpent);
+                quota.released = 1;
+                quota.space = Space::HalfSpent;
             }
         }
         self.is_full()

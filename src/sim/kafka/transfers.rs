@@ -15,7 +15,7 @@ use tabmq_protocol::ErrorCode;
 
 use super::clients::{Clients, Handle};
 use super::invariants::{Checked, Checker, Ended, Violation};
-use super::records::{RecordName, Told};
+use super::records::{RecordName, TraceLines};
 use super::world::World;
 
 /// The topic to which transactions write.
@@ -35,6 +35,7 @@ struct Process {
     next_at: Instant,
 }
 
+/// How far a producer is with its current transaction.
 enum Step {
     Idle,
     Beginning(CallId),
@@ -149,11 +150,16 @@ impl Transfers {
     }
 
     /// Takes the results of all calls, and makes the next calls.
-    pub(super) fn gather(&mut self, world: &mut World, clients: &mut Clients, told: &mut Told) {
+    pub(super) fn gather(
+        &mut self,
+        world: &mut World,
+        clients: &mut Clients,
+        trace: &mut TraceLines,
+    ) {
         let mut gone = Vec::new();
         for (at, process) in self.processes.iter_mut().enumerate() {
             for (when, call, result) in process.handle.take_replies() {
-                told.push((when, format!("{}: {result:?}", process.name)));
+                trace.push((when, format!("{}: {result:?}", process.name)));
                 let error = result.as_ref().err();
                 // A partition refuses records of a producer that was replaced, or that took too
                 // long, because its epoch is old. Only the coordinator may say that there is no

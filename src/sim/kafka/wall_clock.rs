@@ -5,7 +5,7 @@ use tabmq_base::time::{Duration, Instant, Skew};
 
 use super::host_bug::HostBug;
 
-/// See the file's head.
+/// The date in a world, which can jump while monotonic time goes on steadily.
 #[derive(Debug, Clone, Default)]
 pub struct WallClock {
     /// The world's time of each jump, and its size in ms.
@@ -26,7 +26,8 @@ impl WallClock {
         let mut last = since;
         for (at, by_ms) in self.jumps_since(since).chain([(now, 0)]) {
             let before = passed + at.since(last).as_millis() as u64;
-            (passed, last) = (before.saturating_add_signed(by_ms), at);
+            passed = before.saturating_add_signed(by_ms);
+            last = at;
             most = most.max(before).max(passed);
         }
         Duration::from_millis(most)

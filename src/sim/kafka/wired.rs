@@ -6,12 +6,12 @@ use tabmq_base::time::{Instant, Skew, Skewed};
 use tabmq_base::types::BrokerId;
 use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
 
-use super::happening::ToClient;
+use super::event::ToClient;
 use super::tap::ClientConn;
 use super::wall_clock::shifted;
 use super::world::{HasWallClock, World};
 
-/// What a client tells the program that uses it.
+/// A result or an event that a client passes to the program that uses it.
 #[derive(Debug, Clone)]
 pub enum Said<Reply, Event> {
     /// The result of a call.
@@ -20,7 +20,7 @@ pub enum Said<Reply, Event> {
     Event(Event),
 }
 
-/// See the file's head.
+/// A client's state machine, with its connections to the simulated brokers.
 #[derive(Clone)]
 pub struct Wired<C> {
     machine: C,

@@ -17,7 +17,7 @@ use tabmq_client::{
 
 use super::clients::{Clients, Handle};
 use super::invariants::{AcceptedIsFinal, Checked, Checker, DeadLetters, OneHolder, Violation};
-use super::records::Told;
+use super::records::TraceLines;
 use super::world::World;
 
 /// The topic that they read. It has one partition.
@@ -54,6 +54,7 @@ impl Rejects {
     }
 }
 
+/// One consumer of the share group.
 struct Member {
     name: String,
     handle: Handle<ShareConsumer>,
@@ -182,7 +183,7 @@ impl Workers {
         &mut self,
         world: &mut World,
         clients: &mut Clients,
-        told: &mut Told,
+        trace: &mut TraceLines,
         checker: &Checker,
     ) -> Checked {
         self.check_brokers(world, checker)?;
@@ -226,13 +227,13 @@ impl Workers {
                 };
                 for batch in &batches {
                     let offsets = batch.batch.offsets();
-                    told.push((when, format!("{name}: gets {offsets:?} of {LEDGER}")));
+                    trace.push((when, format!("{name}: gets {offsets:?} of {LEDGER}")));
                     self.finish(world, at, batch);
                 }
             }
             if polled && self.running && self.rng.below(30) == 0 {
                 let old = self.members.remove(at);
-                told.push((world.now(), format!("{}: its process ends", old.name)));
+                trace.push((world.now(), format!("{}: its process ends", old.name)));
                 clients.kill(world, &old.handle);
                 let new = self.member(world, clients);
                 self.members.insert(at, new);

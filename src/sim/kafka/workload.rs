@@ -26,7 +26,7 @@ use super::invariants::{
     PartitionOrder, RESULTS, Violation,
 };
 use super::membership::Membership;
-use super::records::{RecordName, Told};
+use super::records::{RecordName, TraceLines};
 use super::relay::Relay;
 use super::schedule::Affected;
 use super::transfers::{PAIRS, PARTITIONS, Transfers};
@@ -58,28 +58,31 @@ const UNANSWERED_MAX: usize = 12;
 /// The number of consumers that a fault may replace.
 pub const CONSUMERS: usize = 3;
 
+/// A producer that sends numbered records at random intervals.
 struct ProducerLoad {
     name: &'static str,
     handle: Handle<Producer>,
     acks: i16,
     idempotent: bool,
     topic: &'static str,
-    /// `None` lets the partitioner choose by key.
+    /// The number of partitions to choose from. `None` lets the partitioner choose by key.
     partitions: Option<u64>,
     next: u64,
-    /// The time of each call, that of the oldest one that was open then, and its records.
+    /// For each open call: when it was made, when the oldest call that was open then was made, and
+    /// the names of its records.
     calls: BTreeMap<CallId, (Instant, Instant, Vec<RecordName>)>,
     pause_max_ms: u64,
     next_at: Instant,
 }
 
 /// An action of the admin client.
-enum Plan {
+enum AdminAction {
     Call(AdminCall),
     /// Makes a randomly chosen broker a voter, or removes it from the voters.
     ChangeVoters,
 }
 
+/// A consumer in a group, with what it has read and is committing.
 struct Reader {
     name: String,
     handle: Handle<Consumer>,
@@ -90,9 +93,10 @@ struct Reader {
     /// The next offset of each partition in this assignment, from the first received batch on.
     next: BTreeMap<(TopicName, i32), i64>,
     poll: Option<CallId>,
+    /// The topic, partition and offset of each open commit.
     committing: BTreeMap<CallId, (TopicName, i32, i64)>,
     /// Commits that failed. They are repeated with the next poll.
-    again: Vec<(TopicName, i32, i64)>,
+    failed_commits: Vec<(TopicName, i32, i64)>,
 }
 
 /// All clients of a run.
@@ -104,20 +108,20 @@ pub struct Workload {
     transfers: Transfers,
     /// Reads the transactions, after the last fault.
     audit: Option<Audit>,
-    /// In some runs.
+    /// A share group, which only some runs have.
     workers: Option<Workers>,
-    /// In some runs.
+    /// A consume-transform-produce program, which only some runs have.
     relay: Option<Relay>,
     admin: Handle<Admin>,
     /// The actions of the admin client, with their times.
-    plans: Vec<(Instant, Plan)>,
+    admin_actions: Vec<(Instant, AdminAction)>,
     admin_calls: usize,
     brokers: usize,
     /// A broker that joins and leaves, in some runs.
     membership: Option<Membership>,
     /// A voter whose storage was lost. It is removed before any other voter changes.
     lost: Option<(BrokerId, Uuid)>,
-    sending: bool,
+    is_sending: bool,
     acked: AckedRecordsKept,
     order: PartitionOrder,
     seen: ConsumersSeeCommitted,
@@ -127,10 +131,10 @@ pub struct Workload {
     next_client: u64,
     /// Chooses the group protocols.
     protocols: Rng,
-    /// Of four consumers, how many use the new protocol.
+    /// How many consumers in four use the consumer protocol (KIP-848) instead of the classic one.
     incremental: u64,
-    /// The results that consumers got, for the trace.
-    pub told: Told,
+    /// The clients' actions and results, for the run's trace.
+    pub trace: TraceLines,
 }
 
 impl Affected for Workload {
@@ -157,6 +161,7 @@ impl Workload {
             Duration::from_millis(6000),
         );
         let admin = clients.add(admin);
+
         let producers = PRODUCERS
             .iter()
             .map(|kind| ProducerLoad {
@@ -175,19 +180,23 @@ impl Workload {
                 next_at: now,
             })
             .collect();
-        // A generator of their own, so that the rest of a run does not depend on the transactions.
-        let mut own = Rng::new(seed ^ 0x7ab5);
+
+        // Each part below has its own generator, so that the rest of a run does not depend on it.
+        let mut transfer_rng = Rng::new(seed ^ 0x7ab5);
         let [kind, ..] = &PRODUCERS;
-        let options = producer_options(kind, &mut own, brokers);
-        let transfers = Transfers::new(own, options.clone());
-        let mut relays = Rng::new(seed ^ 0x11fa);
+        let options = producer_options(kind, &mut transfer_rng, brokers);
+        let transfers = Transfers::new(transfer_rng, options.clone());
+
+        let mut relay_rng = Rng::new(seed ^ 0x11fa);
         let reader = committed_reader(client_options("relay", brokers));
-        let relay = (relays.below(6) == 0).then(|| Relay::new(relays, options, reader));
+        let relay = (relay_rng.below(6) == 0).then(|| Relay::new(relay_rng, options, reader));
+
         let mut protocols = Rng::new(seed ^ 0x848);
-        let mut shares = Rng::new(seed ^ 0x932);
-        let bad = Rng::new(seed ^ 0x1191);
-        let workers = (shares.below(4) == 0)
-            .then(|| Workers::new(shares, bad, client_options("worker", brokers)));
+        let mut share_rng = Rng::new(seed ^ 0x932);
+        let reject_rng = Rng::new(seed ^ 0x1191);
+        let workers = (share_rng.below(4) == 0)
+            .then(|| Workers::new(share_rng, reject_rng, client_options("worker", brokers)));
+
         let mut workload = Self {
             clients,
             rng,
@@ -198,12 +207,12 @@ impl Workload {
             workers,
             relay,
             admin,
-            plans: Vec::new(),
+            admin_actions: Vec::new(),
             admin_calls: 0,
             brokers,
             membership: None,
             lost: None,
-            sending: false,
+            is_sending: false,
             acked: AckedRecordsKept::default(),
             order: PartitionOrder::default(),
             seen: ConsumersSeeCommitted,
@@ -212,22 +221,24 @@ impl Workload {
             next_client: 0,
             incremental: [0, 2, 2, 4][protocols.below(4) as usize],
             protocols,
-            told: Vec::new(),
+            trace: Vec::new(),
         };
+
         for index in 0..CONSUMERS {
-            let reader = workload.reader(index, brokers);
+            let reader = workload.new_reader(index, brokers);
             workload.readers.push(reader);
         }
         workload
     }
 
-    fn reader(&mut self, index: usize, brokers: usize) -> Reader {
+    fn new_reader(&mut self, index: usize, brokers: usize) -> Reader {
         let (group, topics, commits): (_, &[&str], _) = match index {
             0 | 1 => ("readers", &["orders", "ledger"], false),
             _ => ("auditors", &["orders"], true),
         };
         self.next_client += 1;
         let name = format!("{group}-{}", self.next_client);
+
         let options = ConsumerOptions {
             client: client_options(&name, brokers),
             group_id: Some(group.to_owned()),
@@ -238,8 +249,8 @@ impl Workload {
                 },
                 false => GroupProtocol::Classic,
             },
-            // The same for all members of a group. With different assignors, the coordinator may
-            // refuse a member, as in Kafka.
+            // All members of a group have the same assignor. Otherwise the coordinator may refuse a
+            // member, as in Kafka.
             assignors: vec![
                 if commits {
                     Assignor::RoundRobin
@@ -260,6 +271,7 @@ impl Workload {
             partition_bytes: 2 * 1024,
             fetch_wait: Duration::from_millis(300),
         };
+
         let mut consumer = Consumer::new(options);
         consumer.set_prompt_commits(self.next_client.is_multiple_of(2));
         Reader {
@@ -271,7 +283,7 @@ impl Workload {
             next: BTreeMap::new(),
             poll: None,
             committing: BTreeMap::new(),
-            again: Vec::new(),
+            failed_commits: Vec::new(),
         }
     }
 
@@ -280,8 +292,8 @@ impl Workload {
         self.clients.step(world, until)
     }
 
-    /// Requests the creation of the topics. With `date_moves`, one without consumers has a short
-    /// retention.
+    /// Requests the creation of the topics. With `date_moves`, the topic `solo`, which has no
+    /// consumers, gets a short retention.
     pub fn create_topics(&mut self, world: &mut World, date_moves: bool) {
         let retention = |name| EXPIRING.iter().filter(move |_| date_moves && name == SOLO);
         let results = self
@@ -310,6 +322,7 @@ impl Workload {
             },
         );
         self.admin_calls += 1;
+
         if let Some(workers) = &self.workers {
             self.admin.call(world, workers.configs());
             self.admin_calls += 1;
@@ -318,7 +331,7 @@ impl Workload {
 
     /// Starts to produce and consume, and to change topics and brokers within `span`.
     pub fn start(&mut self, world: &mut World, span: Duration, joining: BrokerConfig) {
-        self.sending = true;
+        self.is_sending = true;
         self.transfers.start(&mut self.clients, world.now());
         if let Some(workers) = &mut self.workers {
             workers.start(world, &mut self.clients);
@@ -326,15 +339,19 @@ impl Workload {
         if let Some(relay) = &mut self.relay {
             relay.start(world, &mut self.clients);
         }
+
         for index in 0..self.readers.len() {
             self.start_reader(world, index);
         }
+
         let span = span.as_millis() as u64;
         let joins = self.rng.below(3) == 0;
-        let mut at = |from: u64, to: u64| {
+        // `from` and `to` are in tenths of the span.
+        let mut draw_time = |from: u64, to: u64| {
             world.now()
                 + Duration::from_millis(from * span / 10 + self.rng.below((to - from) * span / 10))
         };
+
         let spare = NewTopic {
             topic: SPARE.to_owned(),
             partitions: Some(1),
@@ -342,28 +359,30 @@ impl Workload {
             configs: Vec::new(),
             ..NewTopic::default()
         };
-        let joins_at = at(0, 5);
-        let leaves_at = at(5, 10);
-        let voters_change = [(); VOTER_CHANGES].map(|()| (at(0, 10), Plan::ChangeVoters));
+        let joins_at = draw_time(0, 5);
+        let leaves_at = draw_time(5, 10);
+        let voters_change =
+            [(); VOTER_CHANGES].map(|()| (draw_time(0, 10), AdminAction::ChangeVoters));
         let create = AdminCall::CreateTopics {
             topics: vec![spare],
             validate_only: false,
         };
-        self.plans = vec![
-            (at(0, 4), Plan::Call(create)),
+        self.admin_actions = vec![
+            (draw_time(0, 4), AdminAction::Call(create)),
             (
-                at(2, 8),
-                Plan::Call(AdminCall::CreatePartitions {
+                draw_time(2, 8),
+                AdminAction::Call(AdminCall::CreatePartitions {
                     topics: vec![("orders".to_owned(), 3, Vec::new())],
                     validate_only: false,
                 }),
             ),
             (
-                at(5, 10),
-                Plan::Call(AdminCall::DeleteTopics(vec![SPARE.to_owned()])),
+                draw_time(5, 10),
+                AdminAction::Call(AdminCall::DeleteTopics(vec![SPARE.to_owned()])),
             ),
         ];
-        self.plans.extend(voters_change);
+        self.admin_actions.extend(voters_change);
+
         if joins {
             let admin = Admin::new(
                 client_options("membership", self.brokers),
@@ -376,12 +395,13 @@ impl Workload {
                 leaves_at,
             ));
         }
+
         for _ in 0..self.rng.below(5) {
             let when = world.now() + Duration::from_millis(self.rng.below(span));
             let call = self.reassignment();
-            self.plans.push((when, Plan::Call(call)));
+            self.admin_actions.push((when, AdminAction::Call(call)));
         }
-        self.plans.sort_by_key(|(at, _)| *at);
+        self.admin_actions.sort_by_key(|(at, _)| *at);
     }
 
     /// Changes the replicas of one partition, cancels a reassignment, or elects leaders.
@@ -393,6 +413,7 @@ impl Workload {
             _ => ("orders", 3),
         };
         let partition = self.rng.below(partitions) as i32;
+
         let mut replicas: Vec<i32> = (1..=self.brokers as i32).collect();
         // With fewer than two replicas, a power loss of one broker could remove acknowledged
         // records.
@@ -402,6 +423,7 @@ impl Workload {
         }
         let first = self.rng.below(replicas.len() as u64) as usize;
         replicas.rotate_left(first);
+
         match self.rng.below(8) {
             0 => AdminCall::ElectLeaders {
                 unclean: false,
@@ -441,7 +463,7 @@ impl Workload {
     /// Ends a consumer's process, or stops it without closing its connections if `silent`. Another
     /// consumer replaces it.
     fn replace_consumer(&mut self, world: &mut World, index: usize, silent: bool, brokers: usize) {
-        let reader = self.reader(index, brokers);
+        let reader = self.new_reader(index, brokers);
         let Some(old) = self.readers.get_mut(index) else {
             return;
         };
@@ -460,37 +482,44 @@ impl Workload {
             .iter()
             .map(|load| load.next_at)
             .min()
-            .filter(|_| self.sending);
-        let joins = self.membership.as_ref().and_then(Membership::next_at);
-        let joins = earliest(joins, self.transfers.next_at());
+            .filter(|_| self.is_sending);
+        let membership = self.membership.as_ref().and_then(Membership::next_at);
+        let others = earliest(membership, self.transfers.next_at());
         earliest(
-            joins,
-            earliest(sends, self.plans.first().map(|(at, _)| *at)),
+            others,
+            earliest(sends, self.admin_actions.first().map(|(at, _)| *at)),
         )
     }
 
-    /// Sends the records, and performs the actions, that are due.
+    /// Performs the admin actions that are due, and sends the records that are due.
     pub fn act(&mut self, world: &mut World, checker: &Checker) {
-        while self.plans.first().is_some_and(|(at, _)| *at <= world.now()) {
-            let call = match self.plans.remove(0).1 {
-                Plan::Call(call) => Some(call),
-                Plan::ChangeVoters => self.change_of_voters(world),
+        while self
+            .admin_actions
+            .first()
+            .is_some_and(|(at, _)| *at <= world.now())
+        {
+            let (_, action) = self.admin_actions.remove(0);
+            let call = match action {
+                AdminAction::Call(call) => Some(call),
+                AdminAction::ChangeVoters => self.change_of_voters(world),
             };
             if let Some(call) = call {
-                self.told.push((world.now(), format!("admin: {call:?}")));
+                self.trace.push((world.now(), format!("admin: {call:?}")));
                 self.admin.call(world, call);
                 self.admin_calls += 1;
             }
         }
+
         if let Some(membership) = &mut self.membership {
             membership.act(world, checker.metadata_told(), &mut self.rng);
         }
         self.transfers.act(world, &mut self.clients);
+
         let now = world.now();
         for load in self
             .producers
             .iter_mut()
-            .filter(|load| self.sending && load.next_at <= now)
+            .filter(|load| self.is_sending && load.next_at <= now)
         {
             load.next_at = now + Duration::from_millis(1 + self.rng.below(load.pause_max_ms));
             if load.calls.len() < UNANSWERED_MAX {
@@ -501,15 +530,17 @@ impl Workload {
 
     /// Stops producing, except for one more record from each producer, which must be acknowledged.
     pub fn probe(&mut self, world: &mut World) {
-        self.sending = false;
+        self.is_sending = false;
         self.transfers.stop();
         self.workers.iter_mut().for_each(Workers::stop);
         self.relay.iter_mut().for_each(Relay::stop);
+
         self.probes = 0;
         for load in &mut self.producers {
             load.send(world, &mut self.rng);
             self.probes += 1;
         }
+
         let options = client_options("audit", self.brokers);
         self.audit = Some(Audit::start(world, &mut self.clients, options));
     }
@@ -519,6 +550,7 @@ impl Workload {
         if !self.clients.take_news() {
             return Ok(());
         }
+
         for load in &mut self.producers {
             for (_, call, result) in load.handle.take_replies() {
                 let Some((sent_at, oldest, names)) = load.calls.remove(&call) else {
@@ -529,10 +561,11 @@ impl Workload {
                     .err()
                     .map_or(Ok(()), |error| DatesHold::failed(world, oldest, error))?;
                 DatesHold::sent(world, checker, sent_at, &names)?;
+
                 match result {
                     Ok(ProducerReply::Sent(sent)) => {
-                        self.probes = self.probes.saturating_sub(usize::from(!self.sending));
-                        told(
+                        self.probes = self.probes.saturating_sub(usize::from(!self.is_sending));
+                        check_acked(
                             load,
                             &names,
                             &sent,
@@ -545,11 +578,13 @@ impl Workload {
                     Err(error) => {
                         // If a call had several records, an earlier batch may have sent some of
                         // them.
-                        if outcome(&error) == Outcome::Failed && load.acks == -1 && names.len() == 1
+                        if outcome(&error) == SendOutcome::Failed
+                            && load.acks == -1
+                            && names.len() == 1
                         {
                             self.acked.failed(&names);
                         }
-                        if !self.sending {
+                        if !self.is_sending {
                             // This call may have been made too early after the fault. One call must
                             // succeed.
                             load.send(world, &mut self.rng);
@@ -558,31 +593,34 @@ impl Workload {
                 }
             }
         }
+
         self.transfers
-            .gather(world, &mut self.clients, &mut self.told);
+            .gather(world, &mut self.clients, &mut self.trace);
         if let Some(audit) = &mut self.audit {
             audit.gather(world, checker)?;
         }
         if let Some(workers) = &mut self.workers {
-            workers.gather(world, &mut self.clients, &mut self.told, checker)?;
+            workers.gather(world, &mut self.clients, &mut self.trace, checker)?;
         }
         if let Some(relay) = &mut self.relay {
-            relay.gather(world, &mut self.clients, &mut self.told, checker);
+            relay.gather(world, &mut self.clients, &mut self.trace, checker);
         }
+
         // Success does not matter here: an attempt whose response was lost may have created or
         // deleted the topic.
         self.admin_calls -= self.admin.take_replies().len();
+
         for index in 0..self.readers.len() {
             if let Some(reader) = self.readers.get_mut(index) {
-                reader.events(&mut self.owners, &mut self.told)?;
-                reader.replies(world, checker, &self.seen, &mut self.told)?;
+                reader.check_events(&mut self.owners, &mut self.trace)?;
+                reader.handle_replies(world, checker, &self.seen, &mut self.trace)?;
             }
         }
         Ok(())
     }
 
-    /// Plans the replacement of a voter that is about to lose its storage by the broker that starts
-    /// in its place.
+    /// A broker is about to lose its storage. If it is a voter, this plans its replacement by the
+    /// broker that starts in its place.
     fn loses_storage(&mut self, world: &World, id: BrokerId) {
         // The broker itself may not know that it is a voter.
         let mut quorums = world
@@ -592,15 +630,17 @@ impl Workload {
         self.lost = quorums
             .find_map(|quorum| quorum.voter_directory(id))
             .map(|directory| (id, directory));
+
         for _ in 0..VOTER_CHANGES {
             let at = world.now() + Duration::from_millis(1000 + self.rng.below(5000));
-            self.plans.push((at, Plan::ChangeVoters));
+            self.admin_actions.push((at, AdminAction::ChangeVoters));
         }
-        self.plans.sort_by_key(|(at, _)| *at);
+        self.admin_actions.sort_by_key(|(at, _)| *at);
     }
 
-    /// Makes a running broker a voter, or removes it, depending on what the broker itself knows.
-    /// Never the leaving broker.
+    /// The call that removes the lost voter, if there is one. Otherwise it makes a running broker a
+    /// voter or removes it, depending on what that broker itself knows. The broker that joins and
+    /// leaves is never chosen.
     fn change_of_voters(&mut self, world: &World) -> Option<AdminCall> {
         let quorums = || {
             world
@@ -608,18 +648,19 @@ impl Workload {
                 .into_iter()
                 .map(|id| world.broker(id).map(Broker::quorum))
         };
-        let named = |(id, directory): (BrokerId, Uuid)| {
+        let may_be_voter = |(id, directory): (BrokerId, Uuid)| {
             quorums().any(|quorum| {
                 quorum.is_none_or(|quorum| quorum.voter_directory(id) == Some(directory))
             })
         };
-        self.lost = self.lost.filter(|lost| named(*lost));
+        self.lost = self.lost.filter(|lost| may_be_voter(*lost));
         if let Some((id, directory)) = self.lost {
             return Some(AdminCall::RemoveRaftVoter {
                 id: id.0,
                 directory,
             });
         }
+
         let id = BrokerId(1 + self.rng.below(self.brokers as u64) as i32);
         let quorum = world.broker(id)?.quorum();
         let directory = quorum.directory();
@@ -652,33 +693,34 @@ impl Workload {
         if self.admin_calls > 0 {
             return Some("the admin client waits for results".to_owned());
         }
-        if let Some(still) = self.transfers.waits_for(checker) {
-            return Some(still);
+        if let Some(reason) = self.transfers.waits_for(checker) {
+            return Some(reason);
         }
-        if let Some(still) = self
+        if let Some(reason) = self
             .audit
             .as_ref()
             .and_then(|audit| audit.waits_for(checker))
         {
-            return Some(still);
+            return Some(reason);
         }
-        if let Some(still) = self
+        if let Some(reason) = self
             .workers
             .as_ref()
             .and_then(|workers| workers.waits_for(checker))
         {
-            return Some(still);
+            return Some(reason);
         }
-        if let Some(still) = self
+        if let Some(reason) = self
             .relay
             .as_ref()
             .and_then(|relay| relay.waits_for(checker))
         {
-            return Some(still);
+            return Some(reason);
         }
-        if let Some(still) = self.membership.as_ref().and_then(Membership::waits_for) {
-            return Some(still);
+        if let Some(reason) = self.membership.as_ref().and_then(Membership::waits_for) {
+            return Some(reason);
         }
+
         for reader in &self.readers {
             for log in checker.history.partitions() {
                 let Some(tp) = log
@@ -699,10 +741,10 @@ impl Workload {
                         .readers
                         .iter()
                         .filter(|other| other.group == group)
-                        .map(|one| {
+                        .map(|member| {
                             format!(
                                 "{} read {:?}, polls {:?}, commits {:?}",
-                                one.name, one.next, one.poll, one.committing
+                                member.name, member.next, member.poll, member.committing
                             )
                         });
                     return Some(format!(
@@ -738,6 +780,7 @@ impl ProducerLoad {
         let count = 1 + rng.below(3);
         let partition = self.partitions.map(|count| rng.below(count) as i32);
         let key = format!("key {}", rng.below(4));
+
         let mut names = Vec::new();
         let mut records = Vec::new();
         for _ in 0..count {
@@ -755,6 +798,7 @@ impl ProducerLoad {
             });
             names.push(name);
         }
+
         let call = ProducerCall::Send {
             topics: vec![(TopicName::from(self.topic), records)],
             acks: self.acks,
@@ -771,7 +815,8 @@ impl ProducerLoad {
     }
 }
 
-fn told(
+/// Passes the acknowledgement of a send to the invariants.
+fn check_acked(
     load: &ProducerLoad,
     names: &[RecordName],
     sent: &[SendResult],
@@ -792,17 +837,19 @@ fn told(
 
 /// How a failed call ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Outcome {
+enum SendOutcome {
     Failed,
     Unknown,
 }
 
-fn outcome(error: &ClientError) -> Outcome {
+fn outcome(error: &ClientError) -> SendOutcome {
     match error.kind {
         FailureKind::Connection | FailureKind::Invalid | FailureKind::Unsupported => {
-            Outcome::Failed
+            SendOutcome::Failed
         }
-        FailureKind::Timeout | FailureKind::Closed | FailureKind::Protocol(_) => Outcome::Unknown,
+        FailureKind::Timeout | FailureKind::Closed | FailureKind::Protocol(_) => {
+            SendOutcome::Unknown
+        }
     }
 }
 
@@ -818,7 +865,7 @@ impl Reader {
         ));
     }
 
-    fn events(&mut self, owners: &mut OneOwner, told: &mut Told) -> Checked {
+    fn check_events(&mut self, owners: &mut OneOwner, trace: &mut TraceLines) -> Checked {
         for (at, event) in self.handle.take_events() {
             if matches!(
                 event,
@@ -826,7 +873,8 @@ impl Reader {
             ) {
                 continue;
             }
-            told.push((at, format!("{}: {event:?}", self.name)));
+            trace.push((at, format!("{}: {event:?}", self.name)));
+
             let has = |partitions: &SortedMap<TopicName, Vec<i32>>,
                        (topic, partition): &(TopicName, i32)| {
                 partitions
@@ -840,14 +888,15 @@ impl Reader {
                     partitions,
                     ..
                 } => {
-                    self.next.retain(|place, _| has(&partitions, place));
+                    self.next
+                        .retain(|partition_key, _| has(&partitions, partition_key));
                     owners.assigned(self.group, generation, &member_id, &partitions)?;
                 }
-                ConsumerEvent::Revoked(partitions) => {
-                    self.next.retain(|place, _| !has(&partitions, place))
-                }
+                ConsumerEvent::Revoked(partitions) => self
+                    .next
+                    .retain(|partition_key, _| !has(&partitions, partition_key)),
                 ConsumerEvent::Lost => self.next.clear(),
-                // The last is for share consumers.
+                // Only share consumers get `NotAcknowledged`.
                 ConsumerEvent::Assign { .. }
                 | ConsumerEvent::Heartbeat
                 | ConsumerEvent::Committed(_)
@@ -864,12 +913,12 @@ impl Reader {
         Ok(())
     }
 
-    fn replies(
+    fn handle_replies(
         &mut self,
         world: &mut World,
         checker: &Checker,
         seen: &ConsumersSeeCommitted,
-        told: &mut Told,
+        trace: &mut TraceLines,
     ) -> Checked {
         for (_, call, result) in self.handle.take_replies() {
             if let Some((topic, partition, next)) = self.committing.remove(&call) {
@@ -877,17 +926,17 @@ impl Reader {
                     Ok(_) => checker
                         .group_offsets
                         .answered(self.group, &topic, partition, next)?,
-                    Err(_) => self.again.push((topic, partition, next)),
+                    Err(_) => self.failed_commits.push((topic, partition, next)),
                 }
             } else if self.poll == Some(call) {
                 if let Ok(ConsumerReply::Batches(batches)) = result {
                     for batch in &batches {
-                        self.take(world, checker, seen, told, batch)?;
+                        self.process_batch(world, checker, seen, trace, batch)?;
                     }
                 }
-                for (topic, partition, next) in std::mem::take(&mut self.again) {
-                    // Unless the consumer has read further, or another member has the partition
-                    // now.
+                for (topic, partition, next) in std::mem::take(&mut self.failed_commits) {
+                    // The commit is obsolete if the consumer has read further, or has lost the
+                    // partition.
                     if self.next.get(&(topic.clone(), partition)) == Some(&next) {
                         self.commit(world, topic, partition, next);
                     }
@@ -898,36 +947,38 @@ impl Reader {
         Ok(())
     }
 
-    fn take(
+    fn process_batch(
         &mut self,
         world: &mut World,
         checker: &Checker,
         seen: &ConsumersSeeCommitted,
-        told: &mut Told,
+        trace: &mut TraceLines,
         batch: &FetchedBatch,
     ) -> Checked {
-        let place = (batch.topic.clone(), batch.partition);
+        let partition_key = (batch.topic.clone(), batch.partition);
         let committed = checker
             .group_offsets
             .committed(self.group, &batch.topic, batch.partition);
         seen.given(
             &checker.history,
             batch,
-            self.next.get(&place).copied(),
+            self.next.get(&partition_key).copied(),
             committed,
         )?;
+
         let Some(next) = batch.records.last().map(|record| record.offset.0 + 1) else {
             return Ok(());
         };
-        if self.next.insert(place, next).is_none() {
+        if self.next.insert(partition_key, next).is_none() {
             let name = &self.name;
             let topic = &batch.topic;
             let partition = batch.partition;
-            told.push((
+            trace.push((
                 world.now(),
                 format!("{name}: reads {topic}-{partition} up to {next}"),
             ));
         }
+
         let topic = batch.topic.clone();
         let partition = batch.partition;
         self.handle.call(
@@ -951,6 +1002,7 @@ impl Reader {
     }
 }
 
+/// The settings of one of the producers that every run has.
 struct ProducerKind {
     name: &'static str,
     acks: i16,

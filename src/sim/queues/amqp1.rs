@@ -26,7 +26,7 @@ pub enum Incoming {
     Message(u32, Bytes),
 }
 
-/// See the file's head.
+/// The client's end of one AMQP 1.0 connection.
 #[derive(Debug, Clone)]
 pub struct Amqp1Client {
     /// The frames that the server may send after each flow. It must not shrink.

@@ -64,7 +64,7 @@ struct Partial {
     body: Vec<u8>,
 }
 
-/// See the file's head.
+/// The client's end of one AMQP 0-9-1 connection.
 #[derive(Debug, Clone)]
 pub struct AmqpClient {
     login: Login,

@@ -1,5 +1,5 @@
-//! A cluster, a queue server and AMQP clients for tests that read from top to bottom: each call
-//! runs virtual time until its result is there, and panics if that takes longer than `patience`.
+//! A harness for tests that read from top to bottom. Each call advances virtual time until its
+//! result is there, and panics if that takes longer than `patience`.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -69,7 +69,7 @@ impl Delivered {
     }
 }
 
-/// See the file's head.
+/// A simulated cluster with a queue server, AMQP clients, and a Kafka producer and admin client.
 #[derive(Clone)]
 pub struct Harness {
     /// The brokers: `crash`, `start`, `pause`, …
@@ -108,18 +108,19 @@ impl Harness {
             let voters = (1..=brokers.min(3)).map(BrokerId).collect();
             let mut config = BrokerConfig::new(Profile::Lab, BrokerId(id), voters);
             config.cluster_id = "harness".to_owned();
-            let own = [
+            let defaults = [
                 ("transaction.state.log.num.partitions", "1"),
                 ("transaction.state.log.replication.factor", &replicas),
                 ("default.replication.factor", &replicas),
             ];
-            for (name, value) in own.iter().chain(configs) {
+            for (name, value) in defaults.iter().chain(configs) {
                 config
                     .set(name, value)
                     .unwrap_or_else(|error| panic!("{error}"));
             }
             config
         };
+
         let start = Instant(1_800_000_000_000);
         let mut world = World::new(
             seed,
@@ -128,6 +129,7 @@ impl Harness {
             Latencies::default(),
         );
         world.forget_frequent_events();
+
         let patience = Duration::from_secs(60);
         world.run_until(patience, "the brokers run", |world| {
             world
@@ -135,6 +137,7 @@ impl Harness {
                 .into_iter()
                 .all(|id| world.broker(id).is_some_and(|broker| broker.is_running()))
         });
+
         Self {
             admin: kafka::admin(&world),
             producer: kafka::producer(&world, seed),
@@ -175,7 +178,7 @@ impl Harness {
         last.map_or(State::Loading, |(_, state)| state.clone())
     }
 
-    /// Uses up the quota of each broker with its next write, or lifts the quotas.
+    /// Lets each broker's next write use up its storage quota, or lifts the quotas.
     pub fn set_disks_full(&mut self, is_full: bool) {
         for id in self.world.ids() {
             if let Some(storage) = self.world.storage_mut(id) {
@@ -246,6 +249,7 @@ impl Harness {
             login: None,
         };
         let call = self.host.request(request);
+
         let response = self.wait_for(path, |harness| harness.responses.remove(&call));
         let response = response.expect("the server answers before it ends");
         (
@@ -278,7 +282,7 @@ impl Harness {
         socket
     }
 
-    /// Closes a client's socket without a method.
+    /// Closes a client's socket without sending connection.close.
     pub fn hang_up(&mut self, socket: SocketId) {
         self.host.close(self.world.now(), socket);
     }
@@ -346,8 +350,8 @@ impl Harness {
         self.flush(socket);
     }
 
-    /// Waits for the confirm of the publish with this number, from 1, and takes it and all earlier
-    /// ones that are there. False for a nack.
+    /// Waits for the confirm of the publish with this number, counted from 1. It takes that confirm
+    /// and all earlier ones out of `received`, and returns false for a nack.
     pub fn confirmed(&mut self, socket: SocketId, number: u64) -> bool {
         self.wait_for("a confirm", |harness| {
             let mut is_accepted = None;
@@ -386,7 +390,7 @@ impl Harness {
             .expect("a deliver has a message")
     }
 
-    /// basic.get; `None` if the queue is empty.
+    /// Sends basic.get, and returns the message, or `None` if the queue is empty.
     pub fn get(&mut self, socket: SocketId, queue: &str, no_ack: bool) -> Option<Delivered> {
         self.send(socket, crate::methods::get(queue, no_ack));
         let reply = self.reply(socket, CHANNEL);
@@ -439,7 +443,7 @@ impl Harness {
     pub fn wait_for<T>(&mut self, what: &str, mut found: impl FnMut(&mut Self) -> Option<T>) -> T {
         let until = self.world.now() + self.patience;
         loop {
-            self.hear();
+            self.handle_host_events();
             if let Some(value) = found(self) {
                 return value;
             }
@@ -464,6 +468,7 @@ impl Harness {
         let wake_at = [self.admin.wake_at, self.producer.wake_at]
             .into_iter()
             .fold(self.host.next_at(), earliest);
+
         let world = &mut self.world;
         let has_stepped = world.step(wake_at.map_or(until, |at| at.min(until)).max(world.now()));
         while let Some(what) = world.pop_inbox() {
@@ -471,24 +476,28 @@ impl Harness {
                 || self.admin.take(world, &what)
                 || self.producer.take(world, &what);
         }
+
         let is_due = !has_stepped && wake_at.is_some_and(|at| at <= world.now());
         if is_due {
             self.host.wake(world);
             self.admin.wake(world);
             self.producer.wake(world);
         }
-        self.hear();
+
+        self.handle_host_events();
         has_stepped || is_due
     }
 
-    fn hear(&mut self) {
-        while let Some(heard) = self.host.pop() {
-            match heard {
+    fn handle_host_events(&mut self) {
+        while let Some(host_event) = self.host.pop() {
+            match host_event {
                 Heard::Bytes(socket, bytes) if !self.peers.contains_key(&socket) => {
-                    self.received.entry(socket).or_default().0.extend(bytes);
+                    let (unread, _) = self.received.entry(socket).or_default();
+                    unread.extend(bytes);
                 }
                 Heard::Closed(socket) if !self.peers.contains_key(&socket) => {
-                    self.received.entry(socket).or_default().1 = true;
+                    let (_, is_closed) = self.received.entry(socket).or_default();
+                    *is_closed = true;
                 }
                 Heard::Bytes(socket, bytes) => {
                     let peer = self.peer(socket);

@@ -23,7 +23,7 @@ use crate::process::Process;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ServerId(pub u32);
 
-/// What a host tells its owner.
+/// An event that a host reports to its owner.
 #[derive(Debug, Clone)]
 pub enum Heard {
     /// Bytes have reached a client.
@@ -38,37 +38,39 @@ pub enum Heard {
     Event(ServerId, Event),
 }
 
-/// Something on its way through a socket. `None` is the end of the bytes.
+/// Bytes on their way through a socket. `None` is the end of the stream.
 #[derive(Debug, Clone)]
 enum Transit {
-    Up(Option<Bytes>),
-    Down(Option<Bytes>),
+    ToServer(Option<Bytes>),
+    FromServer(Option<Bytes>),
 }
 
+/// A connection between a client and a queue server, with the buffers of both ends.
 #[derive(Debug, Clone, Default)]
 struct Socket {
     /// `None` when the server's end is closed.
     server: Option<ServerId>,
-    /// `None` once the server has accepted it.
+    /// The client, until the server has accepted the socket.
     unaccepted: Option<Peer>,
     is_client_gone: bool,
     /// What has arrived at the server's end, and waits for room in the window.
     arrived: VecDeque<Option<Bytes>>,
     /// Bytes that the server has got and not reported as read.
     unread: usize,
-    /// While the client does not read: what has arrived at its end.
+    /// Set while the client does not read. It holds what has arrived at the client's end.
     held: Option<Vec<Option<Bytes>>>,
-    /// The time of the last arrival in each direction, which keeps the order.
-    up_at: Instant,
-    down_at: Instant,
+    /// The time of the last arrival in each direction. Later bytes never arrive before it.
+    to_server_at: Instant,
+    from_server_at: Instant,
 }
 
-/// See the file's head. A copy goes on exactly as the original would.
+/// The simulated machine on which queue servers run, with their clients' sockets. A clone continues
+/// exactly as the original would.
 #[derive(Clone)]
 pub struct Host {
-    /// The cache of each server that starts from now on.
+    /// The cache size of each server that starts from now on.
     pub cache_bytes: usize,
-    /// The shortest time of bytes in a socket.
+    /// The shortest time that bytes take through a socket.
     pub latency_min: Duration,
     /// The most that is added to `latency_min`, at random.
     pub latency_spread: Duration,
@@ -81,13 +83,13 @@ pub struct Host {
     sockets: BTreeMap<SocketId, Socket>,
     transits: BTreeMap<(Instant, u64), (SocketId, Transit)>,
     requests: BTreeMap<CallId, ServerId>,
-    heard: VecDeque<Heard>,
+    events: VecDeque<Heard>,
     next_socket: u32,
     next_number: u64,
 }
 
-/// What only the package asks of a server. It is a trait so that the released `Host` gets no new
-/// methods.
+/// The calls that only the npm package makes on a server. They are a trait so that the released
+/// `Host` gets no new methods.
 pub trait PackageCalls {
     /// As `Host::connect`, for a client of `tabmq/jobs`.
     fn connect_jobs(&mut self, now: Instant) -> SocketId;
@@ -125,7 +127,7 @@ impl Host {
             sockets: BTreeMap::new(),
             transits: BTreeMap::new(),
             requests: BTreeMap::new(),
-            heard: VecDeque::new(),
+            events: VecDeque::new(),
             next_socket: 0,
             next_number: 0,
         }
@@ -148,7 +150,7 @@ impl Host {
         self.target = id;
     }
 
-    /// Lets a standby decline each takeover, as if its port were in use, or not.
+    /// Sets whether a standby declines each takeover, as if its port were in use.
     pub fn set_declining(&mut self, id: ServerId, declines: bool) {
         if let Some(process) = self.processes.get_mut(&id) {
             process.declines = declines;
@@ -160,6 +162,7 @@ impl Host {
         if sharing.as_ref().is_none_or(|sharing| !sharing.is_standby) {
             self.target = self.newest;
         }
+
         let bootstrap = world
             .ids()
             .iter()
@@ -170,6 +173,7 @@ impl Host {
             seed: self.rng.next_u64(),
             cache_bytes: self.cache_bytes,
         };
+
         let date = world.wall_clock().date(world.now());
         let mut process = Process::new(match sharing {
             Some(sharing) => Server::sharing(date, options, sharing),
@@ -187,15 +191,17 @@ impl Host {
             return;
         };
         process.hang_up(world);
-        let theirs = self
+
+        let own_sockets = self
             .sockets
             .iter()
             .filter(|(_, socket)| socket.server == Some(id));
-        for socket in theirs.map(|(socket, _)| *socket).collect::<Vec<_>>() {
+        for socket in own_sockets.map(|(socket, _)| *socket).collect::<Vec<_>>() {
             self.close_at_server(world.now(), socket);
         }
+
         let unanswered = self.requests.extract_if(.., |_, server| *server == id);
-        self.heard
+        self.events
             .extend(unanswered.map(|(call, _)| Heard::Response(call, None)));
     }
 
@@ -268,7 +274,7 @@ impl Host {
             },
         );
         match self.processes.contains_key(&self.target) {
-            true => self.carry(now, id, Transit::Up(Some(Bytes::new()))),
+            true => self.carry(now, id, Transit::ToServer(Some(Bytes::new()))),
             false => self.close_at_server(now, id),
         }
         id
@@ -276,12 +282,12 @@ impl Host {
 
     /// Sends a client's bytes.
     pub fn send(&mut self, now: Instant, socket: SocketId, bytes: Bytes) {
-        self.carry(now, socket, Transit::Up(Some(bytes)));
+        self.carry(now, socket, Transit::ToServer(Some(bytes)));
     }
 
-    /// Closes a client's end, after the bytes that it has sent. The client hears nothing more.
+    /// Closes a client's end, after the bytes that it has sent. The client gets no more events.
     pub fn close(&mut self, now: Instant, id: SocketId) {
-        self.carry(now, id, Transit::Up(None));
+        self.carry(now, id, Transit::ToServer(None));
         let Some(socket) = self.sockets.get_mut(&id) else {
             return;
         };
@@ -300,11 +306,11 @@ impl Host {
             self.push(server, Input::Closed(id));
         }
         if !socket.is_client_gone {
-            self.heard.push_back(Heard::Closed(id));
+            self.events.push_back(Heard::Closed(id));
         }
     }
 
-    /// Lets a client stop reading its socket, or go on.
+    /// Sets whether a client reads its socket.
     pub fn set_reading(&mut self, id: SocketId, is_reading: bool) {
         let Some(socket) = self.sockets.get_mut(&id) else {
             return;
@@ -345,7 +351,7 @@ impl Host {
             self.requests.insert(call, self.target);
             self.push(self.target, Input::Request(call, request));
         } else {
-            self.heard.push_back(Heard::Response(call, None));
+            self.events.push_back(Heard::Response(call, None));
         }
         call
     }
@@ -368,7 +374,7 @@ impl Host {
             .fold(transit, earliest)
     }
 
-    /// Does what is due: bytes arrive, and each server with inputs has one turn.
+    /// Delivers the bytes that are due, and gives one turn to each server that has work.
     pub fn wake(&mut self, world: &mut World) {
         let now = world.now();
         while let Some(first) = self
@@ -377,10 +383,11 @@ impl Host {
             .filter(|first| first.key().0 <= now)
         {
             match first.remove() {
-                (id, Transit::Up(bytes)) => self.reach_server(id, bytes),
-                (id, Transit::Down(bytes)) => self.reach_client(id, bytes),
+                (id, Transit::ToServer(bytes)) => self.reach_server(id, bytes),
+                (id, Transit::FromServer(bytes)) => self.reach_client(id, bytes),
             }
         }
+
         let due = self
             .processes
             .iter()
@@ -390,9 +397,9 @@ impl Host {
         }
     }
 
-    /// The next thing that has happened.
+    /// Takes the next event.
     pub fn pop(&mut self) -> Option<Heard> {
-        self.heard.pop_front()
+        self.events.pop_front()
     }
 
     fn push(&mut self, id: ServerId, input: Input) {
@@ -411,9 +418,12 @@ impl Host {
             process.state,
             State::Fenced | State::Failed(_) | State::Stopped
         );
+
         for output in outputs {
             match output {
-                Output::Send(socket, bytes) => self.carry(now, socket, Transit::Down(Some(bytes))),
+                Output::Send(socket, bytes) => {
+                    self.carry(now, socket, Transit::FromServer(Some(bytes)))
+                }
                 Output::Read(socket, count) => self.read(socket, count),
                 Output::Close(socket) => self.close_at_server(now, socket),
                 Output::Response(call, response) => {
@@ -421,18 +431,20 @@ impl Host {
                         self.requests.remove(&call).is_some(),
                         "{call:?} was answered twice"
                     );
-                    self.heard.push_back(Heard::Response(call, Some(response)));
+                    self.events.push_back(Heard::Response(call, Some(response)));
                 }
-                Output::State(state) => self.heard.push_back(Heard::State(id, state)),
-                Output::Event(event) => self.heard.push_back(Heard::Event(id, event)),
+                Output::State(state) => self.events.push_back(Heard::State(id, state)),
+                Output::Event(event) => self.events.push_back(Heard::Event(id, event)),
                 Output::Kafka(_) | Output::Wait(_) => {}
             }
         }
+
         if has_ended {
             self.kill(world, id);
         }
     }
 
+    /// Schedules bytes for the other end of a socket, unless the server's end is closed.
     fn carry(&mut self, now: Instant, id: SocketId, transit: Transit) {
         let Some(socket) = self
             .sockets
@@ -441,12 +453,13 @@ impl Host {
         else {
             return;
         };
+
         let spread =
             Duration::from_millis(self.rng.below(self.latency_spread.as_millis() as u64 + 1));
-        let last = if matches!(transit, Transit::Up(_)) {
-            &mut socket.up_at
+        let last = if matches!(transit, Transit::ToServer(_)) {
+            &mut socket.to_server_at
         } else {
-            &mut socket.down_at
+            &mut socket.from_server_at
         };
         *last = (*last).max(now + self.latency_min + spread);
         self.next_number += 1;
@@ -455,7 +468,7 @@ impl Host {
     }
 
     fn close_at_server(&mut self, now: Instant, id: SocketId) {
-        self.carry(now, id, Transit::Down(None));
+        self.carry(now, id, Transit::FromServer(None));
         if let Some(socket) = self.sockets.get_mut(&id) {
             socket.server = None;
         }
@@ -479,16 +492,23 @@ impl Host {
         else {
             return;
         };
+
         assert!(
             count <= socket.unread,
             "the server has read more of {id:?} than it got"
         );
         socket.unread -= count;
+
         if let Some(peer) = socket.unaccepted.take() {
             let port = 50_000 + id.0 % 15_000;
-            let own = peer.usual_port();
-            process.accept(id, format!("127.0.0.1:{port} -> 127.0.0.1:{own}"), peer);
+            let server_port = peer.usual_port();
+            process.accept(
+                id,
+                format!("127.0.0.1:{port} -> 127.0.0.1:{server_port}"),
+                peer,
+            );
         }
+
         while socket.unread < WINDOW_BYTES
             && let Some(arrived) = socket.arrived.pop_front()
         {
@@ -513,19 +533,20 @@ impl Host {
             return;
         };
         let server = socket.server;
-        let is_heard = !socket.is_client_gone;
+        let is_client_open = !socket.is_client_gone;
         match (&mut socket.held, bytes) {
-            (Some(held), bytes) if is_heard => held.push(bytes),
+            (Some(held), bytes) if is_client_open => held.push(bytes),
             (_, Some(bytes)) => {
                 if let Some(server) = server {
                     self.push(server, Input::Written(id, bytes.len()));
                 }
-                self.heard
-                    .extend(is_heard.then_some(Heard::Bytes(id, bytes)));
+                self.events
+                    .extend(is_client_open.then_some(Heard::Bytes(id, bytes)));
             }
             (_, None) => {
                 self.sockets.remove(&id);
-                self.heard.extend(is_heard.then_some(Heard::Closed(id)));
+                self.events
+                    .extend(is_client_open.then_some(Heard::Closed(id)));
             }
         }
     }

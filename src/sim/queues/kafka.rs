@@ -31,8 +31,8 @@ impl<C: Client> KafkaClient<C> {
     }
 
     pub(crate) fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
-        self.wake_at = self.wired.give(world, input, |said| {
-            if let Said::Reply(call, result) = said {
+        self.wake_at = self.wired.give(world, input, |notification| {
+            if let Said::Reply(call, result) = notification {
                 self.replies.push_back((call, result));
             }
         });

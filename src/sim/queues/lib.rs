@@ -1,9 +1,13 @@
-//! The queue server and its clients in the simulator's world.
+//! Runs the queue server and its clients in the simulator's world.
 //!
-//! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an
-//!   AMQP client. `stomp`: a STOMP client. `amqp1`: a client of AMQP 1.0. `openwire`: frames of
-//!   that protocol. `kafka`: Kafka's clients.
-//! - `harness`: all of these for tests. `simulation`: seeded runs with faults and invariants.
+//! | Modules | Contents |
+//! | --- | --- |
+//! | `host`, `process` | Run queue servers, and carry the bytes of their sockets |
+//! | `client`, `methods` | An AMQP 0-9-1 client, and shorthands for its methods |
+//! | `amqp1`, `stomp`, `openwire` | Clients of AMQP 1.0 and STOMP, and frames of OpenWire |
+//! | `kafka` | Kafka's clients |
+//! | `harness` | A cluster, a server and clients together, for tests |
+//! | `simulation` | Seeded runs with faults and invariants |
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

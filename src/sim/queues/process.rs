@@ -7,14 +7,19 @@ use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State, UnderTest};
 use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
 
-/// A server as a client: one call has all inputs of a turn, and what is not for a broker is an
-/// event. The flag is the last `Turn::declines`.
+/// Adapts a queue server to the `Client` trait, so that `Wired` can connect it with the brokers.
+/// One call carries all inputs of a turn, and each output that is not for a broker becomes an
+/// event.
 #[derive(Clone)]
-struct AsClient(Server, bool);
+struct AsClient {
+    server: Server,
+    /// The `declines` of the last turn.
+    declines: bool,
+}
 
-/// `Input` can't name a dialect, or move the clock.
+/// An input for a server. It extends `Input`, which can't name a dialect or move the clock.
 #[derive(Clone)]
-enum Arrival {
+enum ServerInput {
     Input(Input),
     Socket(SocketId, String, Peer),
     Advance(Duration),
@@ -23,8 +28,8 @@ enum Arrival {
 /// The inputs of a turn.
 #[derive(Clone)]
 struct Turn {
-    inputs: Vec<Arrival>,
-    /// True if a sharing server that asks is declined.
+    inputs: Vec<ServerInput>,
+    /// True if a standby that asks to take over is declined.
     declines: bool,
 }
 
@@ -36,32 +41,34 @@ impl Client for AsClient {
     fn take(&mut self, now: Instant, input: ClientInput<Turn>) {
         match input {
             ClientInput::Call(_, turn) => {
-                self.1 = turn.declines;
-                for arrival in turn.inputs {
-                    match arrival {
-                        Arrival::Input(input) => self.0.take(now, input),
-                        Arrival::Socket(id, name, peer) => self.0.accept(now, id, name, peer),
-                        Arrival::Advance(ahead) => self.0.advance_to(ahead),
+                self.declines = turn.declines;
+                for input in turn.inputs {
+                    match input {
+                        ServerInput::Input(input) => self.server.take(now, input),
+                        ServerInput::Socket(id, name, peer) => {
+                            self.server.accept(now, id, name, peer)
+                        }
+                        ServerInput::Advance(ahead) => self.server.advance_to(ahead),
                     }
                 }
             }
-            other => self.0.take(now, from_broker(other)),
+            other => self.server.take(now, from_broker(other)),
         }
     }
 
     fn turn(&mut self, now: Instant) {
-        self.0.turn(now);
-        if self.0.is_asking() {
-            match self.1 {
-                true => self.0.decline(now, "its port is in use".to_owned()),
-                false => self.0.admit(now, String::new()),
+        self.server.turn(now);
+        if self.server.is_asking() {
+            match self.declines {
+                true => self.server.decline(now, "its port is in use".to_owned()),
+                false => self.server.admit(now, String::new()),
             }
-            self.0.turn(now);
+            self.server.turn(now);
         }
     }
 
     fn poll_output(&mut self) -> ClientOutput<Infallible, Output> {
-        match self.0.poll_output() {
+        match self.server.poll_output() {
             Output::Kafka(output) => ClientOutput::Net(output),
             Output::Wait(deadline) => ClientOutput::Wait(deadline),
             other => ClientOutput::Event(other),
@@ -71,11 +78,11 @@ impl Client for AsClient {
 
 impl Skewed for AsClient {
     fn skew(&self) -> Skew {
-        self.0.skew()
+        self.server.skew()
     }
 
     fn set_skew(&mut self, skew: Skew) {
-        self.0.set_skew(skew);
+        self.server.set_skew(skew);
     }
 }
 
@@ -88,12 +95,12 @@ fn from_broker(input: ClientInput<Turn>) -> Input {
     })
 }
 
-/// See the file's head.
+/// One running queue server, with the inputs for its next turn.
 #[derive(Clone)]
 pub(crate) struct Process {
     wired: Wired<AsClient>,
     /// For the next turn.
-    inputs: Vec<Arrival>,
+    inputs: Vec<ServerInput>,
     wake_at: Option<Instant>,
     pub(crate) state: State,
     pub(crate) is_paused: bool,
@@ -102,7 +109,10 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn new(server: Server) -> Self {
-        let wired = wire_with_date(AsClient(server, false));
+        let wired = wire_with_date(AsClient {
+            server,
+            declines: false,
+        });
         Self {
             wired,
             inputs: Vec::new(),
@@ -114,19 +124,19 @@ impl Process {
     }
 
     pub(crate) fn server(&self) -> &Server {
-        &self.wired.machine().0
+        &self.wired.machine().server
     }
 
     pub(crate) fn push(&mut self, input: Input) {
-        self.inputs.push(Arrival::Input(input));
+        self.inputs.push(ServerInput::Input(input));
     }
 
     pub(crate) fn accept(&mut self, id: SocketId, name: String, peer: Peer) {
-        self.inputs.push(Arrival::Socket(id, name, peer));
+        self.inputs.push(ServerInput::Socket(id, name, peer));
     }
 
     pub(crate) fn advance_to(&mut self, ahead: Duration) {
-        self.inputs.push(Arrival::Advance(ahead));
+        self.inputs.push(ServerInput::Advance(ahead));
     }
 
     /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another
@@ -164,8 +174,8 @@ impl Process {
                 declines: self.declines,
             },
         );
-        self.wake_at = self.wired.give(world, inputs, |said| {
-            if let Said::Event(output) = said {
+        self.wake_at = self.wired.give(world, inputs, |notification| {
+            if let Said::Event(output) = notification {
                 if let Output::State(state) = &output {
                     self.state = state.clone();
                 }

@@ -3,7 +3,8 @@
 use bytes::{Buf, Bytes, BytesMut};
 use tabmq_stomp::frame::{Frame, Splitter, Version, Writer};
 
-/// It writes what it is told to, and splits what it gets into frames.
+/// The client's end of one STOMP connection. It writes the caller's frames, and splits the server's
+/// bytes into frames.
 #[derive(Debug, Clone, Default)]
 pub struct StompClient {
     input: BytesMut,

@@ -11,7 +11,7 @@ use tabmq_selector::Selector;
 use super::subscriptions;
 use crate::command::{Count, Name, Pace};
 use crate::fields::{Described, Field, spec};
-use crate::input::{Read, Whole, require};
+use crate::input::{InputResult, Whole, require};
 use crate::queues::spec::{CrashPoint, Number, OnFailure, PublisherSpec, WorkerSpec};
 use crate::service::{Kind, NAME_MAX, Service, Target};
 
@@ -56,7 +56,7 @@ spec! {
 
 impl SenderSpec {
     /// Checks the fields that depend on each other.
-    pub fn check(&self) -> Read<()> {
+    pub fn check(&self) -> InputResult<()> {
         let Some(name) = self.property.as_deref() else {
             return require(self.values.is_empty(), "values", "need a `property`");
         };
@@ -119,7 +119,7 @@ spec! {
 
 impl ReceiverSpec {
     /// Checks the fields that depend on each other.
-    pub fn check(&self) -> Read<()> {
+    pub fn check(&self) -> InputResult<()> {
         require(
             !self.durable || self.destination.is_topic,
             "durable",

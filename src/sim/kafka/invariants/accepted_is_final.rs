@@ -14,7 +14,7 @@ use super::{Checked, Violation};
 /// The numbers of the states "acknowledged" and "archived".
 const FINISHED: [i8; 2] = [2, 4];
 
-/// See the file's head.
+/// Checks that a record whose acceptance was confirmed stays finished.
 #[derive(Debug, Clone, Default)]
 pub struct AcceptedIsFinal {
     /// The confirmed records, each with the leader epoch of the group's state at that time.

@@ -11,16 +11,16 @@ use tabmq_log::{intact_batches, stored_batches};
 use tabmq_quorum::snapshot_end;
 use tabmq_replica::ReplicaStatus;
 
-use super::{Checked, FaultyStorage, Look, Losses, Violation, World};
+use super::{Checked, FaultyStorage, LogView, Losses, Violation, World};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct CommitsDurable {
-    replicas: BTreeMap<(BrokerId, LogId), Seen>,
+    replicas: BTreeMap<(BrokerId, LogId), LastCheck>,
 }
 
 /// A replica's state at the previous check.
 #[derive(Debug, Clone)]
-struct Seen {
+struct LastCheck {
     leads: bool,
     high_watermark: Offset,
     /// The voters, or the in-sync replicas.
@@ -33,10 +33,10 @@ impl CommitsDurable {
     /// Checks a leader whose high watermark has moved. `taken_off`: true for a replica that a
     /// reassignment removed. The leader may not know of the removal yet and still count this
     /// replica, whose log may already be deleted.
-    pub(super) fn look(
+    pub(super) fn check(
         &mut self,
         world: &World,
-        look: &Look<'_>,
+        view: &LogView<'_>,
         status: Option<&ReplicaStatus>,
         losses: &Losses,
         taken_off: impl Fn(BrokerId) -> bool,
@@ -44,47 +44,47 @@ impl CommitsDurable {
         let counted: Vec<BrokerId> = match status {
             Some(status) => status.isr.clone(),
             None => world
-                .broker(look.broker)
+                .broker(view.broker)
                 .map(|broker| broker.quorum().voters().collect())
                 .unwrap_or_default(),
         };
         let may_miss = |id: &BrokerId| {
             world
-                .broker(look.broker)
+                .broker(view.broker)
                 .is_some_and(|own| losses.may_miss(*id, own.image()))
         };
         let unaware_of = counted.iter().copied().filter(may_miss).collect();
-        let now = Seen {
-            leads: look.leads.is_some(),
-            high_watermark: look.high_watermark,
+        let now = LastCheck {
+            leads: view.leads.is_some(),
+            high_watermark: view.high_watermark,
             counted,
             unaware_of,
         };
         let before = self
             .replicas
-            .insert((look.broker, look.id), now.clone())
+            .insert((view.broker, view.id), now.clone())
             .unwrap_or_else(|| now.clone());
         if now.high_watermark <= before.high_watermark || !(now.leads || before.leads) {
             return Ok(());
         }
         let has = |id: BrokerId| {
             let end = match status {
-                Some(_) => stored_end(world, id, look.id),
-                None => voter_end(world, look.broker, id),
+                Some(_) => stored_end(world, id, view.id),
+                None => voter_end(world, view.broker, id),
             };
-            end >= look.high_watermark
+            end >= view.high_watermark
         };
         let exempt = |id: BrokerId| {
             taken_off(id) || before.unaware_of.contains(&id) || now.unaware_of.contains(&id)
         };
         let wrong = |counted: &[BrokerId]| -> Option<String> {
-            let name = look.name();
-            let broker = look.broker;
-            let end = look.high_watermark;
+            let name = view.name();
+            let broker = view.broker;
+            let end = view.high_watermark;
             let without = counted.iter().copied().filter(|id| !has(*id));
             let (enough, missing): (bool, Vec<BrokerId>) = match status {
                 Some(_) => {
-                    let enough = counted.len() >= min_isr(world, look).unwrap_or(0);
+                    let enough = counted.len() >= min_isr(world, view).unwrap_or(0);
                     (enough, without.filter(|id| !exempt(*id)).collect())
                 }
                 None => {
@@ -123,18 +123,18 @@ impl CommitsDurable {
 
 /// The topic's `min.insync.replicas`, but at most the number of replicas. It comes from the
 /// configs, not from the replica that is being checked.
-fn min_isr(world: &World, look: &Look<'_>) -> Option<usize> {
+fn min_isr(world: &World, view: &LogView<'_>) -> Option<usize> {
     const NAME: &str = "min.insync.replicas";
-    let image = world.broker(look.broker)?.image();
+    let image = world.broker(view.broker)?.image();
     let replicas = image
-        .partition(look.id.topic_id, look.id.partition)?
+        .partition(view.id.topic_id, view.id.partition)?
         .replicas
         .len();
-    let topic = Resource::Topic(image.topic(look.id.topic_id)?.name.clone());
+    let topic = Resource::Topic(image.topic(view.id.topic_id)?.name.clone());
     let set = image
         .config(&topic, NAME)
         .or_else(|| image.config(&Resource::Broker(None), NAME));
-    let min = topic_value(world.config(look.broker)?, NAME, set)
+    let min = topic_value(world.config(view.broker)?, NAME, set)
         .parse()
         .unwrap_or(usize::MAX);
     Some(replicas.min(min))

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use tabmq_base::types::{LeaderEpoch, LogId, Offset};
 
-use super::{Checked, Look, Violation};
+use super::{Checked, LogView, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct CompactedLogsComplete {
@@ -23,22 +23,22 @@ impl CompactedLogsComplete {
         self.committed.contains_key(&log)
     }
 
-    pub(super) fn look(&mut self, look: &Look<'_>, elected: bool) -> Checked {
-        let (Some(ends), Some(epoch)) = (self.committed.get_mut(&look.id), look.leads) else {
+    pub(super) fn check(&mut self, view: &LogView<'_>, elected: bool) -> Checked {
+        let (Some(ends), Some(epoch)) = (self.committed.get_mut(&view.id), view.leads) else {
             return Ok(());
         };
-        ends.insert(epoch, look.high_watermark);
+        ends.insert(epoch, view.high_watermark);
         let committed = ends
             .range(..epoch)
             .map(|(_, end)| *end)
             .max()
             .unwrap_or_default();
-        let end = look.log.damaged_from().unwrap_or(look.log.log_end_offset());
+        let end = view.log.damaged_from().unwrap_or(view.log.log_end_offset());
         if !elected || end >= committed {
             return Ok(());
         }
-        let broker = look.broker;
-        let name = look.name();
+        let broker = view.broker;
+        let name = view.name();
         let what = format!(
             "broker {broker} leads {name} in epoch {epoch} with records up to {end}, but {committed} is committed"
         );

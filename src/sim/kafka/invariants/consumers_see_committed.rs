@@ -7,7 +7,7 @@ use tabmq_client::FetchedBatch;
 
 use super::{Checked, History, Violation};
 
-/// See the file's head.
+/// Compares each batch that a consumer receives with the committed history.
 #[derive(Debug, Default)]
 pub struct ConsumersSeeCommitted;
 

@@ -28,7 +28,7 @@ pub(crate) struct DatesHold {
 impl DatesHold {
     /// `stable`: the number of brokers that have no reason to be fenced, because only the date has
     /// moved so far.
-    pub(crate) fn look(&mut self, world: &World, checker: &Checker, stable: usize) -> Checked {
+    pub(crate) fn check(&mut self, world: &World, checker: &Checker, stable: usize) -> Checked {
         let new = world
             .events()
             .get(self.seen..)

@@ -11,7 +11,7 @@ use tabmq_protocol::records::Record;
 use super::super::history::Committed;
 use super::{Checked, Violation};
 
-/// See the file's head.
+/// Checks that each dead letter of a share group has a reason.
 #[derive(Debug, Default)]
 pub struct DeadLetters {
     rejected: BTreeSet<i64>,

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId};
 use tabmq_quorum::QuorumState;
 
-use super::{Checked, FaultyStorage, Look, Violation};
+use super::{Checked, FaultyStorage, LogView, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct EpochsMonotonic {
@@ -21,7 +21,7 @@ impl EpochsMonotonic {
     pub(super) fn quorum(
         &mut self,
         broker: BrokerId,
-        life: u64,
+        incarnation: u64,
         epoch: LeaderEpoch,
         storage: &FaultyStorage,
     ) -> Checked {
@@ -37,14 +37,18 @@ impl EpochsMonotonic {
             ));
         }
         *known = stored;
-        let last = self.quorum.entry(broker).or_insert((life, epoch));
-        let floor = if last.0 == life { last.1 } else { stored.epoch };
+        let last = self.quorum.entry(broker).or_insert((incarnation, epoch));
+        let floor = if last.0 == incarnation {
+            last.1
+        } else {
+            stored.epoch
+        };
         if epoch < floor {
             return violation(format!(
                 "broker {broker} went back from quorum epoch {floor} to {epoch}"
             ));
         }
-        *last = (life, epoch);
+        *last = (incarnation, epoch);
         Ok(())
     }
 
@@ -54,20 +58,20 @@ impl EpochsMonotonic {
         self.quorum.remove(&broker);
     }
 
-    pub(super) fn partition(&mut self, look: &Look<'_>, epoch: LeaderEpoch) -> Checked {
+    pub(super) fn partition(&mut self, view: &LogView<'_>, epoch: LeaderEpoch) -> Checked {
         let last = self
             .partitions
-            .entry((look.broker, look.id))
-            .or_insert((look.life, epoch));
-        if last.0 == look.life && epoch < last.1 {
-            let name = look.name();
-            let broker = look.broker;
+            .entry((view.broker, view.id))
+            .or_insert((view.incarnation, epoch));
+        if last.0 == view.incarnation && epoch < last.1 {
+            let name = view.name();
+            let broker = view.broker;
             return violation(format!(
                 "{name} on broker {broker} went back from epoch {} to {epoch}",
                 last.1
             ));
         }
-        *last = (look.life, epoch);
+        *last = (view.incarnation, epoch);
         Ok(())
     }
 }

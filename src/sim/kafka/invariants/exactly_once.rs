@@ -10,7 +10,7 @@ use super::{Checked, Violation};
 /// The topic of the results. It has one partition.
 pub const RESULTS: &str = "relay.results";
 
-/// See the file's head.
+/// Checks that the committed results have each input record once, in order.
 #[derive(Debug, Clone, Default)]
 pub struct ExactlyOnce {
     next: Offset,

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use tabmq_base::types::{BrokerId, LogId, Offset};
 
-use super::{Checked, Look, Violation};
+use super::{Checked, LogView, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct HighWatermarkMonotonic {
-    /// The life, the high watermark and the log start offset.
+    /// The incarnation, the high watermark and the log start offset.
     last: BTreeMap<(BrokerId, LogId), (u64, Offset, Offset)>,
 }
 
@@ -21,29 +21,33 @@ impl HighWatermarkMonotonic {
         self.last.remove(&(broker, log));
     }
 
-    pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
-        let now = (look.life, look.high_watermark, look.log.log_start_offset());
-        let last = self.last.insert((look.broker, look.id), now).unwrap_or(now);
+    pub(super) fn check(&mut self, view: &LogView<'_>) -> Checked {
+        let now = (
+            view.incarnation,
+            view.high_watermark,
+            view.log.log_start_offset(),
+        );
+        let last = self.last.insert((view.broker, view.id), now).unwrap_or(now);
         // An empty follower goes back to the beginning of the batch that has its leader's log
         // start.
-        let is_at_start = look.leads.is_none()
-            && look.high_watermark == look.log.log_start_offset()
+        let is_at_start = view.leads.is_none()
+            && view.high_watermark == view.log.log_start_offset()
             && last.1 == last.2;
-        let what = if look.high_watermark > look.log.log_end_offset() {
+        let what = if view.high_watermark > view.log.log_end_offset() {
             format!(
                 "is {}, beyond the log end offset {}",
-                look.high_watermark,
-                look.log.log_end_offset()
+                view.high_watermark,
+                view.log.log_end_offset()
             )
-        } else if last.0 == look.life && look.high_watermark < last.1 && !is_at_start {
-            format!("went back from {} to {}", last.1, look.high_watermark)
+        } else if last.0 == view.incarnation && view.high_watermark < last.1 && !is_at_start {
+            format!("went back from {} to {}", last.1, view.high_watermark)
         } else {
             return Ok(());
         };
         let what = format!(
             "the high watermark of {} on broker {} {what}",
-            look.name(),
-            look.broker
+            view.name(),
+            view.broker
         );
         Err(Violation {
             invariant: "high_watermark_monotonic",

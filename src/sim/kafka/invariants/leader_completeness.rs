@@ -9,7 +9,7 @@ use bytes::Bytes;
 use tabmq_base::types::Offset;
 use tabmq_protocol::batch::batches;
 
-use super::{BatchMark, Checked, History, Look, Violation};
+use super::{BatchMark, Checked, History, LogView, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct LeaderCompleteness;
@@ -17,18 +17,18 @@ pub(super) struct LeaderCompleteness;
 impl LeaderCompleteness {
     pub(super) fn elected(
         &self,
-        look: &Look<'_>,
+        view: &LogView<'_>,
         history: &History,
         read: &mut dyn FnMut(Offset, Offset) -> Bytes,
     ) -> Checked {
-        let (Some(committed), Some(epoch)) = (history.log(look.id), look.leads) else {
+        let (Some(committed), Some(epoch)) = (history.log(view.id), view.leads) else {
             return Ok(());
         };
         let end = committed.end_before(epoch);
-        let mut at = look.log.log_start_offset();
+        let mut at = view.log.log_start_offset();
         let bytes = read(
             at,
-            look.log
+            view.log
                 .damaged_from()
                 .map_or(end, |damaged| damaged.min(end)),
         );
@@ -44,9 +44,9 @@ impl LeaderCompleteness {
         }
         let what = format!(
             "broker {} leads {} in epoch {epoch} without the committed batch at {at} (committed up to {end}, its log ends at {})",
-            look.broker,
-            look.name(),
-            look.log.log_end_offset()
+            view.broker,
+            view.name(),
+            view.log.log_end_offset()
         );
         Err(Violation {
             invariant: "leader_completeness",

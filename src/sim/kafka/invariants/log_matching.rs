@@ -11,17 +11,18 @@ use std::collections::BTreeMap;
 
 use tabmq_base::types::{BrokerId, LogId, Offset};
 
-use super::{BatchMark, Checked, Look, Violation};
+use super::{BatchMark, Checked, LogView, Violation};
 
-type Batches = BTreeMap<Offset, Seen>;
+type Batches = BTreeMap<Offset, StoredBatch>;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct LogMatching {
     logs: BTreeMap<LogId, BTreeMap<BrokerId, Batches>>,
 }
 
+/// A batch in a replica's log, with the batch before it.
 #[derive(Debug, Clone)]
-struct Seen {
+struct StoredBatch {
     batch: BatchMark,
     before: Option<BatchMark>,
 }
@@ -39,12 +40,12 @@ impl LogMatching {
     /// beginning of the log.
     pub(super) fn batch(
         &mut self,
-        look: &Look<'_>,
+        view: &LogView<'_>,
         batch: &BatchMark,
         before: Option<&BatchMark>,
     ) -> Checked {
-        let replicas = self.logs.entry(look.id).or_default();
-        for (other, batches) in replicas.iter().filter(|(other, _)| **other != look.broker) {
+        let replicas = self.logs.entry(view.id).or_default();
+        for (other, batches) in replicas.iter().filter(|(other, _)| **other != view.broker) {
             let Some(seen) = batches.get(&batch.base) else {
                 continue;
             };
@@ -54,8 +55,8 @@ impl LogMatching {
             if seen.batch.epoch == batch.epoch && differs {
                 let what = format!(
                     "{} on broker {} has {batch:?} after {before:?}, on broker {other} it has {:?} after {:?}",
-                    look.name(),
-                    look.broker,
+                    view.name(),
+                    view.broker,
                     seen.batch,
                     seen.before
                 );
@@ -65,12 +66,12 @@ impl LogMatching {
                 });
             }
         }
-        let seen = Seen {
+        let seen = StoredBatch {
             batch: *batch,
             before: before.copied(),
         };
         replicas
-            .entry(look.broker)
+            .entry(view.broker)
             .or_default()
             .insert(batch.base, seen);
         Ok(())

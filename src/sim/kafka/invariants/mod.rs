@@ -1,5 +1,5 @@
-//! The invariants: rules that hold at every moment of a run, one file each, with their sources.
-//! After each step of the run, the checker looks at everything that the step may have changed.
+//! The invariants: rules that must hold at every moment of a run. Each has a file that cites its
+//! source. After each step, `Checker` checks everything that the step may have changed.
 
 mod accepted_is_final;
 mod acked_records_kept;
@@ -100,11 +100,12 @@ impl fmt::Display for Violation {
 /// The result of a check.
 pub type Checked = Result<(), Violation>;
 
-/// A replica (or a quorum node's log) that a step may have changed.
-pub(super) struct Look<'a> {
+/// A view of a log that a step may have changed: a partition's replica, or a broker's copy of the
+/// metadata log.
+pub(super) struct LogView<'a> {
     pub(super) broker: BrokerId,
     /// The number of times that the broker has started.
-    pub(super) life: u64,
+    pub(super) incarnation: u64,
     pub(super) id: LogId,
     /// The partition; `None` for the metadata log.
     pub(super) tp: Option<&'a TopicPartition>,
@@ -116,15 +117,15 @@ pub(super) struct Look<'a> {
     pub(super) leads: Option<LeaderEpoch>,
 }
 
-impl Look<'_> {
+impl LogView<'_> {
     /// The log's name in the trace.
     pub(super) fn name(&self) -> String {
         self.tp
             .map_or_else(|| "the metadata log".to_owned(), ToString::to_string)
     }
 
-    fn quorum_glance(&self) -> QuorumGlance {
-        QuorumGlance {
+    fn metadata_log_state(&self) -> MetadataLogState {
+        MetadataLogState {
             leads: self.leads,
             truncations: self.log.truncations(),
             log_end: self.log.log_end_offset(),
@@ -134,10 +135,10 @@ impl Look<'_> {
     }
 }
 
-/// The progress of the checks of one replica.
+/// How far one replica has been checked, and its state at that check.
 #[derive(Debug, Clone, Default)]
-struct Watch {
-    life: u64,
+struct CheckProgress {
+    incarnation: u64,
     truncations: u64,
     is_truncating: bool,
     log_end: Offset,
@@ -151,19 +152,19 @@ struct Watch {
     agreed: Offset,
 }
 
-/// The state of a broker's logs at the previous check. Most steps change one log or none. Comparing
-/// with this state finds the changed ones without a search for each log.
+/// The state of a broker's logs at the previous check. Most steps change one log or none, and a
+/// comparison with this state finds the changed ones without a lookup for each log.
 #[derive(Debug, Clone, Default)]
-struct Seen {
-    life: u64,
-    quorum: Option<QuorumGlance>,
+struct BrokerLogs {
+    incarnation: u64,
+    quorum: Option<MetadataLogState>,
     /// In the order of their log ids.
     replicas: Vec<(LogId, Glance)>,
 }
 
-/// The state that changes whenever the metadata log of a node changes.
+/// A summary of a broker's metadata log, which differs after any change of that log.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct QuorumGlance {
+struct MetadataLogState {
     leads: Option<LeaderEpoch>,
     truncations: u64,
     log_end: Offset,
@@ -178,8 +179,8 @@ pub struct Checker {
     pub history: History,
     /// Losses of records that a fault has caused.
     pub losses: Losses,
-    watches: BTreeMap<(BrokerId, LogId), Watch>,
-    seen: BTreeMap<BrokerId, Seen>,
+    checked: BTreeMap<(BrokerId, LogId), CheckProgress>,
+    seen: BTreeMap<BrokerId, BrokerLogs>,
     /// Logs with a violation. The Lab goes on after one, and further checks of the log would only
     /// repeat it.
     unchecked: BTreeSet<LogId>,
@@ -216,15 +217,17 @@ impl Checker {
         let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
             return Ok(());
         };
-        let life = world.incarnation(id);
+
+        let incarnation = world.incarnation(id);
         let quorum = broker.quorum();
         let epoch = quorum.epoch();
         let leads = quorum.is_leader().then_some(epoch);
-        self.epochs.quorum(id, life, epoch, storage)?;
+        self.epochs.quorum(id, incarnation, epoch, storage)?;
         self.elections.quorum(world.now(), id, quorum)?;
-        let look = Look {
+
+        let view = LogView {
             broker: id,
-            life,
+            incarnation,
             id: LogId::METADATA,
             tp: None,
             log: quorum.log(),
@@ -232,19 +235,22 @@ impl Checker {
             epoch,
             leads,
         };
+
         let mut seen = self.seen.remove(&id).unwrap_or_default();
-        if seen.life != life {
-            seen = Seen {
-                life,
-                ..Seen::default()
+        if seen.incarnation != incarnation {
+            seen = BrokerLogs {
+                incarnation,
+                ..BrokerLogs::default()
             };
             self.forget_removed(id, broker);
         }
-        let glance = Some(look.quorum_glance());
-        if seen.quorum != glance {
-            self.look(world, storage, &look, None)?;
-            seen.quorum = glance;
+
+        let state = Some(view.metadata_log_state());
+        if seen.quorum != state {
+            self.check_log(world, storage, &view, None)?;
+            seen.quorum = state;
         }
+
         let replayed = broker.replayed();
         let image = broker.image();
         self.losses.replayed(id, broker);
@@ -255,8 +261,10 @@ impl Checker {
         }
         self.isr_members
             .replayed(world, replayed, image, &self.history, &self.losses)?;
-        self.look_at_replicas(world, id, &mut seen.replicas)?;
+
+        self.check_replicas(world, id, &mut seen.replicas)?;
         self.seen.insert(id, seen);
+
         broker
             .replicas()
             .overlooked_by_a_session()
@@ -270,7 +278,7 @@ impl Checker {
     }
 
     /// Checks the replicas of a broker that have changed since they were last `seen`.
-    fn look_at_replicas(
+    fn check_replicas(
         &mut self,
         world: &World,
         id: BrokerId,
@@ -280,31 +288,34 @@ impl Checker {
             return Ok(());
         };
         let replicas = broker.replicas();
+
+        // If replicas were added or removed, the two lists can't be compared by position.
         if !replicas
             .glances()
             .map(|(log, ..)| log)
             .eq(seen.iter().map(|(log, _)| *log))
         {
             self.forget_removed(id, broker);
-            let known: BTreeMap<LogId, Glance> = seen.drain(..).collect();
-            for (log, tp, glance) in replicas.glances() {
-                if known.get(&log) != Some(&glance) {
-                    self.look_at_replica(world, id, tp)?;
+            let previous: BTreeMap<LogId, Glance> = seen.drain(..).collect();
+            for (log, tp, snapshot) in replicas.glances() {
+                if previous.get(&log) != Some(&snapshot) {
+                    self.check_replica(world, id, tp)?;
                 }
-                seen.push((log, glance));
+                seen.push((log, snapshot));
             }
             return Ok(());
         }
-        for ((_, tp, glance), (_, seen)) in replicas.glances().zip(seen) {
-            if *seen != glance {
-                self.look_at_replica(world, id, tp)?;
-                *seen = glance;
+
+        for ((_, tp, snapshot), (_, seen)) in replicas.glances().zip(seen) {
+            if *seen != snapshot {
+                self.check_replica(world, id, tp)?;
+                *seen = snapshot;
             }
         }
         Ok(())
     }
 
-    fn look_at_replica(&mut self, world: &World, id: BrokerId, tp: &TopicPartition) -> Checked {
+    fn check_replica(&mut self, world: &World, id: BrokerId, tp: &TopicPartition) -> Checked {
         let (Some(broker), Some(storage)) = (world.broker(id), world.storage(id)) else {
             return Ok(());
         };
@@ -312,9 +323,10 @@ impl Checker {
         else {
             return Ok(());
         };
-        let look = Look {
+
+        let view = LogView {
             broker: id,
-            life: world.incarnation(id),
+            incarnation: world.incarnation(id),
             id: log.id(),
             tp: Some(tp),
             log,
@@ -322,28 +334,28 @@ impl Checker {
             epoch: status.leader_epoch,
             leads: (status.role == "leader").then_some(status.leader_epoch),
         };
-        if self.unchecked.contains(&look.id) {
+        if self.unchecked.contains(&view.id) {
             return Ok(());
         }
-        self.epochs.partition(&look, status.leader_epoch)?;
-        self.look(world, storage, &look, Some(&status))
+
+        self.epochs.partition(&view, status.leader_epoch)?;
+        self.check_log(world, storage, &view, Some(&status))
             .inspect_err(|_| {
-                self.unchecked.insert(look.id);
+                self.unchecked.insert(view.id);
             })
     }
 
     /// The progress of the checks of a broker's replicas.
-    fn watches_of(&self, id: BrokerId) -> impl Iterator<Item = (LogId, &Watch)> {
+    fn checked_replicas(&self, id: BrokerId) -> impl Iterator<Item = (LogId, &CheckProgress)> {
         let first = LogId {
             topic_id: TopicId::default(),
             partition: PartitionIndex(0),
         };
-        let theirs = self
-            .watches
+        let own = self
+            .checked
             .range((id, first)..)
-            .take_while(move |((of, _), _)| *of == id);
-        theirs
-            .map(|((_, log), watch)| (*log, watch))
+            .take_while(move |((broker, _), _)| *broker == id);
+        own.map(|((_, log), progress)| (*log, progress))
             .filter(|(log, _)| *log != LogId::METADATA)
     }
 
@@ -357,152 +369,165 @@ impl Checker {
             .map(|(log, _, _)| log)
             .peekable();
         let mut removed = Vec::new();
-        for (log, _) in self.watches_of(id) {
+        for (log, _) in self.checked_replicas(id) {
             while hosted.next_if(|other| *other < log).is_some() {}
             if hosted.peek() != Some(&log) {
                 removed.push(log);
             }
         }
+
         for log in removed {
-            self.watches.remove(&(id, log));
+            self.checked.remove(&(id, log));
             self.log_matching.forget(id, log);
             self.high_watermark.forget(id, log);
             self.transactions.forget(id, log);
         }
     }
 
-    fn look(
+    /// Brings the progress of a log up to date, and checks the log if it has changed.
+    fn check_log(
         &mut self,
         world: &World,
         storage: &FaultyStorage,
-        look: &Look<'_>,
+        view: &LogView<'_>,
         status: Option<&ReplicaStatus>,
     ) -> Checked {
-        let watch = self.watches.entry((look.broker, look.id)).or_default();
-        let end = look.log.log_end_offset();
-        let unchanged = watch.life == look.life
-            && watch.truncations == look.log.truncations()
-            && watch.log_end == end
-            && watch.durable_end == look.log.durable_end_offset()
-            && watch.high_watermark == look.high_watermark
-            && watch.leads == look.leads;
-        let elected =
-            look.leads.is_some() && (watch.leads != look.leads || watch.life != look.life);
+        let progress = self.checked.entry((view.broker, view.id)).or_default();
+        let end = view.log.log_end_offset();
+        let unchanged = progress.incarnation == view.incarnation
+            && progress.truncations == view.log.truncations()
+            && progress.log_end == end
+            && progress.durable_end == view.log.durable_end_offset()
+            && progress.high_watermark == view.high_watermark
+            && progress.leads == view.leads;
+        let elected = view.leads.is_some()
+            && (progress.leads != view.leads || progress.incarnation != view.incarnation);
+
         // A truncation that reads from storage may end lower than it began: at the start of a
         // batch, or at damage.
-        let is_cut_further = watch.is_truncating && end < watch.log_end;
-        watch.is_truncating = look.log.is_truncating();
-        if watch.life != look.life || watch.truncations != look.log.truncations() || is_cut_further
+        let is_cut_further = progress.is_truncating && end < progress.log_end;
+        progress.is_truncating = view.log.is_truncating();
+        if progress.incarnation != view.incarnation
+            || progress.truncations != view.log.truncations()
+            || is_cut_further
         {
-            watch.matched = look.log.log_start_offset();
-            watch.agreed = watch.matched;
-            watch.last = None;
-            self.log_matching.forget(look.broker, look.id);
+            progress.matched = view.log.log_start_offset();
+            progress.agreed = progress.matched;
+            progress.last = None;
+            self.log_matching.forget(view.broker, view.id);
             // A replica that has found damage leaves the ISR, and then fetches committed records
             // again.
-            if storage.was_damaged(look.id)
-                && status.is_some_and(|status| !status.isr.contains(&look.broker))
+            if storage.was_damaged(view.id)
+                && status.is_some_and(|status| !status.isr.contains(&view.broker))
             {
-                self.high_watermark.forget(look.broker, look.id);
-                self.transactions.forget(look.broker, look.id);
+                self.high_watermark.forget(view.broker, view.id);
+                self.transactions.forget(view.broker, view.id);
             }
         }
-        watch.life = look.life;
-        watch.truncations = look.log.truncations();
-        watch.log_end = end;
-        watch.durable_end = look.log.durable_end_offset();
-        watch.high_watermark = look.high_watermark;
-        watch.leads = look.leads;
+
+        progress.incarnation = view.incarnation;
+        progress.truncations = view.log.truncations();
+        progress.log_end = end;
+        progress.durable_end = view.log.durable_end_offset();
+        progress.high_watermark = view.high_watermark;
+        progress.leads = view.leads;
         if !unchanged {
-            self.look_at_log(world, storage, look, elected)?;
+            self.check_changed_log(world, storage, view, elected)?;
         }
-        let known = status
+
+        let partition_epoch = status
             .map(|status| status.partition_epoch)
             .unwrap_or_default();
-        let taken_off = |id| self.reassignments.took_off(look.id, id, known);
+        let taken_off = |id| self.reassignments.took_off(view.id, id, partition_epoch);
         self.commits_durable
-            .look(world, look, status, &self.losses, taken_off)
+            .check(world, view, status, &self.losses, taken_off)
     }
 
     /// Checks a log after a change.
-    fn look_at_log(
+    fn check_changed_log(
         &mut self,
         world: &World,
         storage: &FaultyStorage,
-        look: &Look<'_>,
+        view: &LogView<'_>,
         elected: bool,
     ) -> Checked {
-        self.one_leader.look(world, look)?;
-        self.stale_leaders.look(look)?;
-        self.high_watermark.look(look)?;
-        if self.compacted.has(look.id) {
-            return self.compacted.look(look, elected);
+        self.one_leader.check(world, view)?;
+        self.stale_leaders.check(view)?;
+        self.high_watermark.check(view)?;
+        if self.compacted.has(view.id) {
+            return self.compacted.check(view, elected);
         }
-        self.match_batches(storage, look)?;
-        let new = self.commit(storage, look)?;
-        if let Some(tp) = look.tp {
-            self.check_new(tp, &new)?;
+
+        self.match_batches(storage, view)?;
+        let new = self.extend_history(storage, view)?;
+        if let Some(tp) = view.tp {
+            self.check_new_records(tp, &new)?;
         }
-        self.transactions.look(look)?;
+        self.transactions.check(view)?;
+
         if elected {
             self.leader_completeness
-                .elected(look, &self.history, &mut |from, to| {
-                    read(look.log, storage, from, to)
+                .elected(view, &self.history, &mut |from, to| {
+                    read(view.log, storage, from, to)
                 })?;
         }
         Ok(())
     }
 
     /// Compares the new batches of a replica with batches of the same epoch on other replicas.
-    fn match_batches(&mut self, storage: &FaultyStorage, look: &Look<'_>) -> Checked {
-        let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else {
+    fn match_batches(&mut self, storage: &FaultyStorage, view: &LogView<'_>) -> Checked {
+        let Some(progress) = self.checked.get_mut(&(view.broker, view.id)) else {
             return Ok(());
         };
-        let end = look
+        let end = view
             .log
             .damaged_from()
-            .unwrap_or(look.log.durable_end_offset());
-        if watch.matched >= end {
+            .unwrap_or(view.log.durable_end_offset());
+        if progress.matched >= end {
             return Ok(());
         }
-        let bytes = read(look.log, storage, watch.matched, end);
+
+        let bytes = read(view.log, storage, progress.matched, end);
         for (header, _) in batches(&bytes).map_while(Result::ok) {
             let mark = BatchMark::from(&header);
-            self.log_matching.batch(look, &mark, watch.last.as_ref())?;
-            watch.matched = mark.next;
-            watch.last = Some(mark);
+            self.log_matching
+                .batch(view, &mark, progress.last.as_ref())?;
+            progress.matched = mark.next;
+            progress.last = Some(mark);
         }
         Ok(())
     }
 
     /// Compares the batches below the replica's high watermark with the committed history, and adds
     /// the new ones to it.
-    fn commit(
+    fn extend_history(
         &mut self,
         storage: &FaultyStorage,
-        look: &Look<'_>,
+        view: &LogView<'_>,
     ) -> Result<Vec<Record>, Violation> {
-        let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else {
+        let Some(progress) = self.checked.get_mut(&(view.broker, view.id)) else {
             return Ok(Vec::new());
         };
-        if look.tp.is_some() {
+        if view.tp.is_some() {
             // Retention may have deleted records before this replica had them.
-            watch.agreed = watch.agreed.max(look.log.log_start_offset());
+            progress.agreed = progress.agreed.max(view.log.log_start_offset());
         }
-        if watch.agreed >= look.high_watermark {
+        if progress.agreed >= view.high_watermark {
             return Ok(Vec::new());
         }
-        let bytes = read(look.log, storage, watch.agreed, look.high_watermark);
+
+        let bytes = read(view.log, storage, progress.agreed, view.high_watermark);
         let mut new =
             self.history
-                .extend(look.id, look.tp, &bytes, look.high_watermark, look.epoch);
-        new.extend(self.transactions.committed(look, &bytes)?);
-        self.replicas_agree.committed(look, &bytes, &self.history)?;
-        watch.agreed = look.high_watermark;
+                .extend(view.id, view.tp, &bytes, view.high_watermark, view.epoch);
+        new.extend(self.transactions.committed(view, &bytes)?);
+        self.replicas_agree.committed(view, &bytes, &self.history)?;
+        progress.agreed = view.high_watermark;
         Ok(new)
     }
 
-    fn check_new(&mut self, tp: &TopicPartition, new: &[Record]) -> Checked {
+    /// Passes newly committed records to the invariants of their topic.
+    fn check_new_records(&mut self, tp: &TopicPartition, new: &[Record]) -> Checked {
         for record in new {
             if tp.topic.as_str() == OFFSETS_TOPIC.name {
                 self.group_offsets.record(record)?;
@@ -535,12 +560,12 @@ impl Checker {
 
     /// Call this before a broker loses the writes that it has not flushed.
     pub fn loses_power(&mut self, world: &World, broker: BrokerId) {
-        let watched = self
-            .watches
+        let logs = self
+            .checked
             .keys()
             .filter(|(id, _)| *id == broker)
             .map(|(_, log)| *log);
-        watched.for_each(|log| self.log_matching.forget(broker, log));
+        logs.for_each(|log| self.log_matching.forget(broker, log));
         self.losses.happens(world, broker);
     }
 
@@ -551,7 +576,7 @@ impl Checker {
     }
 }
 
-/// Whole batches of a replica between two offsets, from memory or storage.
+/// Reads a replica's whole batches between two offsets, from memory or storage.
 pub fn read(log: &PartitionLog, storage: &FaultyStorage, from: Offset, to: Offset) -> Bytes {
     let mut found = BytesMut::new();
     let mut at = from;
@@ -565,6 +590,7 @@ pub fn read(log: &PartitionLog, storage: &FaultyStorage, from: Offset, to: Offse
                     .unwrap_or_default()
             }
         };
+
         let Some((last, _)) = batches(&bytes).map_while(Result::ok).last() else {
             break;
         };

@@ -6,20 +6,20 @@ use std::collections::BTreeMap;
 
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset};
 
-use super::{Checked, Look, Violation, World};
+use super::{Checked, LogView, Violation, World};
 
 /// A leadership that had ended before its leader returned from a pause.
 #[derive(Debug, Clone)]
-struct Ended {
-    life: u64,
+struct EndedLeadership {
+    incarnation: u64,
     epoch: LeaderEpoch,
     log_end: Offset,
 }
 
-/// See the file's head.
+/// Checks that a broker that returns from a pause appends nothing in an epoch that has ended.
 #[derive(Debug, Clone, Default)]
 pub struct NoStaleLeaders {
-    ended: BTreeMap<(BrokerId, LogId), Ended>,
+    ended: BTreeMap<(BrokerId, LogId), EndedLeadership>,
 }
 
 impl NoStaleLeaders {
@@ -35,7 +35,7 @@ impl NoStaleLeaders {
             .collect();
         for tp in broker.replicas().hosted() {
             let replicas = broker.replicas();
-            let life = world.incarnation(id);
+            let incarnation = world.incarnation(id);
             let (Some(status), Some(log)) = (replicas.status(tp), replicas.log(tp)) else {
                 continue;
             };
@@ -52,8 +52,8 @@ impl NoStaleLeaders {
                     .max()
                     .is_some_and(|newest| newest > status.leader_epoch)
             {
-                let ended = Ended {
-                    life,
+                let ended = EndedLeadership {
+                    incarnation,
                     epoch: status.leader_epoch,
                     log_end: status.log_end,
                 };
@@ -62,21 +62,21 @@ impl NoStaleLeaders {
         }
     }
 
-    pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
-        let Some(ended) = self.ended.get(&(look.broker, look.id)) else {
+    pub(super) fn check(&mut self, view: &LogView<'_>) -> Checked {
+        let Some(ended) = self.ended.get(&(view.broker, view.id)) else {
             return Ok(());
         };
-        if ended.life != look.life || look.leads != Some(ended.epoch) {
-            self.ended.remove(&(look.broker, look.id));
+        if ended.incarnation != view.incarnation || view.leads != Some(ended.epoch) {
+            self.ended.remove(&(view.broker, view.id));
             return Ok(());
         }
-        if look.log.log_end_offset() <= ended.log_end {
+        if view.log.log_end_offset() <= ended.log_end {
             return Ok(());
         }
         let what = format!(
             "broker {} appended to {} in epoch {} after a pause during which that epoch had ended",
-            look.broker,
-            look.name(),
+            view.broker,
+            view.name(),
             ended.epoch
         );
         Err(Violation {

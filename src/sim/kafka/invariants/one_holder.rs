@@ -10,9 +10,13 @@ use tabmq_base::types::LeaderEpoch;
 use super::{Checked, Violation};
 
 /// A member, and the number of the delivery with which it got a record.
-type Delivery = (String, u32);
+#[derive(Debug, Clone)]
+struct Delivery {
+    member: String,
+    count: u32,
+}
 
-/// See the file's head.
+/// Checks which member of a share group holds each record, and its number of deliveries.
 #[derive(Debug, Clone, Default)]
 pub struct OneHolder {
     /// The records that members have now.
@@ -52,10 +56,16 @@ impl OneHolder {
                 ));
             }
             for offset in first.0..=last.0 {
-                let earlier = self
-                    .last
-                    .insert((epoch, offset), (member.clone(), *deliveries));
-                if earlier.is_some_and(|(other, count)| other != *member && count >= *deliveries) {
+                let earlier = self.last.insert(
+                    (epoch, offset),
+                    Delivery {
+                        member: member.clone(),
+                        count: *deliveries,
+                    },
+                );
+                if earlier.is_some_and(|earlier| {
+                    earlier.member != *member && earlier.count >= *deliveries
+                }) {
                     return violation(format!(
                         "two members got delivery {deliveries} of record {offset}"
                     ));

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId};
 use tabmq_broker::Broker;
 
-use super::{Checked, FaultyStorage, Look, Violation, World};
+use super::{Checked, FaultyStorage, LogView, Violation, World};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct OneLeader {
@@ -16,21 +16,21 @@ pub(super) struct OneLeader {
 }
 
 impl OneLeader {
-    pub(super) fn look(&mut self, world: &World, look: &Look<'_>) -> Checked {
-        let Some(epoch) = look.leads else {
+    pub(super) fn check(&mut self, world: &World, view: &LogView<'_>) -> Checked {
+        let Some(epoch) = view.leads else {
             return Ok(());
         };
-        if look.tp.is_none() && !self.leaders.contains_key(&(look.id, epoch)) {
-            self.elected(world, look.broker, epoch)?;
+        if view.tp.is_none() && !self.leaders.contains_key(&(view.id, epoch)) {
+            self.elected(world, view.broker, epoch)?;
         }
-        let first = *self.leaders.entry((look.id, epoch)).or_insert(look.broker);
-        if first == look.broker {
+        let first = *self.leaders.entry((view.id, epoch)).or_insert(view.broker);
+        if first == view.broker {
             return Ok(());
         }
         let what = format!(
             "brokers {first} and {} both led {} in epoch {epoch}",
-            look.broker,
-            look.name()
+            view.broker,
+            view.name()
         );
         Err(Violation {
             invariant: "one_leader",

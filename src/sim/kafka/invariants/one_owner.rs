@@ -8,12 +8,13 @@ use tabmq_base::types::{Generation, TopicName};
 
 use super::{Checked, Violation};
 
-type Place = (String, Generation, TopicName, i32);
+/// A group, its generation, a topic and a partition, in the form in which a violation prints them.
+type PartitionKey = (String, Generation, TopicName, i32);
 
 /// The owners of all partitions in each generation.
 #[derive(Debug, Default)]
 pub struct OneOwner {
-    owners: BTreeMap<Place, String>,
+    owners: BTreeMap<PartitionKey, String>,
 }
 
 impl OneOwner {
@@ -27,13 +28,13 @@ impl OneOwner {
     ) -> Checked {
         for (topic, partitions) in share {
             for partition in partitions {
-                let place = (group.to_owned(), generation, topic.clone(), *partition);
+                let key = (group.to_owned(), generation, topic.clone(), *partition);
                 let owner = self
                     .owners
-                    .entry(place.clone())
+                    .entry(key.clone())
                     .or_insert_with(|| member.to_owned());
                 if owner != member {
-                    let what = format!("{place:?} is assigned to {owner} and to {member}");
+                    let what = format!("{key:?} is assigned to {owner} and to {member}");
                     return Err(Violation {
                         invariant: "one_owner",
                         what,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::records::RecordName;
 use super::{Checked, History, Violation};
 
-/// See the file's head.
+/// Checks that each producer's acknowledged records are in the order of their sends.
 #[derive(Debug, Default)]
 pub struct PartitionOrder {
     acked: BTreeSet<RecordName>,

@@ -6,23 +6,28 @@ use bytes::Bytes;
 
 use tabmq_protocol::batch::{batches, validate_stored};
 
-use super::{BatchMark, Checked, History, Look, Violation};
+use super::{BatchMark, Checked, History, LogView, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct ReplicasAgree;
 
 impl ReplicasAgree {
     /// Checks the batches that the replica's high watermark has just passed.
-    pub(super) fn committed(&self, look: &Look<'_>, bytes: &Bytes, history: &History) -> Checked {
+    pub(super) fn committed(
+        &self,
+        view: &LogView<'_>,
+        bytes: &Bytes,
+        history: &History,
+    ) -> Checked {
         let mut at = None;
         for (header, range) in batches(bytes).map_while(Result::ok) {
             let found = BatchMark::from(&header);
-            let known = history.log(look.id).and_then(|log| log.batch(found.base));
+            let known = history.log(view.id).and_then(|log| log.batch(found.base));
             if known != Some(&found) || validate_stored(&bytes.slice(range)).is_err() {
                 let what = format!(
                     "{} on broker {} has {found:?} below its high watermark, but {known:?} is committed",
-                    look.name(),
-                    look.broker
+                    view.name(),
+                    view.broker
                 );
                 return Err(Violation {
                     invariant: "replicas_agree",
@@ -34,17 +39,17 @@ impl ReplicasAgree {
         // After a restart a leader's high watermark is its log start, which DeleteRecords may have
         // left within a batch.
         let around = history
-            .log(look.id)
-            .and_then(|log| log.batch_around(look.high_watermark));
+            .log(view.id)
+            .and_then(|log| log.batch_around(view.high_watermark));
         let is_within = around.is_some_and(|batch| at.is_none_or(|at| at == batch.base));
-        if is_within || at.is_some_and(|at| at >= look.high_watermark) {
+        if is_within || at.is_some_and(|at| at >= view.high_watermark) {
             return Ok(());
         }
         let what = format!(
             "{} on broker {} can be read only up to {at:?}, but its high watermark is {}",
-            look.name(),
-            look.broker,
-            look.high_watermark
+            view.name(),
+            view.broker,
+            view.high_watermark
         );
         Err(Violation {
             invariant: "replicas_agree",

@@ -12,7 +12,7 @@ use tabmq_protocol::marker::TxnMarker;
 use tabmq_protocol::records::{Record, decode_records};
 
 use super::super::records::RecordName;
-use super::{Checked, Look, Violation};
+use super::{Checked, LogView, Violation};
 
 /// A transaction in one partition, while no committed marker has ended it.
 #[derive(Debug, Clone)]
@@ -32,7 +32,7 @@ pub enum Ended {
     Unknown,
 }
 
-/// See the file's head.
+/// Follows the transactions in each partition, and checks that they are atomic.
 #[derive(Debug, Clone, Default)]
 pub struct TransactionsWhole {
     /// The offset up to which each log was read.
@@ -47,16 +47,16 @@ impl TransactionsWhole {
     /// Takes newly committed batches. Returns the records whose transactions end in these batches.
     pub(super) fn committed(
         &mut self,
-        look: &Look<'_>,
+        view: &LogView<'_>,
         bytes: &Bytes,
     ) -> Result<Vec<Record>, Violation> {
-        let Some(tp) = look.tp else {
+        let Some(tp) = view.tp else {
             return Ok(Vec::new());
         };
         let mut ended = Vec::new();
         for (header, range) in batches(bytes).map_while(Result::ok) {
-            let end = self.ends.entry(look.id).or_default();
-            if header.base_offset < *end || header.next_offset() > look.high_watermark {
+            let end = self.ends.entry(view.id).or_default();
+            if header.base_offset < *end || header.next_offset() > view.high_watermark {
                 continue;
             }
             *end = header.next_offset();
@@ -69,12 +69,12 @@ impl TransactionsWhole {
                     first: header.base_offset,
                     records: Vec::new(),
                 };
-                let open = self.open.entry((look.id, id)).or_insert_with(new);
+                let open = self.open.entry((view.id, id)).or_insert_with(new);
                 open.records
                     .extend(decode_records(&batch).unwrap_or_default());
                 continue;
             }
-            let open = self.open.remove(&(look.id, id));
+            let open = self.open.remove(&(view.id, id));
             let commits = TxnMarker::read(&header, &batch).is_some_and(|marker| marker.commit);
             let records = open
                 .filter(|_| commits)
@@ -99,16 +99,16 @@ impl TransactionsWhole {
     }
 
     /// Checks a leader's last stable offset.
-    pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
-        let Some(tp) = look.tp.filter(|_| look.leads.is_some()) else {
+    pub(super) fn check(&mut self, view: &LogView<'_>) -> Checked {
+        let Some(tp) = view.tp.filter(|_| view.leads.is_some()) else {
             return Ok(());
         };
-        let stable = look.log.last_stable_offset(look.high_watermark);
+        let stable = view.log.last_stable_offset(view.high_watermark);
         let last = self
             .stable
-            .insert((look.broker, look.id), (look.life, stable));
-        if let Some((life, before)) = last
-            && life == look.life
+            .insert((view.broker, view.id), (view.incarnation, stable));
+        if let Some((incarnation, before)) = last
+            && incarnation == view.incarnation
             && stable < before
         {
             return violation(format!(
@@ -117,11 +117,11 @@ impl TransactionsWhole {
         }
         let of_log = self
             .open
-            .range((look.id, ProducerId(i64::MIN))..)
-            .take_while(|((log, _), _)| *log == look.id);
+            .range((view.id, ProducerId(i64::MIN))..)
+            .take_while(|((log, _), _)| *log == view.id);
         let first = of_log
             .map(|(_, open)| open.first)
-            .filter(|first| *first < look.high_watermark)
+            .filter(|first| *first < view.high_watermark)
             .min();
         match first.filter(|first| stable > *first) {
             // The transaction's marker may be below a high watermark that only this leader knows
@@ -129,8 +129,8 @@ impl TransactionsWhole {
             Some(first)
                 if self
                     .ends
-                    .get(&look.id)
-                    .is_some_and(|end| *end >= look.high_watermark) =>
+                    .get(&view.id)
+                    .is_some_and(|end| *end >= view.high_watermark) =>
             {
                 violation(format!(
                     "the last stable offset of {tp} is {stable}, but a transaction is open since {first}"

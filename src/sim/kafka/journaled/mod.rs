@@ -23,6 +23,7 @@ pub(crate) fn at_once<T>(work: impl Future<Output = T>) -> T {
     }
 }
 
+/// The in-memory database, whose commits can be made to fail.
 #[derive(Debug, Clone, Default)]
 struct Rows {
     stored: RefCell<MemoryStorage>,
@@ -77,7 +78,7 @@ impl Database for Rows {
     }
 }
 
-/// See the file's head.
+/// A write-ahead log over an in-memory database, which stands in for IndexedDB.
 #[derive(Debug, Clone)]
 pub(crate) struct Journaled {
     rows: Rows,

@@ -5,7 +5,7 @@ use tabmq_base::time::{Duration, Instant, Skewed};
 use tabmq_base::types::BrokerId;
 
 use super::World;
-use crate::happening::Stream;
+use crate::event::Stream;
 use crate::host_bug::HostBug;
 use crate::wall_clock::{WallClock, shifted};
 

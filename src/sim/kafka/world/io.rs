@@ -6,7 +6,7 @@ use tabmq_broker::Input;
 use tabmq_log::io::{IoId, IoOp};
 
 use super::World;
-use crate::happening::{Happening, digest};
+use crate::event::{WorldEvent, digest};
 
 impl World {
     /// Executes an operation that is due, and those of the same broker that follow it at once.
@@ -21,9 +21,9 @@ impl World {
         // New metadata may remove a replica, and the flushed note of a clean shutdown ends the
         // broker, so the checks must first see what they have committed. The broker itself ends a
         // run of results at such an operation.
-        let joins = |next: &Happening| {
+        let joins = |next: &WorldEvent| {
             groups
-                && matches!(next, Happening::Io { id, incarnation, op, .. }
+                && matches!(next, WorldEvent::Io { id, incarnation, op, .. }
                     if (*id, *incarnation) == own && op.log() != Some(LogId::METADATA)
                         && !matches!(op, IoOp::WriteMeta { flush: true, .. }))
         };
@@ -36,12 +36,12 @@ impl World {
                 break;
             };
             self.digest = digest(self.digest, at, &next);
-            if let Happening::Io { io, op, .. } = next {
+            if let WorldEvent::Io { io, op, .. } = next {
                 results.push((io, node.storage.execute(op)));
             }
         }
         match <[_; 1]>::try_from(results) {
-            Ok([(io, result)]) => self.give(id, Input::Completed { io, result }),
+            Ok([(io, result)]) => self.give_input(id, Input::Completed { io, result }),
             Err(results) => self.turn(id, |broker, now| broker.handle_completed(now, results)),
         }
     }

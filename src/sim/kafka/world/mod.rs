@@ -19,7 +19,7 @@ use tabmq_base::types::{BrokerId, Uuid};
 use tabmq_broker::{Broker, Conn, Input, Output, SEND_BUFFER_BYTES};
 use tabmq_effects::Lane;
 
-use super::happening::{Happening, Stream, ToClient, digest};
+use super::event::{Stream, ToClient, WorldEvent, digest};
 use super::node::{ArmedCrash, Node};
 use super::queue::Queue;
 use super::storage::FaultyStorage;
@@ -31,12 +31,12 @@ pub use computer::HasWallClock;
 /// The address of all clients.
 const CLIENT_HOST: &str = "/127.0.0.1";
 
-/// Latencies.
+/// The random delays of the network and the storage while there is no fault.
 #[derive(Debug, Clone)]
 pub struct Latencies {
-    /// The longest time of a message; the times are uniform from zero.
+    /// The longest delay of a message. Delays are uniform from zero to this.
     pub network_max: Duration,
-    /// The longest time of a storage operation; the times are uniform from zero.
+    /// The longest delay of a storage operation. Delays are uniform from zero to this.
     pub storage_max: Duration,
 }
 
@@ -61,8 +61,9 @@ pub struct Impairment {
     pub loses_replication: bool,
 }
 
+/// A client's connection to one incarnation of a broker.
 #[derive(Clone)]
-struct Line {
+struct ClientConnection {
     broker: BrokerId,
     incarnation: u64,
     /// True if data on this connection was lost. Nothing more gets through, and it closes when the
@@ -75,8 +76,8 @@ struct Line {
 /// All lanes between two brokers.
 #[derive(Debug, Clone, Default)]
 struct Link {
-    /// Grows each time the link opens.
-    life: u64,
+    /// Counts the openings of the link, so that a frame from an earlier opening can be dropped.
+    generation: u64,
     open: bool,
     /// True while the link can't be opened.
     down: bool,
@@ -84,7 +85,8 @@ struct Link {
     slower: Duration,
 }
 
-/// A cluster with its clients' connections. A copy goes on exactly as the original would.
+/// A simulated cluster with its clients' connections. A clone continues exactly as the original
+/// would.
 #[derive(Clone)]
 pub struct World {
     now: Instant,
@@ -96,7 +98,7 @@ pub struct World {
     /// By sender and receiver.
     impairments: BTreeMap<(BrokerId, BrokerId), Impairment>,
     tap: Tap,
-    queue: Queue<Happening>,
+    queue: Queue<WorldEvent>,
     nodes: BTreeMap<BrokerId, Node>,
     /// Directed links that are cut.
     cuts: BTreeSet<(BrokerId, BrokerId)>,
@@ -106,12 +108,14 @@ pub struct World {
     links: BTreeMap<(BrokerId, BrokerId), Link>,
     /// Brokers that clients can't reach.
     hidden: BTreeSet<BrokerId>,
-    /// The time of the last delivery in each stream: connections and storages keep their order.
+    /// The time of the last delivery in each stream. Nothing is scheduled before it, because
+    /// connections and storages keep their order.
     stream_ends: BTreeMap<u64, Instant>,
-    lines: BTreeMap<ClientConn, Line>,
-    next_line: u64,
+    connections: BTreeMap<ClientConn, ClientConnection>,
+    next_connection: u64,
     inbox: VecDeque<ToClient>,
     events: Vec<(Instant, BrokerId, ClusterEvent)>,
+    /// The coded reasons of tapped events, by their text.
     codes: BTreeMap<String, Coded>,
     keeps_frequent: bool,
     /// Brokers whose state may have changed since `next_touched` returned them.
@@ -143,8 +147,8 @@ impl World {
             links: BTreeMap::new(),
             hidden: BTreeSet::new(),
             stream_ends: BTreeMap::new(),
-            lines: BTreeMap::new(),
-            next_line: 0,
+            connections: BTreeMap::new(),
+            next_connection: 0,
             inbox: VecDeque::new(),
             events: Vec::new(),
             codes: BTreeMap::new(),
@@ -155,6 +159,7 @@ impl World {
             steps: 0,
             digest: 0,
         };
+
         let ids: Vec<BrokerId> = configs.iter().map(|config| config.node_id).collect();
         for config in configs {
             world.nodes.insert(config.node_id, Node::new(config));
@@ -175,7 +180,7 @@ impl World {
         self.nodes.get(&id)?.broker.as_ref()
     }
 
-    /// A running broker, for what its host would set up.
+    /// A running broker, so that the caller can set it up as a real host would.
     #[doc(hidden)]
     pub fn broker_mut(&mut self, id: BrokerId) -> Option<&mut Broker> {
         self.nodes.get_mut(&id)?.broker.as_mut()
@@ -191,10 +196,11 @@ impl World {
         self.nodes.get(&id).map_or(0, |node| node.incarnation)
     }
 
-    /// A broker whose state may have changed since the last call returned it; the lowest id first.
+    /// Returns a broker whose state may have changed since this last returned it. The lowest id
+    /// comes first.
     pub fn next_touched(&mut self) -> Option<BrokerId> {
-        let (at, _) = self.touched.iter().enumerate().min_by_key(|(_, id)| **id)?;
-        Some(self.touched.swap_remove(at))
+        let (index, _) = self.touched.iter().enumerate().min_by_key(|(_, id)| **id)?;
+        Some(self.touched.swap_remove(index))
     }
 
     /// The number of events so far.
@@ -239,10 +245,11 @@ impl World {
         self.tap.0.replace(Vec::new()).unwrap_or_default()
     }
 
-    /// From now on each message and storage operation takes `min`, and a random time within
-    /// `latencies` more.
+    /// From now on, each message and storage operation takes `min` plus a random time within
+    /// `latencies`.
     pub fn set_latencies(&mut self, min: Duration, latencies: Latencies) {
-        (self.latency_min, self.latencies) = (min, latencies);
+        self.latency_min = min;
+        self.latencies = latencies;
     }
 
     /// Sets the faults of the messages from one broker to another.
@@ -272,7 +279,8 @@ impl World {
         };
         node.start(seed, now, self.wall_clock.ahead_ms());
         self.touch(id);
-        self.drain(id);
+        self.drain_outputs(id);
+
         let others: Vec<BrokerId> = self.running().filter(|other| *other != id).collect();
         for other in others {
             self.open_link(id, other);
@@ -299,21 +307,23 @@ impl World {
             return;
         };
         node.end();
+
         let others: Vec<BrokerId> = self.running().collect();
         for other in others {
             self.close_link(other, id);
         }
+
         let lost: Vec<ClientConn> = self
-            .lines
+            .connections
             .iter()
-            .filter(|(_, line)| line.broker == id)
+            .filter(|(_, connection)| connection.broker == id)
             .map(|(conn, _)| *conn)
             .collect();
         for conn in lost {
-            self.lines.remove(&conn);
-            self.deliver(
+            self.connections.remove(&conn);
+            self.schedule(
                 Stream::Client { conn, up: false },
-                Happening::ToClient(ToClient::Closed(conn)),
+                WorldEvent::ToClient(ToClient::Closed(conn)),
             );
         }
     }
@@ -324,17 +334,25 @@ impl World {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
             return;
         };
+
         let incarnation = node.incarnation;
-        let theirs = |happening: &Happening| matches!(happening, Happening::Io { id: of, incarnation: life, .. } if *of == id && *life == incarnation);
-        let pending = self.queue.take_all(theirs);
-        let done = rng.below(pending.len() as u64 + 1) as usize;
-        for (at, happening) in pending.into_iter().enumerate() {
-            let Happening::Io { op, .. } = happening else {
+        let is_own_io = |event: &WorldEvent| {
+            matches!(
+                event,
+                WorldEvent::Io { id: owner, incarnation: owner_incarnation, .. }
+                    if *owner == id && *owner_incarnation == incarnation
+            )
+        };
+        let pending = self.queue.take_all(is_own_io);
+
+        let committed = rng.below(pending.len() as u64 + 1) as usize;
+        for (index, event) in pending.into_iter().enumerate() {
+            let WorldEvent::Io { op, .. } = event else {
                 continue;
             };
-            if at < done {
+            if index < committed {
                 node.storage.execute(op);
-            } else if at == done && rng.below(2) == 0 {
+            } else if index == committed && rng.below(2) == 0 {
                 node.storage.tear(op, &mut rng);
             }
         }
@@ -429,7 +447,7 @@ impl World {
             if let Some(input) = node.and_then(|node| node.held.pop_front()) {
                 self.steps += 1;
                 self.tap.report(|| Tapped::Resumed(id));
-                self.act(id, input);
+                self.handle_input(id, input);
                 return true;
             }
             self.resuming.pop_front();
@@ -457,7 +475,7 @@ impl World {
     fn change_clock(&mut self, id: BrokerId, change: impl FnOnce(&mut super::node::Clock)) {
         if let Some(node) = self.nodes.get_mut(&id) {
             change(&mut node.clock);
-            self.give(id, Input::Tick);
+            self.give_input(id, Input::Tick);
         }
     }
 
@@ -470,7 +488,7 @@ impl World {
 
     /// Asks a broker for a controlled shutdown. It stops when the controller allows it.
     pub fn stop(&mut self, id: BrokerId) {
-        self.give(id, Input::ShutDown);
+        self.give_input(id, Input::ShutDown);
     }
 
     /// Shuts a broker down as `Broker::halt` does.
@@ -524,45 +542,46 @@ impl World {
         if hide {
             self.hidden.insert(id);
         } else if self.hidden.remove(&id) {
-            self.close_lines(id, |line| line.broken);
+            self.close_connections(id, |connection| connection.broken);
         }
     }
 
     /// Closes all connections between clients and a broker, at both ends.
     pub fn drop_clients(&mut self, id: BrokerId) {
-        self.close_lines(id, |_| true);
+        self.close_connections(id, |_| true);
     }
 
-    fn close_lines(&mut self, id: BrokerId, which: impl Fn(&Line) -> bool) {
-        let lines = self
-            .lines
+    fn close_connections(&mut self, id: BrokerId, which: impl Fn(&ClientConnection) -> bool) {
+        let connections = self
+            .connections
             .iter()
-            .filter(|(_, line)| line.broker == id && which(line));
-        let lines: Vec<ClientConn> = lines.map(|(conn, _)| *conn).collect();
-        for conn in lines {
-            self.lines.remove(&conn);
-            self.deliver(
+            .filter(|(_, connection)| connection.broker == id && which(connection));
+        let connections: Vec<ClientConn> = connections.map(|(conn, _)| *conn).collect();
+        for conn in connections {
+            self.connections.remove(&conn);
+            self.schedule(
                 Stream::Client { conn, up: false },
-                Happening::ToClient(ToClient::Closed(conn)),
+                WorldEvent::ToClient(ToClient::Closed(conn)),
             );
-            self.give(id, Input::Closed(Conn::Client(conn.0)));
+            self.give_input(id, Input::Closed(Conn::Client(conn.0)));
         }
     }
 
     /// Opens a client's connection; `ToClient::Opened` or `Closed` follows.
     pub fn connect(&mut self, broker: BrokerId) -> ClientConn {
-        self.next_line += 1;
-        let conn = ClientConn(self.next_line);
-        let up = self
+        self.next_connection += 1;
+        let conn = ClientConn(self.next_connection);
+        let incarnation = self
             .nodes
             .get(&broker)
             .filter(|node| node.broker.is_some())
             .map(|node| node.incarnation);
-        let outcome = match up {
+
+        let outcome = match incarnation {
             Some(incarnation) if self.hidden.contains(&broker) => {
-                self.lines.insert(
+                self.connections.insert(
                     conn,
-                    Line {
+                    ClientConnection {
                         broker,
                         incarnation,
                         broken: true,
@@ -572,9 +591,9 @@ impl World {
                 return conn;
             }
             Some(incarnation) => {
-                self.lines.insert(
+                self.connections.insert(
                     conn,
-                    Line {
+                    ClientConnection {
                         broker,
                         incarnation,
                         broken: false,
@@ -586,9 +605,9 @@ impl World {
                     host: CLIENT_HOST.to_owned(),
                 };
                 let stream = Stream::Client { conn, up: true };
-                self.deliver(
+                self.schedule(
                     stream,
-                    Happening::ToBroker {
+                    WorldEvent::ToBroker {
                         id: broker,
                         incarnation,
                         link: None,
@@ -599,24 +618,24 @@ impl World {
             }
             None => ToClient::Closed(conn),
         };
-        self.deliver(
+        self.schedule(
             Stream::Client { conn, up: false },
-            Happening::ToClient(outcome),
+            WorldEvent::ToClient(outcome),
         );
         conn
     }
 
     /// Sends a client's bytes.
     pub fn send(&mut self, conn: ClientConn, bytes: Bytes) {
-        let arrives = self.up(
+        let arrives = self.send_to_broker(
             conn,
             Input::Frame {
                 from: Conn::Client(conn.0),
                 bytes: bytes.clone(),
             },
         );
-        if let Some(line) = self.lines.get(&conn) {
-            let wire = Wire::Client(conn, line.broker);
+        if let Some(connection) = self.connections.get(&conn) {
+            let wire = Wire::Client(conn, connection.broker);
             self.tap.report(|| Tapped::Sent {
                 wire,
                 is_request: true,
@@ -628,20 +647,20 @@ impl World {
 
     /// Closes a client's connection.
     pub fn disconnect(&mut self, conn: ClientConn) {
-        self.up(conn, Input::Closed(Conn::Client(conn.0)));
-        self.lines.remove(&conn);
+        self.send_to_broker(conn, Input::Closed(Conn::Client(conn.0)));
+        self.connections.remove(&conn);
     }
 
     /// Counts the bytes that a client has received, and confirms them to the broker from time to
     /// time.
-    fn took(&mut self, conn: ClientConn, bytes: usize) {
-        let Some(line) = self.lines.get_mut(&conn) else {
+    fn count_received(&mut self, conn: ClientConn, bytes: usize) {
+        let Some(connection) = self.connections.get_mut(&conn) else {
             return;
         };
-        line.taken += bytes;
-        if line.taken >= SEND_BUFFER_BYTES / 2 {
-            let bytes = std::mem::take(&mut line.taken);
-            self.up(
+        connection.taken += bytes;
+        if connection.taken >= SEND_BUFFER_BYTES / 2 {
+            let bytes = std::mem::take(&mut connection.taken);
+            self.send_to_broker(
                 conn,
                 Input::Taken {
                     by: Conn::Client(conn.0),
@@ -651,19 +670,21 @@ impl World {
         }
     }
 
-    fn up(&mut self, conn: ClientConn, input: Input) -> Option<(Ticket, Instant)> {
-        let line = self.lines.get_mut(&conn)?;
-        line.broken |= self.hidden.contains(&line.broker);
-        if line.broken {
+    /// Schedules an input from a client's connection. Returns its ticket and time of arrival, or
+    /// `None` if it is lost.
+    fn send_to_broker(&mut self, conn: ClientConn, input: Input) -> Option<(Ticket, Instant)> {
+        let connection = self.connections.get_mut(&conn)?;
+        connection.broken |= self.hidden.contains(&connection.broker);
+        if connection.broken {
             return None;
         }
-        let happening = Happening::ToBroker {
-            id: line.broker,
-            incarnation: line.incarnation,
+        let event = WorldEvent::ToBroker {
+            id: connection.broker,
+            incarnation: connection.incarnation,
             link: None,
             input,
         };
-        Some(self.deliver(Stream::Client { conn, up: true }, happening))
+        Some(self.schedule(Stream::Client { conn, up: true }, event))
     }
 
     /// The next input for a client, if one has arrived.
@@ -677,29 +698,33 @@ impl World {
         if self.give_held() {
             return true;
         }
-        let Some((at, happening)) = self.queue.pop(until) else {
+        let Some((at, event)) = self.queue.pop(until) else {
             self.now = self.now.max(until);
             return false;
         };
+
         self.now = at;
         self.steps += 1;
-        self.digest = digest(self.digest, at, &happening);
+        self.digest = digest(self.digest, at, &event);
+
         let ticket = self.queue.last_popped();
-        match happening {
-            Happening::ToBroker {
+        match event {
+            WorldEvent::ToBroker {
                 id,
                 incarnation,
                 link,
                 input,
             } if self.is_current(id, incarnation) => {
-                if link.is_none_or(|(peer, life)| self.life_of(id, peer) == Some(life)) {
+                if link.is_none_or(|(peer, generation)| {
+                    self.link_generation(id, peer) == Some(generation)
+                }) {
                     self.tap.report(|| Tapped::Arrived(ticket));
-                    self.give(id, input);
+                    self.give_input(id, input);
                 } else {
                     self.tap.report(|| Tapped::Dropped(ticket));
                 }
             }
-            Happening::Io {
+            WorldEvent::Io {
                 id,
                 incarnation,
                 io,
@@ -708,23 +733,23 @@ impl World {
                 self.tap.report(|| Tapped::Arrived(ticket));
                 self.execute(id, io, op);
             }
-            Happening::Wake { id, incarnation } if self.is_current(id, incarnation) => {
+            WorldEvent::Wake { id, incarnation } if self.is_current(id, incarnation) => {
                 if self.nodes.get(&id).and_then(|node| node.wake_at) == Some(at) {
                     self.tap.report(|| Tapped::Woke(id));
-                    self.give(id, Input::Tick);
+                    self.give_input(id, Input::Tick);
                 }
             }
-            Happening::ToClient(what) => {
+            WorldEvent::ToClient(what) => {
                 self.tap.report(|| Tapped::Arrived(ticket));
                 match &what {
-                    ToClient::Closed(conn) => drop(self.lines.remove(conn)),
-                    ToClient::Bytes(conn, bytes) => self.took(*conn, bytes.len()),
+                    ToClient::Closed(conn) => drop(self.connections.remove(conn)),
+                    ToClient::Bytes(conn, bytes) => self.count_received(*conn, bytes.len()),
                     ToClient::Opened(_) => {}
                 }
                 self.inbox.push_back(what);
             }
-            // The incarnation has ended.
-            Happening::ToBroker { .. } | Happening::Io { .. } | Happening::Wake { .. } => {
+            // The event was for an incarnation that has ended.
+            WorldEvent::ToBroker { .. } | WorldEvent::Io { .. } | WorldEvent::Wake { .. } => {
                 self.tap.report(|| Tapped::Dropped(ticket));
             }
         }
@@ -777,22 +802,24 @@ impl World {
     }
 
     /// The number of the link's current opening; `None` while it is closed.
-    fn life_of(&self, a: BrokerId, b: BrokerId) -> Option<u64> {
+    fn link_generation(&self, a: BrokerId, b: BrokerId) -> Option<u64> {
         self.links
             .get(&(a.min(b), a.max(b)))
             .filter(|link| link.open)
-            .map(|link| link.life)
+            .map(|link| link.generation)
     }
 
     fn open_link(&mut self, a: BrokerId, b: BrokerId) {
-        let up = |id: &BrokerId| self.nodes.get(id).is_some_and(|node| node.broker.is_some());
-        let both = up(&a) && up(&b);
+        let is_running =
+            |id: &BrokerId| self.nodes.get(id).is_some_and(|node| node.broker.is_some());
+        let both_run = is_running(&a) && is_running(&b);
         let link = self.links.entry((a.min(b), a.max(b))).or_default();
-        if link.open || link.down || !both {
+        if link.open || link.down || !both_run {
             return;
         }
+
         link.open = true;
-        link.life += 1;
+        link.generation += 1;
         for (end, other) in [(a, b), (b, a)] {
             for lane in Lane::ALL {
                 for outbound in [false, true] {
@@ -801,7 +828,7 @@ impl World {
                         lane,
                         outbound,
                     };
-                    self.give(
+                    self.give_input(
                         end,
                         Input::Opened {
                             conn,
@@ -821,7 +848,7 @@ impl World {
             .open = false;
         for lane in Lane::ALL {
             for outbound in [false, true] {
-                self.give(
+                self.give_input(
                     end,
                     Input::Closed(Conn::Peer {
                         broker: gone,
@@ -833,7 +860,9 @@ impl World {
         }
     }
 
-    fn give(&mut self, id: BrokerId, input: Input) {
+    /// Gives a broker an input, or holds it while the broker is paused or has earlier inputs to
+    /// catch up on.
+    fn give_input(&mut self, id: BrokerId, input: Input) {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.broker.is_some()) else {
             return;
         };
@@ -844,13 +873,14 @@ impl World {
             }
             return;
         }
-        self.act(id, input);
+        self.handle_input(id, input);
     }
 
-    fn act(&mut self, id: BrokerId, input: Input) {
+    fn handle_input(&mut self, id: BrokerId, input: Input) {
         self.turn(id, |broker, now| broker.handle(now, input));
     }
 
+    /// Runs one turn of a broker, and carries out its outputs.
     fn turn(&mut self, id: BrokerId, handle: impl FnOnce(&mut Broker, Instant)) {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
@@ -858,17 +888,20 @@ impl World {
         let Some(broker) = node.broker.as_mut() else {
             return;
         };
+
         let now = node.clock.read(self.now);
         let full = node.storage.look_for_room();
-        if std::mem::replace(&mut node.told_full, full) != full {
+        if std::mem::replace(&mut node.was_full, full) != full {
             broker.handle(now, Input::StorageFull(full));
         }
+
         handle(broker, now);
         if node.turn_takes > Duration::ZERO && broker.counts_time() {
             broker.handle(now, Input::Worked(node.turn_takes));
         }
+
         self.touch(id);
-        self.drain(id);
+        self.drain_outputs(id);
         if self.lets_sleep {
             self.agree_on_sleep();
         }
@@ -880,7 +913,8 @@ impl World {
         }
     }
 
-    fn drain(&mut self, id: BrokerId) {
+    /// Carries out a broker's outputs until it waits or stops.
+    fn drain_outputs(&mut self, id: BrokerId) {
         loop {
             let Some(node) = self.nodes.get_mut(&id) else {
                 return;
@@ -889,6 +923,7 @@ impl World {
             let Some(broker) = node.broker.as_mut() else {
                 return;
             };
+
             match broker.poll_output() {
                 Output::Send {
                     to: Conn::Client(number),
@@ -896,13 +931,13 @@ impl World {
                 } => {
                     let conn = ClientConn(number);
                     let hidden = self.hidden.contains(&id);
-                    let Some(line) = self.lines.get_mut(&conn) else {
+                    let Some(connection) = self.connections.get_mut(&conn) else {
                         continue;
                     };
-                    line.broken |= hidden;
-                    let what = Happening::ToClient(ToClient::Bytes(conn, bytes.clone()));
-                    let arrives = (!line.broken)
-                        .then(|| self.deliver(Stream::Client { conn, up: false }, what));
+                    connection.broken |= hidden;
+                    let event = WorldEvent::ToClient(ToClient::Bytes(conn, bytes.clone()));
+                    let arrives = (!connection.broken)
+                        .then(|| self.schedule(Stream::Client { conn, up: false }, event));
                     let wire = Wire::Client(conn, id);
                     self.tap.report(|| Tapped::Sent {
                         wire,
@@ -922,27 +957,27 @@ impl World {
                 } => {
                     // A resumed broker that still works through held inputs may not have seen yet
                     // that this connection closed.
-                    let ended = node.held.contains(&Input::Closed(Conn::Peer {
+                    let is_closed = node.held.contains(&Input::Closed(Conn::Peer {
                         broker: to,
                         lane,
                         outbound,
                     }));
-                    if !ended {
+                    if !is_closed {
                         self.send_to_peer(id, to, lane, outbound, bytes);
                     }
                 }
                 Output::Close(Conn::Client(number)) => {
                     let conn = ClientConn(number);
-                    let what = Happening::ToClient(ToClient::Closed(conn));
-                    self.deliver(Stream::Client { conn, up: false }, what);
+                    let event = WorldEvent::ToClient(ToClient::Closed(conn));
+                    self.schedule(Stream::Client { conn, up: false }, event);
                 }
                 Output::Close(conn @ Conn::Peer { .. }) => panic!("{id} closed {conn:?}"),
                 Output::Submit { io, op } => {
                     self.tap
                         .report(|| Tapped::Submitted(self.queue.next_number(), id, op.clone()));
-                    self.deliver(
+                    self.schedule(
                         Stream::Storage(id),
-                        Happening::Io {
+                        WorldEvent::Io {
                             id,
                             incarnation,
                             io,
@@ -959,7 +994,7 @@ impl World {
                 Output::Wait(deadline) => {
                     node.wake_at = deadline.and_then(|at| node.clock.shows_at(self.now, at));
                     if let Some(at) = node.wake_at {
-                        self.queue.push(at, Happening::Wake { id, incarnation });
+                        self.queue.push(at, WorldEvent::Wake { id, incarnation });
                     }
                     return;
                 }
@@ -968,13 +1003,14 @@ impl World {
     }
 
     fn emit(&mut self, id: BrokerId, event: ClusterEvent) {
-        // The invariants of share groups need these.
+        // The invariants of share groups read these events, so they are kept although frequent.
         let is_checked = matches!(event, ClusterEvent::SharedRecords { .. });
         if self.tap.0.is_some()
             && let Some(coded) = self.broker(id).and_then(|broker| broker.code_of(&event))
         {
             self.codes.insert(coded.text.clone(), coded);
         }
+
         if let Some(reports) = &mut self.tap.0 {
             reports.push(Tapped::Event(id, event));
         } else if self.keeps_frequent || is_checked || event.state_key().is_none() {
@@ -990,18 +1026,20 @@ impl World {
         is_request: bool,
         bytes: Bytes,
     ) {
-        let Some(life) = self.life_of(from, to) else {
+        let Some(generation) = self.link_generation(from, to) else {
             return;
         };
+
         let impaired = self
             .impairments
             .get(&(from, to))
             .copied()
             .unwrap_or_default();
-        let lost = self.cuts.contains(&(from, to))
+        let is_lost = self.cuts.contains(&(from, to))
             || self.splits.contains(&(from, to))
             || (impaired.loses_replication && lane == Lane::ReplicaFetch)
             || (impaired.loss_permille > 0 && self.rng.below(1000) < impaired.loss_permille);
+
         let conn = Conn::Peer {
             broker: from,
             lane,
@@ -1011,23 +1049,24 @@ impl World {
             from: conn,
             bytes: bytes.clone(),
         };
-        let what = Happening::ToBroker {
+        let event = WorldEvent::ToBroker {
             id: to,
             incarnation: self.incarnation(to),
-            link: Some((from, life)),
+            link: Some((from, generation)),
             input,
         };
-        let arrives = (!lost).then(|| {
-            self.deliver(
+        let arrives = (!is_lost).then(|| {
+            self.schedule(
                 Stream::Peer {
                     from,
                     to,
                     lane,
                     request: is_request,
                 },
-                what,
+                event,
             )
         });
+
         let wire = if is_request {
             Wire::Peer(from, to, lane)
         } else {
@@ -1042,7 +1081,7 @@ impl World {
     }
 
     /// Schedules an event after a random delay, in order within its stream.
-    fn deliver(&mut self, stream: Stream, happening: Happening) -> (Ticket, Instant) {
+    fn schedule(&mut self, stream: Stream, event: WorldEvent) -> (Ticket, Instant) {
         let mut min = self.latency_min;
         let max = match stream {
             Stream::Storage(id) => {
@@ -1050,7 +1089,7 @@ impl World {
                     + self
                         .nodes
                         .get(&id)
-                        .map_or(Duration::ZERO, |n| n.storage_slower)
+                        .map_or(Duration::ZERO, |node| node.storage_slower)
             }
             Stream::Peer { from, to, .. } => {
                 min += self
@@ -1062,12 +1101,14 @@ impl World {
             }
             Stream::Client { .. } => self.latencies.network_max,
         };
+
         let delay = min + Duration::from_millis(self.rng.below(max.as_millis() as u64 + 1));
         let end = self.stream_ends.entry(stream.number()).or_default();
         *end = (*end).max(self.now + delay);
+
         let ticket = self.queue.next_number();
         let at = *end;
-        self.queue.push(at, happening);
+        self.queue.push(at, event);
         (ticket, at)
     }
 }

@@ -29,7 +29,7 @@ impl World {
                     .filter(|broker| broker.is_asleep() != sleeps)
             {
                 broker.set_asleep(node.clock.read(self.now), sleeps);
-                self.drain(id);
+                self.drain_outputs(id);
             }
         }
         for node in self.nodes.values_mut().filter(|_| has_fault) {

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use tabmq_amqp::method::Method;
 use tabmq_queues::{Outcome, Table, Value};
 
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::layout::{Kind, one_in, pick};
 use super::ledger::{Number, Reader};
 use super::link::{Context, Link, Phase, Role, SILENCE_MAX};
 use crate::{CHANNEL, Delivered, Received, methods};
 
-/// See the file's head.
+/// An AMQP 0-9-1 client that consumes one queue.
 pub(super) struct Consumer {
     queue: usize,
     pause_max_ms: u64,
@@ -42,7 +42,10 @@ impl Consumer {
     /// Settles some of what it holds. Returns false if it has sent nothing.
     fn settle(&mut self, link: &mut Link, context: &mut Context<'_>) -> bool {
         let Context {
-            rng, judge, phase, ..
+            rng,
+            checker,
+            phase,
+            ..
         } = context;
         let Some(reader) = self
             .reader
@@ -52,7 +55,8 @@ impl Consumer {
             return false;
         };
         let is_draining = *phase == Phase::Drain;
-        let only_acks = is_draining || judge.ledger.layout.queues[self.queue].kind == Kind::Stream;
+        let only_acks =
+            is_draining || checker.ledger.layout.queues[self.queue].kind == Kind::Stream;
         for _ in 0..=rng.below(3) {
             let tags: Vec<u64> = reader.held.keys().copied().collect();
             let Some(&last) = tags.last() else { break };
@@ -89,7 +93,7 @@ impl Consumer {
                 .extract_if(range, |_, _| true)
                 .collect::<Vec<_>>()
             {
-                judge.settle(reader, number, outcome);
+                checker.settle(reader, number, outcome);
                 self.settled.retain(|(other, _)| *other != number);
                 self.settled.push((number, outcome));
             }
@@ -106,12 +110,12 @@ impl Role for Consumer {
     fn begin(&mut self, link: &mut Link, context: &mut Context<'_>) {
         let Context {
             rng,
-            judge,
+            checker,
             host,
             phase,
             ..
         } = context;
-        let queue = &judge.ledger.layout.queues[self.queue];
+        let queue = &checker.ledger.layout.queues[self.queue];
         let is_stream = queue.kind == Kind::Stream;
         let is_working = *phase == Phase::Work;
         let no_ack = is_working && queue.allows_no_ack && one_in(rng, 2);
@@ -128,7 +132,7 @@ impl Role for Consumer {
             let offset = if one_in(rng, 4) {
                 Value::text("first")
             } else {
-                Value::I64(judge.stream_end())
+                Value::I64(checker.stream_end())
             };
             let arguments: Table = is_stream
                 .then_some(("x-stream-offset", offset))
@@ -141,7 +145,7 @@ impl Role for Consumer {
             channel: link.channel,
             server: link.server,
             queue: self.queue,
-            opened_at: judge.ledger.now,
+            opened_at: checker.ledger.now,
             prefetch: if self.uses_gets { 0 } else { prefetch },
             no_ack,
             is_alone: queue.has_one_reader(host, link.server),
@@ -162,20 +166,20 @@ impl Role for Consumer {
                     message,
                 }) = Delivered::of(received)
                 {
-                    context.judge.deliver(reader, tag, redelivered, &message);
+                    context.checker.deliver(reader, tag, redelivered, &message);
                 }
             }
             Method::TxCommitOk | Method::BasicQosOk if !self.settled.is_empty() => {
                 let is_stored = received.method == Method::TxCommitOk;
                 context
-                    .judge
+                    .checker
                     .handled(reader, &std::mem::take(&mut self.settled), is_stored);
             }
             Method::ChannelCloseOk => {
-                self.end(context.judge);
+                self.end(context.checker);
                 link.call(&Method::ChannelOpen);
             }
-            Method::BasicCancel { .. } => context.judge.closed(link.server, &received.method),
+            Method::BasicCancel { .. } => context.checker.closed(link.server, &received.method),
             _ => {}
         }
     }
@@ -184,7 +188,7 @@ impl Role for Consumer {
         let is_working = context.phase == Phase::Work;
         if is_working && one_in(context.rng, 30) {
             if let Some(reader) = self.reader.as_mut().filter(|_| one_in(context.rng, 2)) {
-                context.judge.release(reader);
+                context.checker.release(reader);
                 link.call(&methods::close_channel());
             } else {
                 link.is_crashed = true;
@@ -192,7 +196,7 @@ impl Role for Consumer {
         } else if self.uses_gets && !one_in(context.rng, 3) {
             let no_ack = self.reader.as_ref().is_some_and(|reader| reader.no_ack);
             link.call(&methods::get(
-                &context.judge.ledger.layout.queues[self.queue].name,
+                &context.checker.ledger.layout.queues[self.queue].name,
                 no_ack,
             ));
         } else if self.settle(link, context) {
@@ -210,16 +214,16 @@ impl Role for Consumer {
         })
     }
 
-    fn end(&mut self, judge: &mut Judge) {
+    fn end(&mut self, checker: &mut QueueChecker) {
         self.settled.clear();
         if let Some(mut reader) = self.reader.take() {
-            judge.release(&mut reader);
+            checker.release(&mut reader);
             if reader.no_ack {
                 // The server goes on sending to a silent client until it misses the heartbeats.
-                judge
+                checker
                     .ledger
                     .spilled_at
-                    .insert(self.queue, judge.ledger.now + SILENCE_MAX);
+                    .insert(self.queue, checker.ledger.now + SILENCE_MAX);
             }
         }
     }

@@ -4,14 +4,14 @@
 use tabmq_amqp::method::Method;
 use tabmq_queues::Table;
 
-use super::invariants::{Judge, definitions_kept};
+use super::invariants::{QueueChecker, definitions_kept};
 use super::layout::{FANOUT, one_in};
 use super::link::{Context, Link, Phase, Role};
 use crate::{Received, methods};
 
 const SPARE: &str = "spare";
 
-/// See the file's head.
+/// The client that declares the run's exchanges, queues and bindings.
 #[derive(Default)]
 pub(super) struct Declarer {
     has_declared: bool,
@@ -32,7 +32,7 @@ impl Role for Declarer {
     fn begin(&mut self, link: &mut Link, context: &mut Context<'_>) {
         if context.phase == Phase::Setup {
             context
-                .judge
+                .checker
                 .ledger
                 .layout
                 .durable_declarations()
@@ -47,11 +47,11 @@ impl Role for Declarer {
 
     fn hear(&mut self, link: &mut Link, received: Received, context: &mut Context<'_>) {
         let expected = self.exists.filter(|_| !self.may_change_late);
-        let has_fenced = !context.judge.ledger.loaded_blocked.contains(&link.server);
+        let has_fenced = !context.checker.ledger.loaded_blocked.contains(&link.server);
         match received.method {
             Method::QueueDeclareOk { queue, .. } if queue == SPARE => {
                 context
-                    .judge
+                    .checker
                     .note(definitions_kept::checked(SPARE, expected, true));
                 self.exists = Some(true);
                 self.may_change_late &= !has_fenced;
@@ -64,7 +64,7 @@ impl Role for Declarer {
                 reply_code: 404, ..
             } => {
                 context
-                    .judge
+                    .checker
                     .note(definitions_kept::checked(SPARE, expected, false));
                 self.exists = None;
                 link.call(&Method::ChannelOpen);
@@ -91,7 +91,7 @@ impl Role for Declarer {
         1 + context.rng.below(2000)
     }
 
-    fn end(&mut self, _: &mut Judge) {
+    fn end(&mut self, _: &mut QueueChecker) {
         self.is_checking = false;
         self.may_change_late |= self.exists.is_none();
     }

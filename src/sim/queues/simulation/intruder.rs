@@ -11,7 +11,7 @@ use tabmq_sim::World;
 use super::layout::one_in;
 use crate::kafka::{self, KafkaClient};
 
-/// See the file's head.
+/// A Kafka producer that sends foreign records to the queue server's journal.
 pub(super) struct Intruder {
     pub(super) producer: KafkaClient<Producer>,
     rng: Rng,

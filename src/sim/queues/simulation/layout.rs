@@ -94,7 +94,7 @@ impl Queue {
     }
 }
 
-/// See the file's head.
+/// The queues that a run declares, as its seed determines them.
 #[derive(Debug, Clone)]
 pub(super) struct Layout {
     pub(super) queues: Vec<Queue>,

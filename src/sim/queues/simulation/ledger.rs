@@ -40,7 +40,7 @@ impl fmt::Display for Number {
 
 /// What a publisher knows of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum PublishStatus {
     /// In a transaction whose commit was not sent.
     Uncommitted,
     Unknown,
@@ -56,6 +56,7 @@ pub(super) enum Sender {
     Partition(i32),
 }
 
+/// A message that a client has published, with the queues that it should reach.
 #[derive(Debug, Clone)]
 pub(super) struct Published {
     pub(super) message: Message,
@@ -67,7 +68,7 @@ pub(super) struct Published {
     pub(super) delay_ms: u64,
     /// The first message of its transaction.
     pub(super) transaction: Option<Number>,
-    pub(super) fate: Fate,
+    pub(super) status: PublishStatus,
 }
 
 /// A message in one queue.
@@ -130,7 +131,7 @@ impl fmt::Display for Seen<'_> {
     }
 }
 
-/// See the file's head.
+/// The history of each message in a run, against which the invariants are checked.
 #[derive(Debug, Clone)]
 pub(super) struct Ledger {
     pub(super) now: Instant,

@@ -5,7 +5,7 @@ use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_queue_server::SocketId;
 
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::layout::pick;
 use crate::{AmqpClient, CHANNEL, Host, Login, Received, ServerId};
 
@@ -34,7 +34,7 @@ pub(super) enum Phase {
 /// What a client acts on.
 pub(super) struct Context<'a> {
     pub(super) host: &'a Host,
-    pub(super) judge: &'a mut Judge,
+    pub(super) checker: &'a mut QueueChecker,
     pub(super) rng: &'a mut Rng,
     pub(super) phase: Phase,
     pub(super) next_channel: &'a mut u64,
@@ -51,12 +51,12 @@ pub(super) trait Role {
     /// Acts while no reply is due. Returns the ms until the next time.
     fn act(&mut self, link: &mut Link, context: &mut Context<'_>) -> u64;
     /// The connection is gone.
-    fn end(&mut self, judge: &mut Judge);
+    fn end(&mut self, checker: &mut QueueChecker);
     /// What it still waits for in this phase.
     fn waits_for(&self, phase: Phase) -> Option<&'static str>;
 }
 
-/// See the file's head.
+/// A client's AMQP 0-9-1 connection to one queue server.
 pub(super) struct Link {
     pub(super) socket: SocketId,
     pub(super) server: ServerId,

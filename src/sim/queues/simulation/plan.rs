@@ -6,8 +6,8 @@ use tabmq_sim::ComputerFault;
 use super::fault::{self, QueueFault};
 use super::layout::{Layout, one_in, pick};
 
-/// See the file's head. Its faults are numbered: first those of the cluster, then its own, then
-/// those of the computer.
+/// The cluster, the queues and the faults of one run. The faults are numbered: first those of the
+/// cluster, then those of the queue server, then those of the computer.
 #[derive(Debug, Clone)]
 pub struct Plan {
     /// The brokers and their faults, as in Kafka's run with this seed.

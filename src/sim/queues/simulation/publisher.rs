@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use tabmq_amqp::method::Method;
 use tabmq_queues::{Message, Properties, Table, Value};
 
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::layout::{DELAYED, FANOUT, Kind, Queue, one_in, pick};
-use super::ledger::{Fate, Number, Published, Sender};
+use super::ledger::{Number, PublishStatus, Published, Sender};
 use super::link::{Context, Link, Phase, Role};
 use crate::{CHANNEL, Received, methods};
 
 /// The most publishes without a confirm.
 const UNCONFIRMED_MAX: usize = 20;
 
+/// How a publisher learns that its messages are stored, if at all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mode {
     Confirms,
@@ -21,7 +22,7 @@ pub(super) enum Mode {
     Transactions,
 }
 
-/// See the file's head.
+/// An AMQP 0-9-1 client that publishes numbered messages.
 pub(super) struct Publisher {
     mode: Mode,
     pause_max_ms: u64,
@@ -58,11 +59,11 @@ impl Publisher {
         context: &mut Context<'_>,
         transaction: Option<Number>,
     ) -> Number {
-        let Context { rng, judge, .. } = context;
-        let layout = &judge.ledger.layout;
-        let number = judge.ledger.next_number();
+        let Context { rng, checker, .. } = context;
+        let layout = &checker.ledger.layout;
+        let number = checker.ledger.next_number();
         let delay_ms = if one_in(rng, 10) {
-            judge.ledger.stretched(1 + rng.below(1200))
+            checker.ledger.stretched(1 + rng.below(1200))
         } else {
             0
         };
@@ -119,18 +120,18 @@ impl Publisher {
             ..routed
         };
         link.client.publish(CHANNEL, &message, false);
-        judge.publish(Published {
+        checker.publish(Published {
             message,
             queues,
             sender: Sender::Channel(link.channel),
             server: Some(link.server),
-            at: judge.ledger.now,
+            at: checker.ledger.now,
             delay_ms,
             transaction,
-            fate: if transaction.is_some() {
-                Fate::Uncommitted
+            status: if transaction.is_some() {
+                PublishStatus::Uncommitted
             } else {
-                Fate::Unknown
+                PublishStatus::Unknown
             },
         })
     }
@@ -170,17 +171,17 @@ impl Role for Publisher {
                     .extract_if(first..=delivery_tag, |_, _| true)
                 {
                     context
-                        .judge
+                        .checker
                         .answer(number, matches!(received.method, Method::BasicAck { .. }));
                 }
             }
             Method::TxCommitOk => {
-                context.judge.reach("transaction committed");
+                context.checker.reach("transaction committed");
                 self.committing
                     .drain(..)
-                    .for_each(|number| context.judge.answer(number, true));
+                    .for_each(|number| context.checker.answer(number, true));
             }
-            Method::ConnectionBlocked { .. } => context.judge.reach("publisher blocked"),
+            Method::ConnectionBlocked { .. } => context.checker.reach("publisher blocked"),
             _ => {}
         }
     }
@@ -192,7 +193,7 @@ impl Role for Publisher {
         }
         self.has_probed = !is_working;
         let transaction =
-            (self.mode == Mode::Transactions).then(|| context.judge.ledger.next_number());
+            (self.mode == Mode::Transactions).then(|| context.checker.ledger.next_number());
         let count = if is_working {
             pick(context.rng, &[1, 1, 2, 3, 6])
         } else {
@@ -209,7 +210,7 @@ impl Role for Publisher {
             Mode::Transactions if one_in(context.rng, 6) => link.call(&Method::TxRollback),
             Mode::Transactions => {
                 numbers.iter().for_each(|number| {
-                    context.judge.ledger.published[number.0].fate = Fate::Unknown
+                    context.checker.ledger.published[number.0].status = PublishStatus::Unknown
                 });
                 self.committing = numbers;
                 link.call(&Method::TxCommit);
@@ -226,7 +227,7 @@ impl Role for Publisher {
         1 + context.rng.below(pause_max_ms)
     }
 
-    fn end(&mut self, _: &mut Judge) {
+    fn end(&mut self, _: &mut QueueChecker) {
         *self = Self::new(
             self.mode,
             self.pause_max_ms,

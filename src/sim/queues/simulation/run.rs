@@ -26,7 +26,7 @@ use crate::{Heard, Host};
 /// Each phase without faults ends within this time.
 const PHASE_MAX: Duration = Duration::from_secs(40);
 /// How often the end of a phase and the length limits are checked.
-const LOOK_EVERY: Duration = Duration::from_millis(25);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// A run with more turns between two such checks is in a loop.
 const TURNS_MAX: u64 = 20_000;
 
@@ -70,7 +70,7 @@ pub fn run_and_trace(plan: &Plan, is_traced: bool) -> Outcome {
             what: text.unwrap_or("a panic without a message").to_owned(),
         })
     });
-    run.workload.judge.reached.extend(run.schedule.reached());
+    run.workload.checker.reached.extend(run.schedule.reached());
     Outcome {
         events: run.world.steps(),
         digest: run.world.digest() ^ run.digest,
@@ -81,10 +81,11 @@ pub fn run_and_trace(plan: &Plan, is_traced: bool) -> Outcome {
         } else {
             Vec::new()
         },
-        reached: run.workload.judge.reached,
+        reached: run.workload.checker.reached,
     }
 }
 
+/// The state of a run in progress.
 struct Run<'a> {
     plan: &'a Plan,
     world: World,
@@ -96,21 +97,24 @@ struct Run<'a> {
     amqp1: amqp1::Workload,
     servers: Servers,
     schedule: Schedule,
-    checker: Checker,
+    kafka_checker: Checker,
     digest: u64,
     turns: u64,
 }
 
 /// The clients, as the faults of the cluster see them.
-struct Clients<'a>(&'a mut Workload, &'a mut Host);
+struct Clients<'a> {
+    workload: &'a mut Workload,
+    host: &'a mut Host,
+}
 
 impl Affected for Clients<'_> {
     fn kill_consumer(&mut self, _: &mut World, index: usize, silent: bool) {
-        self.0.kill_consumer(index, silent, self.1);
+        self.workload.kill_consumer(index, silent, self.host);
     }
 
     fn storage_is_lost(&mut self, _: &World, _: BrokerId) {
-        self.0.judge.reach("a broker's storage lost");
+        self.workload.checker.reach("a broker's storage lost");
     }
 
     fn is_idle(&self) -> bool {
@@ -133,7 +137,7 @@ impl<'a> Run<'a> {
             amqp1: amqp1::Workload::new(plan),
             servers: Servers::default(),
             schedule: Schedule::new(Vec::new(), world.now()),
-            checker: Checker::default(),
+            kafka_checker: Checker::default(),
             world,
             digest: 0,
             turns: 0,
@@ -155,9 +159,9 @@ impl<'a> Run<'a> {
         }
         self.phase(Phase::Drain, |run| {
             jms::drained(progress::settled(&run.host)?)?;
-            progress::drained(&run.host, &run.workload.judge.ledger)
+            progress::drained(&run.host, &run.workload.checker.ledger)
         })?;
-        self.workload.judge.at_the_end(self.host.newest())?;
+        self.workload.checker.at_the_end(self.host.newest())?;
         self.jms.at_the_end()
     }
 
@@ -177,12 +181,12 @@ impl<'a> Run<'a> {
                 validate_only: false,
             })?;
         }
-        servers::start(&mut self.world, &mut self.host, &mut self.workload.judge);
+        servers::start(&mut self.world, &mut self.host, &mut self.workload.checker);
         self.phase(Phase::Setup, |run| {
             metadata_caught_up(&run.world).map_or(Ok(()), Err)
         })?;
         if let Some(log) = self.journal_log().filter(|_| self.plan.compacts) {
-            self.checker.compacts(log);
+            self.kafka_checker.compacts(log);
             self.administer(kafka::compact_eagerly(JOURNAL_TOPIC))?;
         }
         Ok(())
@@ -211,7 +215,7 @@ impl<'a> Run<'a> {
                 .flat_map(|fault| fault.of_brokers(leader, &self.world.ids())),
         );
         self.schedule = Schedule::new(faults, begin).with_computer(&self.plan.computer);
-        self.workload.judge.ledger.long_delay_ms = self.plan.long_delay_ms();
+        self.workload.checker.ledger.long_delay_ms = self.plan.long_delay_ms();
         self.schedule.start(begin);
         self.servers.schedule(begin, &self.plan.faults);
         self.begin(Phase::Work);
@@ -229,7 +233,7 @@ impl<'a> Run<'a> {
     /// Expects confirms at the date that the faults have left. Then the computer sleeps until all
     /// delays are nearly over.
     fn sleep_until_due(&mut self) -> Checked {
-        let long_delay_ms = std::mem::take(&mut self.workload.judge.ledger.long_delay_ms);
+        let long_delay_ms = std::mem::take(&mut self.workload.checker.ledger.long_delay_ms);
         if long_delay_ms == 0 {
             return Ok(());
         }
@@ -238,11 +242,11 @@ impl<'a> Run<'a> {
         })?;
         let ms = self.world.wall_clock().set_back().as_millis() as u64 + long_delay_ms;
         self.workload
-            .judge
-            .tell(format_args!("the computer sleeps ({ms} ms)"));
+            .checker
+            .log(format_args!("the computer sleeps ({ms} ms)"));
         self.world.jump_date(ms as i64);
         self.workload
-            .judge
+            .checker
             .ledger
             .wall_clock
             .clone_from(self.world.wall_clock());
@@ -259,7 +263,7 @@ impl<'a> Run<'a> {
         };
         if self.was_trimmed_by_predecessor() {
             self.workload
-                .judge
+                .checker
                 .reach("journal trimmed by a predecessor");
             self.replace_server()?;
         }
@@ -269,8 +273,8 @@ impl<'a> Run<'a> {
     }
 
     fn replace_server(&mut self) -> Checked {
-        servers::kill(&mut self.world, &mut self.host, &mut self.workload.judge);
-        servers::start(&mut self.world, &mut self.host, &mut self.workload.judge);
+        servers::kill(&mut self.world, &mut self.host, &mut self.workload.checker);
+        servers::start(&mut self.world, &mut self.host, &mut self.workload.checker);
         self.until("a new server loads the journal", |run| {
             progress::at_rest(&run.host)
         })
@@ -283,7 +287,7 @@ impl<'a> Run<'a> {
         let start =
             kafka::committed(&self.world, &journal()).map_or(0, |(offsets, _)| offsets.start.0);
         self.workload
-            .judge
+            .checker
             .ledger
             .blocked
             .first()
@@ -310,22 +314,22 @@ impl<'a> Run<'a> {
             .iter()
             .any(|(_, result)| result.is_ok())
         {
-            self.workload.judge.reach("foreign record in the journal");
+            self.workload.checker.reach("foreign record in the journal");
         }
         if offsets.start > Offset::ZERO {
-            self.workload.judge.reach("journal trimmed");
+            self.workload.checker.reach("journal trimmed");
         }
         if (records.len() as i64) < offsets.end.0 - offsets.start.0 {
-            self.workload.judge.reach("journal compacted");
+            self.workload.checker.reach("journal compacted");
         }
     }
 
     fn begin(&mut self, phase: Phase) {
         self.workload.begin(phase, &mut self.host);
         self.jms
-            .begin(phase, &mut self.host, &mut self.workload.judge);
+            .begin(phase, &mut self.host, &mut self.workload.checker);
         self.amqp1
-            .begin(phase, &mut self.host, &mut self.workload.judge);
+            .begin(phase, &mut self.host, &mut self.workload.checker);
     }
 
     /// Begins a phase, and runs until no client waits and `is_done`.
@@ -344,11 +348,11 @@ impl<'a> Run<'a> {
     fn until(&mut self, what: &str, is_done: impl Fn(&Self) -> Result<(), String>) -> Checked {
         let end = self.world.now() + PHASE_MAX;
         loop {
-            let until = self.world.now() + LOOK_EVERY;
+            let until = self.world.now() + POLL_INTERVAL;
             self.turns = 0;
             while self.step(until)? {}
             if let Some(queues) = self.host.queues() {
-                length_limit::look(&self.plan.layout, queues)?;
+                length_limit::check(&self.plan.layout, queues)?;
             }
             match is_done(self) {
                 Ok(()) => return Ok(()),
@@ -390,7 +394,7 @@ impl<'a> Run<'a> {
         ];
         let due = due.into_iter().flatten().min().filter(|at| *at <= until);
         let has_stepped = world.step(due.unwrap_or(until).max(world.now()));
-        workload.judge.ledger.now = world.now();
+        workload.checker.ledger.now = world.now();
         while let Some(what) = world.pop_inbox() {
             let _ = host.take(world, &what)
                 || workload.producer.take(world, &what)
@@ -398,9 +402,13 @@ impl<'a> Run<'a> {
                 || intruder.producer.take(world, &what);
         }
         if !has_stepped && due.is_some() {
-            if schedule.advance(world, &mut self.checker, &mut Clients(workload, host)) {
+            if schedule.advance(
+                world,
+                &mut self.kafka_checker,
+                &mut Clients { workload, host },
+            ) {
                 workload
-                    .judge
+                    .checker
                     .ledger
                     .wall_clock
                     .clone_from(world.wall_clock());
@@ -411,8 +419,8 @@ impl<'a> Run<'a> {
             if workload.next_at().is_some_and(|at| at <= world.now()) {
                 workload.act(world, host);
             }
-            jms.act(host, &mut workload.judge);
-            amqp1.act(host, &mut workload.judge);
+            jms.act(host, &mut workload.checker);
+            amqp1.act(host, &mut workload.checker);
             host.wake(world);
         }
         self.hear();
@@ -421,8 +429,8 @@ impl<'a> Run<'a> {
     }
 
     fn hear(&mut self) {
-        while let Some(heard) = self.host.pop() {
-            match heard {
+        while let Some(host_event) = self.host.pop() {
+            match host_event {
                 Heard::Bytes(socket, bytes) => {
                     let checksum = u64::from(tabmq_protocol::checksum::crc32c(&bytes));
                     self.digest = (self.digest ^ checksum)
@@ -432,25 +440,25 @@ impl<'a> Run<'a> {
                         socket,
                         Some(&bytes),
                         &mut self.host,
-                        &mut self.workload.judge,
+                        &mut self.workload.checker,
                     );
                     self.amqp1.hear(
                         socket,
                         Some(&bytes),
                         &mut self.host,
-                        &mut self.workload.judge,
+                        &mut self.workload.checker,
                     );
                     self.workload.receive(socket, bytes, &mut self.host);
                 }
                 Heard::Closed(socket) => {
                     self.jms
-                        .hear(socket, None, &mut self.host, &mut self.workload.judge);
+                        .hear(socket, None, &mut self.host, &mut self.workload.checker);
                     self.amqp1
-                        .hear(socket, None, &mut self.host, &mut self.workload.judge);
+                        .hear(socket, None, &mut self.host, &mut self.workload.checker);
                     self.workload.closed(socket);
                 }
                 Heard::State(id, state) => {
-                    self.servers.changed(id, &state, &mut self.workload.judge)
+                    self.servers.changed(id, &state, &mut self.workload.checker)
                 }
                 Heard::Response(..) | Heard::Event(..) => {}
             }
@@ -467,7 +475,7 @@ impl<'a> Run<'a> {
                 .is_some_and(|storage| storage.is_full())
                 && let Some(log) = self.journal_log()
             {
-                self.checker.compacts(log);
+                self.kafka_checker.compacts(log);
             }
             // So does a sleep that outlasts `min.compaction.lag.ms`.
             if self.plan.long_delay_ms() > 0
@@ -477,33 +485,33 @@ impl<'a> Run<'a> {
                     .and_then(|broker| broker.replicas().log(&journal()))
                 && log.is_cleaning()
             {
-                self.checker.compacts(log.id());
+                self.kafka_checker.compacts(log.id());
             }
-            self.checker.look_at(&self.world, id)?;
+            self.kafka_checker.look_at(&self.world, id)?;
         }
         self.turns += 1;
         if self.turns > TURNS_MAX {
             return Err(Violation {
                 invariant: "progress",
-                what: format!("more than {TURNS_MAX} turns within {LOOK_EVERY:?}"),
+                what: format!("more than {TURNS_MAX} turns within {POLL_INTERVAL:?}"),
             });
         }
-        self.workload.judge.violation.take().map_or(Ok(()), Err)
+        self.workload.checker.violation.take().map_or(Ok(()), Err)
     }
 
     fn trace(&self, begin: Instant) -> Vec<String> {
-        let told = self
+        let notes = self
             .schedule
             .told
             .iter()
-            .chain(self.workload.judge.told.iter().flatten());
-        let told = told.map(|(at, text)| (*at, format!("-- {text}")));
+            .chain(self.workload.checker.trace.iter().flatten());
+        let notes = notes.map(|(at, text)| (*at, format!("-- {text}")));
         let events = self
             .world
             .events()
             .iter()
             .map(|(at, id, event)| (*at, format!("broker {id}: {event:?}")));
-        let mut lines: Vec<(Instant, String)> = told.chain(events).collect();
+        let mut lines: Vec<(Instant, String)> = notes.chain(events).collect();
         lines.sort_by_key(|(at, _)| *at);
         lines
             .into_iter()

@@ -9,7 +9,7 @@ use tabmq_sim::World;
 use tabmq_sim::invariants::Violation;
 
 use super::fault::{Kind, QueueFault};
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::workload::Workload;
 use crate::{Host, ServerId};
 
@@ -22,7 +22,7 @@ enum Step {
     Read(SocketId),
 }
 
-/// See the file's head.
+/// The scheduled starts, faults and replacements of a run's queue servers.
 #[derive(Default)]
 pub(super) struct Servers {
     steps: BTreeMap<(Instant, usize), Step>,
@@ -51,15 +51,15 @@ impl Servers {
             .first_entry()
             .filter(|first| first.key().0 <= world.now())
         {
-            let judge = &mut workload.judge;
+            let checker = &mut workload.checker;
             match step.remove() {
                 Step::Begin(fault) => self.begin(&fault, world, host, workload),
-                Step::Replace if judge.ledger.ended.contains(&host.newest()) => {
-                    start(world, host, judge)
+                Step::Replace if checker.ledger.ended.contains(&host.newest()) => {
+                    start(world, host, checker)
                 }
                 Step::Replace => {}
                 Step::Resume(id) => {
-                    judge.tell(format_args!("server {} resumes", id.0));
+                    checker.log(format_args!("server {} resumes", id.0));
                     host.set_paused(id, false);
                 }
                 Step::Read(socket) => host.set_reading(socket, true),
@@ -68,10 +68,10 @@ impl Servers {
     }
 
     /// A server has reported a new state.
-    pub(super) fn changed(&mut self, id: ServerId, state: &State, judge: &mut Judge) {
-        judge.tell(format_args!("server {} is {state:?}", id.0));
-        let now = judge.ledger.now;
-        let ledger = &mut judge.ledger;
+    pub(super) fn changed(&mut self, id: ServerId, state: &State, checker: &mut QueueChecker) {
+        checker.log(format_args!("server {} is {state:?}", id.0));
+        let now = checker.ledger.now;
+        let ledger = &mut checker.ledger;
         let has_rival = ledger
             .ran_at
             .keys()
@@ -85,17 +85,17 @@ impl Servers {
         }
         match state {
             State::Loading | State::Stopped => {}
-            State::Running => drop(judge.ledger.ran_at.entry(id).or_insert(now)),
-            State::Blocked("diskFull") => judge.reach("server blocked by a full disk"),
-            State::Blocked(_) => judge.reach("server blocked without a leader"),
+            State::Running => drop(checker.ledger.ran_at.entry(id).or_insert(now)),
+            State::Blocked("diskFull") => checker.reach("server blocked by a full disk"),
+            State::Blocked(_) => checker.reach("server blocked without a leader"),
             State::Fenced => {
-                judge.reach("server fenced");
+                checker.reach("server fenced");
                 // A request of a killed server may arrive late, and fence the next one.
-                judge.ledger.ended.insert(id);
+                checker.ledger.ended.insert(id);
                 self.add(now, Step::Replace);
             }
             State::Failed(why) => {
-                judge.note(Err(Violation {
+                checker.note(Err(Violation {
                     invariant: "progress",
                     what: format!("server {} has failed: {why}", id.0),
                 }));
@@ -117,15 +117,15 @@ impl Servers {
     ) {
         let id = host.newest();
         let end = world.now() + Duration::from_millis(fault.for_ms);
-        let judge = &mut workload.judge;
-        judge.tell(format_args!("fault begins: {fault}"));
+        let checker = &mut workload.checker;
+        checker.log(format_args!("fault begins: {fault}"));
         match fault.kind {
             Kind::Kill => {
-                kill(world, host, judge);
+                kill(world, host, checker);
                 self.add(end, Step::Replace);
             }
             Kind::ShutDown => {
-                judge.ledger.ended.insert(id);
+                checker.ledger.ended.insert(id);
                 host.shut_down(id);
                 self.add(end, Step::Replace);
             }
@@ -136,7 +136,7 @@ impl Servers {
             Kind::Double { is_paused } => {
                 host.set_paused(id, is_paused);
                 self.add(end, Step::Resume(id));
-                start(world, host, judge);
+                start(world, host, checker);
             }
             Kind::Reset { client } => {
                 workload
@@ -158,21 +158,21 @@ impl Servers {
 
 /// Starts a server. One that has not yet run is killed first: it might fence the new one, and the
 /// invariants take the servers' numbers for their order.
-pub(super) fn start(world: &mut World, host: &mut Host, judge: &mut Judge) {
-    if !judge.ledger.ran_at.contains_key(&host.newest()) {
-        kill(world, host, judge);
+pub(super) fn start(world: &mut World, host: &mut Host, checker: &mut QueueChecker) {
+    if !checker.ledger.ran_at.contains_key(&host.newest()) {
+        kill(world, host, checker);
     }
     let id = host.start(world);
-    judge.tell(format_args!("server {} starts", id.0));
+    checker.log(format_args!("server {} starts", id.0));
 }
 
-pub(super) fn kill(world: &mut World, host: &mut Host, judge: &mut Judge) {
+pub(super) fn kill(world: &mut World, host: &mut Host, checker: &mut QueueChecker) {
     if host
         .queues()
         .is_some_and(|queues| queues.uncommitted_bytes() > 0)
     {
-        judge.reach("server killed with uncommitted records");
+        checker.reach("server killed with uncommitted records");
     }
-    judge.ledger.ended.insert(host.newest());
+    checker.ledger.ended.insert(host.newest());
     host.kill(world, host.newest());
 }

@@ -33,7 +33,8 @@ pub fn shrink(plan: &Plan, mut kept: Vec<usize>, mut outcome: Outcome) -> Failur
             let fewer = [&kept[..at], &kept[at + 1..]].concat();
             let without = run(&plan.with_faults(&fewer));
             if invariant(&without) == invariant(&outcome) {
-                (kept, outcome) = (fewer, without);
+                kept = fewer;
+                outcome = without;
             }
         }
         if kept.len() == before {

@@ -12,9 +12,9 @@ use tabmq_sim::World;
 
 use super::consumer::Consumer;
 use super::declarer::Declarer;
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::layout::{SOURCE, SOURCE_PARTITIONS, one_in, pick};
-use super::ledger::{Fate, Number, Published, Sender};
+use super::ledger::{Number, PublishStatus, Published, Sender};
 use super::link::{BEAT, Context, Link, Phase, Role};
 use super::plan::Plan;
 use super::publisher::{Mode, Publisher};
@@ -40,9 +40,9 @@ impl Client {
     }
 }
 
-/// See the file's head.
+/// All AMQP 0-9-1 clients of a run, with the checker of what they see.
 pub(super) struct Workload {
-    pub(super) judge: Judge,
+    pub(super) checker: QueueChecker,
     /// Writes the topic that a queue takes in.
     pub(super) producer: KafkaClient<Producer>,
     produces_at: Option<Instant>,
@@ -90,7 +90,7 @@ impl Workload {
             }
         }
         Self {
-            judge: Judge::new(now, plan.layout.clone(), is_traced),
+            checker: QueueChecker::new(now, plan.layout.clone(), is_traced),
             producer: kafka::producer(world, plan.seed()),
             produces_at: None,
             phase: Phase::Rest,
@@ -112,11 +112,12 @@ impl Workload {
 
     /// Begins a phase. Before `Rest` all clients close their sockets.
     pub(super) fn begin(&mut self, phase: Phase, host: &mut Host) {
-        let now = self.judge.ledger.now;
-        self.judge.tell(format_args!("phase {phase:?}"));
-        (self.phase, self.next_at) = (phase, Some(now));
+        let now = self.checker.ledger.now;
+        self.checker.log(format_args!("phase {phase:?}"));
+        self.phase = phase;
+        self.next_at = Some(now);
         let has_source = self
-            .judge
+            .checker
             .ledger
             .layout
             .queues
@@ -167,7 +168,7 @@ impl Workload {
     pub(super) fn kill_consumer(&mut self, index: usize, is_silent: bool, host: &mut Host) {
         let at = self.first_consumer + index % (self.clients.len() - self.first_consumer);
         if let Some(socket) = self.drop_link(at).filter(|_| !is_silent) {
-            host.close(self.judge.ledger.now, socket);
+            host.close(self.checker.ledger.now, socket);
         }
     }
 
@@ -203,7 +204,7 @@ impl Workload {
 
     fn act_as(&mut self, at: usize, now: Instant, host: &mut Host) {
         let Self {
-            judge,
+            checker,
             rng,
             phase,
             next_channel,
@@ -216,7 +217,7 @@ impl Workload {
                     link,
                     &mut Context {
                         host,
-                        judge,
+                        checker,
                         rng,
                         phase: *phase,
                         next_channel,
@@ -242,7 +243,7 @@ impl Workload {
     /// Bytes have reached a client.
     pub(super) fn receive(&mut self, socket: SocketId, bytes: bytes::Bytes, host: &mut Host) {
         let Self {
-            judge,
+            checker,
             rng,
             phase,
             next_channel,
@@ -262,7 +263,7 @@ impl Workload {
         link.client.receive(bytes);
         let mut context = Context {
             host,
-            judge,
+            checker,
             rng,
             phase: *phase,
             next_channel,
@@ -270,7 +271,7 @@ impl Workload {
         while let Some(received) = link.client.pop() {
             hear(role.as_mut(), link, received, &mut context, at == 0);
         }
-        link.flush(self.judge.ledger.now, host);
+        link.flush(self.checker.ledger.now, host);
     }
 
     /// The server's end of a socket has closed.
@@ -283,7 +284,7 @@ impl Workload {
             .as_ref()
             .filter(|link| link.client.is_open())
         {
-            self.judge.closed(
+            self.checker.closed(
                 link.server,
                 &format_args!("closing the socket of channel {}", link.channel),
             );
@@ -295,7 +296,7 @@ impl Workload {
     pub(super) fn gather(&mut self) {
         while let Some((call, result)) = self.producer.replies.pop_front() {
             if result.is_ok() {
-                self.judge.answer(Number(call.0 as usize), true);
+                self.checker.answer(Number(call.0 as usize), true);
             }
         }
     }
@@ -304,13 +305,13 @@ impl Workload {
         let client = &mut self.clients[at];
         let socket = client.link.take()?.socket;
         self.by_socket.remove(&socket);
-        client.role.end(&mut self.judge);
+        client.role.end(&mut self.checker);
         Some(socket)
     }
 
     fn produce(&mut self, world: &mut World) {
         let now = world.now();
-        let number = self.judge.ledger.next_number();
+        let number = self.checker.ledger.next_number();
         self.produces_at = Some(now + Duration::from_millis(1 + self.rng.below(400)));
         let partition = self.rng.below(SOURCE_PARTITIONS as u64) as i32;
         let message = methods::message("", SOURCE, number.body(10));
@@ -319,15 +320,15 @@ impl Workload {
             partition: Some(partition),
             ..ProducerRecord::default()
         };
-        self.judge.publish(Published {
+        self.checker.publish(Published {
             message,
-            queues: self.judge.ledger.layout.find(|queue| queue.has_source),
+            queues: self.checker.ledger.layout.find(|queue| queue.has_source),
             sender: Sender::Partition(partition),
             server: None,
             at: now,
             delay_ms: 0,
             transaction: None,
-            fate: Fate::Unknown,
+            status: PublishStatus::Unknown,
         });
         let topics = vec![(SOURCE.into(), vec![record])];
         let call = ProducerCall::Send {
@@ -355,7 +356,7 @@ fn hear(
             *context.next_channel += 1;
             link.channel = *context.next_channel;
             context
-                .judge
+                .checker
                 .ledger
                 .layout
                 .transient_declarations()
@@ -372,7 +373,7 @@ fn hear(
             link.is_crashed = true;
             // It acts no more, and waits for the socket to close.
             link.calls += 1;
-            return context.judge.closed(link.server, &received.method);
+            return context.checker.closed(link.server, &received.method);
         }
         Method::ConnectionOpenOk
         | Method::ConnectionBlocked { .. }

@@ -13,7 +13,7 @@ use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_queue_server::SocketId;
 
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::layout::{one_in, pick};
 use super::link::{Context, Phase};
 use super::plan::Plan;
@@ -42,7 +42,7 @@ trait Role {
     /// Returns the ms until the next time.
     fn act(&mut self, connection: &mut Connection, context: &mut Context<'_>) -> u64;
     /// The connection is gone.
-    fn end(&mut self, judge: &mut Judge);
+    fn end(&mut self, checker: &mut QueueChecker);
     /// What it still waits for in this phase.
     fn waits_for(&self, phase: Phase) -> Option<&'static str>;
 }
@@ -60,7 +60,7 @@ struct Client {
     acts_at: Instant,
 }
 
-/// See the file's head.
+/// All AMQP 1.0 senders and receivers of a run.
 pub(super) struct Workload {
     clients: Vec<Client>,
     rng: Rng,
@@ -95,12 +95,12 @@ impl Workload {
     }
 
     /// Begins a phase. Before `Rest` all clients close their sockets.
-    pub(super) fn begin(&mut self, phase: Phase, host: &mut Host, judge: &mut Judge) {
+    pub(super) fn begin(&mut self, phase: Phase, host: &mut Host, checker: &mut QueueChecker) {
         self.phase = phase;
         for client in &mut self.clients {
-            client.acts_at = judge.ledger.now;
+            client.acts_at = checker.ledger.now;
             match &mut client.connection {
-                Some(_) if phase == Phase::Rest => client.close(host, judge),
+                Some(_) if phase == Phase::Rest => client.close(host, checker),
                 Some(connection) => connection.client.window = WIDE_WINDOW,
                 None => {}
             }
@@ -116,14 +116,14 @@ impl Workload {
             .min()
     }
 
-    pub(super) fn act(&mut self, host: &mut Host, judge: &mut Judge) {
+    pub(super) fn act(&mut self, host: &mut Host, checker: &mut QueueChecker) {
         let Self {
             clients,
             rng,
             phase,
             next_channel,
         } = self;
-        let now = judge.ledger.now;
+        let now = checker.ledger.now;
         let is_working = *phase == Phase::Work;
         for client in clients
             .iter_mut()
@@ -147,7 +147,7 @@ impl Workload {
             if connection.is_open {
                 let context = &mut Context {
                     host,
-                    judge,
+                    checker,
                     rng,
                     phase: *phase,
                     next_channel,
@@ -158,7 +158,7 @@ impl Workload {
             client.acts_at = now + Duration::from_millis(pause_ms);
             connection.flush(now, host);
             if connection.is_open && is_working && one_in(rng, 50) {
-                client.close(host, judge);
+                client.close(host, checker);
             }
         }
     }
@@ -169,7 +169,7 @@ impl Workload {
         socket: SocketId,
         bytes: Option<&[u8]>,
         host: &mut Host,
-        judge: &mut Judge,
+        checker: &mut QueueChecker,
     ) {
         let Self {
             clients,
@@ -191,16 +191,16 @@ impl Workload {
         };
         let Some(bytes) = bytes else {
             if connection.is_open {
-                judge.closed(connection.server, &"closing a socket of AMQP 1.0");
+                checker.closed(connection.server, &"closing a socket of AMQP 1.0");
             }
             client.connection = None;
-            return client.role.end(judge);
+            return client.role.end(checker);
         };
         connection.client.receive(bytes);
         while let Some(incoming) = connection.client.pop() {
             let context = &mut Context {
                 host,
-                judge,
+                checker,
                 rng,
                 phase: *phase,
                 next_channel,
@@ -211,12 +211,12 @@ impl Workload {
                 }
                 _ if client.role.hear(connection, &incoming, context) => {}
                 _ => {
-                    judge.closed(connection.server, &incoming);
-                    return client.close(host, judge);
+                    checker.closed(connection.server, &incoming);
+                    return client.close(host, checker);
                 }
             }
         }
-        connection.flush(judge.ledger.now, host);
+        connection.flush(checker.ledger.now, host);
     }
 
     /// What a client still waits for in this phase.
@@ -229,10 +229,10 @@ impl Workload {
 }
 
 impl Client {
-    fn close(&mut self, host: &mut Host, judge: &mut Judge) {
+    fn close(&mut self, host: &mut Host, checker: &mut QueueChecker) {
         if let Some(connection) = self.connection.take() {
-            host.close(judge.ledger.now, connection.socket);
-            self.role.end(judge);
+            host.close(checker.ledger.now, connection.socket);
+            self.role.end(checker);
         }
     }
 }

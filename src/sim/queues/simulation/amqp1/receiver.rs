@@ -11,12 +11,12 @@ use tabmq_queues::Outcome;
 
 use super::{Connection, Role, message};
 use crate::amqp1::Incoming;
-use crate::simulation::invariants::{Judge, content_intact, credit_holds::Credit};
+use crate::simulation::invariants::{QueueChecker, content_intact, credit_holds::Credit};
 use crate::simulation::layout::{Kind, one_in, pick};
 use crate::simulation::ledger::{Number, Reader};
 use crate::simulation::link::{Context, Phase, SILENCE_MAX};
 
-/// See the file's head.
+/// An AMQP 1.0 client with a receiving link.
 #[derive(Default)]
 pub(super) struct Receiver {
     queue: usize,
@@ -41,17 +41,17 @@ impl Receiver {
     fn attach(&mut self, connection: &mut Connection, context: &mut Context<'_>) {
         let Context {
             rng,
-            judge,
+            checker,
             host,
             phase,
             next_channel,
         } = context;
-        let queue = &judge.ledger.layout.queues[self.queue];
+        let queue = &checker.ledger.layout.queues[self.queue];
         let no_ack = *phase == Phase::Work && queue.allows_no_ack && one_in(rng, 2);
         let offset = if one_in(rng, 4) {
             Value::string("first")
         } else {
-            Value::Ulong(judge.stream_end() as u64)
+            Value::Ulong(checker.stream_end() as u64)
         };
         let filter =
             (queue.kind == Kind::Stream).then_some(("rabbitmq:stream-offset-spec", offset));
@@ -65,7 +65,7 @@ impl Receiver {
             channel: **next_channel,
             server: connection.server,
             queue: self.queue,
-            opened_at: judge.ledger.now,
+            opened_at: checker.ledger.now,
             prefetch: 0,
             no_ack,
             is_alone: queue.has_one_reader(host, connection.server),
@@ -74,18 +74,18 @@ impl Receiver {
         });
     }
 
-    fn take(&mut self, id: u32, payload: &Bytes, judge: &mut Judge) {
+    fn take(&mut self, id: u32, payload: &Bytes, checker: &mut QueueChecker) {
         let reader = self.reader.as_mut().expect("a message comes on a link");
         let sections = Sections::read(payload.clone()).expect("a message is valid");
         let (message, redelivered) = message::read(&sections);
-        judge.note(self.credit.delivered(reader));
-        judge.deliver(reader, id.into(), redelivered, &message);
+        checker.note(self.credit.delivered(reader));
+        checker.deliver(reader, id.into(), redelivered, &message);
         if let Some(number) = Number::read(&message.body)
-            && let Some(published) = judge.ledger.published.get(number.0)
+            && let Some(published) = checker.ledger.published.get(number.0)
             && let Some(bare) = message::bare(number, &published.message)
         {
-            judge.reach("AMQP 1.0: delivered byte for byte");
-            judge.note(content_intact::bare(
+            checker.reach("AMQP 1.0: delivered byte for byte");
+            checker.note(content_intact::bare(
                 number,
                 &bare,
                 &payload[sections.bare..],
@@ -93,10 +93,10 @@ impl Receiver {
         }
     }
 
-    fn flow(&mut self, flow: &Fields, judge: &mut Judge) {
+    fn flow(&mut self, flow: &Fields, checker: &mut QueueChecker) {
         let Some(reader) = &self.reader else { return };
         let (Ok(Some(count)), Ok(is_drain)) = (flow.number(5), flow.flag(8)) else {
-            return judge.handled(
+            return checker.handled(
                 reader,
                 &self.removed[..self.echoed.take().unwrap_or(0)],
                 false,
@@ -107,12 +107,12 @@ impl Receiver {
             .take_if(|awaited| *awaited == is_drain)
             .is_some()
         {
-            judge.reach(if is_drain {
+            checker.reach(if is_drain {
                 "AMQP 1.0: drained"
             } else {
                 "AMQP 1.0: credit echoed"
             });
-            judge.note(self.credit.answered(reader, count, is_drain));
+            checker.note(self.credit.answered(reader, count, is_drain));
         } else {
             // It answers a drain that a later flow has replaced.
             self.credit.count = count;
@@ -121,7 +121,10 @@ impl Receiver {
 
     fn set_credit(&mut self, connection: &mut Connection, context: &mut Context<'_>) {
         let Context {
-            rng, phase, judge, ..
+            rng,
+            phase,
+            checker,
+            ..
         } = context;
         let (credit, drain, echo) = match (*phase, self.awaited) {
             (Phase::Work, None) => {
@@ -139,7 +142,7 @@ impl Receiver {
         if let Some(reader) = &self.reader {
             let channel = reader.channel;
             let count = self.credit.count;
-            judge.tell(format_args!(
+            checker.log(format_args!(
                 "channel {channel} allows {credit} after {count}, drain {drain}, echo {echo}"
             ));
         }
@@ -152,7 +155,10 @@ impl Receiver {
 
     fn settle(&mut self, connection: &mut Connection, context: &mut Context<'_>) {
         let Context {
-            rng, judge, phase, ..
+            rng,
+            checker,
+            phase,
+            ..
         } = context;
         let Some(reader) = self
             .reader
@@ -167,11 +173,11 @@ impl Receiver {
             (_, id) => (if one_in(rng, 2) { ids[0] } else { id }, id),
         };
         let only_accepts =
-            *phase == Phase::Drain || judge.ledger.layout.queues[self.queue].kind == Kind::Stream;
+            *phase == Phase::Drain || checker.ledger.layout.queues[self.queue].kind == Kind::Stream;
         let (state, outcome) = draw_outcome(rng, only_accepts);
         connection.client.settle(first as u32, last as u32, state);
         for (_, number) in Vec::from_iter(reader.held.extract_if(first..=last, |_, _| true)) {
-            judge.settle(reader, number, outcome);
+            checker.settle(reader, number, outcome);
             self.removed
                 .extend((outcome != Outcome::Requeue).then_some((number, outcome)));
         }
@@ -219,26 +225,26 @@ impl Role for Receiver {
         incoming: &Incoming,
         context: &mut Context<'_>,
     ) -> bool {
-        let Context { judge, rng, .. } = context;
+        let Context { checker, rng, .. } = context;
         match (incoming, &self.reader) {
             (Incoming::Message(id, payload), _) => {
-                self.take(*id, payload, judge);
+                self.take(*id, payload, checker);
                 if connection.client.is_window_closed() && one_in(rng, 2) {
                     connection.client.flow(None, false, false);
                 }
             }
-            (Incoming::Frame(fields), _) if fields.code == code::FLOW => self.flow(fields, judge),
+            (Incoming::Frame(fields), _) if fields.code == code::FLOW => self.flow(fields, checker),
             (Incoming::Frame(fields), Some(reader))
                 if fields.code == code::DETACH && reader.is_closing =>
             {
                 // Without an error, it says that the link's outcomes are committed.
                 if *fields.get(2) == Value::Null
-                    && judge.ledger.layout.queues[self.queue].kind != Kind::Stream
+                    && checker.ledger.layout.queues[self.queue].kind != Kind::Stream
                 {
-                    judge.reach("AMQP 1.0: detached");
-                    judge.handled(reader, &self.removed, true);
+                    checker.reach("AMQP 1.0: detached");
+                    checker.handled(reader, &self.removed, true);
                 }
-                self.end(judge);
+                self.end(checker);
             }
             (Incoming::Frame(fields), _) => return fields.code == code::ATTACH,
         }
@@ -247,14 +253,14 @@ impl Role for Receiver {
 
     fn act(&mut self, connection: &mut Connection, context: &mut Context<'_>) -> u64 {
         if connection.client.is_window_closed() {
-            context.judge.reach("AMQP 1.0: a session's window closed");
+            context.checker.reach("AMQP 1.0: a session's window closed");
             connection.client.flow(None, false, false);
         }
         match &mut self.reader {
             None => self.attach(connection, context),
             Some(reader) if reader.is_closing => {}
             Some(reader) if context.phase == Phase::Work && one_in(context.rng, 30) => {
-                context.judge.release(reader);
+                context.checker.release(reader);
                 connection.client.detach();
             }
             Some(_) => {
@@ -266,14 +272,14 @@ impl Role for Receiver {
         1 + context.rng.below(if is_quick { 20 } else { 400 })
     }
 
-    fn end(&mut self, judge: &mut Judge) {
+    fn end(&mut self, checker: &mut QueueChecker) {
         if let Some(mut reader) = std::mem::replace(self, Self::new(self.queue)).reader {
-            judge.release(&mut reader);
+            checker.release(&mut reader);
             if reader.no_ack {
-                judge
+                checker
                     .ledger
                     .spilled_at
-                    .insert(self.queue, judge.ledger.now + SILENCE_MAX);
+                    .insert(self.queue, checker.ledger.now + SILENCE_MAX);
             }
         }
     }

@@ -7,15 +7,15 @@ use tabmq_amqp1::types::{Fields, code};
 
 use super::{Connection, Role, message};
 use crate::amqp1::{FIRST_COUNT, Incoming};
-use crate::simulation::invariants::Judge;
+use crate::simulation::invariants::QueueChecker;
 use crate::simulation::layout::{FANOUT, Kind, one_in, pick};
-use crate::simulation::ledger::{self, Fate, Number, Published};
+use crate::simulation::ledger::{self, Number, PublishStatus, Published};
 use crate::simulation::link::{Context, Phase};
 
 /// The most messages without an outcome.
 const UNSETTLED_MAX: usize = 20;
 
-/// See the file's head.
+/// An AMQP 1.0 client with a sending link.
 #[derive(Default)]
 pub(super) struct Sender {
     body_bytes: u64,
@@ -39,8 +39,8 @@ struct Target {
 }
 
 impl Target {
-    fn draw(Context { rng, judge, .. }: &mut Context<'_>) -> Self {
-        let layout = &judge.ledger.layout;
+    fn draw(Context { rng, checker, .. }: &mut Context<'_>) -> Self {
+        let layout = &checker.ledger.layout;
         let (exchange, queues) = match one_in(rng, 3) {
             true => (FANOUT, layout.find(|queue| queue.is_in_fanout)),
             false => (
@@ -76,7 +76,10 @@ impl Sender {
             queues,
         } = self.target.clone().unwrap_or_else(|| Target::draw(context));
         let Context {
-            rng, judge, phase, ..
+            rng,
+            checker,
+            phase,
+            ..
         } = context;
         let is_large = self.large_bodies > 0 && one_in(rng, 15);
         self.large_bodies -= u64::from(is_large);
@@ -85,7 +88,7 @@ impl Sender {
         } else {
             pick(rng, &[0, 10, 600, self.body_bytes])
         };
-        let number = judge.ledger.next_number();
+        let number = checker.ledger.next_number();
         let mut message = message::new(number, exchange, &key, padding as usize);
         match rng.below(6) {
             0 => message.properties.delivery_mode = None,
@@ -98,21 +101,22 @@ impl Sender {
             connection
                 .client
                 .transfer(&message::payload(number, &message), is_settled, is_aborted);
-        (self.delivery_count, self.credit) = (self.delivery_count.wrapping_add(1), self.credit - 1);
+        self.delivery_count = self.delivery_count.wrapping_add(1);
+        self.credit = self.credit - 1;
         self.unsettled
             .extend((!is_settled && !is_aborted).then_some((id, number)));
-        judge.publish(Published {
+        checker.publish(Published {
             message,
             queues,
             sender: ledger::Sender::Channel(channel),
             server: Some(connection.server),
-            at: judge.ledger.now,
+            at: checker.ledger.now,
             delay_ms: 0,
             transaction: None,
-            fate: if is_aborted {
-                Fate::Uncommitted
+            status: if is_aborted {
+                PublishStatus::Uncommitted
             } else {
-                Fate::Unknown
+                PublishStatus::Unknown
             },
         });
     }
@@ -147,9 +151,9 @@ impl Role for Sender {
                 for offset in 0..=number(2).unwrap_or(first).wrapping_sub(first) {
                     let settled = self.unsettled.remove(&first.wrapping_add(offset));
                     let settled = settled.expect("an outcome is for an unsettled message");
-                    context.judge.reach("AMQP 1.0: an outcome for a sender");
+                    context.checker.reach("AMQP 1.0: an outcome for a sender");
                     context
-                        .judge
+                        .checker
                         .answer(settled, outcome == Some(code::ACCEPTED));
                 }
             }
@@ -180,7 +184,7 @@ impl Role for Sender {
         1 + context.rng.below(pause_max_ms)
     }
 
-    fn end(&mut self, _: &mut Judge) {
+    fn end(&mut self, _: &mut QueueChecker) {
         *self = Self::new(self.body_bytes, self.large_bodies);
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::ServerId;
-use crate::simulation::ledger::{Fate, Ledger, Number};
+use crate::simulation::ledger::{Ledger, Number, PublishStatus};
 
 /// Checks a run whose queues are empty. `server` is the one that runs.
 pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
@@ -24,8 +24,8 @@ pub(super) fn at_the_end(ledger: &Ledger, server: ServerId) -> Checked {
         .iter()
         .enumerate()
         .flat_map(|(at, published)| {
-            let why = match published.fate {
-                Fate::Confirmed(_) => Some("confirmed"),
+            let why = match published.status {
+                PublishStatus::Confirmed(_) => Some("confirmed"),
                 _ => published
                     .transaction
                     .filter(|first| committed.contains(first))

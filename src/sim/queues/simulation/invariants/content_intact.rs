@@ -5,7 +5,7 @@ use tabmq_queues::{Message, Properties};
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Kind;
-use crate::simulation::ledger::{Fate, Ledger, Number, Seen};
+use crate::simulation::ledger::{Ledger, Number, PublishStatus, Seen};
 
 pub(super) fn number_of(ledger: &Ledger, message: &Message) -> Result<Number, Violation> {
     let number = Number::read(&message.body).filter(|number| *number < ledger.next_number());
@@ -27,7 +27,7 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
             "it was not routed there",
         ),
         (
-            published.fate == Fate::Uncommitted,
+            published.status == PublishStatus::Uncommitted,
             "its transaction was not committed",
         ),
         (

@@ -4,7 +4,7 @@
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Kind;
-use crate::simulation::ledger::{Fate, Ledger, Number, Seen};
+use crate::simulation::ledger::{Ledger, Number, PublishStatus, Seen};
 
 /// Returns the kind of death, if the message is a dead letter.
 pub(super) fn delivered(
@@ -12,7 +12,8 @@ pub(super) fn delivered(
     seen: &Seen<'_>,
 ) -> Result<Option<&'static str>, Violation> {
     let Some(at) = seen.queue.origin else {
-        let is_refused = seen.published.fate == Fate::Refused && seen.published.queues.len() == 1;
+        let is_refused =
+            seen.published.status == PublishStatus::Refused && seen.published.queues.len() == 1;
         return if is_refused {
             Err(violation(format!("{seen}, but has refused it")))
         } else {

@@ -6,7 +6,7 @@ use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Layout;
 
-pub(in crate::simulation) fn look(layout: &Layout, queues: &Queues) -> Checked {
+pub(in crate::simulation) fn check(layout: &Layout, queues: &Queues) -> Checked {
     for queue in &layout.queues {
         let Some((limit, _)) = queue.max_length else {
             continue;

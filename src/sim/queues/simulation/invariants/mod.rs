@@ -1,5 +1,5 @@
-//! The invariants of queues, one file each. `Judge` takes what clients send and see, checks it, and
-//! writes it into the ledger.
+//! The invariants of queues. Each has a file, and `QueueChecker` applies them to what clients send
+//! and receive.
 
 mod acks_are_final;
 mod confirmed_kept;
@@ -26,40 +26,40 @@ use tabmq_queues::{Message, Outcome};
 use tabmq_sim::invariants::{Checked, Violation};
 
 use super::layout::{Kind, Layout};
-use super::ledger::{Entry, Fate, Ledger, Number, Published, Reader, Seen};
+use super::ledger::{Entry, Ledger, Number, PublishStatus, Published, Reader, Seen};
 use crate::ServerId;
 use order_holds::OrderHolds;
 use streams_agree::StreamsAgree;
 
-/// See the file's head.
+/// Checks what clients send and receive against the invariants, and records it in the ledger.
 #[derive(Debug, Clone)]
-pub(super) struct Judge {
+pub(super) struct QueueChecker {
     pub(super) ledger: Ledger,
     /// The first one.
     pub(super) violation: Option<Violation>,
     /// How often the run has reached each situation of interest.
     pub(super) reached: BTreeMap<&'static str, u64>,
     /// For the trace; `None` if there is none.
-    pub(super) told: Option<Vec<(Instant, String)>>,
+    pub(super) trace: Option<Vec<(Instant, String)>>,
     order: OrderHolds,
     streams: StreamsAgree,
 }
 
-impl Judge {
+impl QueueChecker {
     pub(super) fn new(now: Instant, layout: Layout, is_traced: bool) -> Self {
         Self {
             ledger: Ledger::new(now, layout),
             violation: None,
             reached: BTreeMap::new(),
-            told: is_traced.then(Vec::new),
+            trace: is_traced.then(Vec::new),
             order: OrderHolds::default(),
             streams: StreamsAgree::default(),
         }
     }
 
-    pub(super) fn tell(&mut self, text: fmt::Arguments<'_>) {
-        if let Some(told) = &mut self.told {
-            told.push((self.ledger.now, text.to_string()));
+    pub(super) fn log(&mut self, text: fmt::Arguments<'_>) {
+        if let Some(trace) = &mut self.trace {
+            trace.push((self.ledger.now, text.to_string()));
         }
     }
 
@@ -78,7 +78,7 @@ impl Judge {
         } = &published;
         let key = String::from_utf8_lossy(&message.routing_key);
         let properties = &message.properties;
-        self.tell(format_args!(
+        self.log(format_args!(
             "{sender:?} publishes {number} to '{}' {key}: {} bytes, mode {:?}, priority {:?}, delay {}",
             message.exchange,
             message.body.len(),
@@ -93,14 +93,14 @@ impl Judge {
     /// A publisher has got a confirm or a nack.
     pub(super) fn answer(&mut self, number: Number, is_accepted: bool) {
         let what = if is_accepted { "confirmed" } else { "refused" };
-        self.tell(format_args!("{number} is {what}"));
+        self.log(format_args!("{number} is {what}"));
         self.reach(what);
-        let fate = if is_accepted {
-            Fate::Confirmed(self.ledger.now)
+        let status = if is_accepted {
+            PublishStatus::Confirmed(self.ledger.now)
         } else {
-            Fate::Refused
+            PublishStatus::Refused
         };
-        self.ledger.published[number.0].fate = fate;
+        self.ledger.published[number.0].status = status;
         self.note(match is_accepted {
             true => fenced_confirms_nothing::confirmed(&self.ledger, number),
             false => deaths_have_reasons::refused(&self.ledger, number),
@@ -186,8 +186,8 @@ impl Judge {
             queue,
             entry,
         };
-        if let Some(told) = &mut self.told {
-            told.push((
+        if let Some(trace) = &mut self.trace {
+            trace.push((
                 ledger.now,
                 format!("{seen}{}", if redelivered { ", redelivered" } else { "" }),
             ));
@@ -209,7 +209,7 @@ impl Judge {
 
     /// A reader sends an ack, a nack or a reject for a message that it held.
     pub(super) fn settle(&mut self, reader: &Reader, number: Number, outcome: Outcome) {
-        self.tell(format_args!(
+        self.log(format_args!(
             "channel {} settles {number}: {outcome:?}",
             reader.channel
         ));
@@ -229,7 +229,7 @@ impl Judge {
         is_stored: bool,
     ) {
         let verb = if is_stored { "stored" } else { "handled" };
-        self.tell(format_args!(
+        self.log(format_args!(
             "the settlements of channel {} are {verb}",
             reader.channel
         ));
@@ -250,7 +250,7 @@ impl Judge {
 
     /// A reader gives up all that it holds.
     pub(super) fn release(&mut self, reader: &mut Reader) {
-        self.tell(format_args!("channel {} closes", reader.channel));
+        self.log(format_args!("channel {} closes", reader.channel));
         reader.is_closing = true;
         for number in std::mem::take(&mut reader.held).into_values() {
             self.ledger

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Kind;
-use crate::simulation::ledger::{Fate, Ledger, Number, Reader, Seen, Sender};
+use crate::simulation::ledger::{Ledger, Number, PublishStatus, Reader, Seen, Sender};
 
 /// By channel.
 #[derive(Debug, Clone, Default)]
@@ -83,7 +83,7 @@ impl OrderHolds {
                 return violation(format!("{seen} after {later}"));
             }
             let was_waiting =
-                matches!(published.fate, Fate::Confirmed(at) if at < reader.opened_at);
+                matches!(published.status, PublishStatus::Confirmed(at) if at < reader.opened_at);
             // On a full disk, a transient message can stand behind one of its priority that is not
             // stored. Lower ones go on.
             let may_be_held_up = published.message.properties.delivery_mode != Some(2)

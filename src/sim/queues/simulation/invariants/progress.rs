@@ -8,7 +8,7 @@ use tabmq_queues::jms::SCHEDULER;
 
 use crate::Host;
 use crate::simulation::layout::{DELAYED, Kind};
-use crate::simulation::ledger::{Fate, Ledger, Number};
+use crate::simulation::ledger::{Ledger, Number, PublishStatus};
 
 /// The queues of a server that runs and has nothing to commit, to read or to release.
 pub(in crate::simulation) fn settled(host: &Host) -> Result<&Queues, String> {
@@ -67,7 +67,7 @@ pub(in crate::simulation) fn drained(host: &Host, ledger: &Ledger) -> Result<(),
         .published
         .iter()
         .enumerate()
-        .filter(|(_, one)| matches!(one.fate, Fate::Confirmed(_)));
+        .filter(|(_, one)| matches!(one.status, PublishStatus::Confirmed(_)));
     let mut owed =
         confirmed.flat_map(|(at, one)| one.queues.iter().map(move |queue| (*queue, Number(at))));
     let is_topic = |at: usize| planned[at].kind == Kind::Stream || planned[at].has_source;

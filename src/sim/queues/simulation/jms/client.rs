@@ -8,10 +8,10 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_queue_server::{Peer, ProtocolKind, SocketId};
 use tabmq_stomp::frame::Frame;
 
-use super::layout::{ENDING_GROUP, Place, Reader};
+use super::layout::{Destination, ENDING_GROUP, Reader};
 use super::ledger::{Holder, Key, Ledger, Sent, violation};
 use super::wire::{Translator, Wire};
-use crate::simulation::invariants::Judge;
+use crate::simulation::invariants::QueueChecker;
 use crate::simulation::layout::{one_in, pick};
 use crate::simulation::ledger::Number;
 use crate::simulation::link::Phase;
@@ -25,7 +25,7 @@ const WITH_RECEIPT: (&str, &str) = ("receipt", "r");
 /// What a client acts on.
 pub(super) struct Context<'a> {
     pub(super) host: &'a mut Host,
-    pub(super) judge: &'a mut Judge,
+    pub(super) checker: &'a mut QueueChecker,
     pub(super) ledger: &'a mut Ledger,
     pub(super) rng: &'a mut Rng,
     pub(super) phase: Phase,
@@ -83,7 +83,7 @@ impl Client {
     }
 
     pub(super) fn begin(&mut self, context: &mut Context<'_>) {
-        self.acts_at = context.judge.ledger.now;
+        self.acts_at = context.checker.ledger.now;
         if context.phase == Phase::Rest {
             self.hang_up(context);
         }
@@ -113,7 +113,7 @@ impl Client {
     }
 
     pub(super) fn act(&mut self, context: &mut Context<'_>) {
-        let now = context.judge.ledger.now;
+        let now = context.checker.ledger.now;
         let is_working = context.phase == Phase::Work;
         if self.next_at(context.phase).is_none_or(|at| at > now) {
             return;
@@ -154,7 +154,7 @@ impl Client {
                 id.as_deref().map(|id| ("client-id", id)).as_slice(),
             ))
         };
-        let socket = context.host.connect_as(context.judge.ledger.now, peer);
+        let socket = context.host.connect_as(context.checker.ledger.now, peer);
         let server = context.host.newest();
         let awaited = VecDeque::new();
         let held = VecDeque::new();
@@ -172,8 +172,10 @@ impl Client {
 
     fn hang_up(&mut self, context: &mut Context<'_>) {
         let Some(link) = self.link.take() else { return };
-        context.judge.tell(format_args!("{:?} closes", link.socket));
-        context.host.close(context.judge.ledger.now, link.socket);
+        context
+            .checker
+            .log(format_args!("{:?} closes", link.socket));
+        context.host.close(context.checker.ledger.now, link.socket);
         context.ledger.end(link.socket);
         for (key, _) in &link.held {
             context.ledger.release(key, link.server);
@@ -192,7 +194,7 @@ impl Client {
         let Some(bytes) = bytes else {
             if link.is_connected {
                 context
-                    .judge
+                    .checker
                     .closed(link.server, &format_args!("closing JMS's {socket:?}"));
             }
             return self.hang_up(context);
@@ -210,7 +212,7 @@ impl Client {
                 (b"MESSAGE", Some(reader)) => link.hold(reader, self.prefetch, &frame, context),
                 // The server may not have seen the end of the last connection with this client id.
                 _ if !link.is_connected => {}
-                _ => context.judge.closed(link.server, &frame),
+                _ => context.checker.closed(link.server, &frame),
             }
         }
         link.flush(context);
@@ -222,7 +224,7 @@ impl Link {
         if let Some(bytes) = self.wire.take_bytes() {
             context
                 .host
-                .send(context.judge.ledger.now, self.socket, bytes);
+                .send(context.checker.ledger.now, self.socket, bytes);
         }
     }
 
@@ -250,13 +252,13 @@ impl Link {
 
     fn receipt(&mut self, context: &mut Context<'_>) {
         let Awaited { sent, removed } = self.awaited.pop_front().expect("a receipt was asked for");
-        context.judge.tell(format_args!(
+        context.checker.log(format_args!(
             "{:?} has a receipt: sent {sent:?}, removed {removed:?}",
             self.socket
         ));
         if !self.wire.is_stomp() && !sent.is_empty() {
             context
-                .judge
+                .checker
                 .reach("AMQP 1.0: accepted in ActiveMQ's dialect");
         }
         sent.into_iter()
@@ -280,18 +282,18 @@ impl Link {
         };
         if !self.wire.is_stomp() {
             context
-                .judge
+                .checker
                 .reach("AMQP 1.0: delivered in ActiveMQ's dialect");
         }
-        match context.ledger.deliver(holder, frame, context.judge) {
+        match context.ledger.deliver(holder, frame, context.checker) {
             Ok(key) if self.held.len() < prefetch => self
                 .held
                 .push_back((key, frame.text("ack").unwrap_or_default())),
-            Ok(key) => context.judge.note(Err(violation(
+            Ok(key) => context.checker.note(Err(violation(
                 "prefetch_holds",
                 format!("{key:?} is beyond {prefetch}"),
             ))),
-            Err(violation) => context.judge.note(Err(violation)),
+            Err(violation) => context.checker.note(Err(violation)),
         }
     }
 
@@ -304,7 +306,14 @@ impl Link {
         }
         let mut numbers = Vec::new();
         for _ in 0..1 + context.rng.below(3) {
-            let place = pick(context.rng, &[Place::Work, Place::Grouped, Place::AllNews]);
+            let place = pick(
+                context.rng,
+                &[
+                    Destination::Work,
+                    Destination::Grouped,
+                    Destination::AllNews,
+                ],
+            );
             let padding = pick(context.rng, &[0, 10, 60, body_bytes]);
             numbers.push(self.send(place, padding, transaction, None, context));
         }
@@ -321,7 +330,7 @@ impl Link {
 
     fn send(
         &mut self,
-        place: Place,
+        place: Destination,
         padding: u64,
         transaction: Option<Number>,
         cause: Option<Key>,
@@ -330,10 +339,10 @@ impl Link {
         let rng = &mut *context.rng;
         let number = Number(context.ledger.sent.len());
         let is_red = one_in(rng, 2);
-        let group = (place == Place::Grouped).then(|| rng.below(ENDING_GROUP + 1));
-        let is_scheduled = self.wire.is_stomp() && place == Place::Work && one_in(rng, 5);
+        let group = (place == Destination::Grouped).then(|| rng.below(ENDING_GROUP + 1));
+        let is_scheduled = self.wire.is_stomp() && place == Destination::Work && one_in(rng, 5);
         let delay_ms = if is_scheduled { 1 + rng.below(1000) } else { 0 };
-        let delay_ms = context.judge.ledger.stretched(delay_ms);
+        let delay_ms = context.checker.ledger.stretched(delay_ms);
         let repeat = if delay_ms > 0 { rng.below(3) } else { 0 };
         let texts = [number.0 as u64, group.unwrap_or(0), delay_ms, repeat]
             .map(|number| number.to_string());
@@ -361,7 +370,7 @@ impl Link {
         });
         let body = number.body(padding as usize);
         self.wire.send("SEND", &headers, &body);
-        context.judge.tell(format_args!(
+        context.checker.log(format_args!(
             "{:?} sends JMS's {number}: {headers:?}",
             self.socket
         ));
@@ -372,13 +381,13 @@ impl Link {
         context.ledger.sent.push(Sent {
             places: [place]
                 .into_iter()
-                .chain((place == Place::AllNews && is_red).then_some(Place::RedNews))
+                .chain((place == Destination::AllNews && is_red).then_some(Destination::RedNews))
                 .collect(),
             body,
             is_red,
             group,
             sender: self.socket,
-            at: context.judge.ledger.now,
+            at: context.checker.ledger.now,
             delay_ms,
             copies: 1 + repeat as usize,
             transaction,
@@ -411,16 +420,16 @@ impl Link {
         let Some((key, ack)) = self.held.remove(at) else {
             return;
         };
-        let is_free = key.0 == Place::Work && context.phase == Phase::Work;
+        let is_free = key.0 == Destination::Work && context.phase == Phase::Work;
         context
-            .judge
-            .tell(format_args!("{:?} settles {key:?}", self.socket));
+            .checker
+            .log(format_args!("{:?} settles {key:?}", self.socket));
         context.ledger.release(&key, self.server);
         if is_free && self.wire.is_stomp() && one_in(context.rng, 2) {
             self.wire.send("BEGIN", &[IN_TRANSACTION], &[]);
             self.wire.send("ACK", &[("id", &ack), IN_TRANSACTION], &[]);
             let first = Some(Number(context.ledger.sent.len()));
-            let sent = vec![self.send(Place::Results, 0, first, Some(key.clone()), context)];
+            let sent = vec![self.send(Destination::Results, 0, first, Some(key.clone()), context)];
             if self.end_transaction(
                 Awaited {
                     sent,

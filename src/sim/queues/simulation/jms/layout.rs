@@ -4,7 +4,7 @@ use tabmq_queues::jms::{Address, DEAD_LETTER_QUEUE};
 
 /// A queue or a durable subscription.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Place {
+pub(super) enum Destination {
     /// It has selectors, schedules and rejections.
     Work,
     Grouped,
@@ -15,7 +15,7 @@ pub(super) enum Place {
     Dead,
 }
 
-impl Place {
+impl Destination {
     /// Where a consumer subscribes.
     pub(super) fn source(self) -> &'static str {
         match self {
@@ -44,7 +44,7 @@ impl Place {
 /// A consumer.
 #[derive(Debug)]
 pub(super) struct Reader {
-    pub(super) place: Place,
+    pub(super) place: Destination,
     /// If it has a selector: true for the red messages, false for the others.
     pub(super) wants_red: Option<bool>,
 }
@@ -68,43 +68,43 @@ impl Reader {
 
 pub(super) static READERS: [Reader; 10] = [
     Reader {
-        place: Place::Work,
+        place: Destination::Work,
         wants_red: Some(true),
     },
     Reader {
-        place: Place::Work,
+        place: Destination::Work,
         wants_red: Some(true),
     },
     Reader {
-        place: Place::Work,
+        place: Destination::Work,
         wants_red: Some(false),
     },
     Reader {
-        place: Place::Grouped,
+        place: Destination::Grouped,
         wants_red: None,
     },
     Reader {
-        place: Place::Grouped,
+        place: Destination::Grouped,
         wants_red: None,
     },
     Reader {
-        place: Place::Grouped,
+        place: Destination::Grouped,
         wants_red: None,
     },
     Reader {
-        place: Place::AllNews,
+        place: Destination::AllNews,
         wants_red: None,
     },
     Reader {
-        place: Place::RedNews,
+        place: Destination::RedNews,
         wants_red: Some(true),
     },
     Reader {
-        place: Place::Results,
+        place: Destination::Results,
         wants_red: None,
     },
     Reader {
-        place: Place::Dead,
+        place: Destination::Dead,
         wants_red: None,
     },
 ];

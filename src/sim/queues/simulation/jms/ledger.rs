@@ -9,15 +9,15 @@ use tabmq_queue_server::SocketId;
 use tabmq_sim::invariants::{Checked, Violation};
 use tabmq_stomp::frame::Frame;
 
-use super::layout::{ENDING_GROUP, Place, Reader};
+use super::layout::{Destination, ENDING_GROUP, Reader};
 use crate::ServerId;
-use crate::simulation::invariants::Judge;
+use crate::simulation::invariants::QueueChecker;
 use crate::simulation::ledger::Number;
 
 /// A message that was sent.
 #[derive(Debug, Clone)]
 pub(super) struct Sent {
-    pub(super) places: Vec<Place>,
+    pub(super) places: Vec<Destination>,
     pub(super) body: Bytes,
     pub(super) is_red: bool,
     pub(super) group: Option<u64>,
@@ -36,7 +36,7 @@ pub(super) struct Sent {
 }
 
 /// One copy of a message in one place, with its message id.
-pub(super) type Key = (Place, Number, Bytes);
+pub(super) type Key = (Destination, Number, Bytes);
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Entry {
@@ -76,7 +76,7 @@ impl Ledger {
         &mut self,
         to: Holder,
         frame: &Frame,
-        judge: &mut Judge,
+        checker: &mut QueueChecker,
     ) -> Result<Key, Violation> {
         let place = to.reader.place;
         let server = to.server;
@@ -94,9 +94,9 @@ impl Ledger {
             "server {} delivers JMS's {number} of {place:?} on {:?}",
             server.0, to.socket
         );
-        judge.tell(format_args!("{seen}"));
+        checker.log(format_args!("{seen}"));
         let fail = |invariant, why: &str| Err(violation(invariant, format!("{seen}, {why}")));
-        self.check_content(to, &key, judge)
+        self.check_content(to, &key, checker)
             .or_else(|(invariant, why)| fail(invariant, why))?;
         self.check_turn(to, number)
             .or_else(|(invariant, why)| fail(invariant, why))?;
@@ -104,7 +104,7 @@ impl Ledger {
         if entry.holders.insert(server, to.socket).is_some() {
             fail("one_holder", "while it is held")?;
         }
-        let is_fenced = !judge.ledger.unfenced.contains(&server);
+        let is_fenced = !checker.ledger.unfenced.contains(&server);
         if entry
             .stored_by
             .is_some_and(|earlier| earlier == server || earlier < server && is_fenced)
@@ -147,12 +147,12 @@ impl Ledger {
                 self.copies(place, number).count() > 1,
             ),
             ("JMS: a transaction's result", sent.cause.is_some()),
-            ("JMS: dead letter", place == Place::Dead),
+            ("JMS: dead letter", place == Destination::Dead),
         ];
         situations
             .into_iter()
             .filter(|(_, is_so)| *is_so)
-            .for_each(|(what, _)| judge.reach(what));
+            .for_each(|(what, _)| checker.reach(what));
         Ok(key)
     }
 
@@ -160,12 +160,12 @@ impl Ledger {
         &self,
         to: Holder,
         (place, number, id): &Key,
-        judge: &Judge,
-    ) -> Result<(), Broken> {
+        checker: &QueueChecker,
+    ) -> Result<(), BrokenRule> {
         let sent = &self.sent[number.0];
         let was_rejected = || {
             self.entries
-                .get(&(Place::Work, *number, id.clone()))
+                .get(&(Destination::Work, *number, id.clone()))
                 .is_some_and(|it| it.is_rejected)
         };
         if !sent.may_exist {
@@ -176,11 +176,11 @@ impl Ledger {
             .is_some_and(|wants_red| wants_red != sent.is_red)
         {
             Err(("selectors_hold", "which its selector does not match"))
-        } else if *place == Place::Dead && !was_rejected() {
+        } else if *place == Destination::Dead && !was_rejected() {
             Err(("deaths_have_reasons", "which nobody has rejected"))
-        } else if *place != Place::Dead && !sent.places.contains(place) {
+        } else if *place != Destination::Dead && !sent.places.contains(place) {
             Err(("content_intact", "which was not sent there"))
-        } else if !judge.ledger.may_be_over(sent.at, sent.delay_ms) {
+        } else if !checker.ledger.may_be_over(sent.at, sent.delay_ms) {
             Err(("content_intact", "before it is due"))
         } else {
             Ok(())
@@ -188,7 +188,7 @@ impl Ledger {
     }
 
     /// A group has one consumer. It and a subscription get each sender's messages in order.
-    fn check_turn(&mut self, to: Holder, number: Number) -> Result<(), Broken> {
+    fn check_turn(&mut self, to: Holder, number: Number) -> Result<(), BrokenRule> {
         let sent = &self.sent[number.0];
         let group = sent.group.filter(|group| *group != ENDING_GROUP);
         if group.is_some_and(|group| {
@@ -242,7 +242,7 @@ impl Ledger {
                         || entry.result.is_some()
                         || self
                             .entries
-                            .contains_key(&(Place::Dead, number, id.clone()))
+                            .contains_key(&(Destination::Dead, number, id.clone()))
                 };
                 if self.copies(place, number).filter(has_left).count() < sent.copies {
                     return Err(violation(
@@ -255,14 +255,14 @@ impl Ledger {
         Ok(())
     }
 
-    fn copies(&self, place: Place, number: Number) -> impl Iterator<Item = (&Key, &Entry)> {
+    fn copies(&self, place: Destination, number: Number) -> impl Iterator<Item = (&Key, &Entry)> {
         self.entries
             .range((place, number, Bytes::new())..(place, Number(number.0 + 1), Bytes::new()))
     }
 }
 
 /// An invariant, and how it is broken.
-type Broken = (&'static str, &'static str);
+type BrokenRule = (&'static str, &'static str);
 
 pub(super) fn violation(invariant: &'static str, what: String) -> Violation {
     Violation { invariant, what }

@@ -15,7 +15,7 @@ use tabmq_queue_server::SocketId;
 use tabmq_queues::Queues;
 use tabmq_sim::invariants::Checked;
 
-use super::invariants::Judge;
+use super::invariants::QueueChecker;
 use super::link::Phase;
 use super::plan::Plan;
 use crate::Host;
@@ -25,7 +25,7 @@ use ledger::Ledger;
 
 const PRODUCERS: usize = 2;
 
-/// See the file's head.
+/// All ActiveMQ producers and consumers of a run, with their ledger.
 pub(super) struct Workload {
     clients: Vec<Client>,
     ledger: Ledger,
@@ -53,9 +53,9 @@ impl Workload {
     }
 
     /// Begins a phase. Before `Rest` all clients close their sockets.
-    pub(super) fn begin(&mut self, phase: Phase, host: &mut Host, judge: &mut Judge) {
+    pub(super) fn begin(&mut self, phase: Phase, host: &mut Host, checker: &mut QueueChecker) {
         self.phase = phase;
-        self.each(host, judge, Client::begin);
+        self.each(host, checker, Client::begin);
     }
 
     /// When `act` is due.
@@ -66,8 +66,8 @@ impl Workload {
             .min()
     }
 
-    pub(super) fn act(&mut self, host: &mut Host, judge: &mut Judge) {
-        self.each(host, judge, Client::act);
+    pub(super) fn act(&mut self, host: &mut Host, checker: &mut QueueChecker) {
+        self.each(host, checker, Client::act);
     }
 
     /// Bytes have reached a socket; with `None`, the server has closed it.
@@ -76,9 +76,9 @@ impl Workload {
         socket: SocketId,
         bytes: Option<&[u8]>,
         host: &mut Host,
-        judge: &mut Judge,
+        checker: &mut QueueChecker,
     ) {
-        self.each(host, judge, |client, context| {
+        self.each(host, checker, |client, context| {
             client.hear(socket, bytes, context)
         });
     }
@@ -98,12 +98,12 @@ impl Workload {
     fn each(
         &mut self,
         host: &mut Host,
-        judge: &mut Judge,
+        checker: &mut QueueChecker,
         call: impl Fn(&mut Client, &mut Context<'_>),
     ) {
         let context = &mut Context {
             host,
-            judge,
+            checker,
             ledger: &mut self.ledger,
             rng: &mut self.rng,
             phase: self.phase,

@@ -18,7 +18,8 @@ const COUNT: u64 = 20;
 /// `q` with its messages in four batches, in a closed segment.
 fn with_messages(cache_bytes: usize) -> Harness {
     let mut h = Harness::without_server(1, 1, &[]);
-    (h.host.cache_bytes, h.host.latency_spread) = (cache_bytes, Duration::ZERO);
+    h.host.cache_bytes = cache_bytes;
+    h.host.latency_spread = Duration::ZERO;
     h.start_server();
     h.run_for(2 * SECOND);
     let socket = publisher(&mut h);

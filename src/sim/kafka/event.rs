@@ -30,8 +30,9 @@ impl ToClient {
     }
 }
 
+/// An event that is scheduled in a world's queue.
 #[derive(Debug, Clone)]
-pub(super) enum Happening {
+pub(super) enum WorldEvent {
     /// An input for one incarnation of a broker. Later incarnations never receive it.
     ToBroker {
         id: BrokerId,
@@ -54,6 +55,8 @@ pub(super) enum Happening {
     ToClient(ToClient),
 }
 
+/// A sequence of events that keep their order: one direction of a connection, or one broker's
+/// storage operations.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Stream {
     Peer {
@@ -87,19 +90,19 @@ impl Stream {
 }
 
 /// Adds one more event to a digest.
-pub(super) fn digest(before: u64, at: Instant, happening: &Happening) -> u64 {
-    let (kind, whom, bytes) = match happening {
-        Happening::ToBroker {
+pub(super) fn digest(before: u64, at: Instant, event: &WorldEvent) -> u64 {
+    let (kind, whom, bytes) = match event {
+        WorldEvent::ToBroker {
             id,
             input: Input::Frame { bytes, .. },
             ..
         } => (1, id.0 as u64, Some(bytes)),
-        Happening::ToBroker { id, .. } => (2, id.0 as u64, None),
-        Happening::Io { id, .. } => (3, id.0 as u64, None),
-        Happening::Wake { id, .. } => (4, id.0 as u64, None),
-        Happening::ToClient(ToClient::Bytes(conn, bytes)) => (5, conn.0, Some(bytes)),
-        Happening::ToClient(ToClient::Opened(conn)) => (6, conn.0, None),
-        Happening::ToClient(ToClient::Closed(conn)) => (7, conn.0, None),
+        WorldEvent::ToBroker { id, .. } => (2, id.0 as u64, None),
+        WorldEvent::Io { id, .. } => (3, id.0 as u64, None),
+        WorldEvent::Wake { id, .. } => (4, id.0 as u64, None),
+        WorldEvent::ToClient(ToClient::Bytes(conn, bytes)) => (5, conn.0, Some(bytes)),
+        WorldEvent::ToClient(ToClient::Opened(conn)) => (6, conn.0, None),
+        WorldEvent::ToClient(ToClient::Closed(conn)) => (7, conn.0, None),
     };
     let bytes = bytes.map_or(0, |bytes| u64::from(crc32c(bytes)));
     // The multiplier is FNV's. Any odd number that mixes well would do.

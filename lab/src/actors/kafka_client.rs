@@ -1,4 +1,4 @@
-//! A real client in the hands of a program.
+//! Connects a program of the Lab with its Kafka client, and records what the two do.
 
 use std::collections::VecDeque;
 
@@ -9,8 +9,8 @@ use tabmq_protocol::error::wire_name;
 use tabmq_sim::{Said, ToClient, Wired};
 
 use crate::command::Name;
-use crate::fact::{Node, RecordId, What, duration};
-use crate::observed::Observed;
+use crate::fact::{FactKind, Node, RecordId, duration};
+use crate::observed::ObservedWorld;
 use crate::recorder::Cause;
 
 /// Longer than a leader waits for a follower that is behind.
@@ -27,23 +27,24 @@ pub fn client_options(name: &Name, brokers: Vec<BrokerId>) -> ClientOptions {
     }
 }
 
+/// A real Kafka client, with the results and events that its program has not taken yet.
 #[derive(Clone)]
-pub struct Line<C: Client> {
+pub struct KafkaClient<C: Client> {
     pub name: Name,
     wired: Wired<C>,
     wake_at: Option<Instant>,
     calls: u64,
-    said: VecDeque<Said<C::Reply, C::Event>>,
+    notifications: VecDeque<Said<C::Reply, C::Event>>,
 }
 
-impl<C: Client> Line<C> {
+impl<C: Client> KafkaClient<C> {
     pub fn new(name: Name, client: C) -> Self {
         Self {
             name,
             wired: Wired::new(client),
             wake_at: None,
             calls: 0,
-            said: VecDeque::new(),
+            notifications: VecDeque::new(),
         }
     }
 
@@ -51,14 +52,14 @@ impl<C: Client> Line<C> {
         self.wired.machine()
     }
 
-    pub fn call(&mut self, lab: &mut Observed, call: C::Call) -> CallId {
+    pub fn call(&mut self, lab: &mut ObservedWorld, call: C::Call) -> CallId {
         self.calls += 1;
         self.give(lab, ClientInput::Call(CallId(self.calls), call));
         CallId(self.calls)
     }
 
     /// Passes on what has arrived. Returns false if it is for another client.
-    pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
         self.wired
             .input_for(what)
             .map(|input| self.give(lab, input))
@@ -66,28 +67,28 @@ impl<C: Client> Line<C> {
     }
 
     /// The next result or event.
-    pub fn next(&mut self, lab: &mut Observed) -> Option<Said<C::Reply, C::Event>> {
+    pub fn next(&mut self, lab: &mut ObservedWorld) -> Option<Said<C::Reply, C::Event>> {
         if self.wake_at.is_some_and(|at| at <= lab.world.now()) {
             self.give(lab, ClientInput::Tick);
         }
-        self.said.pop_front()
+        self.notifications.pop_front()
     }
 
-    pub fn hang_up(&mut self, lab: &mut Observed) {
+    pub fn hang_up(&mut self, lab: &mut ObservedWorld) {
         self.wired.hang_up(&mut lab.world);
     }
 
-    fn give(&mut self, lab: &mut Observed, input: ClientInput<C::Call>) {
+    fn give(&mut self, lab: &mut ObservedWorld, input: ClientInput<C::Call>) {
         lab.recorder.client = Some(self.name.clone());
-        self.wake_at = self
-            .wired
-            .give(&mut lab.world, input, |said| self.said.push_back(said));
+        self.wake_at = self.wired.give(&mut lab.world, input, |notifications| {
+            self.notifications.push_back(notifications)
+        });
         lab.observe();
     }
 }
 
 /// Notes what a program does. It is the cause of what the program's client does next.
-pub fn note(lab: &mut Observed, program: &Name, record: Option<RecordId>, what: What) {
+pub fn note(lab: &mut ObservedWorld, program: &Name, record: Option<RecordId>, what: FactKind) {
     let fact = lab.recorder.note(
         Node::Client(program.clone()),
         record.into_iter().collect(),
@@ -97,11 +98,16 @@ pub fn note(lab: &mut Observed, program: &Name, record: Option<RecordId>, what: 
 }
 
 /// Notes an error that a client has reported to its program.
-pub fn fail(lab: &mut Observed, program: &Name, record: Option<RecordId>, error: &ClientError) {
+pub fn fail(
+    lab: &mut ObservedWorld,
+    program: &Name,
+    record: Option<RecordId>,
+    error: &ClientError,
+) {
     let error = match error.kind {
         FailureKind::Protocol(code) => wire_name(code),
         _ => error.message.clone(),
     };
     lab.ledger.count("failures", program);
-    note(lab, program, record, What::Failed { error });
+    note(lab, program, record, FactKind::Failed { error });
 }

@@ -1,5 +1,5 @@
-//! Where a consumer's program works on its records, one at a time, and writes their results. It
-//! enters the work in the ledger.
+//! Processes a consumer's records one at a time, writes their results, and enters the work in the
+//! ledger.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -8,39 +8,41 @@ use tabmq_base::types::TopicPartition;
 use tabmq_client::{ConsumerEvent, FetchedBatch, ProducerOptions, TransactionalOptions};
 use tabmq_sim::ToClient;
 
-use super::line::{fail, note};
-use super::outlet::{Draft, Outlet, POISON, producer_options};
+use super::kafka_client::{fail, note};
 use super::status::Status;
+use super::writer::{Draft, POISON, RecordWriter, producer_options};
 use crate::command::{Acks, ConsumerSpec, Protocol};
-use crate::fact::{Place, Process, RecordId, What, duration};
-use crate::ledger::{Entry, Reading};
+use crate::fact::{FactKind, Process, RecordId, RecordLocation, duration};
+use crate::ledger::{Entry, GroupProgress};
 use crate::logs::known_id;
-use crate::observed::Observed;
+use crate::observed::ObservedWorld;
 
 const TRANSACTION_TIMEOUT_MS: i32 = 10_000;
 
+/// The records that a consumer has received and not processed yet, and the writer of their results.
 #[derive(Clone)]
-pub struct Desk {
+pub struct Processor {
     pub spec: Rc<ConsumerSpec>,
     pub tasks: VecDeque<Task>,
-    pub outlet: Option<Outlet>,
+    pub writer: Option<RecordWriter>,
     /// When the present attempt at the first task began, or will begin.
     since: Option<i32>,
 }
 
+/// A received record that is to be processed.
 #[derive(Clone)]
 pub struct Task {
     pub record: RecordId,
-    pub place: Place,
-    /// The record's position in its batch, counted from `first` of `Desk::put`.
+    pub place: RecordLocation,
+    /// The record's position in its batch, counted from `first` of `Processor::put`.
     pub delivery: u64,
     pub is_poison: bool,
     retries: i32,
 }
 
-impl Desk {
-    pub fn new(lab: &mut Observed, spec: Rc<ConsumerSpec>) -> Self {
-        let outlet = spec.written().next().map(|_| {
+impl Processor {
+    pub fn new(lab: &mut ObservedWorld, spec: Rc<ConsumerSpec>) -> Self {
+        let writer = spec.written().next().map(|_| {
             let id = spec.client.to_string();
             let timeout = duration(TRANSACTION_TIMEOUT_MS);
             let transactional = spec
@@ -50,19 +52,22 @@ impl Desk {
                 transactional,
                 ..producer_options(&spec.client, lab.world.ids())
             };
-            Outlet::new(lab, Acks::ALL, options)
+            RecordWriter::new(lab, Acks::ALL, options)
         });
-        let desk = Self {
+        let processor = Self {
             spec,
-            outlet,
+            writer,
             tasks: VecDeque::new(),
             since: None,
         };
-        desk.reading(lab).topics.push((*desk.spec.topic).into());
-        desk
+        processor
+            .reading(lab)
+            .topics
+            .push((*processor.spec.topic).into());
+        processor
     }
 
-    pub fn put(&mut self, lab: &Observed, batch: &FetchedBatch, first: u64) {
+    pub fn put(&mut self, lab: &ObservedWorld, batch: &FetchedBatch, first: u64) {
         let tp = TopicPartition::new(batch.topic.clone(), batch.partition);
         self.tasks.extend(
             batch
@@ -82,7 +87,7 @@ impl Desk {
                     };
                     Some(Task {
                         record: known_id(&lab.ledger.records, &tp, record).or_else(by_place)?,
-                        place: Place {
+                        place: RecordLocation {
                             tp: tp.clone(),
                             offset: record.offset,
                         },
@@ -96,7 +101,7 @@ impl Desk {
 
     /// Works on the first task. Returns it after its last attempt, as poison if it must not be
     /// acknowledged.
-    pub fn work(&mut self, lab: &mut Observed, status: &mut Status) -> Option<Task> {
+    pub fn work(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> Option<Task> {
         let Task {
             record,
             place,
@@ -105,10 +110,11 @@ impl Desk {
             ..
         } = self.tasks.front()?.clone();
         if self.since.is_none() {
-            (self.since, status.working) = (Some(lab.now()), Some(record));
+            self.since = Some(lab.now());
+            status.working = Some(record);
             let uses = self.reading(lab).uses.entry(record).or_default();
             uses.delivered += 1;
-            let what = What::Delivered {
+            let what = FactKind::Delivered {
                 place: place.clone(),
                 times: uses.delivered,
             };
@@ -123,7 +129,7 @@ impl Desk {
                 lab,
                 &self.spec.client,
                 Some(record),
-                What::Failed {
+                FactKind::Failed {
                     error: POISON.to_owned(),
                 },
             );
@@ -155,7 +161,7 @@ impl Desk {
             lab,
             &self.spec.client,
             Some(record),
-            What::Processed { place },
+            FactKind::Processed { place },
         );
         if self
             .spec
@@ -169,8 +175,8 @@ impl Desk {
         self.tasks.pop_front()
     }
 
-    fn forward(&mut self, lab: &mut Observed, record: RecordId, has_failed: bool) {
-        let Some(outlet) = &mut self.outlet else {
+    fn forward(&mut self, lab: &mut ObservedWorld, record: RecordId, has_failed: bool) {
+        let Some(writer) = &mut self.writer else {
             return;
         };
         let route = lab.ledger.routes.get(&record).cloned().unwrap_or_default();
@@ -191,7 +197,7 @@ impl Desk {
             }
             let topic = (**topic).into();
             let original = Some(original);
-            outlet.send(
+            writer.send(
                 lab,
                 Draft {
                     topic,
@@ -206,32 +212,32 @@ impl Desk {
     }
 
     /// Takes its producer's results. Returns true once everything that it has written is stored.
-    pub fn flush(&mut self, lab: &mut Observed, status: &mut Status) -> bool {
-        let Some(outlet) = &mut self.outlet else {
+    pub fn flush(&mut self, lab: &mut ObservedWorld, status: &mut Status) -> bool {
+        let Some(writer) = &mut self.writer else {
             return true;
         };
-        outlet.act(lab);
+        writer.act(lab);
         // To go on would leave a record out.
-        if outlet.has_failed {
+        if writer.has_failed {
             status.state = Process::Crashed;
         }
-        outlet.is_idle() && !outlet.has_failed
+        writer.is_idle() && !writer.has_failed
     }
 
-    pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
-        self.outlet
+    pub fn take(&mut self, lab: &mut ObservedWorld, what: &ToClient) -> bool {
+        self.writer
             .as_mut()
-            .is_some_and(|outlet| outlet.line.take(lab, what))
+            .is_some_and(|writer| writer.kafka_client.take(lab, what))
     }
 
-    pub fn close(&mut self, lab: &mut Observed, status: &mut Status) {
-        self.outlet
+    pub fn close(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
+        self.writer
             .iter_mut()
-            .for_each(|outlet| outlet.hang_up(lab));
+            .for_each(|writer| writer.hang_up(lab));
         self.assign(lab, status, Vec::new());
     }
 
-    pub fn hear(&self, lab: &mut Observed, status: &mut Status, event: ConsumerEvent) {
+    pub fn hear(&self, lab: &mut ObservedWorld, status: &mut Status, event: ConsumerEvent) {
         match event {
             ConsumerEvent::Assigned { partitions, .. } => {
                 self.assign(
@@ -258,7 +264,7 @@ impl Desk {
         }
     }
 
-    fn assign(&self, lab: &mut Observed, status: &mut Status, partitions: Vec<i32>) {
+    fn assign(&self, lab: &mut ObservedWorld, status: &mut Status, partitions: Vec<i32>) {
         let before = std::mem::replace(&mut status.partitions, partitions.clone());
         // In a share group a partition has no single owner.
         if before == partitions || self.spec.protocol == Protocol::Share {
@@ -277,10 +283,15 @@ impl Desk {
                 .remove(&tp(index))
                 .map_or(0, |since| now - since);
         }
-        note(lab, &self.spec.client, None, What::Assigned { partitions });
+        note(
+            lab,
+            &self.spec.client,
+            None,
+            FactKind::Assigned { partitions },
+        );
     }
 
-    fn reading<'a>(&self, lab: &'a mut Observed) -> &'a mut Reading {
+    fn reading<'a>(&self, lab: &'a mut ObservedWorld) -> &'a mut GroupProgress {
         lab.ledger
             .groups
             .entry(self.spec.group.clone())

@@ -1,20 +1,22 @@
-//! The API's answers and errors.
+//! The responses and errors of the REST API.
 
 use serde::Serialize;
 use serde_json::json;
 
 use crate::record::Record;
 
-pub type Outcome<T = Answer> = Result<T, Refusal>;
+/// The result of a route's handler.
+pub type ApiResult<T = Response> = Result<T, ApiError>;
 
-pub struct Answer {
+/// An HTTP response, with the records that make the change it reports.
+pub struct Response {
     pub status: u32,
     pub body: String,
-    /// What must be stored before the answer is sent.
+    /// The records to store in `_schemas` before the response is sent.
     pub records: Vec<Record>,
 }
 
-impl Answer {
+impl Response {
     pub fn text(body: String) -> Self {
         Self {
             status: 200,
@@ -65,29 +67,30 @@ pub enum Code {
 }
 
 impl Code {
-    pub fn because(self, message: impl Into<String>) -> Refusal {
-        Refusal {
+    pub fn because(self, message: impl Into<String>) -> ApiError {
+        ApiError {
             code: self,
             message: message.into(),
         }
     }
 }
 
-pub struct Refusal {
+/// Why a request fails: one of Confluent's error codes, and a sentence for the user.
+pub struct ApiError {
     code: Code,
     pub message: String,
 }
 
-pub fn unsupported(what: &str) -> Refusal {
+pub fn unsupported(what: &str) -> ApiError {
     Code::Unsupported.because(format!("tabmq's schema registry does not support {what}."))
 }
 
-pub fn invalid_schema(reason: String) -> Refusal {
+pub fn invalid_schema(reason: String) -> ApiError {
     Code::InvalidSchema.because(format!("Invalid schema: {reason}"))
 }
 
-impl From<Refusal> for Answer {
-    fn from(Refusal { code, message }: Refusal) -> Self {
+impl From<ApiError> for Response {
+    fn from(ApiError { code, message }: ApiError) -> Self {
         let code = code as u32;
         let status = if code < 1000 { code } else { code / 100 };
         Self {

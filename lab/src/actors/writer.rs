@@ -9,12 +9,12 @@ use tabmq_client::{
 };
 use tabmq_sim::Said;
 
-use super::line::{Line, client_options, fail, note};
+use super::kafka_client::{KafkaClient, client_options, fail, note};
 use crate::command::{Acks, Content, Name};
-use crate::fact::{Place, RecordId, What, duration};
+use crate::fact::{FactKind, RecordId, RecordLocation, duration};
 use crate::frames::id_header;
-use crate::ledger::{Entry, Told};
-use crate::observed::Observed;
+use crate::ledger::{Entry, SendOutcome};
+use crate::observed::ObservedWorld;
 
 /// The value of a record that no consumer can process.
 pub const POISON: &str = "poison";
@@ -34,9 +34,10 @@ pub fn producer_options(name: &Name, brokers: Vec<BrokerId>) -> ProducerOptions 
     }
 }
 
+/// A Kafka producer that enters each record and its result in the ledger.
 #[derive(Clone)]
-pub struct Outlet {
-    pub line: Line<Producer>,
+pub struct RecordWriter {
+    pub kafka_client: KafkaClient<Producer>,
     acks: Acks,
     /// The calls without a result, each with its record if it is a send.
     calls: BTreeMap<CallId, Option<RecordId>>,
@@ -53,14 +54,14 @@ pub struct Draft {
     pub original: Option<RecordId>,
 }
 
-impl Outlet {
-    pub fn new(lab: &mut Observed, acks: Acks, options: ProducerOptions) -> Self {
-        let line = Line::new(
+impl RecordWriter {
+    pub fn new(lab: &mut ObservedWorld, acks: Acks, options: ProducerOptions) -> Self {
+        let kafka_client = KafkaClient::new(
             Name::of(&options.client.client_id),
             Producer::new(options, lab.rng.next_u64()),
         );
         Self {
-            line,
+            kafka_client,
             acks,
             calls: BTreeMap::new(),
             has_failed: false,
@@ -71,13 +72,13 @@ impl Outlet {
         self.calls.is_empty()
     }
 
-    pub fn call(&mut self, lab: &mut Observed, call: ProducerCall) {
-        self.calls.insert(self.line.call(lab, call), None);
+    pub fn call(&mut self, lab: &mut ObservedWorld, call: ProducerCall) {
+        self.calls.insert(self.kafka_client.call(lab, call), None);
     }
 
     pub fn send(
         &mut self,
-        lab: &mut Observed,
+        lab: &mut ObservedWorld,
         Draft {
             topic,
             number,
@@ -88,7 +89,7 @@ impl Outlet {
         }: Draft,
     ) {
         let id = lab.ledger.records.len();
-        let name = &self.line.name;
+        let name = &self.kafka_client.name;
         let record = ProducerRecord {
             key: key.as_ref().map(|key| key.to_string().into()),
             value: match content {
@@ -108,12 +109,12 @@ impl Outlet {
             content,
             original: original.unwrap_or(id),
             sent_at: lab.recorder.now,
-            told: Told::Nothing,
+            send_outcome: SendOutcome::Nothing,
             place: None,
             sent_to: None,
             copies: 0,
         });
-        note(lab, name, Some(id), What::Sent);
+        note(lab, name, Some(id), FactKind::Sent);
         let topics = vec![(topic, vec![record])];
         let call = ProducerCall::Send {
             topics,
@@ -121,13 +122,14 @@ impl Outlet {
             compression: Compression::None,
             timeout: None,
         };
-        self.calls.insert(self.line.call(lab, call), Some(id));
+        self.calls
+            .insert(self.kafka_client.call(lab, call), Some(id));
     }
 
     /// Takes results.
-    pub fn act(&mut self, lab: &mut Observed) {
-        while let Some(said) = self.line.next(lab) {
-            let Said::Reply(call, result) = said else {
+    pub fn act(&mut self, lab: &mut ObservedWorld) {
+        while let Some(notification) = self.kafka_client.next(lab) {
+            let Said::Reply(call, result) = notification else {
                 continue;
             };
             // One response ends many calls, and is the cause of each.
@@ -139,39 +141,44 @@ impl Outlet {
                     self.has_failed = true;
                     record
                         .into_iter()
-                        .for_each(|id| lab.ledger.records[id].told = Told::Failed);
-                    fail(lab, &self.line.name, record, &error);
+                        .for_each(|id| lab.ledger.records[id].send_outcome = SendOutcome::Failed);
+                    fail(lab, &self.kafka_client.name, record, &error);
                 }
             }
             lab.recorder.cause = cause;
         }
     }
 
-    pub fn hang_up(&mut self, lab: &mut Observed) {
-        self.line.hang_up(lab);
+    pub fn hang_up(&mut self, lab: &mut ObservedWorld) {
+        self.kafka_client.hang_up(lab);
         self.calls
             .values()
             .flatten()
-            .for_each(|id| lab.ledger.records[*id].told = Told::Unknown);
+            .for_each(|id| lab.ledger.records[*id].send_outcome = SendOutcome::Unknown);
     }
 
-    fn sent(&self, lab: &mut Observed, id: RecordId, result: Option<&SendResult>) {
+    fn sent(&self, lab: &mut ObservedWorld, id: RecordId, result: Option<&SendResult>) {
         let place = result.and_then(|result| {
             let tp = TopicPartition::new(lab.ledger.records[id].topic.clone(), result.partition);
-            Some(Place {
+            Some(RecordLocation {
                 tp,
                 offset: Offset(result.base_offset?),
             })
         });
         let now = lab.now();
         let entry = &mut lab.ledger.records[id];
-        entry.told = if self.acks.0 == 0 {
-            Told::Written(now)
+        entry.send_outcome = if self.acks.0 == 0 {
+            SendOutcome::Written(now)
         } else {
-            Told::Acked(now)
+            SendOutcome::Acked(now)
         };
         entry.sent_to = result.map(|result| result.partition);
         entry.place = place.clone().or(entry.place.take());
-        note(lab, &self.line.name, Some(id), What::Acked { place });
+        note(
+            lab,
+            &self.kafka_client.name,
+            Some(id),
+            FactKind::Acked { place },
+        );
     }
 }
