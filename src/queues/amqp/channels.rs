@@ -1,5 +1,5 @@
-//! The channels of a connection, with the sums and deadlines that are bounded for all of them
-//! together.
+//! The channels of a connection. Their pending replies and held bytes are added up here, because
+//! the limits apply to all channels together.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -85,7 +85,7 @@ impl Channels {
         Ok(())
     }
 
-    /// Changes a channel, if it exists.
+    /// Changes a channel, if it exists, and keeps the totals and the deadlines up to date.
     pub fn update<T>(
         &mut self,
         now: Instant,
@@ -93,12 +93,14 @@ impl Channels {
         change: impl FnOnce(&mut Channel) -> T,
     ) -> Option<T> {
         let channel = self.by_number.get_mut(&number)?;
+
         let was_draining = channel.is_draining();
         self.pending_replies -= channel.pending_replies();
         self.held_bytes -= channel.held_bytes();
         let result = change(channel);
         self.pending_replies += channel.pending_replies();
         self.held_bytes += channel.held_bytes();
+
         match (was_draining, channel.is_draining()) {
             (false, true) => drop(self.drains.insert(number, now + DRAIN_TIMEOUT)),
             (true, false) => drop(self.drains.remove(&number)),
@@ -138,12 +140,14 @@ impl Channels {
                 "number of channels opened ({count}) has reached the negotiated channel_max ({max})"
             )));
         }
+
         let id = channel::decode(frame)?.id();
         if id != channel::OPEN {
             return Err(Code::CHANNEL_ERROR
                 .because("expected 'channel.open'")
                 .in_method(id));
         }
+
         let session = SessionId {
             connection: self.connection,
             number: frame.channel.into(),

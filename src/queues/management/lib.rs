@@ -1,4 +1,5 @@
-//! The RabbitMQ-compatible management API, without HTTP's framing: requests in, JSON out.
+//! The RabbitMQ-compatible management API. It answers requests with JSON, and leaves HTTP's framing
+//! to the host.
 //!
 //! A request that only reads is answered at once, with exact counts. One that changes something is
 //! answered after the commit. `routes.rs` lists the endpoints. Statuses, fields and errors are
@@ -62,11 +63,12 @@ pub struct Management {
 /// A request that has no response yet, by what it waits for.
 #[derive(Debug, Clone)]
 enum PendingRequest {
-    /// For messages or a confirm. The request has a connection to the queues.
+    /// It waits for messages or a confirm, and has a connection to the queues.
     Transfer(Transfer),
-    /// For the commit of its changes.
+    /// It waits for the commit of its changes.
     Commit(Response),
-    /// For the commit of a purge alone, which a full disk takes ahead of the changes of others.
+    /// It waits only for the commit of a purge, which a full disk takes ahead of the changes of
+    /// others.
     Purge(Response),
 }
 
@@ -100,7 +102,7 @@ impl Management {
         }
     }
 
-    /// An output of the queues for the connection of a request.
+    /// Takes an output of the queues for the connection of a request.
     pub fn output(&mut self, output: Output, queues: &mut Queues) {
         let id = connection_of(&output);
         match self.waiting.get_mut(&id) {
@@ -161,10 +163,12 @@ impl Management {
     ) -> Result<HandlerResult, Response> {
         let caller = Caller::log_in(request.login.as_ref(), queues)?;
         let url = Url::parse(&request.path)?;
+
         if request.method != "GET" && self.waiting.len() >= WAITING_MAX {
             let reason = format!("{WAITING_MAX} requests wait for the journal. Try again later.");
             return Err(Response::error(503, "service_unavailable", reason));
         }
+
         let session = session_of(id);
         let blocked = self.blocked;
         let mut call = Call {
@@ -180,6 +184,7 @@ impl Management {
         routes::answer(&request.method, &url.path(), &mut call)
     }
 
+    /// Ends a request's work, and holds its response back until its changes are committed.
     fn finish(&mut self, id: ConnectionId, response: Response, queues: &mut Queues) {
         queues.disconnect(id);
         queues.sync(commit_of(id));
@@ -206,8 +211,8 @@ fn session_of(connection: ConnectionId) -> SessionId {
     }
 }
 
-/// The session that only waits for the commit, so that its barrier is not taken for one of the
-/// work.
+/// The session that only waits for the commit. It is separate so that its barrier is not mistaken
+/// for one of the request's work.
 fn commit_of(connection: ConnectionId) -> SessionId {
     SessionId {
         connection,

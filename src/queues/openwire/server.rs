@@ -1,4 +1,5 @@
-//! The server's side: frames in order, their responses, and the end of a connection.
+//! The server's side of an OpenWire connection. It handles the commands in order, and writes their
+//! responses.
 
 use std::collections::VecDeque;
 
@@ -55,6 +56,7 @@ impl Wire for OpenWire {
             return Progress::Incomplete;
         };
         let size = u32::from_be_bytes(*size) as usize;
+
         let mut reply = Reply::default();
         client.begin_request(true);
         let result = if size
@@ -83,6 +85,7 @@ impl Wire for OpenWire {
                 context,
             )
         };
+
         let result = result.unwrap_or_else(|Broken(why)| {
             reply.closes = true;
             Err(Error::new(why))
@@ -120,7 +123,8 @@ impl Wire for OpenWire {
 }
 
 impl OpenWire {
-    /// The outer error ends the connection.
+    /// Handles one frame. The outer error ends the connection, and the inner one refuses the
+    /// command.
     fn read_frame(
         &mut self,
         from: &mut Reader,
@@ -144,6 +148,7 @@ impl OpenWire {
             client.begin_request(false);
             return Ok(Ok(()));
         }
+
         let id = from.int()?;
         let wants_response = from.bool()?;
         if kind == types::KEEP_ALIVE_INFO {
@@ -153,6 +158,7 @@ impl OpenWire {
             client.begin_request(false);
             return Ok(Ok(()));
         }
+
         reply.command = wants_response.then_some(id);
         client.begin_request(wants_response);
         self.handle(kind, from, wants_response, reply, client, context)
@@ -170,6 +176,7 @@ impl OpenWire {
                 .string(Some(class.as_bytes()))
                 .string(Some(text.as_bytes()));
         };
+
         match (reply.command, &result) {
             (Some(id), Ok(())) => {
                 Writer::frame(to, types::RESPONSE, |to| _ = to.zeros("ib").int(id))
@@ -183,6 +190,7 @@ impl OpenWire {
                 to.zeros("o");
             }),
         }
+
         if let Some((producer, size)) = reply.window {
             Writer::frame(to, types::PRODUCER_ACK, |to| {
                 producer.write_producer(to.zeros("ib"));

@@ -485,7 +485,12 @@ impl Server {
             self.journal.postpone(late);
             self.stop_at = self.stop_at.map(|at| at + late);
         }
-        if late >= PAUSE_MIN || self.failover.as_ref().is_some_and(|it| it.is_long(late)) {
+        if late >= PAUSE_MIN
+            || self
+                .failover
+                .as_ref()
+                .is_some_and(|it| it.is_long_pause(late))
+        {
             self.resume();
         }
 

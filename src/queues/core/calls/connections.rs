@@ -49,6 +49,7 @@ impl Queues {
             )));
         }
         self.check_connect(connection, &client)?;
+
         client.properties = detach(&client.properties)?;
         self.disconnect(connection);
         self.churn.counts[Stat::ConnectionCreated] += u64::from(client.protocol.is_some());
@@ -64,16 +65,19 @@ impl Queues {
         Ok(())
     }
 
-    /// Closes its sessions and deletes its exclusive queues. An unknown connection is no error.
+    /// Closes a connection with its sessions, and deletes its exclusive queues. An unknown
+    /// connection is no error.
     pub fn disconnect(&mut self, connection: ConnectionId) {
         let Some(state) = self.connections.remove(&connection) else {
             return;
         };
         self.churn.counts[Stat::ConnectionClosed] += u64::from(state.client.protocol.is_some());
+
         let date = self.date();
         if let Some(recording) = &mut self.trace.recording {
             recording.clients.close(date, connection);
         }
+
         for session in self.session_ids(connection) {
             self.remove_session(session);
         }
@@ -112,13 +116,13 @@ impl Queues {
         }
     }
 
-    /// Cancels its consumers, requeues what it holds, and drops its outputs.
+    /// Closes a session: cancels its consumers, requeues what it holds, and drops its outputs.
     pub fn close_session(&mut self, session: SessionId) {
         self.remove_session(session);
         self.run();
     }
 
-    /// `prefix` and 22 random characters.
+    /// Returns `prefix` followed by 22 random characters.
     pub fn generate_name(&mut self, prefix: &str) -> Name {
         const LETTERS: &[u8; 64] =
             b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -141,6 +145,7 @@ impl Queues {
         self.work_list
             .timers
             .remove(&(session.timer, Timer::Session(id)));
+
         let mut unsent = BTreeSet::new();
         for pending in &session.outputs {
             if let PendingOutput::Delivery(outgoing) = pending {
@@ -150,6 +155,7 @@ impl Queues {
                 }
             }
         }
+
         let acked = self.take_late_acks(id);
         for held in session
             .held
@@ -166,6 +172,7 @@ impl Queues {
             }
             self.requeue(held.queue, held.message, was_sent);
         }
+
         for consumer in session.consumers {
             self.remove_consumer(consumer);
         }

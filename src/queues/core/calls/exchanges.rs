@@ -22,7 +22,7 @@ use crate::{
 };
 
 impl Queues {
-    /// Declares an exchange; with `None`, only finds it.
+    /// Declares an exchange. Without a `spec` the declaration is passive, and only finds it.
     pub fn declare_exchange(
         &mut self,
         session: SessionId,
@@ -36,6 +36,7 @@ impl Queues {
         if spec.is_some() {
             vhost.permit(&client, Access::Configure, resource)?;
         }
+
         let key = record::key(record::EXCHANGE, &[&client.vhost, &name]);
         match (vhost.exchanges.get(&*name), spec) {
             (None, None) => return Err(not_found(resource)),
@@ -56,6 +57,7 @@ impl Queues {
                         exchange_named(&client.vhost, alternate),
                     )?;
                 }
+
                 spec.arguments = detach(&spec.arguments)?;
                 let delayed = QueueId(self.next_id());
                 if spec.durable {
@@ -72,6 +74,7 @@ impl Queues {
                 );
             }
         }
+
         self.await_definition(session, &key);
         Ok(())
     }
@@ -100,6 +103,7 @@ impl Queues {
         {
             return refuse(format!("{resource} in use"));
         }
+
         self.change(session, |queues| {
             queues.remove_destination(&client.vhost, Destination::Exchange((*name).into()))
         });
@@ -122,6 +126,7 @@ impl Queues {
         let is_durable = is_durable
             .ok_or_else(|| not_found(resource_of(&client.vhost, &binding.destination)))?;
         let is_stored = is_durable && exchange.spec.durable;
+
         self.check_destination(session, &client.vhost, &binding.destination)?;
         exchange.bindings.check(&binding)?;
         let router = exchange.router.as_deref();
@@ -134,6 +139,7 @@ impl Queues {
             };
             router.check(&source, &binding, kind)?;
         }
+
         let rank = router.and_then(|router| router.rank(&binding));
         let reads_arguments = exchange.settings.kind == ExchangeKind::Headers
             || matches!(router, Some(Router::JmsTopic(_)));
@@ -142,6 +148,7 @@ impl Queues {
             let owner = format!("a binding from {}", exchange_named(&client.vhost, &source));
             self.warnings.ignored(Place::Binding, "arguments", &owner);
         }
+
         if let Destination::Queue(name) = &binding.destination
             && let Some(topic) = self
                 .lookup(&client.vhost, name)
@@ -149,11 +156,13 @@ impl Queues {
         {
             self.declare_topic(topic.id, None);
         }
+
         if is_stored {
             let key = record::binding_key(&client.vhost, &source, &binding);
             self.store.define(key.clone(), record::binding(rank));
             self.await_definition(session, &key);
         }
+
         let source = Name::from(source);
         let destination = binding.destination.clone();
         if self.insert_binding(&client.vhost, source.clone(), binding, rank) && has_history {
@@ -199,6 +208,7 @@ impl Queues {
             Destination::Queue(name) => Destination::Queue(clean(name).into()),
             Destination::Exchange(name) => Destination::Exchange(clean(name).into()),
         };
+
         vhost.permit(
             &client,
             Access::Write,
@@ -209,6 +219,7 @@ impl Queues {
         if let Destination::Exchange(name) = &destination {
             check_not_default(name)?;
         }
+
         check_length("the routing key", &binding.key)?;
         let key = Bytes::copy_from_slice(&binding.key);
         let arguments = detach(&binding.arguments)?.sorted();
@@ -233,7 +244,7 @@ impl Queues {
         }
     }
 
-    /// `None` if it does not exist.
+    /// Whether a binding's destination is durable, or `None` if it does not exist.
     pub(super) fn is_durable(&self, vhost: &str, destination: &Destination) -> Option<bool> {
         Some(match destination {
             Destination::Queue(name) => self.lookup(vhost, name)?.spec.durable,
@@ -243,7 +254,8 @@ impl Queues {
         })
     }
 
-    /// `delayed` becomes the id of its queue, if it delays messages.
+    /// Adds an exchange to its virtual host. If it delays messages, their queue gets the id
+    /// `delayed`.
     pub(super) fn insert_exchange(
         &mut self,
         vhost: &Name,
@@ -256,6 +268,7 @@ impl Queues {
         if let Some(router) = &mut exchange.router {
             router.seed(&mut self.rng);
         }
+
         if exchange.settings.is_delayed {
             exchange.delayed = Some(delayed);
             let spec = QueueSpec {
@@ -273,6 +286,7 @@ impl Queues {
                 spec,
             ));
         }
+
         if let Some(state) = self.vhosts.get_mut(vhost) {
             exchange.apply_policy(exchange_named(vhost, &name), &state.policies);
             state.exchanges.insert(name, exchange);
@@ -280,7 +294,7 @@ impl Queues {
         self.audit_patterns(vhost);
     }
 
-    /// False if it was there. `rank`: see `Router::rank`.
+    /// Adds a binding, and returns false if it was there already. See `Router::rank` for `rank`.
     pub(super) fn insert_binding(
         &mut self,
         vhost: &str,
@@ -295,6 +309,7 @@ impl Queues {
         let Some(exchange) = vhost.exchanges.get_mut(&source) else {
             return false;
         };
+
         let is_new = exchange.bindings.insert(binding.clone());
         if is_new {
             exchange
@@ -310,12 +325,13 @@ impl Queues {
         is_new
     }
 
-    /// True if that was the last binding of an auto-delete exchange.
+    /// Removes a binding. True if it was the last one of an auto-delete exchange.
     fn remove_binding(&mut self, vhost_name: &str, source: Name, binding: Binding) -> bool {
         self.topology_changed();
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
             return false;
         };
+
         let is_last = match vhost.exchanges.get_mut(&source) {
             Some(exchange) => {
                 exchange
@@ -328,6 +344,7 @@ impl Queues {
             }
             None => false,
         };
+
         let key = record::binding_key(vhost_name, &source, &binding);
         let destination = binding.destination.clone();
         if let Some(bindings) = vhost.bound_to.get_mut(&destination)
@@ -341,12 +358,12 @@ impl Queues {
         is_last
     }
 
-    /// Removes the bindings to a queue, or an exchange with all its bindings; then each auto-delete
-    /// exchange that loses its last.
+    /// Removes the bindings to a queue, or an exchange with all its bindings. Each auto-delete
+    /// exchange that loses its last binding is then removed too.
     pub(super) fn remove_destination(&mut self, vhost_name: &str, first: Destination) {
         self.topology_changed();
-        let mut doomed = vec![first];
-        while let Some(destination) = doomed.pop() {
+        let mut to_remove = vec![first];
+        while let Some(destination) = to_remove.pop() {
             let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
                 return;
             };
@@ -358,6 +375,7 @@ impl Queues {
                     .flatten()
                     .cloned(),
             );
+
             if let Destination::Exchange(name) = &destination
                 && let Some(exchange) = vhost.exchanges.remove(name)
             {
@@ -376,9 +394,10 @@ impl Queues {
                     self.remove_queue(delayed, None);
                 }
             }
+
             for (source, binding) in bindings {
                 if self.remove_binding(vhost_name, source.clone(), binding) {
-                    doomed.push(Destination::Exchange(source));
+                    to_remove.push(Destination::Exchange(source));
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! Time, and what is due.
+//! The queues' clock and timers.
 
 use tabmq_base::time::{Dated, Duration, Instant, Skew, Skewed, earliest};
 
@@ -39,8 +39,8 @@ impl Dated for Queues {
 }
 
 impl Queues {
-    /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each
-    /// input.
+    /// Sets the time, and handles the timers that are due. That is cheap if none is, so the server
+    /// calls it before each input.
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             self.sample(now);
@@ -52,6 +52,7 @@ impl Queues {
                 .iter_mut()
                 .for_each(|recording| recording.set_time(now, self.clients_skew));
         }
+
         while let Some(&(at, timer)) = self.work_list.timers.first()
             && at <= self.now
         {
@@ -66,6 +67,7 @@ impl Queues {
                 }
             }
         }
+
         self.settle_late_acks();
         self.run_deferred();
         self.run();
@@ -110,6 +112,8 @@ impl Queues {
         }
     }
 
+    /// Fails a session whose oldest delivery has exceeded the consumer timeout, or sets its timer
+    /// again.
     fn check_acks(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
@@ -120,6 +124,7 @@ impl Queues {
         if ShovelId::of(id.connection).is_some() || session.link.is_some() {
             return;
         }
+
         let Some(first) = session.held.iter().min_by_key(|held| held.deadline) else {
             return;
         };
@@ -130,6 +135,7 @@ impl Queues {
                 first.deadline,
             );
         }
+
         let timeout = self
             .queues
             .get(&first.queue)

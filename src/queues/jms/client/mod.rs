@@ -1,7 +1,7 @@
-//! One client: its consumers, its transactions, and the answers to its requests.
+//! The state of one JMS client: its consumers, its transactions, and the answers to its requests.
 //!
-//! Session 0 of the queues sends and waits for commits. Each consumer has a session of its own,
-//! whose credit is its prefetch.
+//! Session 0 of the queues is used for sends and to wait for commits. Each consumer has a session
+//! of its own, whose credit is its prefetch.
 
 mod answers;
 mod consume;
@@ -33,7 +33,7 @@ use settle::Transaction;
 pub use settle::Verdict;
 pub use subscribe::Subscription;
 
-/// A consumer among those of its connection. None is used twice.
+/// Identifies a consumer within its connection. No number is used twice.
 pub type ConsumerNumber = u32;
 
 /// What a call may change.
@@ -50,11 +50,11 @@ pub struct Context<'a> {
 /// Who a client is.
 #[derive(Debug, Clone, Default)]
 pub struct Login {
-    /// As the management API lists it.
+    /// The protocol's name, as the management API lists it.
     pub protocol: &'static str,
-    /// Only one connection has it at a time.
+    /// The JMS client id, which only one connection has at a time.
     pub client_id: String,
-    /// Only shown.
+    /// The user's name, which is only shown.
     pub user: String,
     /// What the client gives again when it reconnects, so that it replaces its old connection.
     pub token: Option<Bytes>,
@@ -100,7 +100,7 @@ pub struct Client {
     /// `None` until the login, and after `close`.
     client_id: Option<Name>,
     has_logged_in: bool,
-    /// Those of its port, until one of them has given the right password.
+    /// The users of the client's port, until one of them has given the right password.
     pub(crate) port_users: Option<PortUsers>,
     /// Set for a client of AMQP 1.0.
     pub(crate) encode: Option<Encode>,
@@ -108,7 +108,7 @@ pub struct Client {
     consumers: SortedMap<ConsumerNumber, Consumer>,
     last_consumer: ConsumerNumber,
     last_sequence: u64,
-    /// When the pulls of consumers are to be looked at.
+    /// When each consumer's pull is to be checked next.
     pulls: SortedSet<(Instant, ConsumerNumber)>,
     transactions: SortedMap<Bytes, Transaction>,
     /// The bytes in `transactions`.
@@ -117,7 +117,7 @@ pub struct Client {
     events: VecDeque<Event>,
 }
 
-/// As `Client::authenticate`, for a port that may admit the journal's administrators.
+/// Like `Client::authenticate`, for a port that may admit the journal's administrators.
 pub fn authenticate(
     client: &mut Client,
     queues: &Queues,
@@ -187,10 +187,12 @@ impl Client {
                 format!("A client id has 1 to {NAME_BYTES_MAX} bytes, and a user at most as many");
             return Err(Exception::InvalidClientId.because(text));
         }
+
         let client_id = Name::from(login.client_id);
         context
             .broker
             .join(self.id, client_id.clone(), login.token, context.queues)?;
+
         let id = Value::text(&*client_id);
         let client = tabmq_queues::Client {
             vhost: context.queues.jms_vhost().into(),
@@ -204,6 +206,7 @@ impl Client {
             .queues
             .connect(self.id, client)
             .inspect_err(|_| context.broker.leave(self.id, context.queues))?;
+
         context.queues.open_session(control(self.id));
         self.client_id = Some(client_id);
         self.has_logged_in = true;
@@ -215,8 +218,8 @@ impl Client {
         self.client_id.as_ref()
     }
 
-    /// Rolls back its transactions, ends its consumers, and frees its client id. An answer waits
-    /// for all that it has stored.
+    /// Rolls back the client's transactions, ends its consumers, and frees its client id. The
+    /// answer waits until all that the client has stored is committed.
     pub fn close(&mut self, context: &mut Context) {
         for name in Vec::from_iter(self.transactions.keys().cloned()) {
             self.rollback(&name, context).ok();
@@ -226,6 +229,7 @@ impl Client {
             u64::MAX,
             context,
         );
+
         context.broker.leave(self.id, context.queues);
         self.client_id = None;
         self.answers.await_writes();

@@ -1,5 +1,5 @@
-//! Sends: at once, or held in a transaction. And the requests to the scheduler, which are messages
-//! too.
+//! Sends messages, at once or as part of a transaction. Requests to the scheduler are handled here
+//! too, because they are sent as messages.
 
 use std::ops::RangeInclusive;
 
@@ -25,8 +25,8 @@ pub struct Sending {
     pub message: JmsMessage,
     /// The size of its frame.
     pub bytes: usize,
-    /// Of a client that repeats sends when it reconnects: the producer, and the message's number
-    /// there.
+    /// The producer and the message's sequence number there, if the client repeats sends when it
+    /// reconnects.
     pub producer: Option<(Bytes, i64)>,
 }
 
@@ -64,6 +64,7 @@ impl Client {
             producer,
         } = sending;
         check_parts(&to)?;
+
         let bytes = bytes.saturating_mul(to.len());
         if to.len() > 1 {
             if bytes > COPIED_BYTES_MAX {
@@ -74,11 +75,13 @@ impl Client {
             }
             message.original_destination = to.clone();
         }
+
         let mut message = message.into_message()?;
         complete(&mut message)?;
         if to[0].name.eq_ignore_ascii_case(SCHEDULER_MANAGEMENT) {
             return self.manage_schedules(&message, context);
         }
+
         let checked = CheckedSend {
             to,
             message,
@@ -106,6 +109,7 @@ impl Client {
             });
             return Ok(());
         };
+
         let is_too_large = self.held_bytes + bytes > HELD_BYTES_MAX;
         let transaction = self.transaction(name)?;
         if is_too_large {
@@ -114,6 +118,7 @@ impl Client {
                 HELD_BYTES_MAX,
             )));
         }
+
         transaction.count(checked.to.len())?;
         transaction.bytes += bytes;
         transaction.sends.push(checked);
@@ -138,6 +143,7 @@ impl Client {
             // The first copy may not be committed yet.
             return context.queues.await_all(session);
         }
+
         let copies = std::iter::repeat_n(message, to.len());
         for (part, message) in to.iter().zip(copies) {
             context
@@ -153,6 +159,7 @@ impl Client {
                 Some((start, end)) => start..=end,
                 None => Instant(0)..=Instant(u64::MAX),
             };
+
         let job = fields::text(request, fields::JOB_ID).map(|job| &job[..]);
         let action = fields::text(request, "AMQ_SCHEDULER_ACTION").map(|action| &action[..]);
         let job = match (action, job, fields::reply_to(request)) {
@@ -167,6 +174,7 @@ impl Client {
                 ));
             }
         };
+
         self.answers.await_writes();
         context
             .queues
@@ -186,7 +194,7 @@ impl CheckedSend {
             .any(|(to, message)| context.queues.refuses_send(control(sender), to, message))
     }
 
-    /// Makes the queues too.
+    /// Checks each part of the destination, and creates the queues that are missing.
     fn check(&self, context: &mut Context) -> Result<(), Error> {
         Ok(self
             .to

@@ -50,7 +50,7 @@ const OUTSIDER: &str = "the last queue server is not in the group tabmq-queues, 
 #[derive(Debug, Clone)]
 enum Stage {
     Checking(Box<Preflight>),
-    /// While it is next: its generation, and how far it is.
+    /// While the standby is next, this has its generation and its progress.
     Waiting(Option<(i32, Box<Candidacy>)>),
     Asking,
     Claiming,
@@ -61,13 +61,13 @@ enum Stage {
 #[derive(Debug, Clone, Default)]
 struct Candidacy {
     query: Option<PredecessorQuery>,
-    /// What the first inquiry has found, and when the second one is due.
+    /// What the first query has found, and when the second one is due.
     first: Option<(Predecessor, Instant)>,
-    /// When the inquiries allowed the takeover. A later heartbeat must confirm the generation.
+    /// When the queries allowed the takeover. A later heartbeat must confirm the generation.
     cleared_at: Option<Instant>,
 }
 
-/// The state machine that takes a server from its start, through being a standby, to being active.
+/// The state machine that decides when this server becomes the active one.
 #[derive(Debug, Clone)]
 pub struct Failover {
     is_standby: bool,
@@ -147,7 +147,7 @@ impl Failover {
     }
 
     /// True if a standby could have taken over while the process was paused for this long.
-    pub fn is_long(&self, pause: Duration) -> bool {
+    pub fn is_long_pause(&self, pause: Duration) -> bool {
         pause >= self.member.session_timeout() / 4
     }
 
@@ -158,7 +158,7 @@ impl Failover {
             && !matches!(self.member.role(), Some((_, Role::Unchanged)))
     }
 
-    /// Why the start does not go on, if a broker has told.
+    /// The reason why the start is held up, if a broker has given one.
     pub fn pending_reason(&self, now: Instant) -> Option<String> {
         match &self.stage {
             Stage::Checking(preflight) => preflight.pending_reason(now),
@@ -251,10 +251,12 @@ impl Failover {
                 self.member.join();
             }
         }
+
         // Further attempts would only fill the brokers' log of denials.
         if self.is_refused && !self.was_member {
             return self.claim(now, journal);
         }
+
         self.member.advance(now, brokers);
         self.watch_membership()?;
         match self.stage {
@@ -267,6 +269,7 @@ impl Failover {
         }
     }
 
+    /// Reports that the group refuses this server, or that it has granted another session timeout.
     fn watch_membership(&mut self) -> Result<(), FatalError> {
         if let Some(failure) = self.member.take_refusal() {
             let mut text = format!("Can't join the group {GROUP}: {failure}.");
@@ -286,6 +289,7 @@ impl Failover {
                     .push_back(format!("{effect} this queue server. {text}"));
             }
         }
+
         let wanted = self.wanted_timeout.as_millis();
         let granted = self.member.session_timeout().as_millis();
         if self.member.is_known()
@@ -300,6 +304,7 @@ impl Failover {
         Ok(())
     }
 
+    /// Makes a claiming server active, once the group knows it or has not answered in time.
     fn claim(&mut self, now: Instant, journal: &mut Journal) -> Result<(), FatalError> {
         if matches!(self.stage, Stage::Claiming) {
             let is_settled = self.is_standby || self.member.is_known() || self.is_refused;
@@ -318,6 +323,7 @@ impl Failover {
             journal.set_in_group(!self.is_refused);
             self.stage = Stage::Active;
         }
+
         // A standby that was paused on its way must not fence the one that has taken its place.
         let Some(elected_in) = self.elected_in.filter(|_| self.is_active()) else {
             return Ok(());
@@ -332,10 +338,13 @@ impl Failover {
         Ok(())
     }
 
+    /// Advances a standby. If it is next, it asks about its predecessor, and then decides whether
+    /// and when to take over.
     fn wait(&mut self, now: Instant, net: &mut Net) {
         let Stage::Waiting(next) = &mut self.stage else {
             return;
         };
+
         let contact = self.member.in_contact_since(now);
         let (generation, contact) = match (self.member.role(), contact) {
             (Some((generation, Role::Next)), Some(contact)) if !self.has_outsider => {
@@ -349,6 +358,7 @@ impl Failover {
                 );
             }
         };
+
         self.failing_since = None;
         next.take_if(|(own, _)| *own != generation);
         let (_, candidacy) = next.get_or_insert_with(|| (generation, Box::default()));
@@ -360,6 +370,7 @@ impl Failover {
             }
             return;
         }
+
         if candidacy.first.is_some_and(|(_, again_at)| again_at > now) || self.ask_at > now {
             return;
         }
@@ -367,6 +378,7 @@ impl Failover {
             return;
         };
         candidacy.query = None;
+
         let session_timeout = self.member.session_timeout();
         let again_at = match (candidacy.first, found) {
             (_, Predecessor::Outsider) => None,
@@ -386,6 +398,7 @@ impl Failover {
             (_, Predecessor::Member) => Some(contact + session_timeout),
             (_, Predecessor::Unknown { .. }) => Some(now + session_timeout),
         };
+
         match again_at {
             None => {
                 self.has_outsider = true;

@@ -1,4 +1,5 @@
-//! The server's side: frames in order, their receipts and errors, and the end of a connection.
+//! The server's side of a STOMP connection in ActiveMQ's dialect. It handles the frames in order,
+//! and writes their receipts and errors.
 
 use std::collections::VecDeque;
 
@@ -19,7 +20,7 @@ const ERROR_BYTES_MAX: usize = 2000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AckMode {
     Auto,
-    /// An ack is also one of all earlier messages.
+    /// An ack also covers all earlier messages.
     Client,
     Individual,
 }
@@ -27,7 +28,7 @@ pub(crate) enum AckMode {
 /// One subscription of the connection.
 #[derive(Debug, Clone)]
 pub(crate) struct Subscriber {
-    /// Only 1.0 may leave it out.
+    /// The subscription's id, which only STOMP 1.0 may leave out.
     pub id: Option<Bytes>,
     pub from: Vec<Address>,
     pub mode: AckMode,
@@ -66,6 +67,7 @@ impl Wire for Stomp {
         else {
             return Progress::Incomplete;
         };
+
         let mut reply = Reply::default();
         let result = match frame {
             Ok(frame) if link.is_blocked && frame.command == "SEND" => {
@@ -89,6 +91,7 @@ impl Wire for Stomp {
                 Err(Error::new(why))
             }
         };
+
         if reply.closes {
             client.close(context);
             link.drain(context.now);
@@ -154,7 +157,8 @@ impl Wire for Stomp {
 }
 
 impl Stomp {
-    /// `is_in_process`: the host reports the client's end, so there are no heartbeats.
+    /// A new connection. With `is_in_process`, the host reports the client's end, so there are no
+    /// heartbeats.
     pub fn new(is_in_process: bool) -> Self {
         Self {
             is_in_process,
