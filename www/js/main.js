@@ -10,7 +10,7 @@ import { appLive, joinLive, openLive } from './source/live.js'
 import { FIRST, isLinkCluster, isOwn, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
 import { rememberMembers } from './state/memberships.js'
-import { hindranceOfChanges, hindranceOfQueues } from './state/hindrances.js'
+import { controllerDelayReason, queueDelayReason } from './state/delay-reasons.js'
 import { LiveLedger } from './state/ledger/ledger.js'
 import { Store } from './state/store.js'
 import { broker } from './shell/broker.js'
@@ -58,7 +58,7 @@ try {
   app.store = new Store(app.source)
   measureLags()
   rememberMembers()
-  explainWaits(() => (broker() === 'kafka' ? hindranceOfChanges() : hindranceOfQueues()))
+  explainWaits(() => (broker() === 'kafka' ? controllerDelayReason() : queueDelayReason()))
   if (app.source.onReceipt) app.ledger = new LiveLedger(app.source)
   app.demo = new Demo()
   if (app.source.can('rewind')) {

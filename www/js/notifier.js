@@ -1,5 +1,6 @@
 // Tells listeners that something outside the store has changed.
 
+/** A set of listeners that are called after each change. */
 export class Notifier {
   /** @type {Set<() => void>} */
   #listeners = new Set()

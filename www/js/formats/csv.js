@@ -172,6 +172,7 @@ export class Table {
   }
 }
 
+/** One row of a parsed table. */
 class TableRow {
   #keys
   #cells

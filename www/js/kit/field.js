@@ -19,7 +19,7 @@ import { html, nothing } from 'lit'
 import { Directive, directive } from 'lit/directive.js'
 import { live } from 'lit/directives/live.js'
 import { explain, number, t } from '../i18n/index.js'
-import { GivenUp, Waiting } from './waiting.js'
+import { CancelledError, Waiting } from './waiting.js'
 
 /** @typedef {(value: any, values: Record<string, any>) => string} Rule '' if the value is valid, else the error */
 
@@ -117,7 +117,7 @@ export class Form {
       if (said) this.#note = { text: () => said, tone: 'good' }
     } catch (error) {
       const name = error?.field ?? error?.option
-      if (error instanceof GivenUp) this.#note = { text: () => error.message, tone: '' }
+      if (error instanceof CancelledError) this.#note = { text: () => error.message, tone: '' }
       else if (Object.hasOwn(this.values, name)) {
         this.errors[name] = explain(error)
         this.#show(name)

@@ -68,6 +68,7 @@ function finder() {
   return (finders[lang()] = { ids, pattern })
 }
 
+/** A term in a text, which shows its definition on hover, focus or tap. */
 class Term extends View {
   static properties = { term: {}, words: {}, isOpen: { state: true } }
 

@@ -4,7 +4,7 @@
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { View } from './view.js'
-import { GivenUp, Waiting } from './waiting.js'
+import { CancelledError, Waiting } from './waiting.js'
 import { explain, t } from '../i18n/index.js'
 import { Notifier } from '../notifier.js'
 
@@ -57,7 +57,7 @@ export async function attempt(text, work) {
     await during(text, work)
     return true
   } catch (error) {
-    if (error instanceof GivenUp) toast(error.message)
+    if (error instanceof CancelledError) toast(error.message)
     else toast(explain(error), 'bad')
     return false
   }

@@ -1,7 +1,7 @@
 // For work that takes long: shows how long it has taken and what delays it, and offers Cancel.
 //
 //   waiting = new Waiting(this)
-//   await this.waiting.run((signal) => app.admin.createTopics({ …, signal }))     // throws GivenUp after Cancel
+//   await this.waiting.run((signal) => app.admin.createTopics({ …, signal }))     // throws CancelledError after Cancel
 //   render () { return html`… ${this.waiting.view()}` }
 //
 // Cancel ends the wait. Requests that were sent may still take effect. Work that can undo more does so when `signal` is
@@ -14,19 +14,20 @@ import { duration, t } from '../i18n/index.js'
 const PATIENCE_MS = 1000
 
 /** The user pressed Cancel. */
-export class GivenUp extends Error {}
+export class CancelledError extends Error {}
 
 /**
  * Describes what may delay any request to the cluster; '' if nothing is known.
  * @type {() => string}
  */
-let hindrance = () => ''
+let delayReason = () => ''
 
 /** @param {() => string} tell */
 export function explainWaits(tell) {
-  hindrance = tell
+  delayReason = tell
 }
 
+/** Runs a view's slow operation, and shows its duration, the reason for the delay, and Cancel. */
 export class Waiting {
   #host
   /** @type {{ since: number, why: () => string, abort: AbortController } | null} */
@@ -43,13 +44,13 @@ export class Waiting {
    * @param {{ why?: () => string }} [options] why: describes what delays this work
    * @returns {Promise<T>}
    */
-  async run(work, { why = hindrance } = {}) {
+  async run(work, { why = delayReason } = {}) {
     const abort = new AbortController()
     const now = (this.#now = { since: performance.now(), why, abort })
     const timer = setInterval(() => this.#host.requestUpdate(), PATIENCE_MS)
     try {
       const givenUp = new Promise((_, reject) => {
-        abort.signal.addEventListener('abort', () => reject(new GivenUp(t('waiting.givenUp'))))
+        abort.signal.addEventListener('abort', () => reject(new CancelledError(t('waiting.givenUp'))))
       })
       return await Promise.race([work(abort.signal), /** @type {Promise<never>} */ (givenUp)])
     } finally {

@@ -3,7 +3,7 @@ import { isEmbedded } from '../app.js'
 import { download } from '../download.js'
 import { pack, unpack } from '../formats/packed-text.js'
 import { t } from '../i18n/index.js'
-import { Mistake } from './engine.js'
+import { ScriptError } from './engine.js'
 import { JSON_MAX, withinLimits } from './limits.js'
 
 /** Longer links do not survive chats and mails. */
@@ -20,7 +20,7 @@ export const packed = (json) => pack(JSON.stringify(json))
  */
 export function unpacked(link) {
   const { text, fault } = link ? unpack(link, JSON_MAX) : { text: '', fault: 'damaged' }
-  if (fault) throw new Mistake({ place: '', what: t(`lab.link.${fault}`, { size: { bytes: JSON_MAX } }) })
+  if (fault) throw new ScriptError({ place: '', what: t(`lab.link.${fault}`, { size: { bytes: JSON_MAX } }) })
   return withinLimits(text)
 }
 
@@ -30,7 +30,7 @@ export function unpacked(link) {
  */
 export async function textOf(file) {
   if (file.size > JSON_MAX)
-    throw new Mistake({ place: file.name, what: t('lab.file.large', { size: { bytes: JSON_MAX } }) })
+    throw new ScriptError({ place: file.name, what: t('lab.file.large', { size: { bytes: JSON_MAX } }) })
   return withinLimits(await file.text())
 }
 
@@ -50,7 +50,8 @@ export function save(name, json) {
 export function numberIn(query, name, max = TIME_MAX) {
   const text = query.get(name)
   if (text === null) return undefined
-  if (!/^\d+$/.test(text) || Number(text) > max) throw new Mistake({ place: name, what: t('lab.link.number', { max }) })
+  if (!/^\d+$/.test(text) || Number(text) > max)
+    throw new ScriptError({ place: name, what: t('lab.link.number', { max }) })
   return Number(text)
 }
 

@@ -2,7 +2,7 @@
 import { t } from '../i18n/index.js'
 import { host } from '../host.js'
 import { VERSIONS, store, stored } from '../kit/settings.js'
-import { Mistake } from './engine.js'
+import { ScriptError } from './engine.js'
 
 /**
  * The table of contents: chapters, their statements, and for each statement the lesson that shows it and those that go
@@ -71,7 +71,7 @@ const FETCH_WAIT_MS = 30000
  * @param {string} id
  */
 export async function fetchLesson(id) {
-  if (!LESSONS.includes(id)) throw new Mistake({ place: '', what: t('lessons.unknown', { id }) })
+  if (!LESSONS.includes(id)) throw new ScriptError({ place: '', what: t('lessons.unknown', { id }) })
   if (host) return host.loadLesson(id)
   const response = await fetch(new URL(`../../lessons/${id}.json`, import.meta.url), {
     signal: AbortSignal.timeout(FETCH_WAIT_MS),

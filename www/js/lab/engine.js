@@ -7,7 +7,7 @@ import { host } from '../host.js'
 import { RULES } from './commands.js'
 
 /** A mistake in a script, a lesson, a link or a command. Nothing of it was done. */
-export class Mistake extends Error {
+export class ScriptError extends Error {
   /** @param {{ place: string, what: string, coded?: import('../../sdk/index.js').Coded }} mistake */
   constructor({ place, what, coded }) {
     super((place ? `${place}: ` : '') + reasonOf({ reason: what, coded }))
@@ -16,8 +16,9 @@ export class Mistake extends Error {
 }
 
 /** The Lab's wasm could not be built while the page was served (scripts/pending-lab.js). */
-export class NotBuilt extends Error {}
+export class LabNotBuiltError extends Error {}
 
+/** Calls the Lab's worker, and matches its answers to the calls. */
 export class Engine {
   /** @type {import('../../sdk/embed/types.js').PageWorker | null} */
   #worker = null
@@ -105,7 +106,7 @@ export class Engine {
     clearInterval(deadline)
     this.#waiting.delete(id)
     if (this.failure) throw this.failure
-    if (mistake) throw new Mistake(mistake)
+    if (mistake) throw new ScriptError(mistake)
     return value
   }
 
@@ -116,7 +117,7 @@ export class Engine {
     worker.onmessage = ({ data }) => {
       this.isBuilding = data.build === 'building'
       if (this.isBuilding) this.#onBuilding()
-      else if (data.build) this.#end(new NotBuilt())
+      else if (data.build) this.#end(new LabNotBuiltError())
       else if (data.failure) this.#end(new Error(data.failure))
       else this.#waiting.get(data.id)?.(data)
     }

@@ -29,7 +29,7 @@ export async function follow(query, isShown) {
   const script = link === null ? null : unpacked(link)
   if (script) session.isMap = query.has('map')
   const known = [session.run, ...session.runs].find(
-    (run) => run && (!script || JSON.stringify(run.sight.script) === script),
+    (run) => run && (!script || JSON.stringify(run.snapshot.script) === script),
   )
   if (known && !session.engine.failure) {
     session.isPlaying = false

@@ -7,6 +7,7 @@ export type Text = Record<string, string>
 export type Layer =
   'offsets' | 'keys' | 'copies' | 'replicas' | 'watermark' | 'commits' | 'quorum' | 'acks' | 'segments'
 
+/** A lesson as its file has it. */
 export interface Lesson {
   version: number
   title: Text
@@ -25,6 +26,7 @@ export interface Lesson {
   comparison?: Aspect[]
 }
 
+/** One row of the table that compares a lesson's runs. */
 export interface Aspect {
   label: Text
   /** For each run: the setting behind its result. */
@@ -33,6 +35,7 @@ export interface Aspect {
   findings: { text: Text; check: string }[]
 }
 
+/** One step of a lesson. */
 export interface Step {
   text: Text
   action?: Text

@@ -2,7 +2,7 @@
 // before that.
 import { t } from '../i18n/index.js'
 import { SCRIPT_VERSION } from './commands.js'
-import { Mistake } from './engine.js'
+import { ScriptError } from './engine.js'
 import { NEWEST_VERSION } from './lesson-format.js'
 
 /** The most bytes of a script or a lesson. */
@@ -37,7 +37,7 @@ export function withinLimits(text) {
   /** @type {(value: unknown, place: string, name: string, depth: number) => void} */
   const check = (value, place, name, depth) => {
     const over = (/** @type {string} */ limit, /** @type {number} */ max) =>
-      new Mistake({ place, what: t(`lab.limit.${limit}`, { max }) })
+      new ScriptError({ place, what: t(`lab.limit.${limit}`, { max }) })
     if (typeof value === 'string' && name !== 'frame' && value.length > CHARS_MAX) throw over('chars', CHARS_MAX)
     if (value === null || typeof value !== 'object') return
     if (depth > DEPTH_MAX) throw over('depth', DEPTH_MAX)

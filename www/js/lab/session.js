@@ -4,12 +4,12 @@ import { Engine } from './engine.js'
 import { hasQueues, loadQueuePart } from './queue-part.js'
 
 /**
- * @typedef {import('./types.js').Sight} Sight
+ * @typedef {import('./types.js').RunSnapshot} RunSnapshot
  * @typedef {import('./types.js').Selection} Selection
  * @typedef {object} Run
  * @property {number} id
  * @property {string} name
- * @property {Sight} sight
+ * @property {RunSnapshot} snapshot
  */
 
 const RUN_NAMES = ['A', 'B', 'C']
@@ -22,6 +22,7 @@ const FRAME_MAX_MS = 250
 /** At full speed the picture is drawn after this much of the run's time, in ms. */
 const FULL_SPEED_MS = 2000
 
+/** The runs of one Lab, their shared clock, and the reader's selection. */
 export class Session {
   engine = this.#newEngine()
   /** @type {Run[]} */
@@ -89,7 +90,7 @@ export class Session {
   #plays = 0
 
   get now() {
-    return this.run?.sight.clock.now ?? 0
+    return this.run?.snapshot.clock.now ?? 0
   }
 
   get canFork() {
@@ -157,7 +158,8 @@ export class Session {
       const ms = Math.floor(owed)
       owed -= ms
       await this.#inTurn(async () => goesOn() && this.#look(this.now + ms, before > this.#listedAt + LISTS_EVERY_MS))
-      if (goesOn() && (this.now >= this.end || this.run?.sight.clock.limit || this.engine.failure)) await this.pause()
+      if (goesOn() && (this.now >= this.end || this.run?.snapshot.clock.limit || this.engine.failure))
+        await this.pause()
     }
   }
 
@@ -214,7 +216,7 @@ export class Session {
   command(...commands) {
     return this.#change(async () => {
       const begin = this.now
-      const before = this.run?.sight.script.commands ?? []
+      const before = this.run?.snapshot.script.commands ?? []
       let added = 0
       try {
         for (; added < commands.length; added++) await this.ask({ add: { command: commands[added] } })
@@ -358,15 +360,15 @@ export class Session {
     if (!run) return
     const calls = this.#calls(withLists)
     const at = (/** @type {number} */ time) => ({ _: { seek: { to: Math.min(time, this.end) } }, ...calls })
-    Object.assign(run.sight, await this.engine.call(run.id, to === undefined ? calls : at(to)))
+    Object.assign(run.snapshot, await this.engine.call(run.id, to === undefined ? calls : at(to)))
     if (other && this.focus.panel === 'compare')
-      Object.assign(other.sight, await this.engine.call(other.id, at(this.now)))
+      Object.assign(other.snapshot, await this.engine.call(other.id, at(this.now)))
     await this.follow(run)
     if (withLists) this.#listedAt = performance.now()
   }
 
   /**
-   * The call for each part of a `Sight`.
+   * The call for each part of a `RunSnapshot`.
    * @param {boolean} withLists
    * @returns {Record<string, object>}
    */
@@ -396,9 +398,12 @@ export class Session {
    * @returns {Promise<Run>}
    */
   async #runOf(id, to, name = RUN_NAMES.find((free) => this.runs.every((run) => run.name !== free)) ?? '') {
-    const sight = await this.engine.call(id, { ...(to !== undefined && { _: { seek: { to } } }), ...this.#calls(true) })
-    if (hasQueues(sight.script)) await loadQueuePart()
-    return { id, name, sight: /** @type {Sight} */ (sight) }
+    const snapshot = await this.engine.call(id, {
+      ...(to !== undefined && { _: { seek: { to } } }),
+      ...this.#calls(true),
+    })
+    if (hasQueues(snapshot.script)) await loadQueuePart()
+    return { id, name, snapshot: /** @type {RunSnapshot} */ (snapshot) }
   }
 
   /** @param {Run} run */

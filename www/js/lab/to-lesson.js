@@ -12,7 +12,7 @@ const LESSON_MIN_MS = 6000
 /**
  * The lesson ends at the time on the clock.
  * @param {import('./session.js').Session} session
- * @param {import('./types.js').Sight} sight
+ * @param {import('./types.js').RunSnapshot} snapshot
  */
 export async function lessonOf(session, { script, clock }) {
   const { version, seed, cluster, commands } = script

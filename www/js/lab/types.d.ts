@@ -37,8 +37,9 @@ export interface Rules {
 /** A broker's id, or a client's name. */
 export type Node = number | string
 export type Process = 'starting' | 'failed' | 'running' | 'frozen' | 'stopping' | 'stopped' | 'crashed' | 'removed'
-export type Fate = 'waiting' | 'acked' | 'unconfirmed' | 'failed' | 'lost' | 'missing'
-export type Place = { topic: string; partition: number; offset: number }
+/** What has become of a record that a client has sent. */
+export type RecordOutcome = 'waiting' | 'acked' | 'unconfirmed' | 'failed' | 'lost' | 'missing'
+export type RecordPosition = { topic: string; partition: number; offset: number }
 
 /** One thing that happened. lab/src/fact.rs has the fields of each kind. */
 export interface Fact {
@@ -55,6 +56,7 @@ export interface Fact {
   [field: string]: any
 }
 
+/** The time of a run, and how far it can go. */
 export interface Clock {
   now: number
   /** How far the run was played. */
@@ -70,6 +72,7 @@ export type { Layer } from './lesson-types.js'
 /** What a group did wrong with a record. */
 export type Mark = 'skipped' | 'twice'
 
+/** What the picture draws of a run at one time. */
 export interface Scene {
   /** A template that marks the scene as last known. */
   silence?: unknown
@@ -88,6 +91,7 @@ export interface Scene {
 
 export type Broker = { id: number; state: Process; isVoter: boolean; isController: boolean }
 
+/** A partition as the picture draws it. */
 export interface Partition {
   topic: string
   partition: number
@@ -134,6 +138,7 @@ export interface Cell {
   content?: 'plain' | 'poison' | 'tombstone'
 }
 
+/** A producer or a consumer as the picture draws it. */
 export interface Client {
   /** Stands for the name in selections and flights, where names are not unique. */
   id?: string
@@ -165,11 +170,12 @@ export interface Client {
     isOwn?: boolean
     mark?: Mark
   }[]
-  fates?: Partial<Record<Fate, number>>
+  fates?: Partial<Record<RecordOutcome, number>>
 }
 
 /** `numbers`: ranges of the counted messages' numbers, in the Lab. */
 export type Count = { value: number; offsets: string; numbers?: [number, number][] }
+/** The counts of one client, topic, group or queue. */
 export interface LedgerRow {
   name: string
   figures: [string, Count][]
@@ -180,7 +186,7 @@ export type Ledger = Record<'producers' | 'topics' | 'groups', LedgerRow[]> &
   Partial<Record<'publishers' | 'queues' | 'workers', LedgerRow[]>>
 
 /** What is at one offset of a leader's log. */
-export type Logged = {
+export type LogEntry = {
   partition: string
   offset: number
   producer: string | null
@@ -189,6 +195,7 @@ export type Logged = {
   processed: number
 }
 
+/** An event with its causes and its effects. */
 export interface Explanation {
   fact: Fact
   causes: { link: 'because' | 'lastHeard' | 'fault'; fact: Fact }[]
@@ -198,6 +205,7 @@ export interface Explanation {
   frame?: { fields: string; bytes: string; request: Fact; response: Fact | null; awaited: Fact | null }
 }
 
+/** One record, and all events that concern it. */
 export interface Trace {
   /** Null before the record is sent. */
   record: {
@@ -206,8 +214,8 @@ export interface Trace {
     key: string | null
     content: 'plain' | 'poison' | 'tombstone'
     hash: number | null
-    place: Place | null
-    fate: Fate
+    place: RecordPosition | null
+    fate: RecordOutcome
   } | null
   facts: Fact[]
 }
@@ -220,7 +228,7 @@ export type Selection =
   | import('../views/picture/queues/types.js').Selection
 
 /** A run's state at the clock's time. The session fetches an optional part only while the page shows it. */
-export interface Sight {
+export interface RunSnapshot {
   clock: Clock
   scene: Scene
   /** The last frames with records. */
@@ -230,7 +238,7 @@ export interface Sight {
   story?: Fact[]
   traffic?: Fact[]
   ledger?: Ledger
-  logs?: Logged[]
+  logs?: LogEntry[]
   explanation?: Explanation | null
 }
 

@@ -54,6 +54,7 @@ export function ownerOf(tag) {
   return tab ? { name, isOfThisTab: tab === TAB } : null
 }
 
+/** The base class of Play's producers and consumers, each with its own connection. */
 export class Client {
   /** Counts the starts and ends, so that nothing of an earlier connection has an effect. */
   #run = 0
@@ -140,7 +141,8 @@ export class Client {
   end(state) {
     this.#run++
     const { connection } = this
-    ;[this.connection, this.state] = [null, state]
+    this.connection = null
+    this.state = state
     connection?.cut()
     this.ended()
     this.onState()

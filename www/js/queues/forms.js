@@ -47,7 +47,8 @@ class Forms extends Notifier {
       const own = this.#forms
       const { vhost } = this
       this.#read()
-      ;[this.#forms, this.vhost] = [new Map([...this.#forms, ...own]), vhost]
+      this.#forms = new Map([...this.#forms, ...own])
+      this.vhost = vhost
     })
   }
 

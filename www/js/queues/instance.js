@@ -1,5 +1,5 @@
-// An instance of a service on RabbitMQ or ActiveMQ: the runner on a real connection. What it holds and has done is what
-// that connection really received.
+// An instance of a service on RabbitMQ or ActiveMQ. It gives the runner (services/runner.js) a real connection, and
+// keeps the lists of received and finished messages that the picture draws.
 import { explain, t } from '../i18n/index.js'
 import { toast } from '../kit/toasts.js'
 import { LIMITS } from '../services/checks.js'
@@ -24,7 +24,9 @@ import { WaitingQueues } from './waiting-queues.js'
 const LOG_MAX = 50
 /** The most groups whose names are remembered. */
 const GROUPS_MAX = 20
-/** Without a prefetch, a slow consumer would fill the tab's memory. It is killed beyond so many messages. */
+/**
+ * Without a prefetch, a slow consumer would fill the tab's memory, so it is killed when it holds this many messages.
+ */
 const HELD_MAX = 200_000
 /**
  * Dead-letter exchanges can form a cycle that multiplies messages. An instance rejects at most so many dead letters in
@@ -45,6 +47,7 @@ const bindingsOf = (all) =>
  */
 const wasRejected = ({ 'x-death': deaths }) => Array.isArray(deaths) && deaths.some((one) => one?.reason === 'rejected')
 
+/** One instance of a service on RabbitMQ or ActiveMQ, which connects a `Runner` to a real client. */
 export class QueueInstance extends Sender {
   #owner
   /** @type {Runner | null} */
@@ -54,10 +57,10 @@ export class QueueInstance extends Sender {
   #isBusy = false
 
   /**
-   * When it has lately rejected dead letters.
+   * The times at which it has lately rejected messages that had been rejected before.
    * @type {number[]}
    */
-  #rejects = []
+  #rejectTimes = []
 
   #series = newSeries()
   /** @type {WeakMap<Delivery, Received>} */
@@ -68,7 +71,7 @@ export class QueueInstance extends Sender {
   failure = ''
 
   /**
-   * What it has not finished, the oldest first.
+   * The deliveries that it has not finished, the oldest first.
    * @type {Delivery[]}
    */
   held = []
@@ -138,7 +141,7 @@ export class QueueInstance extends Sender {
     if (this.#stopping) await this.#stopping
     if (isActive(this) || !this.isWanted) return
     await this.connect().catch((error) => {
-      // It tries again, unless its caller takes the start back.
+      // The instance connects again later, unless the caller undoes the start.
       this.onLost()
       throw error
     })
@@ -146,8 +149,8 @@ export class QueueInstance extends Sender {
 
   async stop() {
     if (!isActive(this)) return
-    const late = new Promise((resolve) => setTimeout(resolve, STOP_WAIT_MS))
-    await (this.#stopping ??= Promise.race([this.#runner?.end(), late]).then(() => {
+    const timeout = new Promise((resolve) => setTimeout(resolve, STOP_WAIT_MS))
+    await (this.#stopping ??= Promise.race([this.#runner?.end(), timeout]).then(() => {
       this.#stopping = null
       if (isActive(this)) this.end('stopped')
     }))
@@ -199,11 +202,13 @@ export class QueueInstance extends Sender {
         this.#owner.changed()
       },
     })
+
     if (!this.service.count) this.#series.n = Math.max(this.#series.n, this.lastNumber)
     if (isSource(this.service)) this.#runner.produce(this.#series)
+
     this.tags = this.subscriptions.map(() => this.newTag())
     for (const [at, subscription] of this.subscriptions.entries()) {
-      const received = (/** @type {Received} */ message) => isCurrent() && this.#take(message, at)
+      const received = (/** @type {Received} */ message) => isCurrent() && this.#onMessage(message, at)
       const queue = await connection.consume(subscription, this.tags[at], received, () => isCurrent() && this.lose())
       if (queue && isCurrent()) this.temporaryQueue = queue
     }
@@ -213,24 +218,31 @@ export class QueueInstance extends Sender {
     super.ended()
     this.#runner?.end()
     for (const delivery of this.held) delivery.outcome = 'lost'
-    ;[this.#runner, this.#isBusy, this.work, this.failure] = [null, false, undefined, '']
-    ;[this.held, this.groups] = [[], new Set()]
+
+    this.#runner = null
+    this.#isBusy = false
+    this.work = undefined
+    this.failure = ''
+    this.held = []
+    this.groups = new Set()
   }
 
   /** @param {import('../services/types.js').Service} service */
   async change(service) {
-    const fixedPart = () =>
+    const connectionSettings = () =>
       JSON.stringify([this.service.options.awaitsReply, this.subscriptions.map((one) => ({ ...one, bindings: [] }))])
-    const before = fixedPart()
-    const had = bindingsOf(this.subscriptions)
+    const before = connectionSettings()
+    const oldBindings = bindingsOf(this.subscriptions)
     this.service = /** @type {Service} */ (service)
     this.subscriptions = subscriptionsOf(this.broker, this.service)
-    if (this.state !== 'running' || before !== fixedPart()) return false
+    if (this.state !== 'running' || before !== connectionSettings()) return false
     this.#runner?.change(service)
-    // Its temporary queue would not outlast the connection.
-    const has = bindingsOf(this.subscriptions)
-    for (const [key, binding] of new Map([...had, ...has]))
-      if (had.has(key) !== has.has(key)) await this.connection?.setBinding?.(this.temporaryQueue, binding, has.has(key))
+
+    // The bindings are changed in place, because the temporary queue would not outlast a new connection.
+    const newBindings = bindingsOf(this.subscriptions)
+    for (const [key, binding] of new Map([...oldBindings, ...newBindings]))
+      if (oldBindings.has(key) !== newBindings.has(key))
+        await this.connection?.setBinding?.(this.temporaryQueue, binding, newBindings.has(key))
     return true
   }
 
@@ -241,10 +253,12 @@ export class QueueInstance extends Sender {
   settle(outcome) {
     const [delivery] = this.held
     if (!delivery || this.#isBusy) return
-    const message = this.#incoming(delivery)
-    if (outcome === 'ack') return void this.#occupy((runner) => runner.complete([message]))
+    const message = this.#toIncoming(delivery)
+    if (outcome === 'ack') return void this.#runExclusively((runner) => runner.complete([message]))
     if (outcome === 'reject')
-      this.#runner?.report(this.#keepsRejected(delivery, message.input) ? 'deadLettered' : 'dropped', [message])
+      this.#runner?.report(this.#isDeadLetteredOnReject(delivery, message.input) ? 'deadLettered' : 'dropped', [
+        message,
+      ])
     this.#finish(delivery, outcome)
   }
 
@@ -252,57 +266,67 @@ export class QueueInstance extends Sender {
    * @param {Received} message
    * @param {number} subscription
    */
-  #take(message, subscription) {
+  #onMessage(message, subscription) {
     if (this.held.length === HELD_MAX) return this.fail(t('build.holdsTooMany', { name: this.name, max: HELD_MAX }))
+
     const delivery = { ...deliveryOf(message), subscription }
     message.timestamp = sentAtOf(message.headers) || message.timestamp || Date.now()
     this.#received.set(delivery, message)
     this.held.push(delivery)
     if (this.deliveries.push(delivery) > LOG_MAX) this.deliveries.shift()
+
     if (message.group && message.endsGroup) this.groups.delete(message.group)
     else if (message.group && this.groups.size < GROUPS_MAX) this.groups.add(message.group)
-    this.#continue()
+    this.#workOnHeld()
   }
 
   /** Begins the work on its oldest messages. */
-  #continue() {
+  #workOnHeld() {
     const { workMs: ms, options } = this.service
     if (options.ack !== 'manual' && this.held.length && !this.#isBusy)
-      this.#occupy((runner) => {
+      this.#runExclusively((runner) => {
         if (ms) this.work = { startedAt: Date.now(), ms }
-        return runner.handle(this.held.slice(0, runner.batchSize).map((delivery) => this.#incoming(delivery)))
+        return runner.handle(this.held.slice(0, runner.batchSize).map((delivery) => this.#toIncoming(delivery)))
       })
     changes.changed()
   }
 
-  /** @param {(runner: Runner) => Promise<unknown>} work */
-  async #occupy(work) {
+  /**
+   * Runs work that no other may overlap, and then goes on with the held messages.
+   * @param {(runner: Runner) => Promise<unknown>} work
+   */
+  async #runExclusively(work) {
     const runner = this.#runner
     if (!runner || runner.isEnded) return
     this.#isBusy = true
     await work(runner)
     if (runner.isEnded) return
-    ;[this.#isBusy, this.work] = [false, undefined]
-    this.#continue()
+
+    this.#isBusy = false
+    this.work = undefined
+    this.#workOnHeld()
   }
 
   /**
+   * Wraps a delivery for the runner, with this broker's ways to acknowledge, retry and give up.
    * @param {Delivery} delivery
    * @returns {import('../services/types.js').Incoming}
    */
-  #incoming(delivery) {
+  #toIncoming(delivery) {
     const { broker, service } = this
     const message = /** @type {Received} */ (this.#received.get(delivery))
     const { body, headers, group, correlationId, copyTo, timestamp, messageId, id } = message
     const input = inputOf(service, this.subscriptions[delivery.subscription], message)
-    const retries = retryQueueOf(broker, service, service.inputs[input])
-    const dead = deadLettersOf(broker, service)
+    const retryQueue = retryQueueOf(broker, service, service.inputs[input])
+    const deadLetterQueue = deadLettersOf(broker, service)
+
     /** @type {NonNullable<Received['copyTo']>} */
     const moveTo = async (queue, retry) => {
       await copyTo?.(queue, retry)
       this.#finish(delivery, 'ack')
     }
-    // The way back from a retry queue replaces it.
+
+    // The way back from a retry queue replaces the routing key, so the original one travels in a header.
     const routingKey = broker === 'rabbitmq' ? String(headers.tabmq_routing_key ?? message.routingKey) : ''
     /**
      * @param {string} queue
@@ -316,6 +340,7 @@ export class QueueInstance extends Sender {
       }
       return moveTo(queue, { attempt, delayMs: service.retry.delayMs, headers: service.handler ? kept : {} })
     }
+
     /** @type {import('../services/types.js').Incoming} */
     const incoming = {
       ...{
@@ -329,45 +354,47 @@ export class QueueInstance extends Sender {
       timestamp,
       allHeaders: headers,
       origin: `${messageId || id} ${headers.traceparent} ${delivery.text}`,
-      ack: () => this.#succeed(delivery, message),
-      retryLater: retries && ((attempt) => retry(retries.name, attempt)),
+      ack: () => this.#replyAndAck(delivery, message),
+      retryLater: retryQueue && ((attempt) => retry(retryQueue.name, attempt)),
       giveUp: async () => {
         if (broker === 'rabbitmq') {
-          await (dead ? moveTo(dead.name) : this.#finish(delivery, 'reject'))
-          if (!dead && wasRejected(headers)) this.#rejectedAgain()
-          return dead !== null
+          await (deadLetterQueue ? moveTo(deadLetterQueue.name) : this.#finish(delivery, 'reject'))
+          if (!deadLetterQueue && wasRejected(headers)) this.#countRepeatedReject()
+          return deadLetterQueue !== null
         }
-        const isKept = dead !== null && this.#keepsRejected(delivery, input)
-        this.#finish(delivery, dead ? 'reject' : 'ack')
+        const isKept = deadLetterQueue !== null && this.#isDeadLetteredOnReject(delivery, input)
+        this.#finish(delivery, deadLetterQueue ? 'reject' : 'ack')
         return isKept
       },
     }
-    // A copy in a retry queue keeps all three. A sender's repeat has the same send id, but another span.
+
+    // A copy in a retry queue keeps all three parts of this key. A sender's repeat has the same send id, but another
+    // span.
     incoming.outboxKey = `${this.reads[input]} ${sendIdOf(incoming)} ${headers.traceparent}`
     return incoming
   }
 
   /**
-   * True if ActiveMQ makes a dead letter of it. It discards any other rejected message.
+   * Whether ActiveMQ dead-letters this message if it is rejected. It discards any other rejected message.
    * @param {Delivery} delivery
    * @param {number} input
    */
-  #keepsRejected(delivery, input) {
+  #isDeadLetteredOnReject(delivery, input) {
     const { inputs, options } = this.service
     const isPersistent = this.broker === 'activemq' && this.#received.get(delivery)?.headers.persistent === 'true'
     return isPersistent && options.ack !== 'auto' && Boolean(inputs[input].kind === 'queue' || options.durable)
   }
 
-  #rejectedAgain() {
-    this.#rejects = [...this.#rejects.filter((at) => at > Date.now() - REJECTS.ms), Date.now()]
-    if (this.#rejects.length > REJECTS.max) this.fail(t('service.rejectsAgain', { name: this.name }))
+  #countRepeatedReject() {
+    this.#rejectTimes = [...this.#rejectTimes.filter((at) => at > Date.now() - REJECTS.ms), Date.now()]
+    if (this.#rejectTimes.length > REJECTS.max) this.fail(t('service.rejectsAgain', { name: this.name }))
   }
 
   /**
    * @param {Delivery} delivery
    * @param {Received} message
    */
-  #succeed(delivery, message) {
+  #replyAndAck(delivery, message) {
     if (delivery.outcome) return
     const { reply } = this.service.options
     if (reply !== null && message.reply) {

@@ -80,7 +80,9 @@ export class Poll {
   /** `load` asks for something else now. With `keepsValue`, the old value stays until the new one is there. */
   restart({ keepsValue = false } = {}) {
     this.#subject++
-    ;[this.value, this.error, this.#json] = [keepsValue ? this.value : null, null, '']
+    this.value = keepsValue ? this.value : null
+    this.error = null
+    this.#json = ''
     this.refresh()
   }
 
@@ -92,7 +94,8 @@ export class Poll {
   }
 
   async #ask() {
-    ;[this.#timer, this.#isWanted] = [0, false]
+    this.#timer = 0
+    this.#isWanted = false
     if (!server.isUp || document.hidden || !this.#host.isConnected || (app.store.paused && this.value)) return
     const subject = this.#subject
     const askedAt = (this.#askedAt = performance.now())
@@ -107,7 +110,9 @@ export class Poll {
     if (subject === this.#subject) {
       const json = JSON.stringify([value, error?.message])
       if (json !== this.#json || wasSilent) this.#host.requestUpdate()
-      ;[this.value, this.error, this.#json] = [value, error, json]
+      this.value = value
+      this.error = error
+      this.#json = json
       if (!error) this.#loadedAt = Date.now()
     }
     if (this.#isWanted) this.refresh()

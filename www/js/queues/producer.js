@@ -17,6 +17,7 @@ import { TAB } from './server.js'
 const CALLS_MAX = 1000
 const LOG_MAX = 50
 
+/** A client that sends messages, and matches replies to them. */
 export class Sender extends Client {
   /**
    * The value for `reply_to`, once it consumes replies on this connection.

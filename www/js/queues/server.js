@@ -23,6 +23,7 @@ export const TAB = Math.random().toString(36).slice(2, 6)
  */
 export const path = (parts, ...names) => String.raw(parts, ...names.map(encodeURIComponent))
 
+/** The page's handle on the queue server of the open cluster. */
 class Server extends Notifier {
   /** @type {Promise<Queues> | null} */
   #opening = null

@@ -2,7 +2,7 @@
 // also under a load in which the page lists only the newest.
 import { server } from './server.js'
 import { Rates } from './traffic-rates.js'
-import { Watched, shortenName } from './traffic-watch.js'
+import { Poller, shortenName } from './traffic-watch.js'
 
 /**
  * @typedef {import('./traffic-types.js').AllCounts} AllCounts
@@ -39,7 +39,8 @@ export const isJms = ({ jms }) => jms
 /** @returns {Promise<AllCounts>} */
 export const askCounts = () => server.api('GET', 'tabmq/traffic/counts')
 
-class Counts extends Watched {
+/** Polls the queue server for each client's message counts, and derives their rates. */
+class Counts extends Poller {
   /** @type {AllCounts | null} */
   value = null
   rates = new Rates({ startsAtZero: true })
@@ -80,7 +81,9 @@ class Counts extends Watched {
     const ratesOf = (...families) =>
       ['published', 'delivered'].map((count) => this.rates.of(families.map((family) => `${family} ${count}`)))
     this.rates.plot([...ratesOf('amqp'), ...ratesOf('jms'), ...ratesOf('amqp', 'jms')])
-    ;[this.value, this.error, this.#loadedAt] = [value, null, Date.now()]
+    this.value = value
+    this.error = null
+    this.#loadedAt = Date.now()
     this.changed()
     const [published, delivered] = ratesOf('amqp', 'jms')
     if (published === null || delivered === null) return FIRST_MS

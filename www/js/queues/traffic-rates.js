@@ -6,6 +6,7 @@ const WINDOW_MS = 5000
 const POINTS_MAX = 600
 const AXIS_MIN_MS = 10_000
 
+/** The rates of rising counters, with a short history for charts. */
 export class Rates {
   /**
    * Oldest first.

@@ -20,6 +20,7 @@ export interface Exact {
   payload_bytes: number
 }
 
+/** A client's connection to the queue server. */
 export interface Client {
   /** Its connection, in one life of the server. */
   id: number
@@ -32,6 +33,7 @@ export interface Client {
   jms: boolean
 }
 
+/** Where a message came from, and where it was routed. */
 export interface Origin {
   at: number
   /** Null if the server has made the message. */
@@ -47,6 +49,7 @@ export interface Origin {
   from_topic: boolean
 }
 
+/** One event in a message's history. */
 export type Step = { at: number } & (
   | ({ queue: string } & (
       | { type: 'delivered'; client: Client; redelivered: boolean; needs_ack: boolean; offset: number | null }
@@ -62,6 +65,7 @@ export type Step = { at: number } & (
   | { type: 'restarted'; queue?: null }
 )
 
+/** A message in the server's recording, with its history. */
 export interface Recorded {
   id: number
   /** Its position in the server's recording. */
@@ -81,6 +85,7 @@ export interface Recorded {
   isForgotten?: boolean
 }
 
+/** The recorded messages that have changed since the page's last request. */
 export interface Changes {
   began_at: number
   version: number
@@ -103,6 +108,7 @@ export interface Flow {
   counts: Counts
 }
 
+/** A client with its message counts. */
 export interface CountedClient extends Client {
   vhost: string
   closed_at: number | null
@@ -111,6 +117,7 @@ export interface CountedClient extends Client {
   flows: Flow[]
 }
 
+/** A queue with its message counts. */
 export interface CountedQueue {
   vhost: string
   name: string
@@ -124,6 +131,7 @@ export interface CountedQueue {
   consumers: { connection: number; unacked: number }[]
 }
 
+/** The message counts of the whole server. */
 export interface AllCounts {
   began_at: number
   now: number

@@ -1,4 +1,4 @@
-// Asks the queue server again and again, for as long as anybody watches. It rests while the page is hidden or paused.
+// Polls the queue server for as long as anybody watches. It pauses while the page is hidden or paused.
 import { app } from '../app.js'
 import { Notifier } from '../notifier.js'
 import { TAB, server } from './server.js'
@@ -7,10 +7,11 @@ import { TAB, server } from './server.js'
 const REST_FACTOR = 4
 const REST_MAX_MS = 2500
 
-export class Watched extends Notifier {
+/** The base class for data that is polled from the queue server while it has watchers. */
+export class Poller extends Notifier {
   #watchers = 0
   #timer = 0
-  #isAsking = false
+  #isPolling = false
   /** True once the server has answered. */
   isLoaded = false
 
@@ -30,36 +31,38 @@ export class Watched extends Notifier {
    * @returns {() => void} ends the watch
    */
   watch(listener) {
-    const ends = [this.onChange(listener), server.onChange(listener)]
-    if (++this.#watchers === 1 && !this.#isAsking) this.#after(0)
+    const unsubscribers = [this.onChange(listener), server.onChange(listener)]
+    if (++this.#watchers === 1 && !this.#isPolling) this.#pollAfter(0)
     return () => {
-      if (ends.length && --this.#watchers === 0) clearTimeout(this.#timer)
-      for (const end of ends.splice(0)) end()
+      if (unsubscribers.length && --this.#watchers === 0) clearTimeout(this.#timer)
+      for (const end of unsubscribers.splice(0)) end()
     }
   }
 
   /** @param {number} ms */
-  #after(ms) {
+  #pollAfter(ms) {
     clearTimeout(this.#timer)
-    if (this.#watchers) this.#timer = window.setTimeout(() => this.#turn(), ms)
+    if (this.#watchers) this.#timer = window.setTimeout(() => this.#poll(), ms)
   }
 
-  async #turn() {
+  async #poll() {
     // The server's state shows a failure to open it.
     if (server.state === 'loading' && !server.absence) server.open().catch(() => {})
-    if (!server.isUp || document.hidden || (app.store.paused && this.isLoaded)) return this.#after(250)
+    if (!server.isUp || document.hidden || (app.store.paused && this.isLoaded)) return this.#pollAfter(250)
+
     const began = performance.now()
     let restMs = REST_MAX_MS / 2
-    this.#isAsking = true
+    this.#isPolling = true
     try {
       restMs = await this.ask()
-      ;[this.isLoaded, this.error] = [true, null]
+      this.isLoaded = true
+      this.error = null
     } catch (error) {
       this.error = error
       this.changed()
     }
-    this.#isAsking = false
-    this.#after(Math.max(restMs, Math.min(REST_MAX_MS, (performance.now() - began) * REST_FACTOR)))
+    this.#isPolling = false
+    this.#pollAfter(Math.max(restMs, Math.min(REST_MAX_MS, (performance.now() - began) * REST_FACTOR)))
   }
 }
 

@@ -1,7 +1,7 @@
 // The page's copy of the queue server's recording: the newest messages with their content and their history.
 // The server records while the page is open (src/queues/core/traffic/), and the copy outlives a restart of the server.
 import { server } from './server.js'
-import { Watched, shortenName } from './traffic-watch.js'
+import { Poller, shortenName } from './traffic-watch.js'
 
 /**
  * @typedef {import('./traffic-types.js').Recorded} Recorded
@@ -19,7 +19,8 @@ const BUSY_CHANGES_MAX = 50
 const EVERY_MS = 400
 const BUSY_EVERY_MS = 1500
 
-class Traffic extends Watched {
+/** Polls the queue server's recording of messages, and keeps a copy of it. */
+class Traffic extends Poller {
   /**
    * Of the running server.
    * @type {Map<number, Recorded>}
@@ -126,7 +127,10 @@ class Traffic extends Watched {
 
   /** The server has ended, and its recording with it. */
   #end() {
-    ;[this.#version, this.#beganAt, this.#needsRefill, this.isPartial] = [0, 0, false, false]
+    this.#version = 0
+    this.#beganAt = 0
+    this.#needsRefill = false
+    this.isPartial = false
     if (!this.#current.size) return
     /** @type {Step} */
     const restarted = { type: 'restarted', at: Date.now() }

@@ -7,6 +7,7 @@ export type Broker = 'rabbitmq' | 'activemq'
 export type Headers = Record<string, string | number | boolean | import('../formats/exact-json.js').Long>
 export type Arguments = Record<string, unknown>
 
+/** The fields that a message to send has on both brokers. */
 export interface MessageBase {
   /** The body. Default: ''. */
   text: string
@@ -25,6 +26,7 @@ export interface MessageBase {
   correlationId: string
 }
 
+/** A message to publish to RabbitMQ. */
 export interface AmqpMessage extends MessageBase {
   /** Default: '', the default exchange. */
   exchange: string
@@ -36,11 +38,13 @@ export interface AmqpMessage extends MessageBase {
   needsQueue?: boolean
 }
 
+/** A queue or a topic of ActiveMQ. */
 export interface Destination {
   kind: 'queue' | 'topic'
   name: string
 }
 
+/** A message to send to ActiveMQ. */
 export interface JmsMessage extends MessageBase {
   to: Destination
   /** Default: none. */
@@ -51,6 +55,7 @@ export interface JmsMessage extends MessageBase {
   delayMs: number
 }
 
+/** A binding of a consumer's temporary queue. */
 export interface TemporaryBinding {
   exchange: string
   /** Default: ''. */
@@ -59,6 +64,7 @@ export interface TemporaryBinding {
   arguments: Headers
 }
 
+/** What a consumer reads on RabbitMQ, and how. */
 export interface AmqpSubscription extends Pick<QueueOptions, 'prefetch' | 'ack'> {
   /** Null for a temporary queue: exclusive, and named by the server. */
   queue: string | null
@@ -66,6 +72,7 @@ export interface AmqpSubscription extends Pick<QueueOptions, 'prefetch' | 'ack'>
   bindings: TemporaryBinding[]
 }
 
+/** What a consumer reads on ActiveMQ, and how. */
 export interface JmsSubscription extends Pick<QueueOptions, 'prefetch' | 'ack'> {
   from: Destination
   /** Default: ''. */
@@ -96,6 +103,7 @@ export interface Definitions {
   policies: { name: string; pattern: string; 'apply-to': string; priority: number; definition: Arguments }[]
 }
 
+/** The clients of a setup, and the messages that Play's form offers. */
 export interface Clients<Message> {
   services: QueueService[]
   /** The first values of Play's form. Its text is sent while the field is empty. Default: null, and Play chooses. */
@@ -104,17 +112,20 @@ export interface Clients<Message> {
   samples: Message[]
 }
 
+/** A virtual host's definitions and clients. */
 export interface RabbitSetup extends Clients<AmqpMessage> {
   /** Default: `play`. ActiveMQ's destinations are in `/`. */
   vhost: string
   definitions: Definitions
 }
 
+/** ActiveMQ's destinations and clients. */
 export interface ActiveSetup extends Clients<JmsMessage> {
   queues: string[]
   topics: string[]
 }
 
+/** The type of a setup for each broker. */
 export interface Setups {
   rabbitmq: RabbitSetup
   activemq: ActiveSetup
@@ -123,6 +134,7 @@ export interface Setups {
 export type Message = AmqpMessage | JmsMessage
 export type Subscription = AmqpSubscription | JmsSubscription
 
+/** How a consumer settles a message. */
 export type Outcome = 'ack' | 'requeue' | 'reject'
 
 /** A message as a connection hands it to its client. */
@@ -166,6 +178,7 @@ export interface Connection<Setup = Subscription, Sent = Message> {
   setBinding?(queue: string, binding: TemporaryBinding, isBound: boolean): Promise<void>
 }
 
+/** The settings of a new connection. */
 export interface ConnectOptions {
   vhost: string
   name: string

@@ -3,6 +3,7 @@
 import { delayArgumentsOf, delayPlaceOf } from '../services/delays.js'
 import { path, server } from './server.js'
 
+/** Declares the queues in which delayed messages wait on RabbitMQ. */
 export class WaitingQueues {
   #vhost
   /** @type {Map<string, Promise<void>>} */

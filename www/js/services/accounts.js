@@ -1,40 +1,45 @@
-// Enters the reports of a system's instances into its ledger, together with what the broker says about routes and
-// backlogs.
+// Feeds the ledger (balance.js) of one system. It queues the instances' reports, polls the broker twice a second for
+// its routes and backlogs, and then enters the reports. It stops polling while no message is under way.
 import { Ledger } from './balance.js'
 
 /**
  * @typedef {import('./types.js').Topology} Topology
- * @typedef {object} Told
+ */
+
+/**
+ * An instance's report, with what the ledger has to know about the instance.
+ * @typedef {object} InstanceReport
  * @property {import('./types.js').Report} report
- * @property {import('./types.js').Service} service as it was at the time
- * @property {string[]} subscriptions of its inputs
+ * @property {import('./types.js').Service} service its settings at the time of the report
+ * @property {string[]} subscriptions the subscription of each input
  * @property {import('./tally.js').Tally} tally
  */
 
-const EVERY_MS = 500
-/** More marks and copies between two looks would keep the page busy, so their messages are not followed. */
+const POLL_INTERVAL_MS = 500
+/** The most marks and copies between two polls. More would keep the page busy, so their messages are not followed. */
 const MARKS_MAX = 30_000
 
+/** Enters reports into a ledger, together with the broker's topology at the time. */
 export class Accounts {
-  #describe
+  #fetchTopology
 
   /**
-   * What it enters at the next look.
+   * The reports that wait for the next poll, each as a function that enters it.
    * @type {((topologies: Topology[]) => void)[]}
    */
-  #told = []
+  #queued = []
 
-  #marks = 0
-  #isDue = false
+  #markCount = 0
+  #isPollScheduled = false
 
   /**
-   * That of the last look, unless the system has been idle since.
+   * The topology at the last poll, or null if the system has been idle since.
    * @type {Topology | null}
    */
   #topology = null
 
   /**
-   * The sources' ids whose messages it has seen being sent.
+   * The id prefixes of the sources that have reported a send.
    * @type {Set<string>}
    */
   #series = new Set()
@@ -44,73 +49,77 @@ export class Accounts {
   isEnded = false
 
   /**
-   * @param {() => Promise<Topology | null>} describe
-   * @param {{ adopts?: boolean }} [options] adopts: what was sent before it began counts, too
+   * @param {() => Promise<Topology | null>} fetchTopology
+   * @param {{ adopts?: boolean }} [options] with `adopts`, messages that were sent before this began count, too
    */
-  constructor(describe, { adopts = false } = {}) {
+  constructor(fetchTopology, { adopts = false } = {}) {
     this.#adopts = adopts
-    this.#describe = describe
+    this.#fetchTopology = fetchTopology
   }
 
-  /** @param {Told} told */
-  add(told) {
-    const { report } = told
+  /** @param {InstanceReport} instanceReport */
+  add(instanceReport) {
+    const { report } = instanceReport
     if (report.type === 'sent' && report.ids.length) this.#series.add(report.ids[0].split('.')[0])
-    this.#marks += 'marks' in report ? report.marks.length : 'copies' in report ? report.copies.length : 0
+    this.#markCount += 'marks' in report ? report.marks.length : 'copies' in report ? report.copies.length : 0
+
     const at = Date.now()
-    if (this.#marks <= MARKS_MAX) this.#told.push((topologies) => this.#enter(told, topologies, at))
+    if (this.#markCount <= MARKS_MAX) this.#queued.push((topologies) => this.#enter(instanceReport, topologies, at))
     else if (report.type === 'sent') this.ledger.sentUnchecked(report.count)
-    this.#lookSoon()
+    this.#schedulePoll()
   }
 
   /**
-   * The user has sent a message.
+   * Counts a message that the user has sent by hand.
    * @param {import('./types.js').Place} place
    * @param {import('./types.js').Copy} copy
    */
   typed(place, copy) {
-    this.#told.push((topologies) => {
+    this.#queued.push((topologies) => {
       this.ledger.sent(copy.id)
       this.#store(copy, place, undefined, topologies)
     })
-    this.#lookSoon()
+    this.#schedulePoll()
   }
 
   /** @param {number} max */
   listWaiting(max) {
     const topology = this.#topology
-    if (topology) for (const enter of this.#told.splice(0)) enter([topology])
+    if (topology) for (const enter of this.#queued.splice(0)) enter([topology])
     return this.ledger.listWaiting(max)
   }
 
-  /** @param {import('./balance.js').Waiting[]} all */
+  /** @param {import('./balance.js').SavedDelivery[]} all */
   restore(all) {
     for (const waiting of all) this.ledger.restore(waiting)
-    this.#lookSoon()
+    this.#schedulePoll()
   }
 
-  #lookSoon() {
-    if (!this.#isDue) setTimeout(() => this.isEnded || this.#look(), EVERY_MS)
-    this.#isDue = true
+  #schedulePoll() {
+    if (!this.#isPollScheduled) setTimeout(() => this.isEnded || this.#poll(), POLL_INTERVAL_MS)
+    this.#isPollScheduled = true
   }
 
-  async #look() {
-    const now = await this.#describe().catch(() => null)
-    const topologies = [this.#topology, now].filter((one) => one !== null)
+  async #poll() {
+    const latest = await this.#fetchTopology().catch(() => null)
+    const topologies = [this.#topology, latest].filter((topology) => topology !== null)
+
     // Until the broker has answered once, nothing is known about its routes.
-    const told = topologies.length ? this.#told.splice(0) : []
-    for (const enter of told) enter(topologies)
-    if (this.#marks > MARKS_MAX) this.ledger.giveUp()
-    if (topologies.length) this.#marks = 0
-    this.ledger.look(now)
-    const isIdle = !told.length && !this.#told.length && !this.ledger.isWaiting
-    this.#topology = isIdle ? null : (now ?? this.#topology)
-    this.#isDue = false
-    if (!isIdle) this.#lookSoon()
+    const entries = topologies.length ? this.#queued.splice(0) : []
+    for (const enter of entries) enter(topologies)
+    if (this.#markCount > MARKS_MAX) this.ledger.giveUp()
+    if (topologies.length) this.#markCount = 0
+
+    this.ledger.look(latest)
+
+    const isIdle = !entries.length && !this.#queued.length && !this.ledger.isWaiting
+    this.#topology = isIdle ? null : (latest ?? this.#topology)
+    this.#isPollScheduled = false
+    if (!isIdle) this.#schedulePoll()
   }
 
   /**
-   * @param {Told} told
+   * @param {InstanceReport} instanceReport
    * @param {Topology[]} topologies from before and after the report
    * @param {number} at when the report came
    */
@@ -129,13 +138,16 @@ export class Accounts {
       const topology = topologies[topologies.length - 1]
       for (const mark of marks) ledger.arrived(mark, subscription, topology)
       if (type === 'interrupted') return marks.forEach((mark) => ledger.interrupted(mark, subscription))
+
       for (const { id } of this.#adopts ? marks : [])
         if (id.includes('.') && !this.#series.has(id.split('.')[0])) ledger.sent(id)
+
       const place = type === 'dropped' ? topology.rejectsAt(subscription, service) : null
       const ended = place ? marks.filter((mark) => !ledger.rejected(mark, subscription, topology)) : marks
-      const fate = type === 'dropped' || type === 'runaway' ? 'lost' : type
-      for (const mark of ended) if (ledger.settled(mark, subscription, fate, service.name)) tally.repeated()
-      if (fate !== 'lost') return
+      const outcome = type === 'dropped' || type === 'runaway' ? 'lost' : type
+      for (const mark of ended) if (ledger.settled(mark, subscription, outcome, service.name)) tally.repeated()
+      if (outcome !== 'lost') return
+
       const moves = place && topology.movesOf(subscription, undefined)
       const isKept = place && (!moves || moves.read.length + moves.unread.length > 0)
       // The cards also count the losses of messages that can't be followed.
@@ -148,37 +160,40 @@ export class Accounts {
   }
 
   /**
+   * Enters a stored copy for the subscriptions that get it, or as lost if the broker could not route it.
    * @param {import('./types.js').Copy} copy
    * @param {import('./types.js').Place} place
-   * @param {string | undefined} from the parent's subscription
+   * @param {string | undefined} from the subscription from which its parent was read
    * @param {Topology[]} topologies
    */
   #store(copy, place, from, topologies, at = Date.now()) {
     const { ledger } = this
     const routingKey = place.kind === 'queue' ? place.name : (copy.routingKey ?? place.routingKey ?? '')
-    const reaches = topologies.map((one) => one.reach(place, routingKey))
-    const readers = awaited(reaches, !copy.parent)
+    const routings = topologies.map((one) => one.reach(place, routingKey))
+    const readers = expectedReaders(routings, !copy.parent)
+
     // The broker routes a delayed message only when it is due.
     if (copy.delay && readers?.length === 0)
       return ledger.stored({ ...copy, routingKey }, from, [topologies[0].holderOf(place, copy.delay)], at + copy.delay)
     ledger.stored({ ...copy, routingKey }, from, readers)
-    if (!reaches.every((one) => one?.isUnroutable)) return
+
+    if (!routings.every((one) => one?.isUnroutable)) return
     ledger.settled({ ...copy, key: '' }, `nowhere ${place.name}`, 'lost')
     ledger.lose({ place, cause: 'unroutable' })
   }
 }
 
 /**
- * The subscriptions that have certainly got a message and must acknowledge it; null if its routes are unknown. A result
- * is finished where no service reads it, while a source's message waits for its first reader.
- * @param {(import('./types.js').Reach | null)[]} reaches
- * @param {boolean} isFirst
+ * The subscriptions that have certainly got a message and must acknowledge it, or null if its routes are unknown. A
+ * result that no service reads is finished, whereas a source's message waits for its first reader.
+ * @param {(import('./types.js').Routing | null)[]} routings
+ * @param {boolean} isFromSource
  */
-function awaited(reaches, isFirst) {
-  const known = reaches.filter((one) => one !== null)
-  if (known.length < reaches.length) return null
+function expectedReaders(routings, isFromSource) {
+  const known = routings.filter((one) => one !== null)
+  if (known.length < routings.length) return null
   const isCertain = (/** @type {string} */ name) =>
     known.every(({ read, unread }) => read.includes(name) || unread.includes(name))
   const { read, unread } = known[known.length - 1]
-  return (isFirst && !read.length ? unread : read).filter(isCertain)
+  return (isFromSource && !read.length ? unread : read).filter(isCertain)
 }

@@ -1,71 +1,96 @@
-// Follows each sent message, and all that comes of it, to its fate. It needs no cluster, and its memory is bounded.
+// The ledger behind a system's `Balance` (types.d.ts). It follows each sent message and its descendants until they are
+// completed, dead-lettered or lost. It needs no cluster, and its memory is bounded.
 //
-// A message has a part for each route by which a subscription gets it. Reports come in any order, so a part may be
-// settled before the ledger has heard where it came from. When a broker moves a part, the parts at its destinations
-// decide its fate.
+// A message has one `Delivery` for each route by which a subscription gets it. Reports come in any order, so a delivery
+// may be settled before the ledger knows where it came from. When a broker moves a delivery to other queues, the
+// deliveries there decide its outcome.
 import { isFromOutside, remember } from './messages.js'
 import { OrderCheck } from './order.js'
 
 /**
  * @typedef {import('./types.js').Loss} Loss
  * @typedef {import('./types.js').Place} Place
- * @typedef {'completed' | 'deadLettered' | 'lost' | 'waiting' | 'unchecked'} Fate
- * @typedef {{ parent: Part | null, key: string, index: number, times: number }} Origin one send of the parent, which a
- *   repeat makes again. `key` is the parent's
  * @typedef {import('./types.js').Topology} Topology
- * @typedef {object} Part
+ */
+
+/**
+ * What has become of a message or of a delivery.
+ * @typedef {'completed' | 'deadLettered' | 'lost' | 'waiting' | 'unchecked'} Outcome
+ */
+
+/**
+ * One send that has led to a delivery.
+ * @typedef {object} Origin
+ * @property {Delivery | null} parent the delivery that the sending service was working on
+ * @property {string} key the parent's key
+ * @property {number} index distinguishes the send from the parent's other results
+ * @property {number} times how often it was made, since repeated work sends again
+ */
+
+/**
+ * The copies of a message that reach one subscription by one route.
+ * @typedef {object} Delivery
  * @property {string} route
  * @property {string} subscription
  * @property {string} reader the service that has settled it, or ''
  * @property {string | undefined} routingKey
  * @property {Origin[]} origins
- * @property {Origin[]} ofRoute all sends on its route, for a reader that came after them
- * @property {number} arrived its copies that no send has brought: from another queue, or from before a reload
- * @property {number} moved its copies that the broker has taken elsewhere
+ * @property {Origin[]} ofRoute all sends on its route, which matter for a reader that subscribed after them
+ * @property {number} arrived the copies that came without a send: from another queue, or from before a reload
+ * @property {number} moved the copies that the broker has moved elsewhere
  * @property {number} completed
  * @property {number} deadLettered
  * @property {number} lost
- * @property {{ fate?: Fate, loss?: Loss, to?: Part[], count: number } | null} vanished what seems to have become of its
- *   copies
- * @property {string[]} trail the subscriptions in which it has died since it was last rejected
- * @property {number} since
- * @property {number} due of a delayed result that no service reads: it is complete once it has arrived. Otherwise 0
- * @property {number} unseen the looks at which it had left its waiting place, but had not arrived
+ * @property {{ outcome?: Outcome, loss?: Loss, to?: Delivery[], count: number } | null} vanished the ledger's guess
+ *   about copies that have left the broker without a report
+ * @property {string[]} trail the subscriptions that have dead-lettered it since it was last rejected
+ * @property {number} since the number of the poll at which it began to wait
+ * @property {number} due the time at which a delayed result that no service reads should arrive, which completes it.
+ *   Otherwise 0
+ * @property {number} unseen the number of polls at which it had left its delay queue or topic, but had not arrived
  * @property {boolean} isDead it was moved to where no service reads it
  * @property {boolean} isInterrupted
  * @property {boolean} isRejected
  * @property {boolean} isRestored
- * @typedef {object} Waiting
+ */
+
+/**
+ * A waiting delivery in the form in which it is saved over a reload.
+ * @typedef {object} SavedDelivery
  * @property {string} id
  * @property {string} route
  * @property {string} subscription
  * @property {string | undefined} [routingKey]
  * @property {number} count
  * @property {number} due
- *
+ */
+
+/**
+ * A sent message, with the deliveries of itself and of all its descendants.
  * @typedef {object} Message
  * @property {string} id
- * @property {Part[]} parts
- * @property {Map<string, Origin[]>} sends
+ * @property {Delivery[]} deliveries
+ * @property {Map<string, Origin[]>} sends by route
  * @property {boolean} isSent
  * @property {boolean} isUnchecked
  * @property {boolean} isReordered
  * @property {import('./order.js').Pass[]} passes
- * @property {(keyof import('./types.js').Balance)[]} counted
+ * @property {(keyof import('./types.js').Balance)[]} counted the fields of the balance that include it
  */
 
 /** The most waiting messages that are followed, and the most finished ones whose repeats are recognized. */
 const REMEMBERED = { waiting: 20_000, finished: 5000 }
 /** The most places whose arrivals are counted. */
 const PLACES_MAX = 5000
-/** A part must have waited for so many looks at the broker before it can be missed there. */
-const LOOKS_MIN = 4
+/** A delivery must have waited for this many polls before it can count as missing from the broker. */
+const POLLS_MIN = 4
 /**
- * A delay begins before its report comes, so a message may rightly leave its waiting place so much sooner than noted.
- * In ms.
+ * A delay begins before its report arrives, so a message may rightly leave its delay queue or topic up to this many ms
+ * before the time that the ledger has noted.
  */
 const EARLY_MS = 2000
 
+/** Counts sent messages by their outcome, and lists where messages were lost. */
 export class Ledger {
   /** @type {Map<string, Message>} */
   #waiting = new Map()
@@ -78,21 +103,21 @@ export class Ledger {
   #losses = new Map()
 
   /**
-   * How many messages each subscription lacked at the last look.
+   * How many messages each subscription lacked at the last poll.
    * @type {Map<string, number>}
    */
   #missing = new Map()
 
-  /** The last size of each place that gets delayed messages, and its growth that none has claimed. */
+  /** For each place that gets delayed messages: its last size, and how much of its growth no delivery has claimed. */
   #arrivals = /** @type {Map<string, { size: number, spare: number }>} */ (new Map())
 
   /**
-   * The first completions since the last look, in their order.
-   * @type {{ message: Message, part: Part, key: string }[]}
+   * The first completions since the last poll, in their order.
+   * @type {{ message: Message, delivery: Delivery, key: string }[]}
    */
   #completions = []
 
-  #looks = 0
+  #polls = 0
   /** @type {import('./types.js').Balance} */
   balance = { sent: 0, completed: 0, deadLettered: 0, lost: 0, waiting: 0, unchecked: 0, repeated: 0, reordered: 0 }
 
@@ -110,29 +135,30 @@ export class Ledger {
   }
 
   /**
-   * What a later page needs to go on waiting for the oldest parts.
+   * The oldest waiting deliveries, for the page to restore after a reload.
    * @param {number} max
-   * @returns {Waiting[]}
+   * @returns {SavedDelivery[]}
    */
   listWaiting(max) {
-    /** @type {Waiting[]} */
+    /** @type {SavedDelivery[]} */
     const all = []
-    for (const { id, parts, isSent } of this.#waiting.values())
-      for (const part of isSent ? parts : []) {
+    for (const { id, deliveries, isSent } of this.#waiting.values())
+      for (const delivery of isSent ? deliveries : []) {
         if (all.length === max) return all
-        const { route, subscription, routingKey, due } = part
-        if (fateOf(part) === 'waiting') all.push({ id, route, subscription, routingKey, due, count: openOf(part) })
+        const { route, subscription, routingKey, due } = delivery
+        if (outcomeOf(delivery) === 'waiting')
+          all.push({ id, route, subscription, routingKey, due, count: unsettledCopiesOf(delivery) })
       }
     return all
   }
 
   /**
-   * One that turns out to be gone is forgotten, since it may have ended in any way.
-   * @param {Waiting} waiting
+   * Goes on waiting for a saved delivery. If it turns out to be gone, it is forgotten, since its outcome is unknown.
+   * @param {SavedDelivery} waiting
    */
   restore({ id, route, subscription, routingKey, due, count }) {
     this.sent(id)
-    Object.assign(this.#part(this.#message(id), route, subscription), {
+    Object.assign(this.#delivery(this.#message(id), route, subscription), {
       routingKey,
       due,
       arrived: count,
@@ -150,23 +176,25 @@ export class Ledger {
   }
 
   /**
-   * A broker has stored a copy for these subscriptions; null if they are not known.
+   * Notes that a broker has stored a copy for these subscriptions, which are null if they are not known.
    * @param {import('./types.js').Copy} copy
    * @param {string | undefined} from the parent's subscription
    * @param {string[] | null} subscriptions
-   * @param {number} [due] if they only hold it until then
+   * @param {number} [due] the end of its delay, if these subscriptions only hold it until then
    */
   stored({ id, route, routingKey, index, parent: before }, from, subscriptions, due = 0) {
     const message = this.#message(id)
     message.isUnchecked ||= subscriptions === null
-    const parent = before && from !== undefined ? this.#part(message, before.route, from) : null
-    const parts = (subscriptions ?? []).map((subscription) => this.#part(message, route, subscription))
-    for (const part of parts) {
+
+    const parent = before && from !== undefined ? this.#delivery(message, before.route, from) : null
+    const deliveries = (subscriptions ?? []).map((subscription) => this.#delivery(message, route, subscription))
+    for (const delivery of deliveries) {
       // What has become of earlier copies says nothing about this one.
-      if (part.vanished?.fate) takeBack(message, part)
-      Object.assign(part, { routingKey, due: Math.max(part.due, due) })
+      if (delivery.vanished?.outcome) undoVanished(message, delivery)
+      Object.assign(delivery, { routingKey, due: Math.max(delivery.due, due) })
     }
-    for (const origins of [sendsOn(message, route), ...parts.map((part) => part.origins)]) {
+
+    for (const origins of [sendsOn(message, route), ...deliveries.map((delivery) => delivery.origins)]) {
       const origin = origins.find((one) => one.parent === parent && one.index === index)
       if (origin) origin.times++
       else origins.push({ parent, key: before?.key ?? '', index, times: 1 })
@@ -174,71 +202,82 @@ export class Ledger {
   }
 
   /**
-   * True if the subscription had completed it before.
+   * Notes that a service has finished with a message. Returns true if this completion is a repeat.
    * @param {import('./types.js').Mark} mark
    * @param {string} subscription
-   * @param {'completed' | 'deadLettered' | 'lost'} fate
+   * @param {'completed' | 'deadLettered' | 'lost'} outcome
    * @param {string} [reader] the service's name
    */
-  settled({ id, route, key }, subscription, fate, reader = '') {
+  settled({ id, route, key }, subscription, outcome, reader = '') {
     const message = this.#message(id)
-    const part = this.#found(message, route, subscription)
-    part.reader = reader
-    part[fate]++
-    if (fate !== 'completed') return false
-    if (part.completed > 1) return part.completed > copiesOf(part) - part.moved
-    if (key) this.#completions.push({ message, part, key })
+    const delivery = this.#settledDelivery(message, route, subscription)
+    delivery.reader = reader
+    delivery[outcome]++
+
+    if (outcome !== 'completed') return false
+    if (delivery.completed > 1) return delivery.completed > copiesOf(delivery) - delivery.moved
+    if (key) this.#completions.push({ message, delivery, key })
     return false
   }
 
   /**
-   * A service has rejected it. False if the broker has nowhere to move it.
+   * Notes that a service has rejected a message. Returns false if the broker has nowhere to move it.
    * @param {import('./types.js').Mark} mark
    * @param {string} subscription
    * @param {Topology} topology
    */
   rejected({ id, route }, subscription, topology) {
     const message = this.#message(id)
-    const part = this.#found(message, route, subscription)
-    part.isRejected = true
-    part.trail = []
-    const moves = topology.movesOf(subscription, part.routingKey)
+    const delivery = this.#settledDelivery(message, route, subscription)
+    delivery.isRejected = true
+    delivery.trail = []
+
+    const moves = topology.movesOf(subscription, delivery.routingKey)
     message.isUnchecked ||= !moves
     if (moves && !moves.read.length && !moves.unread.length) return false
     // A repeat is rejected again, but is still the same copy.
-    if (moves && openOf(part) > 0) this.#move(message, part, moves, 1, [])
+    if (moves && unsettledCopiesOf(delivery) > 0) this.#move(message, delivery, moves, 1, [])
     return true
   }
 
   /**
-   * A service has got it. If it was still expected in a queue that leads there, the broker has moved it.
+   * Notes that a service has received a message. If the message was still expected in a queue that dead-letters to this
+   * subscription, the broker must have moved it.
    * @param {import('./types.js').Mark} mark
    * @param {string} subscription
    * @param {Topology} topology
    */
   arrived({ id, route }, subscription, topology) {
     const message = this.#message(id)
-    const onRoute = message.parts.filter((part) => part.route === route)
-    if (onRoute.every((part) => part.subscription === subscription)) return
-    const open = onRoute.filter((part) => fateOf(part) === 'waiting')
-    if (open.some((part) => part.subscription === subscription && (part.origins.length || part.arrived))) return
+    const onRoute = message.deliveries.filter((delivery) => delivery.route === route)
+    if (onRoute.every((delivery) => delivery.subscription === subscription)) return
+
+    const open = onRoute.filter((delivery) => outcomeOf(delivery) === 'waiting')
+    if (
+      open.some((delivery) => delivery.subscription === subscription && (delivery.origins.length || delivery.arrived))
+    )
+      return
+
     for (const first of open) {
-      const way = wayOf(first.subscription, first.routingKey, subscription, topology)
-      for (const { from, moves } of way) this.#move(message, this.#part(message, route, from), moves, 1)
-      if (way.length) return
+      const path = movesBetween(first.subscription, first.routingKey, subscription, topology)
+      for (const { from, moves } of path) this.#move(message, this.#delivery(message, route, from), moves, 1)
+      if (path.length) return
     }
   }
 
   /**
-   * A service has begun its work on it, and has ended before it was settled.
+   * Notes that an instance has ended in the middle of its work on a message.
    * @param {import('./types.js').Mark} mark
    * @param {string} subscription
    */
   interrupted({ id, route }, subscription) {
-    this.#part(this.#message(id), route, subscription).isInterrupted = true
+    this.#delivery(this.#message(id), route, subscription).isInterrupted = true
   }
 
-  /** @param {Omit<Loss, 'count'>} where */
+  /**
+   * Adds to the losses with this location and cause, and returns their entry.
+   * @param {Omit<Loss, 'count'>} where
+   */
   lose(where, count = 1) {
     const name = JSON.stringify([where.service, where.place?.kind, where.place?.name, where.cause])
     const loss = this.#losses.get(name) ?? { ...where, count: 0 }
@@ -253,85 +292,101 @@ export class Ledger {
   }
 
   /**
-   * Brings the balance up to date. If more parts wait for a subscription than its broker holds, the oldest have
-   * vanished. One that turns up later is taken back.
+   * Brings the balance up to date after a poll. If more deliveries wait for a subscription than its broker holds, the
+   * oldest count as vanished. That is undone for one that turns up later.
    * @param {import('./types.js').Topology | null} topology null while the broker doesn't answer
    */
   look(topology) {
-    this.#looks++
-    for (const { message, part, key } of this.#completions.splice(0))
-      if (this.#order.passed(message, part, key)) message.isReordered = true
+    this.#polls++
+    for (const { message, delivery, key } of this.#completions.splice(0))
+      if (this.#order.passed(message, delivery, key)) message.isReordered = true
+
     if (topology) this.#findVanished(topology)
+
     for (const message of this.#changed) this.#count(message)
     this.#changed.clear()
+
     for (const message of this.#waiting.values()) {
       if (this.#waiting.size <= REMEMBERED.waiting) break
       this.#count(Object.assign(message, { isUnchecked: true }))
     }
   }
 
-  /** @param {import('./types.js').Topology} topology */
+  /**
+   * Compares the waiting deliveries with the broker's backlogs.
+   * @param {import('./types.js').Topology} topology
+   */
   #findVanished(topology) {
-    /** @type {Map<string, [Message, Part][]>} */
+    /** @type {Map<string, { message: Message, delivery: Delivery }[]>} */
     const open = new Map()
     for (const message of this.#waiting.values())
-      for (const part of message.parts) {
-        if (part.since > this.#looks - LOOKS_MIN || fateOf(part) !== 'waiting') continue
-        const all = open.get(part.subscription) ?? []
-        open.set(part.subscription, all)
-        all.push([message, part])
+      for (const delivery of message.deliveries) {
+        if (delivery.since > this.#polls - POLLS_MIN || outcomeOf(delivery) !== 'waiting') continue
+        const all = open.get(delivery.subscription) ?? []
+        open.set(delivery.subscription, all)
+        all.push({ message, delivery })
       }
+
     const now = Date.now()
     const before = this.#missing
     this.#missing = new Map()
     for (const [subscription, all] of open) {
-      const due = all.filter(([, part]) => part.due <= now)
-      const early = all.filter(([, part]) => part.due > now + EARLY_MS)
+      const due = all.filter(({ delivery }) => delivery.due <= now)
+      const early = all.filter(({ delivery }) => delivery.due > now + EARLY_MS)
       for (const isEarly of early.length ? [false, true] : [false]) {
         const name = `${isEarly} ${subscription}`
         const missing = Math.max(0, (isEarly ? early : all).length - topology.depthOf(subscription, isEarly))
         this.#missing.set(name, missing)
-        // A report may still be on its way, so it takes two looks.
-        for (const [message, part] of (isEarly ? early : due).slice(0, Math.min(missing, before.get(name) ?? 0)))
-          this.#vanish(message, part, topology, isEarly)
+        // A report may still be on its way, so a delivery must be missing at two polls in a row.
+        for (const { message, delivery } of (isEarly ? early : due).slice(0, Math.min(missing, before.get(name) ?? 0)))
+          this.#vanish(message, delivery, topology, isEarly)
       }
     }
   }
 
   /**
+   * Guesses what has become of a delivery that has left the broker without a report.
    * @param {Message} message
-   * @param {Part} part
+   * @param {Delivery} delivery
    * @param {Topology} topology
    * @param {boolean} isEarly its delay has not ended
    */
-  #vanish(message, part, topology, isEarly) {
+  #vanish(message, delivery, topology, isEarly) {
     this.#changed.add(message)
-    const count = openOf(part)
-    // A reader that came during the delay has a part that no send has brought.
+    const count = unsettledCopiesOf(delivery)
+
+    // A reader that subscribed during the delay has a delivery without an origin, which proves the arrival.
     const hasArrived =
-      part.due > 0 && message.parts.some((one) => one.route === part.route && !one.due && !one.origins.length)
-    const end = hasArrived ? 'completed' : topology.endOf(part.subscription, part.routingKey, isEarly)
+      delivery.due > 0 &&
+      message.deliveries.some((one) => one.route === delivery.route && !one.due && !one.origins.length)
+    const end = hasArrived ? 'completed' : topology.endOf(delivery.subscription, delivery.routingKey, isEarly)
     // A purge in a delay's last moments looks like its end, but nothing arrives.
-    if (end === 'completed' && !hasArrived && !this.#claim(topology.arrivalOf(part.subscription, part.routingKey)))
-      return void (message.isUnchecked ||= ++part.unseen > LOOKS_MIN)
-    if (end === 'completed') return void (part.vanished = { fate: end, count })
+    if (
+      end === 'completed' &&
+      !hasArrived &&
+      !this.#claimArrival(topology.arrivalOf(delivery.subscription, delivery.routingKey))
+    )
+      return void (message.isUnchecked ||= ++delivery.unseen > POLLS_MIN)
+    if (end === 'completed') return void (delivery.vanished = { outcome: end, count })
+
     const { hasDied, ...where } = end
-    const moves = hasDied ? topology.movesOf(part.subscription, part.routingKey) : { read: [], unread: [] }
+    const moves = hasDied ? topology.movesOf(delivery.subscription, delivery.routingKey) : { read: [], unread: [] }
     if (!moves) return void (message.isUnchecked = true)
-    const to = this.#move(message, part, moves, count)
-    if (to.length) part.vanished = { to, count }
-    else if (!part.isRestored) part.vanished = { fate: 'lost', loss: this.lose(where, count), count }
+
+    const to = this.#move(message, delivery, moves, count)
+    if (to.length) delivery.vanished = { to, count }
+    else if (!delivery.isRestored) delivery.vanished = { outcome: 'lost', loss: this.lose(where, count), count }
     else {
-      message.parts.splice(message.parts.indexOf(part), 1)
-      message.isSent = message.parts.length > 0
+      message.deliveries.splice(message.deliveries.indexOf(delivery), 1)
+      message.isSent = message.deliveries.length > 0
     }
   }
 
   /**
-   * False if the place has not grown by one more message.
+   * Attributes one message of a place's growth to a delivery. Returns false if there is no unclaimed growth.
    * @param {{ name: string, size: number }} [place]
    */
-  #claim(place) {
+  #claimArrival(place) {
     if (!place) return true
     const { name, size } = place
     const last = this.#arrivals.get(name)
@@ -341,60 +396,67 @@ export class Ledger {
   }
 
   /**
-   * Takes copies of a part to the queues behind its dead-letter exchange, and returns their parts.
+   * Takes copies of a delivery to the queues behind its dead-letter exchange, and returns their deliveries.
    * @param {Message} message
-   * @param {Part} part
-   * @param {import('./types.js').Moves} moves
+   * @param {Delivery} delivery
+   * @param {import('./types.js').DeadLetterRouting} moves
    * @param {number} count
    */
-  #move(message, part, { read, unread, routingKey }, count, trail = [...part.trail, part.subscription]) {
-    // The broker drops what would go round without a rejection.
+  #move(message, delivery, { read, unread, routingKey }, count, trail = [...delivery.trail, delivery.subscription]) {
+    // The broker drops a message that would be dead-lettered in a cycle without a rejection.
     const next = [...read, ...unread].filter((subscription) => !trail.includes(subscription))
     if (!next.length) return []
-    if (!part.origins.length) part.arrived ||= copiesOf(part)
-    part.moved += count
+
+    if (!delivery.origins.length) delivery.arrived ||= copiesOf(delivery)
+    delivery.moved += count
     return next.map((subscription) => {
-      const to = this.#part(message, part.route, subscription)
+      const to = this.#delivery(message, delivery.route, subscription)
       to.arrived += count
       const isDead = unread.includes(subscription)
-      return Object.assign(to, { routingKey, trail, isDead, isRestored: part.isRestored, since: this.#looks })
+      return Object.assign(to, { routingKey, trail, isDead, isRestored: delivery.isRestored, since: this.#polls })
     })
   }
 
   /**
-   * The part that a service has settled.
+   * Finds the delivery that a service has settled, and drops the guesses about it.
    * @param {Message} message
    * @param {string} route
    * @param {string} subscription
    */
-  #found(message, route, subscription) {
+  #settledDelivery(message, route, subscription) {
     message.isSent ||= isFromOutside(route)
-    const part = this.#part(message, route, subscription)
-    takeBack(message, part)
-    return Object.assign(part, { isDead: false, isRestored: false })
+    const delivery = this.#delivery(message, route, subscription)
+    undoVanished(message, delivery)
+    return Object.assign(delivery, { isDead: false, isRestored: false })
   }
 
-  /** @param {Message} message */
+  /**
+   * Moves a message to the fields of the balance that match its present outcome.
+   * @param {Message} message
+   */
   #count(message) {
-    const { id, parts, isSent, isUnchecked, isReordered } = message
-    /** @type {Map<Part, number>} */
+    const { id, deliveries, isSent, isUnchecked, isReordered } = message
+    /** @type {Map<Delivery, number>} */
     const known = new Map()
-    const fates = parts.map((part) => fateOf(part, known))
-    const worst = /** @type {const} */ (['waiting', 'lost', 'deadLettered']).find((one) => fates.includes(one))
-    const fate = isUnchecked ? 'unchecked' : (worst ?? 'completed')
+    const outcomes = deliveries.map((delivery) => outcomeOf(delivery, known))
+    const worst = /** @type {const} */ (['waiting', 'lost', 'deadLettered']).find((one) => outcomes.includes(one))
+    const outcome = isUnchecked ? 'unchecked' : (worst ?? 'completed')
+
     for (const name of message.counted) this.balance[name]--
-    message.counted = isSent ? ['sent', fate] : []
+    message.counted = isSent ? ['sent', outcome] : []
     if (isSent && isReordered) message.counted.push('reordered')
-    if (isSent && parts.some((part) => isRepeated(part, known))) message.counted.push('repeated')
+    if (isSent && deliveries.some((delivery) => isRepeated(delivery, known))) message.counted.push('repeated')
     for (const name of message.counted) this.balance[name]++
-    if (fate === 'waiting') {
+
+    if (outcome === 'waiting') {
       this.#finished.delete(id)
       this.#waiting.set(id, message)
     } else {
       this.#waiting.delete(id)
       remember(this.#finished, id, message, REMEMBERED.finished)
     }
-    if (fate === 'completed' && message.passes.length) this.#countOvertaken(this.#order.completed(message))
+
+    if (outcome === 'completed' && message.passes.length) this.#countOvertaken(this.#order.completed(message))
   }
 
   /** @param {string[]} ids */
@@ -405,13 +467,16 @@ export class Ledger {
     }
   }
 
-  /** @param {string} id */
+  /**
+   * Finds or adds a message, and marks it to be counted again.
+   * @param {string} id
+   */
   #message(id) {
     let message = this.#waiting.get(id) ?? this.#finished.get(id)
     if (!message) {
       message = {
         id,
-        parts: [],
+        deliveries: [],
         sends: new Map(),
         isSent: false,
         isUnchecked: false,
@@ -426,19 +491,21 @@ export class Ledger {
   }
 
   /**
-   * A subscription that ends with a space stands for the first that begins with it.
+   * Finds or adds a delivery. A subscription whose name ends with a space is a placeholder for the first one whose name
+   * begins with it.
    * @param {Message} message
    * @param {string} route
    * @param {string} subscription
    */
-  #part(message, route, subscription) {
-    const { parts } = message
-    const isIt = (/** @type {string} */ other) =>
+  #delivery(message, route, subscription) {
+    const { deliveries } = message
+    const matches = (/** @type {string} */ other) =>
       other === subscription || (other.endsWith(' ') && subscription.startsWith(other))
-    const known = parts.find((one) => one.route === route && isIt(one.subscription))
+    const known = deliveries.find((one) => one.route === route && matches(one.subscription))
     if (known) return Object.assign(known, { subscription })
-    /** @type {Part} */
-    const part = {
+
+    /** @type {Delivery} */
+    const delivery = {
       route,
       subscription,
       reader: '',
@@ -452,7 +519,7 @@ export class Ledger {
       lost: 0,
       vanished: null,
       trail: [],
-      since: this.#looks,
+      since: this.#polls,
       due: 0,
       unseen: 0,
       isDead: false,
@@ -460,27 +527,28 @@ export class Ledger {
       isRejected: false,
       isRestored: false,
     }
-    parts.push(part)
-    return part
+    deliveries.push(delivery)
+    return delivery
   }
 }
 
 /**
- * Undoes the guess that a part has vanished, and all that has followed from it.
+ * Undoes the guess that a delivery has vanished, and all that has followed from it.
  * @param {Message} message
- * @param {Part} part
+ * @param {Delivery} delivery
  */
-function takeBack(message, part) {
-  if (!part.vanished) return
-  const { loss, to = [], count } = part.vanished
-  part.vanished = null
+function undoVanished(message, delivery) {
+  if (!delivery.vanished) return
+  const { loss, to = [], count } = delivery.vanished
+  delivery.vanished = null
   if (loss) loss.count -= count
-  if (to.length) part.moved -= count
+  if (to.length) delivery.moved -= count
+
   for (const next of to) {
-    takeBack(message, next)
+    undoVanished(message, next)
     next.arrived -= count
     const isUsed = next.arrived || next.origins.length || next.completed + next.deadLettered + next.lost + next.moved
-    if (!isUsed) message.parts = message.parts.filter((one) => one !== next)
+    if (!isUsed) message.deliveries = message.deliveries.filter((one) => one !== next)
   }
 }
 
@@ -491,14 +559,14 @@ function takeBack(message, part) {
  * @param {string} to
  * @param {Topology} topology
  * @param {Set<string>} seen
- * @returns {{ from: string, moves: import('./types.js').Moves }[]}
+ * @returns {{ from: string, moves: import('./types.js').DeadLetterRouting }[]}
  */
-function wayOf(from, key, to, topology, seen = new Set()) {
+function movesBetween(from, key, to, topology, seen = new Set()) {
   const moves = from !== to && !seen.has(from) && topology.movesOf(from, key)
   if (!moves) return []
   seen.add(from)
   for (const next of moves.read) {
-    const rest = wayOf(next, moves.routingKey, to, topology, seen)
+    const rest = movesBetween(next, moves.routingKey, to, topology, seen)
     if (next === to || rest.length) return [{ from, moves }, ...rest]
   }
   return []
@@ -515,49 +583,50 @@ function sendsOn({ sends }, route) {
 }
 
 /**
- * How often its subscription gets it if nothing is repeated. That is more than once where two branches have met.
- * @param {Part} part
- * @param {Map<Part, number>} known
+ * How many copies the subscription gets if no work is repeated. It gets several where two branches have joined.
+ * @param {Delivery} delivery
+ * @param {Map<Delivery, number>} known
  * @returns {number}
  */
-function copiesOf(part, known = new Map()) {
-  if (!known.has(part)) {
-    // An app that passes headers on can make a part its own ancestor.
-    known.set(part, 1)
+function copiesOf(delivery, known = new Map()) {
+  if (!known.has(delivery)) {
+    // An app that passes headers on can make a delivery its own ancestor.
+    known.set(delivery, 1)
     const sumOf = (/** @type {Origin[]} */ origins) =>
       origins.reduce((sum, { parent, times }) => sum + Math.min(times, parent ? copiesOf(parent, known) : 1), 0)
     // A reader that came later may get any of the route's copies, and need not get all.
-    const settled = part.completed + part.deadLettered + part.lost
-    known.set(part, sumOf(part.origins) + part.arrived || Math.min(settled, sumOf(part.ofRoute)) || 1)
+    const settled = delivery.completed + delivery.deadLettered + delivery.lost
+    known.set(delivery, sumOf(delivery.origins) + delivery.arrived || Math.min(settled, sumOf(delivery.ofRoute)) || 1)
   }
-  return known.get(part) ?? 1
+  return known.get(delivery) ?? 1
 }
 
 /**
- * Its copies that are neither settled nor moved.
- * @param {Part} part
+ * The number of a delivery's copies that are neither settled nor moved.
+ * @param {Delivery} delivery
  */
-const openOf = (part) => copiesOf(part) - part.moved - part.completed - part.deadLettered - part.lost
+const unsettledCopiesOf = (delivery) =>
+  copiesOf(delivery) - delivery.moved - delivery.completed - delivery.deadLettered - delivery.lost
 
 /**
- * @param {Part} part
- * @param {Map<Part, number>} known
+ * @param {Delivery} delivery
+ * @param {Map<Delivery, number>} known
  */
-function isRepeated(part, known) {
-  const { isInterrupted, isRejected, completed, deadLettered, lost } = part
+function isRepeated(delivery, known) {
+  const { isInterrupted, isRejected, completed, deadLettered, lost } = delivery
   const isSettled = isRejected || completed + deadLettered + lost > 0
-  return completed > copiesOf(part, known) - part.moved || (isInterrupted && isSettled)
+  return completed > copiesOf(delivery, known) - delivery.moved || (isInterrupted && isSettled)
 }
 
 /**
- * @param {Part} part
- * @param {Map<Part, number>} [known]
- * @returns {Fate}
+ * @param {Delivery} delivery
+ * @param {Map<Delivery, number>} [known]
+ * @returns {Outcome}
  */
-function fateOf(part, known) {
-  const rest = copiesOf(part, known) - part.moved - part.completed
+function outcomeOf(delivery, known) {
+  const rest = copiesOf(delivery, known) - delivery.moved - delivery.completed
   if (rest <= 0) return 'completed'
-  if (rest <= part.deadLettered) return 'deadLettered'
-  if (rest <= part.deadLettered + part.lost) return 'lost'
-  return part.isDead ? 'deadLettered' : (part.vanished?.fate ?? 'waiting')
+  if (rest <= delivery.deadLettered) return 'deadLettered'
+  if (rest <= delivery.deadLettered + delivery.lost) return 'lost'
+  return delivery.isDead ? 'deadLettered' : (delivery.vanished?.outcome ?? 'waiting')
 }

@@ -1,5 +1,5 @@
-// Checks a service (types.d.ts) that comes from a form, a link or localStorage, and fills in its defaults. It needs no
-// cluster.
+// Validates a service (types.d.ts) that comes from a form, a link or localStorage, and fills in its defaults. It needs
+// no cluster.
 import { t } from '../i18n/index.js'
 import { isReservedTopic } from '../state/internal-topics.js'
 import {
@@ -79,14 +79,20 @@ const withAlias = (check) => (given, place) => {
   return alias === null || alias === one.name ? one : { ...one, alias }
 }
 
-/** The reader must see what would run. U+2028, for example, ends a comment in the middle of a line. */
+/**
+ * Refuses invisible characters, because the user must see all the code that would run. U+2028, for example, ends a
+ * comment in the middle of a line.
+ */
 const visibleCode = where(
   text(LIMITS.handlerBytes),
   (one) => !/[^\P{Cc}\n\t]|[\u2028-\u202e\u2066-\u2069\ufeff]/u.test(one),
   () => t('setup.hidden'),
 )
 
-/** `handle` anywhere, or any function at the start. The group that matches has its name. */
+/**
+ * Patterns of code that is wrapped in a function: `handle` anywhere, or any function at the start. The first group
+ * captures the function's name.
+ */
 const WRAPPERS = [
   /\bfunction\s+(handle)\b/,
   /^(?:async\s+)?function\s+(\w+)/,
@@ -94,7 +100,7 @@ const WRAPPERS = [
 ]
 
 /**
- * True if its lines are inside a function that nothing calls.
+ * Whether a handler's code is inside a function that nothing calls.
  * @param {string} text
  */
 function isWrapped(text) {
@@ -192,7 +198,7 @@ export const defaultsOf = (broker) => ({ ...SERVICES[broker]({ name: '-' }, ''),
 const distinct = (places) => [...new Map(places.map((one) => [JSON.stringify(one), one])).values()]
 
 /**
- * Returns a copy with all defaults.
+ * Validates a service, and returns a copy with all defaults.
  * @template {Broker} Name
  * @param {Name} broker
  * @param {unknown} given
@@ -202,6 +208,7 @@ const distinct = (places) => [...new Map(places.map((one) => [JSON.stringify(one
 export function checkService(broker, given, place = 'service') {
   const { handler: code, ...service } = SERVICES[broker](given, place)
   const hasHandler = Boolean(code?.trim()) && service.inputs.length > 0
+
   const [inputs, outputs] = [service.inputs, service.outputs].map((places) => {
     if (!hasHandler) for (const one of places) delete one.alias
     return distinct(places)
@@ -209,6 +216,7 @@ export function checkService(broker, given, place = 'service') {
   if (!inputs.length && !outputs.length) throw new SetupError(`${place}.inputs`, t('setup.idle'))
   if (service.options.durable && (service.instances > 1 || inputs.filter(({ kind }) => kind === 'topic').length !== 1))
     throw new SetupError(`${place}.options.durable`, t('setup.durable'))
+
   /** @type {unknown} */
   const checked = {
     ...service,
@@ -221,12 +229,12 @@ export function checkService(broker, given, place = 'service') {
 }
 
 /**
- * The services of one system.
+ * Validates the services of one system, each alone and all together.
  * @template {Broker} Name
  * @param {Name} broker
  * @param {unknown} given
  * @param {string} place
- * @param {ServiceOf<Name>[]} [more] made of the clients of an earlier version
+ * @param {ServiceOf<Name>[]} [more] the services that were converted from an earlier version's clients
  */
 export function checkServices(broker, given, place, more = []) {
   const services = [...list((one, at) => checkService(broker, one, at), LIMITS.allInstances)(given, place), ...more]
@@ -235,21 +243,23 @@ export function checkServices(broker, given, place, more = []) {
       throw new SetupError(`${place}[${at}].name`, t('setup.twice', { name }))
   if (services.reduce((sum, { instances }) => sum + instances, 0) > LIMITS.allInstances)
     throw new SetupError(place, t('setup.instances', { max: LIMITS.allInstances }))
+
   const circling = inDeadCycle(broker, services)
   if (circling) throw new SetupError(place, t('setup.deadCycle', { name: circling.name }))
   return services
 }
 
 /**
- * The first that would get its own dead letters back. Nothing would end that, since they are no outputs.
+ * The first service that would get its own dead letters back. Such a cycle would never end, because the limit for
+ * runaways counts only outputs.
  * @param {Broker} broker
  * @param {Service[]} all
  */
 export function inDeadCycle(broker, all) {
-  const after = new Map(all.map((one) => [one, readersAmong(all, deadLettersOf(broker, one))]))
+  const deadLetterReaders = new Map(all.map((one) => [one, readersAmong(all, deadLettersOf(broker, one))]))
   return all.find((service) => {
-    const reached = new Set(after.get(service))
-    for (const one of reached) for (const next of after.get(one) ?? []) reached.add(next)
+    const reached = new Set(deadLetterReaders.get(service))
+    for (const one of reached) for (const next of deadLetterReaders.get(one) ?? []) reached.add(next)
     return reached.has(service)
   })
 }
@@ -258,7 +268,7 @@ export function inDeadCycle(broker, all) {
  * @param {object} values
  * @param {object} defaults
  */
-const differing = (values, defaults) =>
+const withoutDefaults = (values, defaults) =>
   Object.fromEntries(
     Object.entries(values).filter(
       ([field, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, field)),
@@ -272,11 +282,11 @@ const differing = (values, defaults) =>
  */
 export function briefService(broker, service) {
   const defaults = defaultsOf(broker)
-  return differing(
+  return withoutDefaults(
     {
       ...service,
-      retry: differing(service.retry, defaults.retry),
-      options: differing(service.options, defaults.options),
+      retry: withoutDefaults(service.retry, defaults.retry),
+      options: withoutDefaults(service.options, defaults.options),
     },
     { ...defaults, retry: {}, options: {}, text: defaultText(!service.inputs.length) },
   )

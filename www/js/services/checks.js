@@ -1,9 +1,10 @@
-// The parts from which the checks of services and setups are built. Each returns its value with the defaults, or
-// throws.
+// Validators from which the checks of services and setups are composed. Each returns its value with the defaults filled
+// in, or throws a `SetupError`.
 import { isLong } from '../formats/exact-json.js'
 import { t } from '../i18n/index.js'
 
 /**
+ * Validates a value. `place` is the value's path in the JSON, for the error.
  * @template Value
  * @typedef {(given: unknown, place: string) => Value} Check
  */
@@ -47,6 +48,7 @@ export const RESERVED_PROPERTIES = ['destination', 'receipt', 'transaction', 'co
 export const ARRAY_HEADERS = ['CC', 'BCC']
 const PLACE_CHARS_MAX = 120
 
+/** A value in a service or a setup is invalid. */
 export class SetupError extends Error {
   name = 'SetupError'
 

@@ -7,6 +7,7 @@ import { servicesDatabase } from '../state/clusters.js'
 import { randomHex } from './messages.js'
 
 /**
+ * An entry of the object store.
  * @typedef {object} Row
  * @property {string[]} key without the broker
  * @property {unknown} value
@@ -16,11 +17,13 @@ import { randomHex } from './messages.js'
  * @typedef {Row | { prefix: string[] }} Change
  */
 /**
+ * Changes that wait to be stored together.
  * @typedef {object} Write
  * @property {Change[]} changes
  * @property {(isStored: boolean) => void} resolve
  */
 /**
+ * The callbacks by which the database reports trouble.
  * @typedef {object} Listener
  * @property {() => void} failed a claim or a write has failed, and `failure` says why
  * @property {() => void} fenced a write has found that another tab has claimed the rows
@@ -31,11 +34,12 @@ const STORE = 'rows'
 export const RETRY_MS = 1000
 
 /**
- * An array sorts after every string.
+ * The range of all keys with a prefix. It relies on IndexedDB sorting an array after every string.
  * @param {string[]} prefix
  */
 const rangeOf = (prefix) => IDBKeyRange.bound(prefix, [...prefix, []])
 
+/** Reads and writes one broker's rows, and retries failed writes for as long as this tab holds the claim. */
 export class ServiceDatabase {
   #cluster
   #broker
@@ -46,7 +50,7 @@ export class ServiceDatabase {
   #token = ''
 
   /**
-   * The oldest first. All that wait share the next transaction.
+   * The writes that wait, the oldest first. They all share the next transaction.
    * @type {Write[]}
    */
   #queue = []

@@ -1,12 +1,12 @@
-// Where a message waits that a handler has sent with a delay. The place is made at its first use, and its name says all
-// about it.
+// Names the topic or queue in which a message waits when a handler has sent it with a delay. It is created at its first
+// use, and its name holds the delay and the destination, as in `delay.5s.to.orders`.
 /** @import { Broker, Place, Service } from './types.js' */
 import { isSamePlace } from './model.js'
 
 const NAME = /^delay\.([1-9]\d{0,7})(ms|s)\.(to|via)\.(.*)$/s
 
 /**
- * Null on ActiveMQ, which schedules the message.
+ * The place in which messages for this output wait, or null on ActiveMQ, which schedules messages itself.
  * @type {(broker: Broker, output: Place, ms: number) => Place | null}
  */
 export function delayPlaceOf(broker, { kind, name }, ms) {
@@ -42,7 +42,7 @@ export const delaysOf = (broker, { inputs, outputs }, names) =>
   })
 
 /**
- * Of RabbitMQ's waiting queue. Without a key of its own, a dead letter keeps its routing key.
+ * The arguments of a delay queue on RabbitMQ. Without `x-dead-letter-routing-key`, a dead letter keeps its routing key.
  * @type {(output: Place, ms: number) => object}
  */
 export const delayArgumentsOf = ({ kind, name }, ms) => ({

@@ -1,5 +1,6 @@
-// The handler of one service, and its state. The page keeps the state, so that it outlasts the handler's worker. An
-// instance gets a decision only once its changes and its results are stored, so no message is acknowledged before that.
+// A handler is the JavaScript that the user writes for a service. This file runs it in a sandbox, and keeps its state
+// and its outbox on the page, so that they outlast the sandbox's worker. An instance gets the handler's decision only
+// once the changes of both are stored, so no message is acknowledged before that.
 import { t } from '../i18n/index.js'
 import { LIMITS } from './checks.js'
 import { noteHandled } from './handled.js'
@@ -28,6 +29,7 @@ export function allowHandlers(services) {
 /** @param {string} [text] */
 export const needsConsent = (text = '') => text !== '' && !allowed.has(text)
 
+/** The handler of one service. All instances of the service share it. */
 export class Handler {
   #text = ''
   #store
@@ -35,16 +37,16 @@ export class Handler {
   #sandbox = null
 
   /**
-   * All instances share the state, so they take turns.
+   * Each run waits for the one before it, because all instances share the state.
    * @type {Promise<unknown>}
    */
-  #turn = Promise.resolve()
+  #lastRun = Promise.resolve()
 
   /** @type {{ error: HandlerError, until: number } | null} */
-  #failed = null
+  #lastError = null
   /** @type {HandlerError | undefined} */
   #warning
-  #chars = 0
+  #stateChars = 0
 
   /**
    * The keys that have changed since the last write, the latest last.
@@ -71,7 +73,7 @@ export class Handler {
   outbox = new Outbox()
   /** @type {import('./types.js').Status['delays']} */
   delays = []
-  /** Since the last error. */
+  /** Whether a call has succeeded since the last error. */
   hasSucceeded = false
 
   /** @param {import('./types.js').HandlerStore} store */
@@ -84,7 +86,7 @@ export class Handler {
   }
 
   get error() {
-    const failed = this.#failed
+    const failed = this.#lastError
     return failed && (!this.hasSucceeded || Date.now() < failed.until) ? failed.error : null
   }
 
@@ -109,11 +111,14 @@ export class Handler {
     return names === undefined ? '' : t(line ? 'handler.ignoresAt' : 'handler.ignores', { names, line: String(line) })
   }
 
-  /** @param {string} [text] */
+  /**
+   * Replaces the handler's source text. Without a text, the service has no handler.
+   * @param {string} [text]
+   */
   use(text = '') {
     if (text === this.#text) return
     this.#text = text
-    this.#failed = null
+    this.#lastError = null
     this.#warning = undefined
     this.delays = []
     this.#restart()
@@ -124,7 +129,7 @@ export class Handler {
    * @param {HandlerError} error
    */
   fail(error) {
-    this.#failed = { error, until: Date.now() + SHOWN_MS }
+    this.#lastError = { error, until: Date.now() + SHOWN_MS }
     this.hasSucceeded = false
   }
 
@@ -136,7 +141,7 @@ export class Handler {
     this.#restart()
     this.state.clear()
     this.outbox = new Outbox()
-    this.#chars = this.forgottenKeys = 0
+    this.#stateChars = this.forgottenKeys = 0
     for (const [key, json] of entries) this.#put(key, json)
     this.#changedKeys.clear()
   }
@@ -160,7 +165,7 @@ export class Handler {
   }
 
   /**
-   * Takes what an instance has reported about the results of messages.
+   * Updates the outbox and the shown error from an instance's report.
    * @param {import('./types.js').Report} report
    */
   note(report) {
@@ -177,16 +182,16 @@ export class Handler {
   }
 
   /**
-   * As `Owner.decide`.
-   * @param {Call[] | null} calls null only compiles it
+   * Runs the handler on the first calls, as `Owner.decide` (types.d.ts) describes.
+   * @param {Call[] | null} calls with null, the handler is only compiled
    * @returns {Promise<Decision[]>}
    */
   async run(calls) {
     /** @type {Decision[]} */
     const decisions = []
-    // Its script may not load, which the next call tries again.
-    this.#turn = this.#turn.then(() => this.#run(calls ?? [], decisions)).catch(() => {})
-    await this.#turn
+    // The sandbox's module may fail to load. The next run then tries again.
+    this.#lastRun = this.#lastRun.then(() => this.#run(calls ?? [], decisions)).catch(() => {})
+    await this.#lastRun
 
     // A call that changes nothing may still rely on an earlier change, as when it skips a duplicate.
     this.#write()
@@ -206,30 +211,36 @@ export class Handler {
   /** @type {(calls: Call[], decisions: Decision[]) => Promise<void>} */
   async #run(calls, decisions) {
     const { Sandbox } = await import('./sandbox.js')
-    if (!this.#text || this.needsConsent || this.#failed?.error.kind === 'syntax') return
+    if (!this.#text || this.needsConsent || this.#lastError?.error.kind === 'syntax') return
     if (!this.#store.isReady()) return
 
-    // Only the last call of a turn may fail.
-    const strandedAt = calls.findIndex((call) => this.outbox.missingFor(call))
-    if (strandedAt >= 0) calls = calls.slice(0, strandedAt + 1)
+    // Only the last call of a run may fail, and a call may fail if its outbox names a removed output.
+    const missingOutputAt = calls.findIndex((call) => this.outbox.missingFor(call))
+    if (missingOutputAt >= 0) calls = calls.slice(0, missingOutputAt + 1)
+
     const sandbox = (this.#sandbox ??= new Sandbox(this.#text, [...this.state], (error) => this.fail(error)))
-    // A later call of the same turn may have set a key again.
+    // A later call of the same run may have set a forgotten key again.
     const forgotten = this.#forgotten.splice(0).filter((key) => !this.state.has(key))
     await sandbox.ask({ calls, forgotten, delays: this.delays }, (answer) => {
       const call = calls.at(decisions.length)
       decisions.push(
-        this.#take(call, call && answer.error?.kind !== 'syntax' ? this.#withUnstored(call, answer) : answer),
+        this.#applyAnswer(call, call && answer.error?.kind !== 'syntax' ? this.#withOutboxSends(call, answer) : answer),
       )
     })
+
     if (sandbox.isEnded && sandbox === this.#sandbox) this.#restart()
   }
 
-  /** @type {(call: Call, answer: import('./sandbox.js').Answer) => import('./sandbox.js').Answer} */
-  #withUnstored(call, answer) {
+  /**
+   * Adds to an answer the sends of earlier attempts that the broker has not stored.
+   * @type {(call: Call, answer: import('./sandbox.js').Answer) => import('./sandbox.js').Answer}
+   */
+  #withOutboxSends(call, answer) {
     const name = this.outbox.missingFor(call)
     const own = answer.error ? [] : answer.sends
     if (name && !own.length)
       return { ...answer, error: { kind: 'refused', message: t('handler.error.unstored', { name }), line: null } }
+
     const sends = this.outbox.complete(call, own, answer.changes.length > 0)
     if (!answer.error || !sends.length) return { ...answer, sends }
     // The run before the crash has succeeded, and a dead letter would lose its results.
@@ -237,20 +248,26 @@ export class Handler {
     return { ...answer, sends, error: null }
   }
 
-  /** @type {(call: Call | undefined, answer: import('./sandbox.js').Answer) => Decision} */
-  #take(call, answer) {
+  /**
+   * Applies an answer to the state, records the attempt, and returns the decision for the runner.
+   * @type {(call: Call | undefined, answer: import('./sandbox.js').Answer) => Decision}
+   */
+  #applyAnswer(call, answer) {
     const { sends, changes, error, warning } = answer
     this.#warning ??= warning
+
     if (call && error?.kind !== 'syntax')
       noteHandled(call, {
         sends: error ? [] : sends,
         changes: changes.map(([key, after]) => ({ key, before: this.state.get(key) ?? null, after })),
         error: error?.message ?? '',
       })
+
     for (const { output, delay: ms } of error ? [] : sends)
       if (ms && !this.delays.some((one) => one.output === output && one.ms === ms)) this.delays.push({ output, ms })
     for (const [key, json] of changes) this.#put(key, json)
     if (changes.length) this.outbox.startStoring()
+
     this.hasSucceeded = true
     if (!error) return sends
     this.fail(error)
@@ -258,6 +275,7 @@ export class Handler {
   }
 
   /**
+   * Sets a key of the state, and evicts the keys that were changed longest ago while the state is over its limits.
    * @param {string} key
    * @param {string | null} json null deletes it
    */
@@ -266,12 +284,15 @@ export class Handler {
     const before = state.get(key)
     this.#changedKeys.delete(key)
     this.#changedKeys.add(key)
-    if (state.delete(key)) this.#chars -= key.length + (before?.length ?? 0)
+
+    if (state.delete(key)) this.#stateChars -= key.length + (before?.length ?? 0)
     if (json === null) return
+
     state.set(key, json)
-    this.#chars += key.length + json.length
+    this.#stateChars += key.length + json.length
+
     for (const oldest of state.keys()) {
-      if (state.size <= LIMITS.stateKeys && this.#chars <= LIMITS.stateChars) break
+      if (state.size <= LIMITS.stateKeys && this.#stateChars <= LIMITS.stateChars) break
       this.#put(oldest, null)
       this.#forgotten.push(oldest)
       this.forgottenKeys++

@@ -1,5 +1,5 @@
-// Turns what earlier releases have stored into today's services. Links up to version 3, and localStorage's version 1,
-// had clients.
+// Converts what earlier releases have stored into services. Links up to version 3, and version 1 in localStorage, had
+// lists of consumers and producers instead.
 import { checkService } from './check.js'
 import { LIMITS, byteLength, list, object, text, whole } from './checks.js'
 import { asTemplate, hasBlanks, numbered } from './model.js'
@@ -18,7 +18,7 @@ export const DEMO = {
   text: '{latte|mocha|tea|cocoa|chai}',
 }
 
-/** The values that those versions left out. */
+/** The defaults of a consumer, which those versions did not store. */
 export const MEMBER = {
   ...{ group: 'readers', topics: [], clientId: 'reader', kind: 'classic', assignor: 'range', perSecond: 0 },
   ...{ sessionTimeout: 10_000, maxPollInterval: 60_000, commit: 'auto', commitInterval: 1000, fromBeginning: true },
@@ -32,7 +32,8 @@ const LIST_MAX = 100
 const NAME_CHARS = 80
 const interval = whole(100, 3_600_000)
 /**
- * Those versions filled in only `{n}`. What is no text is left to the service's check.
+ * Escapes the placeholders that those versions did not fill in. A value that is not a string is left for the service's
+ * check to refuse.
  * @param {unknown} given
  */
 const template = (given, kept = ['{n}']) => (typeof given === 'string' ? asTemplate(given, kept) : given)
@@ -66,6 +67,7 @@ const KAFKA = {
     whole(1, 1_000_000)(rate, `${place}.rate`)
     whole(0, 1_000_000_000)(count, `${place}.count`)
     whole(1, LIMITS.instances)(producers, `${place}.producers`)
+
     const instances = count % producers ? 1 : producers
     const hasKeys = distribution !== 'none' && keys !== 0
     return {
@@ -87,7 +89,7 @@ const KAFKA = {
 export const KAFKA_LISTS = Object.keys(KAFKA)
 
 /**
- * Kafka's clients could have the same name, so later ones get a number.
+ * Converts Kafka's clients into services. Clients could share a name, so later ones get a number.
  * @param {Json} clients with `members`, `producers`, `generators` and `demo`
  * @param {string[]} [taken] gets their names
  */
@@ -101,6 +103,7 @@ export function fromKafkaClients(clients, taken = []) {
     taken.push(taken.includes(name) ? numbered(name, taken, 2) : name)
     return checkService('kafka', { ...draft, name: taken.at(-1) }, place)
   }
+
   const services = KAFKA_LISTS.flatMap((kind) =>
     list(object, LIST_MAX)(clients[kind], kind).map((one, at) =>
       named({ ...KAFKA[kind](one, `${kind}[${at}]`), running: one.running }, `${kind}[${at}]`),
@@ -110,7 +113,8 @@ export function fromKafkaClients(clients, taken = []) {
 }
 
 /**
- * Links up to version 4, and localStorage up to version 2, filled in no routing key.
+ * Escapes the placeholders in routing keys, since links up to version 4 and localStorage up to version 2 sent them
+ * literally.
  * @param {import('./types.js').Service} service
  */
 export function keepRoutingKeys({ outputs }) {
@@ -148,7 +152,7 @@ export function repeating(message) {
 }
 
 /**
- * A consumer or a repeating producer.
+ * Converts a queue's consumer or a repeating producer into a service.
  * @param {'rabbitmq' | 'activemq'} broker
  * @param {unknown} given
  * @param {string} place
@@ -165,12 +169,14 @@ export function fromQueueClient(broker, given, place) {
     from,
     ...options
   } = object(given, place)
+
   if (message) {
     const rate = 1000 / interval(everyMs, `${place}.everyMs`)
     const fields = repeating(object(message, `${place}.message`))
     const texts = { text: template(fields.text), key: template(fields.key, []) }
     return checkService(broker, { name, running, rate, ...fields, ...texts }, place)
   }
+
   const bound = list(object, LIST_MAX)(bindings, `${place}.bindings`)
   const exchanges = (bound.length ? bound : [{}]).map(({ exchange, key, ...rest }) => ({
     kind: 'exchange',

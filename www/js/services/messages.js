@@ -1,4 +1,4 @@
-// The messages that services send.
+// Builds the messages that services send, and reads the headers (`Stamp` in types.d.ts) by which the page follows them.
 import { fill } from './model.js'
 
 /**
@@ -10,7 +10,7 @@ import { fill } from './model.js'
 const HOT_SHARE = 0.8
 const FILLER = 'the quick brown fox jumps over the lazy dog; '
 const TRACEPARENT = /^00-([\da-f]{32})-[\da-f]{16}-[\da-f]{2}$/
-/** The headers of tabmq, and those of a broker's own. */
+/** For each broker, the names of the headers that belong to tabmq or to the broker. */
 const RESERVED = {
   kafka: /^(traceparent$|tabmq_)/,
   rabbitmq:
@@ -20,7 +20,7 @@ const RESERVED = {
       'receipt|redelivered|reply-to|scheduledJobId|subscription|timestamp|transaction|transformation)$|tabmq_|x-tabmq-|JMS|AMQ_)',
   ),
 }
-/** Kafka's answers to a message that it will never take. */
+/** Kafka's errors for a message that it will never accept, so that a retry is useless. */
 export const REFUSALS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD']
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const { random, floor } = Math
@@ -49,7 +49,7 @@ export const randomHex = (digits) =>
   ).join('')
 
 /**
- * Sets a key, and forgets the one that was set longest ago.
+ * Sets a key in a map of at most `max` entries, and evicts the key that was set longest ago.
  * @template Value
  * @param {Map<string, Value>} map
  * @param {string} key
@@ -62,7 +62,7 @@ export function remember(map, key, value, max) {
 }
 
 /**
- * Its part of a route. That of a handler ends with `*`.
+ * How a service appears in a message's route: its escaped name, followed by `*` if it has a handler.
  * @param {Service} service
  */
 export const stepOf = ({ name, handler }) =>
@@ -72,7 +72,7 @@ export const stepOf = ({ name, handler }) =>
 export const stepsOf = ({ headers }) => headers?.tabmq_route?.split('/') ?? []
 
 /**
- * The id of the sent message that it has come of; '' if it has none.
+ * The id of the original message from which this one descends, or '' if it has none.
  * @param {Outgoing} message
  */
 export const idOf = ({ headers }) => headers?.tabmq_id ?? TRACEPARENT.exec(headers?.traceparent ?? '')?.[1] ?? ''
@@ -87,7 +87,8 @@ export function parseId(id) {
 }
 
 /**
- * A message that no service has sent has no route, so its span tells it from others of its trace.
+ * The services that a message has passed. One that no service has sent gets `/` and its `traceparent` instead, whose
+ * span distinguishes it from the other messages of its trace.
  * @param {Outgoing} message
  */
 export const routeOf = ({ headers }) => headers?.tabmq_route ?? `/${headers?.traceparent}`
@@ -107,7 +108,7 @@ export function chanceOf(facts) {
 }
 
 /**
- * Twelve hex digits.
+ * A hash of these facts, as twelve hex digits.
  * @param {unknown[]} facts
  */
 const digestOf = (facts) =>
@@ -120,7 +121,7 @@ const digestOf = (facts) =>
     .join('')
 
 /**
- * Tells a send from all others, but not from its repeats.
+ * The id of the send that has produced a message. A repeat of that send has the same id, and no other send does.
  * @param {import('./types.js').Incoming} message
  */
 export function sendIdOf(message) {
@@ -129,9 +130,10 @@ export function sendIdOf(message) {
 }
 
 /**
- * The id of a send that comes of another. Only its first part, which is the first message's id, differs between runs.
+ * Derives the id of a send from that of the send which has caused it. Only its first part, the original message's id,
+ * differs between runs.
  * @param {string} sendId
- * @param {unknown[]} facts tell it from the other results of that send
+ * @param {unknown[]} facts what distinguishes it from the other results of the same cause
  */
 export function sendIdAfter(sendId, facts) {
   const [, first, way] = /^(.*)-([\da-f]{12})$/.exec(sendId) ?? [null, sendId, '']
@@ -188,7 +190,7 @@ export const ownHeadersOf = (broker, all = {}) =>
 const traceAfter = (parent = '') => `00-${TRACEPARENT.exec(parent)?.[1] ?? randomHex(32)}-${randomHex(16)}-01`
 
 /**
- * The headers of services among those of a message.
+ * Picks the headers that services set from all headers of a message.
  * @param {Record<string, unknown>} [headers]
  * @returns {import('./types.js').Stamp}
  */
@@ -201,7 +203,7 @@ export const stampOf = ({ traceparent, tabmq_id, tabmq_route, tabmq_attempt, tab
 })
 
 /**
- * True if it is this service's own output again, and no handler has sent it there.
+ * Whether a message has already passed this service, and no handler has sent it on since.
  * @param {Service} service
  * @param {Outgoing} message
  */
@@ -230,7 +232,7 @@ export function messageOf(service, source, n) {
 }
 
 /**
- * What a service makes of an input.
+ * The message that a service sends for an input. It continues the input's trace and route.
  * @type {(service: Service, input: Outgoing, n: number, sendId: string) => Outgoing}
  */
 export function resultOf(service, { key, value, headers = {}, correlationId }, n, sendId) {

@@ -1,4 +1,5 @@
-// What follows from a service's JSON (types.d.ts). It needs no cluster.
+// Pure functions of a service's settings (types.d.ts): the places that it needs, its templates, and the load that it
+// causes. They need no cluster.
 
 /**
  * @typedef {import('./types.js').Broker} Broker
@@ -6,7 +7,7 @@
  * @typedef {import('./types.js').Service} Service
  */
 
-/** A chain of services that each repeat `{body}` would double it again and again. */
+/** The limit of a filled template. A chain of services that each use `{body}` twice would double it at every step. */
 const FILLED_CHARS_MAX = 100_000
 
 /** @type {Record<Broker, Place['kind'][]>} */
@@ -92,7 +93,7 @@ export function placesOf(broker, service) {
   return all.filter((one, at) => all.findIndex((other) => isSamePlace(one, other)) === at)
 }
 
-const BLANK = /\{(n|body|[\p{L}\d .-]+(?:\|[\p{L}\d .-]+)+)\}/gu
+const PLACEHOLDER = /\{(n|body|[\p{L}\d .-]+(?:\|[\p{L}\d .-]+)+)\}/gu
 
 /**
  * Fills in `{n}`, `{tea|cake}` and `{body}`.
@@ -102,7 +103,7 @@ const BLANK = /\{(n|body|[\p{L}\d .-]+(?:\|[\p{L}\d .-]+)+)\}/gu
  */
 export function fill(template, n, body = '{body}') {
   let room = FILLED_CHARS_MAX
-  return template.replace(BLANK, (_, name) => {
+  return template.replace(PLACEHOLDER, (_, name) => {
     const words = name === 'n' ? [String(n)] : name === 'body' ? [body] : name.split('|')
     const word = words[(n - 1) % words.length].slice(0, room)
     room -= word.length
@@ -129,7 +130,7 @@ export const needsNewFormat = ({ handler, outputs }) => Boolean(handler) || outp
  * @param {string[]} kept the blanks that stay
  */
 export const asTemplate = (text, kept) =>
-  text.replace(BLANK, (blank, name) =>
+  text.replace(PLACEHOLDER, (blank, name) =>
     blank === '{body}' || kept.includes(blank) ? blank : `{${name.replace(/./u, '{$&|$&}')}}`,
   )
 
@@ -141,7 +142,7 @@ export const sizeOf = ({ options, text, key }) =>
   Math.max(('size' in options && options.size) || text.length, key.length)
 
 /**
- * What the running ones ask of the tab.
+ * The load that the running services put on the tab.
  * @param {Service[]} services
  */
 export function loadOf(services) {
@@ -159,9 +160,12 @@ export function loadOf(services) {
 
 /** More than a light load starts only when the user says so. */
 export const LIGHT_LOAD = { instances: 64, perSecond: 2000, bytesPerSecond: 500_000 }
-/** Of one message, on its way through all services. */
+/** The most copies that one message may become on its way through all services, in a light load. */
 const COPIES_MAX = 1000
-/** Per second, if each instance got each message. The clients of queues run on the page's thread. */
+/**
+ * The most deliveries per second in a light load, if each instance got each message. It applies only to the clients of
+ * queues, which run on the page's thread.
+ */
 const DELIVERIES_MAX = 5000
 
 /**

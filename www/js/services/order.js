@@ -6,15 +6,15 @@
 import { parseId, remember } from './messages.js'
 
 /**
- * @import { Message, Part } from './balance.js'
+ * @import { Message, Delivery } from './balance.js'
  */
 /**
- * A service has completed a part of a message.
+ * A service has completed a delivery of a message.
  * @typedef {object} Pass
- * @property {string} id the message's
- * @property {number} number the message's, in its source's order
+ * @property {string} id the message's id
+ * @property {number} number the message's number in its source's order
  * @property {string} stream
- * @property {number} turn its position among all passes
+ * @property {number} sequence its position among all passes
  */
 
 /** The most streams whose order is checked. The ones that were seen longest ago are forgotten. */
@@ -22,8 +22,9 @@ const STREAMS_MAX = 5000
 /** A message's last pass is compared with so many others of its stream. */
 const LAST_PASSES_MAX = 20
 
+/** Remembers enough of each stream to tell which of its messages were completed out of order. */
 export class OrderCheck {
-  #turns = 0
+  #passCount = 0
 
   /**
    * The highest number that each stream has had.
@@ -40,20 +41,20 @@ export class OrderCheck {
   /**
    * Notes a pass. True if a later message has come the same way before it.
    * @param {Message} message
-   * @param {Part} part
+   * @param {Delivery} delivery
    * @param {string} key
    */
-  passed(message, part, key) {
+  passed(message, delivery, key) {
     const id = parseId(message.id)
-    if (!id || earlierKeys(part) === null) return false
+    if (!id || earlierKeys(delivery) === null) return false
 
     const { series, number } = id
-    const streamOf = (/** @type {Part} */ one) =>
+    const streamOf = (/** @type {Delivery} */ one) =>
       `${series} ${one.route} ${one.subscription} ${earlierKeys(one)} ${key}`
-    const stream = streamOf(part)
-    const first = firstPassOf(part)
-    const turn = ++this.#turns
-    message.passes.push({ id: message.id, number, turn, stream: first === part ? stream : streamOf(first) })
+    const stream = streamOf(delivery)
+    const first = firstPassOf(delivery)
+    const sequence = ++this.#passCount
+    message.passes.push({ id: message.id, number, sequence, stream: first === delivery ? stream : streamOf(first) })
 
     const highest = this.#highest.get(stream) ?? 0
     remember(this.#highest, stream, Math.max(highest, number), STREAMS_MAX)
@@ -84,11 +85,11 @@ export class OrderCheck {
  * @param {Pass} pass
  * @param {Pass} other
  */
-const overtakes = (pass, other) => pass.number > other.number && pass.turn < other.turn
+const overtakes = (pass, other) => pass.number > other.number && pass.sequence < other.sequence
 
 /**
- * The sends that have brought a part. A source's own message has none that count.
- * @param {Part} part
+ * The sends that have led to a delivery. For a source's own message, none count.
+ * @param {Delivery} delivery
  */
 function sendsOf({ route, origins, ofRoute }) {
   if (!route.includes('/')) return []
@@ -96,33 +97,33 @@ function sendsOf({ route, origins, ofRoute }) {
 }
 
 /**
- * Its earliest ancestor that the same service has read, or else itself. It must have `earlierKeys`, which rules out a
- * cycle.
- * @param {Part} part
+ * The earliest ancestor of a delivery that the same service has read, or else the delivery itself. The caller must have
+ * checked that `earlierKeys` is not null, which rules out a cycle.
+ * @param {Delivery} delivery
  */
-function firstPassOf(part) {
-  let first = part
-  for (let one = sendsOf(part)[0]?.parent; one; one = sendsOf(one)[0]?.parent)
-    if (one.subscription === part.subscription || (one.reader && one.reader === part.reader)) first = one
+function firstPassOf(delivery) {
+  let first = delivery
+  for (let one = sendsOf(delivery)[0]?.parent; one; one = sendsOf(one)[0]?.parent)
+    if (one.subscription === delivery.subscription || (one.reader && one.reader === delivery.reader)) first = one
   return first
 }
 
 /**
- * The keys that it had on its way. Only messages that shared each of them were promised an order. Null if it lacked
- * one.
- * @param {Part} part
- * @param {Map<Part, string | null>} known
+ * The keys that a delivery's ancestors had, or null if one had none. Only messages that shared all these keys were
+ * promised an order.
+ * @param {Delivery} delivery
+ * @param {Map<Delivery, string | null>} known
  * @returns {string | null}
  */
-function earlierKeys(part, known = new Map()) {
-  if (!part.route.includes('/')) return ''
-  if (!known.has(part)) {
-    known.set(part, null)
-    const ways = sendsOf(part).map(({ parent, key }) => {
+function earlierKeys(delivery, known = new Map()) {
+  if (!delivery.route.includes('/')) return ''
+  if (!known.has(delivery)) {
+    known.set(delivery, null)
+    const keyPaths = sendsOf(delivery).map(({ parent, key }) => {
       const before = parent && key ? earlierKeys(parent, known) : null
       return before === null ? null : `${before} ${key}`
     })
-    if (new Set(ways).size === 1) known.set(part, ways[0])
+    if (new Set(keyPaths).size === 1) known.set(delivery, keyPaths[0])
   }
-  return known.get(part) ?? null
+  return known.get(delivery) ?? null
 }

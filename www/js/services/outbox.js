@@ -1,6 +1,7 @@
-// What a handler has sent, until the broker has stored it. After a crash or a refusal, the handler runs again with the
-// state that these messages have left, and may then send nothing, as in a join. The outbox adds what that run leaves
-// out.
+// The transactional outbox of a handler: it keeps what the handler has sent until the broker has stored it.
+//
+// After a crash or a refusal, the handler runs again on the same message, but with the state that its first run has
+// left. It may then send nothing, as in a join. The outbox adds the sends that the second run leaves out.
 /** @import { Call, HandlerChange, Send } from './types.js' */
 import { sendIdsOf } from './messages.js'
 
@@ -13,11 +14,13 @@ const isSend = ({ output, value, key = '', routingKey = '', delay = 0, headers =
   [delay, tried?.at, tried?.index].every((one) => Number.isSafeInteger(one) && Number(one) >= 0)
 
 /**
- * A second run may give another value the same id. A topic has U+FFFD in place of a lone surrogate.
+ * What makes two sends the same. It includes the value, because a second run may give another value the same id. Lone
+ * surrogates are replaced, because a topic stores them as U+FFFD.
  * @type {(sendId: string | undefined, value: string) => string}
  */
 export const identityOf = (sendId, value) => `${sendId} ${value.replace(/\p{Cs}/gu, '\ufffd')}`
 
+/** The unconfirmed sends of one handler, by the message that has caused them. */
 export class Outbox {
   /**
    * By the origin of the message that has caused them, the oldest first.
@@ -31,7 +34,7 @@ export class Outbox {
    */
   #changed = null
 
-  /** All that has to be stored. */
+  /** The outbox in its stored form. It is empty until `startStoring` is called. */
   get rows() {
     return this.#changed ? [...this.#sends].map(([origin, sends]) => ({ origin, sends })) : []
   }
@@ -43,7 +46,7 @@ export class Outbox {
     this.#changed ??= new Set()
   }
 
-  /** For another handler, which has stored none of these yet. */
+  /** Makes a copy for another handler, with every entry marked as not stored yet. */
   copy() {
     const copy = new Outbox()
     copy.#sends = new Map(this.#sends)
@@ -67,7 +70,7 @@ export class Outbox {
   }
 
   /**
-   * Adds the sends of earlier runs that are not among these, and keeps them all.
+   * Remembers the sends of a run. Returns them, preceded by the sends of earlier runs that this one has left out.
    * @param {Call} call
    * @param {Send[]} sends
    * @param {boolean} changesState true if this run has changed the state
@@ -100,7 +103,7 @@ export class Outbox {
   }
 
   /**
-   * An output of a message's unstored sends that the service no longer has.
+   * The name of a removed output for which this message still has an unconfirmed send, if there is one.
    * @param {Call} call
    */
   missingFor({ origin, outputs }) {
@@ -108,7 +111,7 @@ export class Outbox {
   }
 
   /**
-   * The broker has refused a result of each of these messages.
+   * Notes that the broker has refused a result of each of these messages.
    * @param {string[]} origins
    */
   markRefused(origins) {

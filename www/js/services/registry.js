@@ -26,7 +26,10 @@ const stateText = text(3 * LIMITS.stateChars)
 const savedState = list(record({ key: stateText, json: stateText }), LIMITS.stateKeys)
 const savedInstances = list(record({ name, isWanted: flag(true) }), LIMITS.instances)
 
-/** @template {import('./types.js').Instance} Instance */
+/**
+ * Loads, saves and runs the systems of one broker: one for each virtual host.
+ * @template {import('./types.js').Instance} Instance
+ */
 export class Registry extends Notifier {
   /** @type {TabLock | null} */
   #lock = null
@@ -35,10 +38,10 @@ export class Registry extends Notifier {
   /** @type {Map<string, System<Instance>>} */
   #systems = new Map()
   /** Aborted when this tab gets or loses the lock. */
-  #tenure = new AbortController()
+  #lockTerm = new AbortController()
 
   /**
-   * From getting the lock until the stored services are read.
+   * Pending from when this tab gets the lock until the stored services are read.
    * @type {Promise<void> | null}
    */
   #loading = null
@@ -80,7 +83,7 @@ export class Registry extends Notifier {
     return this.#lock?.isHeld === false
   }
 
-  /** False also while it is not known yet which tab runs them. */
+  /** Whether this tab runs the services. It is false while that is not known yet. */
   get isHere() {
     return this.#lock ? this.#lock.isHeld && !this.#loading : !this.saved.isShared
   }
@@ -167,14 +170,14 @@ export class Registry extends Notifier {
     addEventListener('pageshow', ({ persisted }) => persisted && location.reload())
     this.#lock = new TabLock(this.saved.key, () => this.#lockChanged())
     await this.#lock.request()
-    await (this.isElsewhere ? this.#follow(this.#tenure.signal) : this.#loading)
+    await (this.isElsewhere ? this.#follow(this.#lockTerm.signal) : this.#loading)
     this.changed()
   }
 
   #lockChanged() {
-    this.#tenure.abort()
-    this.#tenure = new AbortController()
-    const { signal } = this.#tenure
+    this.#lockTerm.abort()
+    this.#lockTerm = new AbortController()
+    const { signal } = this.#lockTerm
 
     this.storage.release()
     this.#loading = this.isElsewhere ? null : this.#takeOver(signal)
@@ -202,9 +205,12 @@ export class Registry extends Notifier {
     this.resume()
   }
 
-  /** A tab that has lost the lock hears of that soon. If this one keeps it, it was a late claim of the last holder. */
+  /**
+   * Claims the storage again after a while. A tab that has really lost the lock hears of that soon. If this tab still
+   * holds it by then, the conflict came from a late claim by the previous holder.
+   */
   #claimAgain() {
-    const { signal } = this.#tenure
+    const { signal } = this.#lockTerm
     setTimeout(() => signal.aborted || this.#lockChanged(), RETRY_MS)
   }
 
@@ -231,10 +237,12 @@ export class Registry extends Notifier {
     for (const instance of all) Object.assign(instance, { isWanted: false }).end('stopped')
   }
 
+  /** Replaces this tab's services with the saved ones. */
   read() {
     const saved = this.storage.read()
     this.isNew &&= !saved
     this.clear()
+
     /** @type {Service[]} */
     const started = []
     this.saved.intact(this.restore(saved), ({ vhost, service: given, instances, state, outbox, isAllowed }) => {
@@ -243,11 +251,14 @@ export class Registry extends Notifier {
       if (typeof vhost !== 'string' || system.get(service.name) || system.instances.length >= LIMITS.allInstances)
         throw new TypeError()
       if (Number(saved?.version) < 3) keepRoutingKeys(service)
+
       const hasRun = service.running && isSource(service) && service.count > 0
       // A reload must be a way out of too much load, and a source with a count would send its messages twice.
       service.running &&= app.isPlayground && isLight([...started, service]) && !hasRun
+
       const rows = savedState(state, '').toReversed()
       for (const { json } of rows) JSON.parse(json)
+
       if (isAllowed === true) allowHandlers([service])
       const entry = Object.assign(system.enter(service, savedInstances(instances, '')), { hasRun })
       entry.handler.restore(rows.map(({ key, json }) => [key, json]))
@@ -257,7 +268,7 @@ export class Registry extends Notifier {
     this.changed()
   }
 
-  /** True if it was written. */
+  /** Saves the services if this tab runs them. Returns true if they were written. */
   save() {
     if (!this.#maySave) return false
     this.isNew = false

@@ -1,5 +1,8 @@
-// What an instance of a service does, on any broker, from one start to its end. An adapter connects it to a real
-// client.
+// The processing loop of one instance of a service, from its start to its end. A source produces messages at its rate.
+// Any other service works on each message that it receives, sends the results, and only then acknowledges the message,
+// so processing is at least once. A failed attempt is retried, and the message is given up after the last one.
+//
+// The loop is the same on every broker. An `Adapter` (types.d.ts) connects it to a real client.
 import {
   REFUSALS,
   asText,
@@ -25,63 +28,89 @@ import { RUNAWAY, aliasOf, fill, sizeOf } from './model.js'
  * @typedef {import('./types.js').Service} Service
  * @typedef {import('./types.js').Incoming} Incoming
  * @typedef {import('./types.js').Outgoing} Outgoing
- * @typedef {{ message: Outgoing, cause?: Incoming, index: number, isStored?: boolean }} Result index: which of its
- *   cause's results it is
- * @typedef {{ output: number, results: Result[] }} Parcel what is sent at once, to one output and with one delay
  * @typedef {import('./types.js').Call} Call
- * @typedef {object} Attempt one of a handler, which has decided
- * @property {'completed' | 'runaway' | 'failed' | 'held'} outcome
- * @property {Parcel[]} unsent
- * @property {boolean} [isAhead] it began without a work time, and is finished even in a stop
  */
 
-/** An instance takes the messages for so much work at once, in ms. Timers are too coarse for each short one. */
+/**
+ * A message that is to be sent to one output.
+ * @typedef {object} Result
+ * @property {Outgoing} message
+ * @property {Incoming} [cause] the received message that led to it, which a source's message lacks
+ * @property {number} index distinguishes it from the other results of the same cause
+ * @property {boolean} [isStored] the broker already has it, so it must not be sent again
+ */
+
+/**
+ * The results that are sent in one call. They have the same output and the same delay.
+ * @typedef {object} Batch
+ * @property {number} output an index into the service's outputs
+ * @property {Result[]} results
+ */
+
+/**
+ * An attempt on one message, after the handler has run and before the message is acknowledged.
+ * @typedef {object} Attempt
+ * @property {'completed' | 'runaway' | 'failed' | 'held'} outcome `held` means that the handler could not run
+ * @property {Batch[]} unsent the results that the broker has not stored yet
+ * @property {boolean} [isPipelined] its results were sent without waiting for earlier messages. Such an attempt has no
+ *   work time, and is finished even if the instance stops
+ */
+
+/** An instance takes enough messages at once for this much work, in ms. Timers are too coarse to time each message. */
 const BATCH_MS = 100
 const BATCH_MAX = 500
-/** A handler's messages take a round trip each, unless it runs ahead of the broker. */
-const HANDLED_MAX = 20
-const AHEAD_MAX = 50
+/** Batches for a handler are smaller, because each message takes a round trip to the broker unless it is pipelined. */
+const HANDLER_BATCH_MAX = 20
+const PIPELINED_BATCH_MAX = 50
 const RESEND_MS = 1000
 const TICK_MS = 20
-/** A source waits when the messages of so many seconds, or so many bytes, are not confirmed. */
-const IN_FLIGHT = { seconds: 2, bytes: 24 << 20, ofGeneratorMin: 1000 }
+/** A source pauses when this many seconds' worth of its messages, or this many bytes, are unconfirmed. */
+const IN_FLIGHT = { seconds: 2, bytes: 24 << 20, generatorMessagesMin: 1000 }
+/** The most messages that a source sends in one call. */
 const SEND_MAX = 2000
-/** How much of a key tells it from the others, when the order is checked. */
+/** The check of the order compares only this many characters of a key. */
 const KEY_CHARS = 100
+/** A comparison of runs reads only this many characters of a body. */
 const COMPARED_CHARS = 10_000
-/** The most messages whose descendants an instance counts. */
-const FAMILIES_MAX = 2000
+/** The most message ids for which an instance counts descendants. */
+const DESCENDANT_COUNTS_MAX = 2000
 /**
- * A service may never get the message at which it is to be killed. One whose number is so many times as high will do.
+ * A comparison kills a service at the message with a given number, but the service may never get that message. So it is
+ * also killed at any message whose number is at least this many times as high.
  */
 const KILL_OVERDUE = 1.2
 
-/** The id of a source's messages, and the number of the last one. */
+/** Starts a source's numbering: `id` is the prefix of its messages' ids, and `n` is the number of the last message. */
 export const newSeries = () => ({ id: randomHex(8), n: 0 })
 
+/** Runs one instance of a service. A runner that has ended can't be started again. */
 export class Runner {
   #adapter
+  /** Ends the current `#sleep` early. */
   #wake = () => {}
-  #isHindered = false
-  #results = 0
+  #hasSendError = false
+  #resultCount = 0
 
   /**
-   * How many messages it has sent because of each id.
+   * For each message id, how many results this instance has sent. `#isRunaway` uses it to stop endless loops.
    * @type {Map<string, number>}
    */
   #descendants = new Map()
 
-  /** @type {Set<Promise<unknown>>} */
-  #busy = new Set()
+  /**
+   * The work and the sends in progress, for which `end` waits.
+   * @type {Set<Promise<unknown>>}
+   */
+  #tasks = new Set()
 
   /**
-   * The messages whose work has begun, and that it still has to settle.
+   * The messages whose work has begun, but which are not yet acknowledged, given up or handed back for a retry.
    * @type {Set<Incoming>}
    */
-  #begun = new Set()
+  #unsettled = new Set()
 
   isEnded = false
-  /** Of a source. `skipped`: due, but more than a second late. */
+  /** A source's counts of messages. It skips a message that is more than a second overdue. */
   figures = { sent: 0, acked: 0, failed: 0, inFlight: 0, skipped: 0 }
 
   /**
@@ -95,17 +124,24 @@ export class Runner {
 
   /** How many messages to give to `handle`. */
   get batchSize() {
-    const handled = this.#mayRunAhead ? AHEAD_MAX : HANDLED_MAX
+    const handled = this.#mayPipeline ? PIPELINED_BATCH_MAX : HANDLER_BATCH_MAX
     return Math.min(this.service.handler ? handled : BATCH_MAX, Math.ceil(BATCH_MS / this.service.workMs))
   }
 
-  /** Only where a crash repeats many messages anyway: all since Kafka's last automatic commit. */
-  get #mayRunAhead() {
+  /**
+   * Whether the handler may run on later messages before the results of earlier ones are stored. A crash then repeats
+   * many messages, so this is allowed only with Kafka's automatic commits, where it repeats all since the last commit
+   * anyway.
+   */
+  get #mayPipeline() {
     const { workMs, failureRate, options } = this.service
     return !workMs && !failureRate && 'commit' in options && options.commit === 'auto' && options.kind !== 'share'
   }
 
-  /** @param {Service} service */
+  /**
+   * Applies new settings, also to a wait that is in progress.
+   * @param {Service} service
+   */
   change(service) {
     this.service = service
     this.#wake()
@@ -115,61 +151,66 @@ export class Runner {
   async end() {
     this.isEnded = true
     this.#wake()
-    await Promise.allSettled(this.#busy)
+    await Promise.allSettled(this.#tasks)
   }
 
   /**
    * Works on messages, and settles them in their order. Call it again only when it has resolved.
    * @param {Incoming[]} messages
-   * @param {() => boolean} [isRevoked] true once the rest is delivered again
+   * @param {() => boolean} [isRevoked] returns true once the remaining messages are going to be redelivered
    * @returns {Promise<void>}
    */
   handle(messages, isRevoked = () => false) {
-    return this.#track(this.#handle(messages, isRevoked).then(() => this.report('interrupted', [...this.#begun])))
+    return this.#track(this.#handle(messages, isRevoked).then(() => this.report('interrupted', [...this.#unsettled])))
   }
 
   /**
    * Sends the outputs of messages whose work is done, and then settles them in their order.
    * @param {Incoming[]} messages
-   * @param {number} [attempt] of a retry
+   * @param {number} [attempt] the number of the attempt, if it is a retry
    * @returns {Promise<void>}
    */
   async complete(messages, attempt) {
     if (!messages.length || this.isEnded) return
     const { service } = this
     if (service.handler) return this.handle(messages)
+
     const at = Date.now()
+    // A message that has come back to this service gets no results, because it would circle for ever.
     const fresh = service.outputs.length ? messages.filter((message) => !hasPassed(service, message)) : []
     const runaways = new Set(fresh.filter((message) => this.#isRunaway(message, service.outputs.length)))
     const results = fresh
       .filter((cause) => !runaways.has(cause))
-      .map((cause) => ({ cause, n: ++this.#results }))
+      .map((cause) => ({ cause, n: ++this.#resultCount }))
       .map(({ cause, n }) => {
         const sendId = sendIdAfter(sendIdOf(cause), [cause.input, service.name])
         return { cause, n, message: resultOf(service, cause, n, sendId) }
       })
-    const parcels = service.outputs.map((_, output) => ({ output, results: this.#addressed(output, results) }))
-    const refused = await this.#forward(parcels)
+
+    const batches = service.outputs.map((_, output) => ({ output, results: this.#resultsFor(output, results) }))
+    const refused = await this.#forward(batches)
     if (!refused) return
     if (this.#isKillPoint(messages)) return this.#awaitKill()
+
     /** @type {Incoming[]} */
     const stored = []
     for (const message of messages) {
       if (!refused.has(message)) {
-        // A retry in place leaves no trace on the broker.
+        // The broker keeps no trace of a retry within the instance, so the page has to record it.
         const retry = attempt ?? message.attempt
         if (retry) this.#adapter.attempted(this.#callOf(message, retry), { isPlain: true, at })
         stored.push(message)
         continue
       }
       this.#acknowledge(stored.splice(0), runaways)
-      await this.#recover(message, attempt)
+      await this.#retryOrGiveUp(message, attempt)
       if (this.isEnded) return
     }
     this.#acknowledge(stored, runaways)
   }
 
   /**
+   * Reports the messages as completed or as runaways, and acknowledges them in their order.
    * @param {Incoming[]} messages
    * @param {Set<Incoming>} runaways
    */
@@ -179,11 +220,12 @@ export class Runner {
         type,
         messages.filter((message) => runaways.has(message) === (type === 'runaway')),
       )
+
     for (const message of messages) message.ack()
   }
 
   /**
-   * True if a comparison kills it here: after the work on one of these messages, and before the ack.
+   * Whether a comparison wants to kill the instance after its work on one of these messages, and before the ack.
    * @param {Incoming[]} messages
    */
   #isKillPoint(messages) {
@@ -194,46 +236,54 @@ export class Runner {
     return numbers.some((number) => number === wanted || number >= wanted * KILL_OVERDUE)
   }
 
-  /** It stands still, so that the kill finds it at the same point however long that takes. */
+  /** Pauses until the instance is ended, so that the kill hits the same point however late it comes. */
   async #awaitKill() {
     this.#adapter.awaitsKill?.()
     while (!this.isEnded) await this.#sleep(RESEND_MS)
   }
 
   /**
-   * Tells how the work on messages has ended.
+   * Reports how the work on these messages has ended, with one report for each input.
    * @param {import('./types.js').Ending | 'interrupted'} type
    * @param {Incoming[]} messages
    */
   report(type, messages) {
-    for (const message of messages) this.#begun.delete(message)
+    for (const message of messages) this.#unsettled.delete(message)
+
     for (const input of new Set(messages.map((message) => message.input))) {
-      const own = messages.filter((message) => message.input === input)
-      const origins = this.service.handler ? own.map(outboxKeyOf) : []
-      this.#adapter.report({ type, input, count: own.length, marks: own.flatMap(marksOf), origins })
+      const received = messages.filter((message) => message.input === input)
+      const origins = this.service.handler ? received.map(outboxKeyOf) : []
+      this.#adapter.report({ type, input, count: received.length, marks: received.flatMap(marksOf), origins })
     }
   }
 
-  /** Sends a source's messages, until its end. It goes on from where an earlier runner has left `series`. */
+  /**
+   * Sends a source's messages at its rate, until it has sent its `count` or the runner ends. The numbers continue from
+   * where an earlier runner has left `series`.
+   */
   async produce(series = newSeries()) {
     const { figures } = this
+    // This is a token bucket: `due` grows at the source's rate, and holds at most one second's worth of messages.
     for (let due = 1; !this.isEnded;) {
       const { service } = this
       const { rate, count } = service
       const began = performance.now()
+
       const late = Math.max(0, Math.floor(due - Math.ceil(rate)))
       figures.skipped += late
       due -= late
-      const room = () =>
+
+      const sendable = () =>
         Math.min(due, SEND_MAX, inFlightMax(service) - figures.inFlight, (count || Infinity) - series.n)
-      while (room() >= 1) {
-        const messages = Array.from({ length: Math.floor(room()) }, () => ({
+      while (sendable() >= 1) {
+        const messages = Array.from({ length: Math.floor(sendable()) }, () => ({
           n: ++series.n,
           message: messageOf(service, series.id, series.n),
         }))
         due -= messages.length
         this.#track(this.#emit(messages))
       }
+
       const isDone = count > 0 && series.n >= count
       if (isDone && !figures.inFlight) return this.#adapter.finished()
       await this.#sleep(isDone ? TICK_MS : Math.max(TICK_MS, ((1 - due) * 1000) / rate))
@@ -241,15 +291,20 @@ export class Runner {
     }
   }
 
-  /** @param {{ n: number, message: Outgoing }[]} messages */
+  /**
+   * Sends a source's messages to all its outputs. If that fails, they count as failed and are not sent again.
+   * @param {{ n: number, message: Outgoing }[]} messages
+   */
   async #emit(messages) {
     const { figures } = this
     const count = messages.length
     figures.sent += count
     figures.inFlight += count
-    const isStored = await this.#attempt(() =>
-      Promise.all(this.service.outputs.map((_, at) => this.#send(at, this.#addressed(at, messages)))),
+
+    const isStored = await this.#trySend(() =>
+      Promise.all(this.service.outputs.map((_, output) => this.#send(output, this.#resultsFor(output, messages)))),
     )
+
     figures.inFlight -= count
     figures[isStored ? 'acked' : 'failed'] += count
     if (isStored)
@@ -261,138 +316,152 @@ export class Runner {
    * @param {() => boolean} isRevoked
    */
   async #handle(messages, isRevoked) {
-    if (this.service.handler) return this.#handleEach(messages, isRevoked)
+    if (this.service.handler) return this.#runHandlerOnEach(messages, isRevoked)
 
-    // The messages behind a postponed one come again, so no work is spent on them now.
-    const unlucky = new Set(messages.filter((message) => this.#isUnlucky(message, attemptOf(message))))
-    const last = messages.findIndex((message) => message.postpone && unlucky.has(message))
-    const taken = last < 0 ? messages : messages.slice(0, last + 1)
+    // The messages behind a postponed one are delivered again, so work on them would be wasted.
+    const failing = new Set(messages.filter((message) => this.#drawsFailure(message, attemptOf(message))))
+    const postponedAt = messages.findIndex((message) => message.postpone && failing.has(message))
+    const taken = postponedAt < 0 ? messages : messages.slice(0, postponedAt + 1)
 
-    for (const message of taken) this.#begun.add(message)
+    for (const message of taken) this.#unsettled.add(message)
     if (this.service.workMs) await this.#wait(() => this.service.workMs * taken.length)
 
     /** @type {Incoming[]} */
     const succeeded = []
     for (const message of taken) {
-      if (!unlucky.has(message)) {
+      if (!failing.has(message)) {
         succeeded.push(message)
         continue
       }
       this.#adapter.attempted(this.#callOf(message, attemptOf(message)), { isUnlucky: true })
       await this.complete(succeeded.splice(0))
-      await this.#recover(message)
+      await this.#retryOrGiveUp(message)
       if (isRevoked()) return
     }
     await this.complete(succeeded)
   }
 
   /**
+   * Applies the service's failure rate to an attempt. If the attempt fails, this records it and returns true.
    * @param {Incoming} message
    * @param {number} attempt
    */
-  #fails(message, attempt) {
-    if (!this.#isUnlucky(message, attempt)) return false
+  #injectFailure(message, attempt) {
+    if (!this.#drawsFailure(message, attempt)) return false
     this.#adapter.attempted(this.#callOf(message, attempt), { isUnlucky: true })
     return true
   }
 
   /**
+   * Whether the service's failure rate fails this attempt. With a seed, the answer is the same in every run.
    * @param {Incoming} message
    * @param {number} attempt
    */
-  #isUnlucky(message, attempt) {
+  #drawsFailure(message, attempt) {
     const { name, failureRate } = this.service
     const seed = this.#adapter.seed()
     const id = message.headers?.tabmq_id
     if (!failureRate) return false
-    // Only the number of an id is the same in each run.
+
+    // An id's prefix is random, so only its number is the same in each run.
     const chance =
       seed === null || !id ? Math.random() : chanceOf([seed, id.split('.')[1], routeOf(message), name, attempt])
     return chance < failureRate
   }
 
   /**
-   * If the handler decides on several messages at once, their results are sent side by side. Each is acknowledged once
-   * its own are stored, and those before it are settled.
+   * Processes messages with the service's handler. When it is pipelined, the results of several messages are sent
+   * concurrently. A message is acknowledged once its results are stored and the messages before it are settled.
    * @param {Incoming[]} messages
    * @param {() => boolean} isRevoked
    */
-  async #handleEach(messages, isRevoked) {
+  async #runHandlerOnEach(messages, isRevoked) {
     /**
      * Resolves with what is still unsent.
-     * @param {Parcel} parcel
+     * @param {Batch} batch
      */
-    const tryOnce = (parcel) =>
-      this.#send(parcel.output, parcel.results).then(
+    const tryOnce = (batch) =>
+      this.#send(batch.output, batch.results).then(
         () => [],
-        () => [parcel],
+        () => [batch],
       )
+
     for (const rest = [...messages]; rest.length;) {
-      const isAhead = this.#mayRunAhead && !this.#isHindered
-      // What it has decided before a stop is still sent, so that it need not run again.
-      const attempts = (await this.#decide(isAhead ? rest : [rest[0]])).map(async ({ outcome, unsent }) => ({
+      const isPipelined = this.#mayPipeline && !this.#hasSendError
+      // The results of a handler that ran before a stop are still sent, so that it need not run again.
+      const attempts = (await this.#beginAttempts(isPipelined ? rest : [rest[0]])).map(async ({ outcome, unsent }) => ({
         outcome,
-        isAhead,
-        unsent: isAhead ? (await Promise.all(unsent.map(tryOnce))).flat() : unsent,
+        isPipelined,
+        unsent: isPipelined ? (await Promise.all(unsent.map(tryOnce))).flat() : unsent,
       }))
+
       for (const [at, message] of rest.splice(0, attempts.length).entries()) {
-        if (!(await this.#conclude(message, await attempts[at]))) await this.#recover(message)
-        if (this.#begun.has(message)) return void (await Promise.all(attempts))
+        if (!(await this.#finishAttempt(message, await attempts[at]))) await this.#retryOrGiveUp(message)
+        if (this.#unsettled.has(message)) return void (await Promise.all(attempts))
       }
+
       if (this.isEnded || isRevoked()) return
     }
   }
 
   /**
-   * The first half of a handler's attempts, for at least the first message. It waits while the handler can't run, and
-   * is `held` if the instance ends or loses its handler first.
+   * Runs the handler on one or more of the messages, from the first on. `#finishAttempt` does the rest of each attempt.
+   * This waits while the handler can't run, and the outcome is `held` if the instance ends or loses its handler first.
    * @param {Incoming[]} messages
-   * @param {number} [retry] the number of the attempt, if it is not the one that the messages came for
+   * @param {number} [retry] the number of the attempt, if it differs from the one that the messages carry
    * @returns {Promise<Attempt[]>}
    */
-  async #decide(messages, retry) {
+  async #beginAttempts(messages, retry) {
     const [first] = messages
-    if (this.#fails(first, retry ?? attemptOf(first))) {
-      this.#begun.add(first)
+    if (this.#injectFailure(first, retry ?? attemptOf(first))) {
+      this.#unsettled.add(first)
       return [{ outcome: 'failed', unsent: [] }]
     }
+
     while (!this.isEnded && this.service.handler) {
       const calls = messages.map((message) => this.#callOf(message, retry ?? attemptOf(message)))
-      const decisions = (await this.#adapter.decide(calls)).filter((one) => one !== 'held')
+      const decisions = (await this.#adapter.decide(calls)).filter((decision) => decision !== 'held')
       if (decisions.length)
         return decisions.map((sends, at) => {
-          this.#begun.add(messages[at])
+          this.#unsettled.add(messages[at])
           if (sends === 'failed') return { outcome: 'failed', unsent: [] }
           if (sends.length && this.#isRunaway(messages[at], sends.length)) return { outcome: 'runaway', unsent: [] }
-          return { outcome: 'completed', unsent: this.#chosen(messages[at], calls[at], sends) }
+          return { outcome: 'completed', unsent: this.#batchesOf(messages[at], calls[at], sends) }
         })
+
       if (!this.isEnded) await this.#sleep(RESEND_MS)
     }
     return [{ outcome: 'held', unsent: [] }]
   }
 
   /**
-   * The second half; false if the attempt fails. The work time comes last, so a crash in it repeats what the handler
-   * has done.
+   * Sends an attempt's results, spends the work time, and acknowledges the message. Resolves with false if the attempt
+   * has failed. The work time comes last, so that a crash during it repeats what the handler has done.
    * @param {Incoming} message
    * @param {Attempt} attempt
    */
-  async #conclude(message, { outcome, unsent, isAhead }) {
+  async #finishAttempt(message, { outcome, unsent, isPipelined }) {
     if (outcome === 'held') return this.complete([message]).then(() => true)
+
     const refused = await this.#forward(unsent)
     if (!refused) return true
     // A crash in the work time must not make the outbox send them again.
     if (unsent.length && !refused.size) this.#adapter.report({ type: 'forwarded', origins: [outboxKeyOf(message)] })
-    if (!isAhead) await this.#wait(() => this.service.workMs)
+
+    if (!isPipelined) await this.#wait(() => this.service.workMs)
     if (outcome === 'failed' || refused.size) return false
-    if (this.isEnded && !isAhead) return true
+    if (this.isEnded && !isPipelined) return true
     if (this.#isKillPoint([message])) return this.#awaitKill().then(() => true)
+
     this.report(outcome, [message])
     message.ack()
     return true
   }
 
-  /** @type {(message: Incoming, attempt: number) => Call} */
+  /**
+   * Describes an attempt on a message in the form that a handler gets.
+   * @type {(message: Incoming, attempt: number) => Call}
+   */
   #callOf(message, attempt) {
     const { broker } = this.#adapter
     const { name, inputs, outputs } = this.service
@@ -415,24 +484,27 @@ export class Runner {
   }
 
   /**
-   * What a handler sends.
-   * @type {(cause: Incoming, call: Call, sends: import('./types.js').Send[]) => Parcel[]}
+   * Turns a handler's calls of `send` into messages, with one batch for each output and delay.
+   * @type {(cause: Incoming, call: Call, sends: import('./types.js').Send[]) => Batch[]}
    */
-  #chosen(cause, call, sends) {
+  #batchesOf(cause, call, sends) {
     const { outputs } = this.service
-    const n = ++this.#results
-    // The outbox puts its own first.
-    const added = sends.filter(({ tried }) => tried).length
-    const sendIds = sendIdsOf(call, sends.slice(added))
-    /** @type {Map<string, Parcel>} */
-    const parcels = new Map()
+    const n = ++this.#resultCount
+
+    // The list begins with the sends of earlier attempts, which the outbox has added and which already have ids.
+    const replayedCount = sends.filter(({ tried }) => tried).length
+    const sendIds = sendIdsOf(call, sends.slice(replayedCount))
+
+    /** @type {Map<string, Batch>} */
+    const batches = new Map()
     for (const [at, place] of outputs.entries())
       for (const [position, send] of sends.entries()) {
         const { output, value, key, routingKey, delay, headers, tried, isStored } = send
-        // Outputs to one exchange differ only in their routing keys.
-        const isTwin = routingKey !== undefined && outputs.findIndex((one) => one.name === place.name) < at
-        if (output !== aliasOf(place) || isTwin) continue
-        const index = tried?.index ?? position - added
+        // Outputs to one exchange differ only in their routing keys, so a send with its own key goes to the first.
+        const isDuplicate = routingKey !== undefined && outputs.findIndex((other) => other.name === place.name) < at
+        if (output !== aliasOf(place) || isDuplicate) continue
+
+        const index = tried?.index ?? position - replayedCount
         const result = resultOf(this.service, cause, n, tried?.sendId ?? sendIds[index])
         const message = {
           ...result,
@@ -443,33 +515,35 @@ export class Runner {
           ...(place.kind === 'exchange' && { routingKey: routingKey ?? fill(place.routingKey ?? '', n) }),
           ...(delay && { delay }),
         }
-        const parcel = parcels.get(`${at} ${delay}`) ?? { output: at, results: [] }
-        parcels.set(`${at} ${delay}`, parcel)
-        parcel.results.push({ message, cause, index: index * outputs.length + at, isStored })
+
+        const batch = batches.get(`${at} ${delay}`) ?? { output: at, results: [] }
+        batches.set(`${at} ${delay}`, batch)
+        batch.results.push({ message, cause, index: index * outputs.length + at, isStored })
       }
-    return [...parcels.values()]
+    return [...batches.values()]
   }
 
   /**
-   * Fills in the output's routing key.
+   * Makes the copies of messages for the output with this index, each with its routing key and send id.
    * @param {number} index
-   * @param {{ n: number, message: Outgoing, cause?: Incoming }[]} all
+   * @param {{ n: number, message: Outgoing, cause?: Incoming }[]} messages
    * @returns {Result[]}
    */
-  #addressed(index, all) {
+  #resultsFor(index, messages) {
     const { routingKey } = this.service.outputs[index]
-    return all.map(({ n, message, cause }) => {
-      // Each output gets a send of its own.
-      const first = index > 0 && (message.headers?.tabmq_send_id ?? message.headers?.tabmq_id)
-      const own = first
-        ? { ...message, headers: { ...message.headers, tabmq_send_id: sendIdAfter(first, [index]) } }
+    return messages.map(({ n, message, cause }) => {
+      // The copy for each further output needs a send id of its own, or it would look like a repeat.
+      const firstSendId = index > 0 && (message.headers?.tabmq_send_id ?? message.headers?.tabmq_id)
+      const copy = firstSendId
+        ? { ...message, headers: { ...message.headers, tabmq_send_id: sendIdAfter(firstSendId, [index]) } }
         : message
-      return { message: routingKey ? { ...own, routingKey: fill(routingKey, n) } : own, cause, index }
+      return { message: routingKey ? { ...copy, routingKey: fill(routingKey, n) } : copy, cause, index }
     })
   }
 
   /**
-   * Counts what a message is about to cause. True if that is too much.
+   * Counts the results that a message is about to cause. Returns true if it is a runaway: it has passed too many
+   * services, or has too many descendants, as in an endless loop.
    * @param {Incoming} message
    * @param {number} results
    */
@@ -478,73 +552,83 @@ export class Runner {
     if (steps.length >= RUNAWAY.steps) return true
     // An app may send any number of messages in one trace.
     if (!message.headers?.tabmq_id && !steps.includes(stepOf(this.service))) return false
+
     const sum = (this.#descendants.get(idOf(message)) ?? 0) + results
-    remember(this.#descendants, idOf(message), sum, FAMILIES_MAX)
+    remember(this.#descendants, idOf(message), sum, DESCENDANT_COUNTS_MAX)
     return sum > RUNAWAY.descendants
   }
 
   /**
-   * Follows the retry rule after a failed attempt.
+   * Handles a failed attempt according to the service's `retry` settings. The message is retried through the broker if
+   * the adapter offers that, and otherwise here. After the last attempt, it is dead-lettered or dropped.
    * @param {Incoming} message
    */
-  async #recover(message, failed = attemptOf(message)) {
+  async #retryOrGiveUp(message, failed = attemptOf(message)) {
     const { retryLater, postpone } = message
     for (let attempt = failed; !this.isEnded; attempt++) {
       this.#adapter.report({ type: 'failed', count: 1 })
       if (attempt > this.service.retry.retries)
-        return this.#persist(async () =>
+        return this.#repeatUntilSent(async () =>
           this.report((await message.giveUp(attempt)) ? 'deadLettered' : 'dropped', [message]),
         )
-      if (retryLater) return this.#persist(() => retryLater(attempt + 1).then(() => this.#begun.delete(message)))
-      // Later messages whose work has begun would be worked on twice.
-      if (postpone && this.#begun.size === 1) {
-        this.#begun.delete(message)
+
+      if (retryLater)
+        return this.#repeatUntilSent(() => retryLater(attempt + 1).then(() => this.#unsettled.delete(message)))
+
+      // Postponing redelivers the later messages too, so any whose work has begun would be worked on twice.
+      if (postpone && this.#unsettled.size === 1) {
+        this.#unsettled.delete(message)
         return postpone(attempt + 1)
       }
+
       await this.#wait(() => this.service.retry.delayMs + (this.service.handler ? 0 : this.service.workMs))
       if (this.service.handler) {
-        const [next] = await this.#decide([message], attempt + 1)
-        if (await this.#conclude(message, next)) return
-      } else if (!this.#fails(message, attempt + 1)) return this.complete([message], attempt + 1)
+        const [next] = await this.#beginAttempts([message], attempt + 1)
+        if (await this.#finishAttempt(message, next)) return
+      } else if (!this.#injectFailure(message, attempt + 1)) return this.complete([message], attempt + 1)
     }
   }
 
   /**
-   * Resolves with the messages that have a result which the broker will never take, or with null if the instance ends
-   * first.
-   * @param {Parcel[]} parcels
+   * Sends batches until the broker has stored each result or refused it for good. Resolves with the causes of the
+   * refused results, or with null if the instance ends first.
+   * @param {Batch[]} batches
    */
-  async #forward(parcels) {
+  async #forward(batches) {
     /** @type {Set<Incoming | undefined>} */
     const refused = new Set()
     /**
-     * @param {Result[]} own
+     * @param {Result[]} results
      * @param {number} output
      * @returns {Promise<boolean>}
      */
-    const store = async (own, output) => {
+    const store = async (results, output) => {
       let reason = /** @type {string | null} */ (null)
       const refuse = (/** @type {Error & { type?: string }} */ error) => {
         if (!REFUSALS.includes(error.type ?? '')) throw error
         reason = error.message
       }
-      if (!(await this.#persist(() => this.#send(output, own).catch(refuse)))) return false
+      if (!(await this.#repeatUntilSent(() => this.#send(output, results).catch(refuse)))) return false
       if (reason === null) return true
-      if (own.every(({ cause }) => cause === own[0].cause)) {
-        const [{ cause }] = own
+
+      if (results.every(({ cause }) => cause === results[0].cause)) {
+        const [{ cause }] = results
         refused.add(cause)
         this.#adapter.report({ type: 'refused', reason, origins: cause ? [outboxKeyOf(cause)] : [] })
         return true
       }
-      // Kafka refuses a whole batch, and doesn't say for which message.
-      for (const one of own) if (!(await store([one], output))) return false
+
+      // Kafka refuses a whole batch without naming the message at fault, so each is tried alone.
+      for (const result of results) if (!(await store([result], output))) return false
       return true
     }
-    const stored = await Promise.all(parcels.map(({ results, output }) => store(results, output)))
+
+    const stored = await Promise.all(batches.map(({ results, output }) => store(results, output)))
     return stored.includes(false) ? null : refused
   }
 
   /**
+   * Sends the results that are not stored yet, and then reports all of them as stored. Rejects if the send fails.
    * @param {number} output
    * @param {Result[]} results
    */
@@ -552,6 +636,7 @@ export class Runner {
     // The user may have removed an output that refuses messages.
     const place = this.service.outputs[output]
     if (!place || !results.length) return
+
     const { delay = 0 } = results[0].message
     const unsent = results.filter(({ isStored }) => !isStored)
     const messages = unsent.map(({ message }) => message)
@@ -562,6 +647,7 @@ export class Runner {
       for (const [at, result] of unsent.entries()) result.isStored = Object(error).outcomes?.[at] === 'stored'
       throw error
     }
+
     // Only a comparison has a seed, and reads the bodies.
     const hasText = this.#adapter.seed() !== null
     const copies = results.flatMap((result) => copiesOf(result, hasText))
@@ -569,30 +655,33 @@ export class Runner {
   }
 
   /**
-   * Tries until it succeeds. False if the instance ends first.
+   * Repeats a send until it succeeds. Resolves with false if the instance ends first.
    * @param {() => Promise<unknown>} send
    */
-  async #persist(send) {
+  async #repeatUntilSent(send) {
     while (!this.isEnded) {
-      if (await this.#attempt(send)) return true
+      if (await this.#trySend(send)) return true
       if (!this.isEnded) await new Promise((resolve) => setTimeout(resolve, RESEND_MS))
     }
     return false
   }
 
-  /** @param {() => Promise<unknown>} send */
-  async #attempt(send) {
+  /**
+   * Sends once, and resolves with whether that succeeded. The adapter hears when sends begin and cease to fail.
+   * @param {() => Promise<unknown>} send
+   */
+  async #trySend(send) {
     const error = await send().then(
       () => null,
       (error) => error,
     )
-    if (!this.isEnded && this.#isHindered !== (error !== null)) this.#adapter.hindered(error)
-    this.#isHindered = error !== null
+    if (!this.isEnded && this.#hasSendError !== (error !== null)) this.#adapter.hindered(error)
+    this.#hasSendError = error !== null
     return error === null
   }
 
   /**
-   * New settings can shorten a wait that has begun.
+   * Waits for `ms()`, which is read again when the settings change. That can shorten the wait, but not extend it.
    * @param {() => number} ms
    */
   async #wait(ms) {
@@ -602,7 +691,10 @@ export class Runner {
     while (!this.isEnded && left() > 0) await this.#sleep(left())
   }
 
-  /** @param {number} ms */
+  /**
+   * Resolves after `ms`, or as soon as the runner ends or its settings change.
+   * @param {number} ms
+   */
   #sleep(ms) {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, Math.ceil(ms))
@@ -611,16 +703,20 @@ export class Runner {
   }
 
   /**
+   * Makes `end` wait for this work.
    * @template T
    * @param {Promise<T>} work
    */
   #track(work) {
-    this.#busy.add(work)
-    return work.finally(() => this.#busy.delete(work))
+    this.#tasks.add(work)
+    return work.finally(() => this.#tasks.delete(work))
   }
 }
 
-/** @param {Incoming} message */
+/**
+ * The number of the attempt for which a message was delivered, from 1.
+ * @param {Incoming} message
+ */
 const attemptOf = ({ attempt, headers }) => attempt ?? Math.max(1, Number.parseInt(headers?.tabmq_attempt ?? '') || 1)
 
 /** @param {Incoming} message */
@@ -630,6 +726,7 @@ const outboxKeyOf = ({ outboxKey, origin }) => outboxKey ?? origin
 const keyOf = ({ key }) => asText(key).slice(0, KEY_CHARS)
 
 /**
+ * Identifies a received message for the ledger. The list is empty if the message has no id.
  * @param {Incoming} message
  * @returns {import('./types.js').Mark[]}
  */
@@ -638,7 +735,10 @@ function marksOf(message) {
   return id ? [{ id, route: routeOf(message), key: keyOf(message) }] : []
 }
 
-/** @type {(result: Result, hasText: boolean) => import('./types.js').Copy[]} */
+/**
+ * Describes a stored result for the ledger. The list is empty if the result has no id.
+ * @type {(result: Result, hasText: boolean) => import('./types.js').Copy[]}
+ */
 function copiesOf({ message, cause, index }, hasText) {
   const id = idOf(cause ?? message)
   const parent = cause && { route: routeOf(cause), input: cause.input, key: keyOf(cause) }
@@ -647,10 +747,13 @@ function copiesOf({ message, cause, index }, hasText) {
   return id ? [{ id, route: routeOf(message), routingKey, index, parent, delay, text }] : []
 }
 
-/** @param {Service} service */
+/**
+ * The most messages that a source may have unconfirmed.
+ * @param {Service} service
+ */
 function inFlightMax(service) {
   const { rate, outputs, options } = service
   const size = 'size' in options ? options.size : 0
-  const wanted = Math.max(size ? IN_FLIGHT.ofGeneratorMin : 1, rate * IN_FLIGHT.seconds)
+  const wanted = Math.max(size ? IN_FLIGHT.generatorMessagesMin : 1, rate * IN_FLIGHT.seconds)
   return Math.min(wanted, IN_FLIGHT.bytes / outputs.length / (sizeOf(service) + (size ? 0 : 200)))
 }

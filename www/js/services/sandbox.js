@@ -31,9 +31,10 @@ await addTexts('services')
  */
 
 /**
- * A call may take so many ticks of so many ms. Counting ticks keeps a busy or sleeping page from blaming the handler.
+ * A call may take this many ticks of this many ms. Time is counted in ticks, so that a busy or sleeping page does not
+ * blame the handler.
  */
-const PATIENCE = { ticks: 20, ms: 100 }
+const TIMEOUT = { ticks: 20, ms: 100 }
 const MESSAGE_CHARS = 300
 /** After so many ms, the rest of a question's calls wait for the next one, so that a slow handler can be stopped. */
 const TURN_MS = 50
@@ -82,6 +83,7 @@ function serve(scope, handle, max) {
    * @type {Reply | null}
    */
   let open = null
+
   class Refusal extends Error {
     /** @param {Fault['kind']} kind */
     constructor(kind, detail = '') {
@@ -126,6 +128,7 @@ function serve(scope, handle, max) {
       port1.onmessage = resolve
       port2.postMessage(null)
     })
+
   for (const timer of ['setTimeout', 'setInterval', 'requestAnimationFrame'])
     Reflect.set(scope, timer, () => {
       throw new Refusal('late')
@@ -156,6 +159,7 @@ function serve(scope, handle, max) {
     if (typeof given !== 'number' || !(given > 0 && given <= max.delay))
       throw new Refusal('delay', typeof given === 'number' ? String(given) : jsonOf(given))
     if (bytesOf(output) > max.delayed) throw new Refusal('delayed')
+
     const ms = Math.ceil(given)
     if (used.some((one) => one.output === output && one.ms === ms)) return ms
     if (used.length >= max.delays) throw new Refusal('delays')
@@ -216,14 +220,18 @@ function serve(scope, handle, max) {
       if ([key, routingKey].some((one) => bytesOf(one) > max.key)) throw new Refusal('key')
       const value = typeof body === 'string' ? body : String(jsonOf(body))
       if (value !== text && bytesOf(value) > max.body) throw new Refusal('body')
-      const own = { ...options }
-      const unknown = Object.keys(own).filter((name) => !['key', 'routingKey', 'delay', 'headers'].includes(name))
+
+      const ownOptions = { ...options }
+      const unknown = Object.keys(ownOptions).filter(
+        (name) => !['key', 'routingKey', 'delay', 'headers'].includes(name),
+      )
       if (unknown.length) answer.unknown ??= faultOf(new Refusal('options', unknown.join(', ')))
-      const headers = headersOf(own.headers, reserved)
+      const headers = headersOf(ownOptions.headers, reserved)
       if (call.broker === 'activemq') checkForStomp(key, headers)
-      const delay = delayOf(own.delay, output, delays)
+      const delay = delayOf(ownOptions.delay, output, delays)
       if (answer.sends.push({ output, value, key, routingKey, delay, headers }) > max.sends) throw new Refusal('sends')
     }
+
     const message = { id, key, text, routingKey, json }
     // These are not enumerable, so a handler of 0.6.0 that sends or stores the whole message gets the same JSON.
     // One that it assigns becomes a field of its own, as it did then.
@@ -248,6 +256,7 @@ function serve(scope, handle, max) {
     const { calls, known, forgotten } = data
     for (const key of forgotten) keep(key, undefined)
     for (const [key, json] of known) keep(key, json)
+
     const until = performance.now() + max.turnMs
     let room = max.state
     for (let isLast = false; !isLast;) {
@@ -278,12 +287,14 @@ function serve(scope, handle, max) {
         fail(error)
         keep(key, stored.get(key))
       }
+
     touched.clear()
     open = null
     return answer
   }
 }
 
+/** The page's side of the worker that runs one handler. */
 export class Sandbox {
   #url
   #worker
@@ -302,10 +313,12 @@ export class Sandbox {
   constructor(text, state, failedLate) {
     this.#lines = text.split('\n').length
     this.#known = state
+
     // The text begins in the second line.
     const script = `'use strict'; postMessage('started'); ${HANDLER_HEAD}\n${text}\n}\n;(${serve})(self, handle, ${JSON.stringify(MAX)})`
     this.#url = URL.createObjectURL(new Blob([script], { type: 'text/javascript' }))
     this.#worker = new Worker(host?.policy?.createScriptURL(this.#url) ?? this.#url, { name: 'tabmq handler' })
+
     this.#worker.onmessage = ({ data }) => {
       if (data === 'started') this.#hasStarted = true
       else if (data?.late) failedLate(this.#errorOf(data.late))
@@ -314,6 +327,7 @@ export class Sandbox {
         this.#answer({ ...data, warning, error: data.fault ? this.#errorOf(data.fault) : null }, data.isLast)
       }
     }
+
     this.#worker.onerror = (event) => {
       event.preventDefault()
       // From then on, the worker reports its own errors.
@@ -331,10 +345,11 @@ export class Sandbox {
   ask(question, answered) {
     let ticks = 0
     const timer = setInterval(() => {
-      if (!this.#hasStarted || ++ticks < PATIENCE.ticks) return
-      const message = t('handler.error.endless', { seconds: (PATIENCE.ticks * PATIENCE.ms) / 1000 })
+      if (!this.#hasStarted || ++ticks < TIMEOUT.ticks) return
+      const message = t('handler.error.endless', { seconds: (TIMEOUT.ticks * TIMEOUT.ms) / 1000 })
       this.end({ kind: 'endless', message, line: null })
-    }, PATIENCE.ms)
+    }, TIMEOUT.ms)
+
     const reserved = question.calls.length ? reservedOn(question.calls[0].broker) : null
     this.#worker.postMessage({ ...question, reserved, known: this.#known.splice(0) })
     return new Promise((resolve) => {

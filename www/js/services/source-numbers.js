@@ -9,6 +9,7 @@
  * @property {Instance[]} instances
  */
 
+/** Saves and restores the number of the last confirmed message of each source's instance. */
 export class SourceNumbers {
   #storage
   #systems
@@ -42,7 +43,7 @@ export class SourceNumbers {
         instance.lastNumber = rows.find((row) => row.vhost === vhost && row.name === instance.name)?.lastNumber ?? 0
   }
 
-  /** One write at a time, so that they don't pile up while storage is slow or full. */
+  /** Writes one at a time, so that writes don't pile up while storage is slow or full. */
   async #write() {
     this.#isWriting = true
     while (this.#hasChanged) {

@@ -16,13 +16,14 @@ import { ServiceDatabase } from './database.js'
  * @typedef {Record<string, unknown>} Json
  */
 /**
+ * What is stored for one handler.
  * @typedef {object} HandlerData
  * @property {{ key: string, json: string }[]} state the latest change first
  * @property {{ origin: string, sends: Send[] }[]} outbox
  */
 /** @typedef {{ vhost: string, service: { name: string } } & Partial<HandlerData>} Entry */
 /**
- * All that is saved, with each handler's data in its entry.
+ * Everything that is saved, with each handler's data in its entry.
  * @typedef {object} Snapshot
  * @property {number} version
  * @property {Entry[]} services
@@ -34,6 +35,7 @@ const DATA_IN_DATABASE = 5
 const LIST_KEY = ['list']
 const NUMBERS_KEY = ['numbers']
 
+/** Keeps one broker's list of services in Web Storage, and its handlers' data in a `ServiceDatabase`. */
 export class ServiceStorage {
   #database
   #snapshot
@@ -190,8 +192,8 @@ export class ServiceStorage {
   }
 
   /**
-   * The copy counts where localStorage is behind it: after a crash of the browser, or just after a change in another
-   * tab.
+   * Chooses between the list in localStorage and its copy in the database. The copy is newer after a crash of the
+   * browser, or just after a change in another tab.
    * @param {Json | null} local
    * @param {Json | null} copy
    */

@@ -1,4 +1,5 @@
-// The services of one broker or virtual host, and what the user can do to them: `Services` of types.d.ts.
+// A system is the services of one broker or virtual host. This file has what the user can do to them, such as adding,
+// scaling and crashing them. `Services` in types.d.ts documents the public methods.
 import { app } from '../app.js'
 import { t } from '../i18n/index.js'
 import { confirm } from '../kit/dialog.js'
@@ -17,13 +18,14 @@ import { Tally } from './tally.js'
  * @typedef {import('./types.js').Place} Place
  */
 /**
+ * A service with its instances, counts and handler.
  * @template Instance
  * @typedef {object} Entry
  * @property {Service} service
  * @property {Instance[]} instances
  * @property {Tally} tally
  * @property {Handler} handler
- * @property {boolean} [hasRun] a source with a count that only a reload has stopped
+ * @property {boolean} [hasRun] it is a source with a count, and only a reload has stopped it
  */
 
 /** A service has the first of these states that one of its instances has. */
@@ -37,25 +39,27 @@ const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 
 /**
  * @param {import('./types.js').Decision} decision
- * @param {number} [pace] by how much its delays are shortened
+ * @param {number} [pace] the divisor of its delays
  */
-const paced = (decision, pace = 1) =>
+const withShorterDelays = (decision, pace = 1) =>
   typeof decision === 'string' || pace === 1
     ? decision
     : decision.map((send) => (send.delay ? { ...send, delay: Math.ceil(send.delay / pace) } : send))
 
 /**
- * What is left of a service without some places; null if it has no purpose then.
+ * Removes deleted places from a service. Returns null if a source has no output left, or another service no input.
  * @template {Service} One
  * @param {One} service
  * @param {(place: Place) => boolean} isGone
  */
 export function withoutPlaces(service, isGone) {
-  const [inputs, outputs] = [service.inputs, service.outputs].map((places) => places.filter((one) => !isGone(one)))
+  const inputs = service.inputs.filter((place) => !isGone(place))
+  const outputs = service.outputs.filter((place) => !isGone(place))
   return (isSource(service) ? outputs : inputs).length ? { ...service, inputs, outputs } : null
 }
 
 /**
+ * The services of one broker or virtual host, with their instances and their balance.
  * @template {import('./types.js').Instance} Instance
  * @implements {Services}
  */
@@ -92,7 +96,7 @@ export class System {
     return [...this.entries.values()].flatMap(({ instances }) => instances)
   }
 
-  /** Of its services and their instances. */
+  /** The names of all services and instances. */
   get names() {
     return [...this.entries.keys(), ...this.instances.map(({ name }) => name)]
   }
@@ -137,6 +141,7 @@ export class System {
   async put(draft) {
     const service = checkService(this.broker, draft)
     const { name } = service
+
     const others = this.instances.filter((one) => one.service.name !== name)
     if (others.length + service.instances > LIMITS.allInstances)
       throw new Error(t('setup.instances', { max: LIMITS.allInstances }))
@@ -145,11 +150,14 @@ export class System {
       inDeadCycle(this.broker, [service, ...new Set(others.map((one) => one.service))]) === service
     )
       throw new Error(t('setup.deadCycle', { name }))
-    if (service.running && !(await this.#mayRead(service))) return false
+
+    if (service.running && !(await this.#confirmReading(service))) return false
     await this.runHere()
+
     const before = this.get(name)
     if (!before || !isSame(placesOf(this.broker, before), placesOf(this.broker, service)))
       await this.registry.prepare(this.vhost, service)
+
     try {
       await this.#apply(service)
     } catch (error) {
@@ -182,8 +190,8 @@ export class System {
    */
   async start(name, instance) {
     const service = this.get(name)
-    if (!service || !(await this.#mayRead(service))) return false
-    await this.#each(name, instance, true, (one) => one.start())
+    if (!service || !(await this.#confirmReading(service))) return false
+    await this.#forEachInstance(name, instance, true, (one) => one.start())
     return true
   }
 
@@ -192,7 +200,7 @@ export class System {
    * @param {string} [instance]
    */
   stop(name, instance) {
-    return this.#each(name, instance, false, (one) => one.stop())
+    return this.#forEachInstance(name, instance, false, (one) => one.stop())
   }
 
   /**
@@ -200,7 +208,7 @@ export class System {
    * @param {string} [instance]
    */
   crash(name, instance) {
-    return this.#each(name, instance, false, (one) => one.end('crashed'))
+    return this.#forEachInstance(name, instance, false, (one) => one.end('crashed'))
   }
 
   /**
@@ -208,7 +216,7 @@ export class System {
    * @param {string} [instance]
    */
   remove(name, instance) {
-    return this.#each(name, instance, false, (one, entry) => {
+    return this.#forEachInstance(name, instance, false, (one, entry) => {
       entry.instances = entry.instances.filter((other) => other !== one)
       if (!entry.instances.length) {
         this.entries.delete(name)
@@ -220,20 +228,21 @@ export class System {
   }
 
   /**
-   * Takes deleted places out of the services, which would create them again.
+   * Takes deleted places out of the services, which would otherwise create them again.
    * @param {(place: Place) => boolean} isGone
    */
   async forget(isGone) {
     const affected = this.list().filter(({ inputs, outputs }) => [...inputs, ...outputs].some(isGone))
     if (affected.length) await this.runHere()
+
     const changes = affected.map((service) => {
       const rest = withoutPlaces(service, isGone)
       if (service.inputs.length && service.outputs.length && !rest?.outputs.length) {
         toast(t(rest ? 'service.lostOutput' : 'service.lostInput', { name: service.name }))
-        // It would acknowledge messages whose results go nowhere.
+        // Without an output, the service would acknowledge messages whose results go nowhere.
         if (rest) rest.running = false
       }
-      // A send that is tried again would create its place, too.
+      // The instances end at once, because a send that is retried would also create its place again.
       if (!rest || service.outputs.some(isGone))
         for (const one of this.entries.get(service.name)?.instances ?? []) one.end('stopped')
       return rest ? this.#apply(rest) : this.remove(service.name)
@@ -292,7 +301,7 @@ export class System {
     return this.entries.size ? this.#accounts.listWaiting(max) : []
   }
 
-  /** @param {import('./balance.js').Waiting[]} waiting */
+  /** @param {import('./balance.js').SavedDelivery[]} waiting */
   restoreWaiting(waiting) {
     this.#accounts.restore(waiting)
   }
@@ -310,6 +319,7 @@ export class System {
     this.#accounts.isEnded = true
     this.#accounts = new Accounts(() => this.registry.topology(this), options)
     for (const entry of this.entries.values()) entry.tally = new Tally()
+
     if (seed === this.#seed) return
     this.#seed = seed
     for (const one of this.instances) one.change(one.service)
@@ -338,9 +348,9 @@ export class System {
   }
 
   /**
-   * Lists a service with at least its number of instances, and starts nothing.
+   * Adds a service's entry and its missing instances, without starting them.
    * @param {Service} service
-   * @param {{ name: string, isWanted: boolean }[]} [saved] its instances
+   * @param {{ name: string, isWanted: boolean }[]} [saved] the instances that were saved with it
    */
   enter(service, saved = []) {
     const { name, running } = service
@@ -353,17 +363,21 @@ export class System {
     }
     this.entries.set(name, entry)
     entry.handler.use(service.handler)
+
     for (let at = entry.instances.length; at < service.instances; at++) {
       const taken = this.names.toSpliced(this.names.indexOf(name), 1)
       const wanted = saved[at]?.name ?? (service.instances === 1 && name)
-      const own = wanted && !taken.includes(wanted) ? wanted : numbered(name.replace(/-\d+$/, ''), taken, at + 1)
+      const instanceName =
+        wanted && !taken.includes(wanted) ? wanted : numbered(name.replace(/-\d+$/, ''), taken, at + 1)
+
       /** @type {Instance} */
-      const instance = this.registry.create(own, service, {
+      const instance = this.registry.create(instanceName, service, {
         vhost: this.vhost,
         seed: () => this.#seed,
         killAt: () => this.#experiment.killAt?.(name) ?? 0,
         awaitsKill: () => this.#experiment.awaitsKill?.(),
-        decide: async (calls) => (await entry.handler.run(calls)).map((one) => paced(one, this.#experiment.pace)),
+        decide: async (calls) =>
+          (await entry.handler.run(calls)).map((one) => withShorterDelays(one, this.#experiment.pace)),
         changed: () => this.registry.save(),
         report: (report) => {
           const { tally, handler } = entry
@@ -382,7 +396,10 @@ export class System {
     return entry
   }
 
-  /** @param {Service} service */
+  /**
+   * Gives a service's instances its new settings, and starts or stops them to match.
+   * @param {Service} service
+   */
   async #apply(service) {
     const wasRunning = this.get(service.name)?.running ?? service.running
     const entry = this.enter(service)
@@ -390,30 +407,34 @@ export class System {
       if (!isSame(entry.service[side], service[side])) entry.tally.meters[side] = []
     entry.service = service
     entry.hasRun &&= !service.running
-    // A syntax error shows before the first message.
+    // Compiling the handler here shows a syntax error before the first message arrives.
     if (service.handler) entry.handler.run(null)
+
     const surplus = entry.instances.splice(service.instances)
     for (const one of surplus) one.isWanted = false
     if (wasRunning !== service.running) for (const one of entry.instances) one.isWanted = service.running
+
     const changes = entry.instances.map(async (one) => {
       if (!(await one.change(service)) || !one.isWanted) await one.stop()
       if (one.isWanted) await one.start()
     })
-    // A reload must find what the picture already shows.
+    // The save does not wait for the instances, because a reload must find what the picture already shows.
     this.registry.save()
     await Promise.all([...changes, ...surplus.map((one) => one.stop())])
   }
 
   /**
+   * Sets whether the named instance, or else every instance of a service, should run, and calls `act` on it.
    * @param {string} name
    * @param {string | undefined} instance
    * @param {boolean} isWanted
    * @param {(instance: Instance, entry: Entry<Instance>) => unknown} act
    */
-  async #each(name, instance, isWanted, act) {
+  async #forEachInstance(name, instance, isWanted, act) {
     await this.runHere()
     const entry = this.entries.get(name)
     if (!entry) return
+
     entry.hasRun = false
     const chosen = entry.instances.filter((one) => one.name === (instance ?? one.name))
     const acts = chosen.map((one) => act(Object.assign(one, { isWanted }), entry))
@@ -425,8 +446,9 @@ export class System {
    * Asks before a service competes with an app for its messages.
    * @param {Service} service
    */
-  async #mayRead(service) {
+  async #confirmReading(service) {
     if (app.isPlayground || app.source.can('rewind')) return true
+
     const claims = this.registry.claimsOf(service).filter(({ name }) => !this.#allowed.has(name))
     const names = claims.flatMap(({ name, mayBeInUse }) => (mayBeInUse ? name : [])).join(', ')
     const text = t(this.broker === 'kafka' ? 'service.takes.group' : 'service.takes.queue', {
@@ -438,6 +460,7 @@ export class System {
       !(await confirm({ title: t('service.takes.title'), text, action: t('service.takes.action'), danger: true }))
     )
       return false
+
     for (const { name } of claims) this.#allowed.add(name)
     return true
   }

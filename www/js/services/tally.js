@@ -1,11 +1,13 @@
 // Counts what the instances of one service report.
 import { Meter } from '../state/meter.js'
 
+/** Measures the messages of one input or output, and counts an output's messages by their delay in ms. */
 class FlowMeter extends Meter {
   /** @type {Record<number, number>} */
   byDelay = {}
 }
 
+/** The counts and rates of one service. */
 export class Tally {
   /** @type {Record<'inputs' | 'outputs', FlowMeter[]>} */
   meters = { inputs: [], outputs: [] }
@@ -23,7 +25,7 @@ export class Tally {
     } else this.counts[report.type] += report.count
   }
 
-  /** One of its completions has turned out to be a repeat. */
+  /** Corrects the counts when a completion has turned out to be a repeat. */
   repeated() {
     this.counts.completed--
     this.counts.repeated++

@@ -10,7 +10,8 @@ import type { Headers } from '../queues/types.js'
 export type Broker = 'kafka' | 'rabbitmq' | 'activemq'
 
 /**
- * Kafka has topics, RabbitMQ queues and exchanges, and ActiveMQ queues and topics.
+ * A topic, queue or exchange that a service reads or writes. Kafka has topics, RabbitMQ queues and exchanges, and
+ * ActiveMQ queues and topics.
  *
  * On RabbitMQ, an output to a queue uses the default exchange. For the inputs that are exchanges, each instance binds
  * one temporary queue of its own, and the exchange '' gives it that queue without a binding.
@@ -51,6 +52,7 @@ export interface Retry {
   deadLetters: boolean
 }
 
+/** The settings of a service, as the user edits them and as they are saved. */
 export interface Service<Options = KafkaOptions | QueueOptions> {
   /** Unique in its system. */
   name: string
@@ -95,6 +97,7 @@ export interface Service<Options = KafkaOptions | QueueOptions> {
   options: Options
 }
 
+/** The settings of a service's consumer and producer on Kafka. */
 export interface KafkaOptions {
   /** Services with the same group share its records. Default: '', for the service's name. */
   group: string
@@ -130,6 +133,7 @@ export interface KafkaOptions {
   distribution: 'cycle' | 'uniform' | 'zipf' | 'hot'
 }
 
+/** The settings of a service's client on RabbitMQ or ActiveMQ. */
 export interface QueueOptions {
   /** 0 is unlimited for RabbitMQ, and the broker's default for ActiveMQ. Default: 1. */
   prefetch: number
@@ -241,6 +245,7 @@ export interface Loss {
   count: number
 }
 
+/** An error in a service's handler, for the user. */
 export interface HandlerError {
   /**
    * With `syntax`, messages wait for a correction. The others fail the attempt. `refused`: such as an unknown output.
@@ -254,6 +259,7 @@ export interface HandlerError {
 
 export type State = 'starting' | 'running' | 'stopping' | 'stopped' | 'crashed' | 'failed'
 
+/** The throughput of one input or output. */
 export interface Flow {
   total: number
   /** Over the last two seconds. */
@@ -262,6 +268,7 @@ export interface Flow {
   byDelay: Record<number, number>
 }
 
+/** The present state and figures of one service. */
 export interface Status {
   /** `running` if any instance runs. */
   state: State
@@ -381,6 +388,7 @@ export interface EditOptions {
 
 // The rest is between the runner, the brokers' adapters and the registry.
 
+/** A message to send, in a form that is the same for every broker. */
 export interface Outgoing {
   key: Uint8Array | string | null
   value: Uint8Array | string | null
@@ -394,6 +402,7 @@ export interface Outgoing {
   delay?: number
 }
 
+/** A received message, with the means to settle it. */
 export interface Incoming extends Outgoing {
   /** Its index in the service's inputs. */
   input: number
@@ -401,7 +410,7 @@ export interface Incoming extends Outgoing {
   timestamp: number
   /** As the client has them. */
   allHeaders: object
-  /** What tells it from the broker's other messages, in each delivery. */
+  /** Identifies it among the broker's messages, and stays the same when it is redelivered. */
   origin: string
   /** Under which its results wait in the outbox (outbox.js). Default: `origin`. */
   outboxKey?: string
@@ -416,10 +425,10 @@ export interface Incoming extends Outgoing {
   giveUp(attempts: number): Promise<boolean>
 }
 
-/** Tells a received message from others. `id` is that of the sent message which it has come of. */
+/** Identifies a received message. `id` is that of the original message from which it descends. */
 export type Mark = { id: string; route: string; key: string }
 
-/** A stored message. `index` tells it from the other results of its parent. */
+/** A message that a broker has stored. `index` distinguishes it from the other results of its parent. */
 export type Copy = {
   id: string
   route: string
@@ -432,8 +441,10 @@ export type Copy = {
   parent?: { route: string; input: number; key: string }
 }
 
+/** How a service has finished with a message. */
 export type Ending = 'completed' | 'deadLettered' | 'dropped' | 'runaway'
 
+/** What an instance reports to its system, for the counts, the ledger and the outbox. */
 export type Report =
   | { type: Ending | 'interrupted'; count: number; input: number; marks: Mark[]; origins: string[] }
   | { type: 'stored'; count: number; output: number; delay: number; copies: Copy[] }
@@ -462,6 +473,7 @@ export interface Call {
   sendId: string
 }
 
+/** One call of `send` by a handler. */
 export interface Send {
   output: string
   value: string
@@ -494,7 +506,7 @@ export interface HandlerStore {
 }
 
 /** An attempt, as handled.js keeps it. Long texts are cut, and so are the lists, whose full lengths are the counts. */
-export interface Handled extends Pick<
+export interface AttemptRecord extends Pick<
   Call,
   'service' | 'input' | 'traceparent' | 'attempt' | 'key' | 'text' | 'headers'
 > {
@@ -513,27 +525,34 @@ export interface Handled extends Pick<
 }
 
 /** What is known of an attempt besides its call. */
-export type Attempted = Partial<Pick<Handled, 'at' | 'changes' | 'error' | 'isUnlucky' | 'isPlain'> & { sends: Send[] }>
+export type AttemptDetails = Partial<
+  Pick<AttemptRecord, 'at' | 'changes' | 'error' | 'isUnlucky' | 'isPlain'> & { sends: Send[] }
+>
 
-/** `held`: the handler can't run now. */
+/** The outcome of a handler's run: its sends, `failed`, or `held` if the handler can't run now. */
 export type Decision = Send[] | 'failed' | 'held'
 
-/** The subscriptions that get a message, by whether a service reads them, or gets their messages when they expire. */
-export type Reach = { read: string[]; unread: string[]; isUnroutable: boolean }
+/**
+ * Where a broker routes a message. A subscription is in `read` if a service reads it, or gets its messages when they
+ * expire.
+ */
+export type Routing = { read: string[]; unread: string[]; isUnroutable: boolean }
 
 /** The subscriptions behind a dead-letter exchange, and the message's routing key there. */
-export type Moves = Omit<Reach, 'isUnroutable'> & { routingKey?: string | undefined }
+export type DeadLetterRouting = Omit<Routing, 'isUnroutable'> & { routingKey?: string | undefined }
 
 /**
- * A broker at one moment. A subscription is what shares one copy of each message, such as a queue, or a group on a
- * topic.
+ * A snapshot of a broker's routes and backlogs. A subscription is whatever gets one copy of each message, such as a
+ * queue, or a consumer group on a topic.
  */
 export interface Topology {
-  /** Null if only the broker can tell. */
-  reach(place: Place, routingKey: string): Reach | null
-  /** The most messages that it can still deliver. `isEarly` asks a holder about those that are not due yet. */
+  /** The subscriptions that get a message sent to this place, or null if only the broker can tell. */
+  reach(place: Place, routingKey: string): Routing | null
+  /**
+   * The most messages that a subscription can still deliver. `isEarly` asks about delayed ones that are not due yet.
+   */
   depthOf(subscription: string, isEarly?: boolean): number
-  /** What has become of a message that has left it without a service's report. With `hasDied`, `movesOf` applies. */
+  /** What has become of a message that left a subscription without a report. With `hasDied`, `movesOf` applies. */
   endOf(
     subscription: string,
     routingKey?: string,
@@ -543,25 +562,27 @@ export interface Topology {
   holderOf(output: Place, delay: number): string
   /** A place whose size grows when a holder's message arrives. Nothing if there is none. */
   arrivalOf(subscription: string, routingKey?: string): { name: string; size: number } | undefined
-  /** Where the broker moves a message that dies in it. Null if only the broker can tell. */
-  movesOf(subscription: string, routingKey: string | undefined): Moves | null
+  /** Where the broker moves a subscription's dead letters, or null if only the broker can tell. */
+  movesOf(subscription: string, routingKey: string | undefined): DeadLetterRouting | null
   /** Where a message dies that this service gives up; null if the service acknowledges it. */
   rejectsAt(subscription: string, service: Service): Place | null
 }
 
+/** What a runner needs from a broker's client and from its system. */
 export interface Adapter
   extends Pick<Owner, 'report' | 'decide' | 'seed'>, Partial<Pick<Owner, 'killAt' | 'awaitsKill'>> {
   broker: Broker
   /** Resolves when the broker has stored them. With a delay, that is where they wait (delays.js). */
   send(output: Place, messages: Outgoing[], delay?: number): Promise<unknown>
   /** Gets the attempts in which no handler runs, for handled.js. */
-  attempted(call: Call, how: Attempted): void
+  attempted(call: Call, how: AttemptDetails): void
   /** Gets the error of a send, and null when one has succeeded again. */
   hindered(error: unknown): void
   /** A source has sent its `count`. */
   finished(): void
 }
 
+/** One client of a service, as its system controls it. */
 export interface Instance {
   name: string
   service: Service

@@ -2,16 +2,17 @@
 import { Saved } from '../state/saved.js'
 
 /**
- * @import { Waiting } from './balance.js'
+ * @import { SavedDelivery } from './balance.js'
  * @import { System } from './system.js'
- * @typedef {Pick<System<never>, 'vhost' | 'listWaiting' | 'restoreWaiting'>} Holder
+ * @typedef {Pick<System<never>, 'vhost' | 'listWaiting' | 'restoreWaiting'>} LedgerOwner
  */
 
-/** Of each system. Further ones count once a service has finished with them. */
-const PARTS_MAX = 1000
+/** The most deliveries that are saved for each system. Further ones count once a service has finished with them. */
+const DELIVERIES_MAX = 1000
 /** A browser has about 5 million characters for all that the page saves. */
 const CHARS_MAX = 300_000
 
+/** Saves the waiting deliveries of one broker's systems, and restores them once. */
 export class SavedWaiting {
   #saved
 
@@ -20,16 +21,16 @@ export class SavedWaiting {
     this.#saved = new Saved(`${broker}.waiting`)
   }
 
-  /** @param {Holder[]} systems */
+  /** @param {LedgerOwner[]} systems */
   save(systems) {
-    let room = CHARS_MAX
+    let charsLeft = CHARS_MAX
     const parts = systems
-      .flatMap((system) => system.listWaiting(PARTS_MAX).map((part) => ({ vhost: system.vhost, ...part })))
-      .filter((part) => (room -= JSON.stringify(part).length) > 0)
+      .flatMap((system) => system.listWaiting(DELIVERIES_MAX).map((part) => ({ vhost: system.vhost, ...part })))
+      .filter((part) => (charsLeft -= JSON.stringify(part).length) > 0)
     if (this.#saved.isShared && parts.length) this.#saved.write({ parts })
   }
 
-  /** @param {Holder[]} systems */
+  /** @param {LedgerOwner[]} systems */
   restore(systems) {
     const parts = this.#saved.intact(this.#saved.read()?.parts, checked)
     for (const system of systems) system.restoreWaiting(parts.filter(({ vhost }) => vhost === system.vhost))
@@ -40,7 +41,7 @@ export class SavedWaiting {
 
 /**
  * @param {Record<string, unknown>} part
- * @returns {Waiting & { vhost: unknown }}
+ * @returns {SavedDelivery & { vhost: unknown }}
  */
 function checked({ vhost, id, route, subscription, routingKey, count, due }) {
   const isNamed = typeof id === 'string' && typeof route === 'string' && typeof subscription === 'string'

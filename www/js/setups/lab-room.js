@@ -25,7 +25,8 @@ function needsOf(command) {
   return [...named, destination, deadLetters, queue && `/queue/${queue}`].filter(Boolean).map(placeIn)
 }
 
-export class Room {
+/** Chooses which of a setup's clients and places fit within the Lab's limits. */
+export class LabCapacity {
   /**
    * The names of the places that stay.
    * @type {Map<Limit, Set<string>>}

@@ -2,7 +2,7 @@
 import { t } from '../i18n/index.js'
 import { isSource, placesOf } from '../services/model.js'
 import { SCRIPT_VERSION, fieldOf, instancesOf } from '../lab/commands.js'
-import { Room } from './lab-room.js'
+import { LabCapacity } from './lab-room.js'
 import { Writer, listed } from './lab-services.js'
 import { isForDelays } from './translate-flows.js'
 
@@ -55,7 +55,7 @@ export function scriptOf(scenario) {
     if (destination_type === 'exchange') writer.notes.add(t('labSetup.exchangeBinding', { name, destination }))
     else writer.bind({ kind: 'exchange', name, routingKey }, destination)
   }
-  const room = new Room(broker)
+  const room = new LabCapacity(broker)
   // Sources and readers take turns, and each service has a part before any has two.
   const byImportance = parts.toSorted((a, b) => a.part - b.part || a.rank - b.rank)
   const kept = room.clients(byImportance.map(({ command }) => command))

@@ -9,7 +9,7 @@ import { VIRTUAL, deadLettersOf, groupOf, hasBlanks, isSamePlace, retryQueueOf }
  * @typedef {{ readers: Service[], inputs: Map<Service, Place>, isTemporary: boolean }} Subscription Its readers share
  *   one copy of each message. A temporary one exists for each instance, and only while that runs
  * @typedef {{ name: string, place: Place, subscriptions: Subscription[] }} Flow the messages that are sent to one place
- * @typedef {(kind: string, ...names: string[]) => void} Noting
+ * @typedef {(kind: string, ...names: string[]) => void} AddNote
  */
 
 /**
@@ -31,7 +31,7 @@ export const isForDelays = (scenario, name) =>
 
 /**
  * @param {Setups} scenario
- * @param {Noting} note is told what the flows leave out
+ * @param {AddNote} note is told what the flows leave out
  */
 export function flowsOf(scenario, note) {
   const { broker } = scenario
@@ -74,7 +74,7 @@ export function flowsOf(scenario, note) {
 
 /**
  * @param {Setups} scenario
- * @param {Noting} note
+ * @param {AddNote} note
  * @returns {(output: Place, input: Place) => boolean}
  */
 function plainRouting({ broker, topics, services }, note) {

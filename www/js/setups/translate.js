@@ -10,7 +10,7 @@ import { flowsOf, systemOf } from './translate-flows.js'
  * @typedef {import('../services/types.js').Place} Place
  * @typedef {import('../services/types.js').Service} Service
  * @typedef {import('./translate-flows.js').Flow} Flow
- * @typedef {import('./translate-flows.js').Noting} Noting
+ * @typedef {import('./translate-flows.js').AddNote} AddNote
  * @typedef {import('./scenario.js').Scenario} Scenario
  * @typedef {{ kind: string, names: string[], isLoss: boolean }} Note its text is `runs.note.KIND`
  */
@@ -33,7 +33,7 @@ export function translate(scenario, to) {
   if (from === to) return { scenario, notes: [] }
   /** @type {Map<string, Set<string>>} */
   const noted = new Map()
-  /** @type {Noting} */
+  /** @type {AddNote} */
   const note = (kind, ...names) => names.forEach((name) => noted.set(kind, (noted.get(kind) ?? new Set()).add(name)))
   const { flows, flowTo } = flowsOf(scenario, note)
   const serviceName = namer(note, (name) => byteLength(name) <= LIMITS.clientNameBytes)
@@ -106,7 +106,7 @@ function routesByKey(scenario) {
  * @param {Service} service
  * @param {Broker} from
  * @param {Broker} to
- * @param {Noting} note
+ * @param {AddNote} note
  */
 function carriedOver(service, from, to, note) {
   const { name, key, retry } = service
@@ -151,7 +151,7 @@ const slug = (name) =>
 
 /**
  * Returns a function that gives out each name only once.
- * @param {Noting} note
+ * @param {AddNote} note
  * @param {(name: string) => boolean} isValid
  */
 function namer(note, isValid) {
@@ -180,7 +180,7 @@ class Target {
 
   /**
    * @param {Broker} broker
-   * @param {Noting} note
+   * @param {AddNote} note
    */
   constructor(broker, note) {
     this.broker = broker

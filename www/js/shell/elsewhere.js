@@ -27,6 +27,7 @@ function mayReload() {
  */
 const button = (name, label, run) => html`<button type="button" data-do=${name} @click=${run}>${label}</button>`
 
+/** The notice that the brokers don't run in this tab. */
 class Elsewhere extends View {
   static slices = ['page', 'brokers']
   #isTakingOver = false

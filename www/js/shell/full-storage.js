@@ -9,6 +9,7 @@ import { showCluster } from './dialogs.js'
 /** The end of a notice that was shown for less time than this, in ms, is not worth a message. */
 const NOTICED_MS = 1000
 
+/** The notice that the browser's storage quota is reached. */
 class FullStorage extends View {
   static slices = ['brokers', 'topics', 'progress']
   static everyMs = 1000

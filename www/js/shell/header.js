@@ -54,6 +54,7 @@ function queueServerState() {
   return t(`shell.server.${isUp && lacksBrokers ? 'cannotStore' : state}`)
 }
 
+/** The page's header, with its navigation and menus. */
 class Header extends View {
   static properties = { shown: {}, broker: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
 

@@ -41,7 +41,7 @@ function remember(isJump) {
   if (session.isMap) query.set('map', '1')
   else query.delete('map')
   query.set('t', String(session.now))
-  query.set('script', packed(session.run.sight.script))
+  query.set('script', packed(session.run.snapshot.script))
   const hash = `${ownHash().split('?')[0]}?${query}`
   const isNew = isJump && hash !== location.hash
   if (isNew) leg = Math.random()
@@ -49,7 +49,7 @@ function remember(isJump) {
 }
 
 export const addressOfRun = () =>
-  session.run ? labAddress(session.run.sight.script, session.now, session.isMap) : '#/lab'
+  session.run ? labAddress(session.run.snapshot.script, session.now, session.isMap) : '#/lab'
 
 function moved() {
   if (isLesson()) return session.pause()
@@ -59,6 +59,7 @@ function moved() {
   return follow(query, () => true).catch((error) => session.fail(error))
 }
 
+/** The bar with the Lab's clock, above each view. */
 class LabBar extends Part {
   session = session
 

@@ -13,6 +13,7 @@ export const missingText = ({ topic, partition, from, to }) =>
     ? t('start.salvaged.end', { topic, partition, from: String(from) })
     : t('start.salvaged.gap', { topic, partition, from: String(from), last: String(Number(to) - 1) })
 
+/** The notice that the cluster has lost records. */
 class LostRecords extends View {
   static slices = ['brokers']
 

@@ -4,6 +4,7 @@ import { View } from '../kit/view.js'
 import { app } from '../app.js'
 import { reasonOf, t } from '../i18n/index.js'
 
+/** The notice that a broker's storage does not answer. */
 class StalledStorage extends View {
   static slices = ['brokers']
 

@@ -1,8 +1,8 @@
-// Turns surveys of a Kafka cluster into the events that tabmq's own brokers would report. An event has the time of the
-// survey that found the change. A change that is undone between two surveys has no event.
+// Turns snapshots of a Kafka cluster into the events that tabmq's own brokers would report. An event has the time of
+// the snapshot that shows the change. A change that is undone between two snapshots has no event.
 import { ClusterModel } from '../../sdk/model.js'
 
-/** @typedef {import('./survey.js').Survey} Survey */
+/** @typedef {import('./survey.js').ClusterSnapshot} ClusterSnapshot */
 
 /**
  * True if `known` lacks one of the facts.
@@ -12,6 +12,7 @@ import { ClusterModel } from '../../sdk/model.js'
 const differs = (known, facts) =>
   Object.entries(facts).some(([name, value]) => JSON.stringify(known?.[name]) !== JSON.stringify(value))
 
+/** Compares each snapshot of a cluster with the previous one, and makes events of the differences. */
 export class Changes {
   /** The state after all events so far. */
   model = new ClusterModel()
@@ -26,7 +27,7 @@ export class Changes {
     this.#listener = listener
   }
 
-  /** @param {Survey} survey */
+  /** @param {ClusterSnapshot} survey */
   take(survey) {
     this.#brokers(survey)
     const ids = new Map(survey.topics.map(({ name, topicId }) => [name, topicId]))
@@ -62,7 +63,7 @@ export class Changes {
 
   /**
    * Kafka lists only brokers that are not fenced. Replicas name the others.
-   * @param {Survey} survey
+   * @param {ClusterSnapshot} survey
    */
   #brokers({ brokers, topics }) {
     const listed = brokers.map(({ nodeId }) => nodeId)
@@ -75,8 +76,8 @@ export class Changes {
   }
 
   /**
-   * @param {Survey['topics'][0]} described
-   * @param {Survey} survey
+   * @param {ClusterSnapshot['topics'][0]} described
+   * @param {ClusterSnapshot} survey
    */
   #partitions({ name: topic, partitions }, { moves }) {
     const known = [...(this.model.topics.get(topic) ?? [])]
@@ -109,8 +110,8 @@ export class Changes {
   /**
    * Each replica gets its own size and the leader's offsets. Kafka tells clients no log end offset, and no offset of a
    * follower: the views leave those out.
-   * @param {Survey['topics'][0]} described
-   * @param {Survey} survey
+   * @param {ClusterSnapshot['topics'][0]} described
+   * @param {ClusterSnapshot} survey
    */
   #progress({ name: topic, offsets }, { bytes }) {
     for (const [partition, { replicas, progress }] of (this.model.topics.get(topic) ?? []).entries()) {
@@ -125,7 +126,7 @@ export class Changes {
     }
   }
 
-  /** @param {NonNullable<Survey['configs']>} configs */
+  /** @param {NonNullable<ClusterSnapshot['configs']>} configs */
   #changedConfigs(configs) {
     for (const { topic, values } of configs) {
       const before = this.#configs.get(topic) ?? new Map()
@@ -135,7 +136,7 @@ export class Changes {
     }
   }
 
-  /** @param {NonNullable<Survey['groups']>} groups */
+  /** @param {NonNullable<ClusterSnapshot['groups']>} groups */
   #groups(groups) {
     const names = new Set(groups.map(({ groupId }) => groupId))
     for (const [group, { kind }] of this.model.groups)
@@ -155,7 +156,7 @@ export class Changes {
     }
   }
 
-  /** @param {NonNullable<Survey['groups']>[0]} found */
+  /** @param {NonNullable<ClusterSnapshot['groups']>[0]} found */
   #offsets({ groupId: group, groupType, offsets }) {
     const known = this.model.groups.get(group)
     for (const { topic, partitions } of offsets) {
@@ -177,7 +178,7 @@ export class Changes {
     }
   }
 
-  /** @param {NonNullable<Survey['transactions']>} transactions */
+  /** @param {NonNullable<ClusterSnapshot['transactions']>} transactions */
   #transactions(transactions) {
     const ids = new Set(transactions.map(({ transactionalId }) => transactionalId))
     for (const id of this.model.transactions.keys())

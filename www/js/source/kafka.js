@@ -48,7 +48,7 @@ export class KafkaSource {
 
   /** Why it has failed. */
   trouble = ''
-  /** @type {import('./survey.js').Survey | null} */
+  /** @type {import('./survey.js').ClusterSnapshot | null} */
   latest = null
   latency = new Latency()
 

@@ -2,7 +2,7 @@
 import { ConfigResourceTypes, ConfigSource } from '../../sdk/index.js'
 
 /** @typedef {import('../../sdk/index.js').Admin} Admin */
-/** @typedef {Awaited<ReturnType<typeof survey>>} Survey */
+/** @typedef {Awaited<ReturnType<typeof survey>>} ClusterSnapshot */
 
 /** The errors for something that was deleted between two requests. */
 const GONE = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'TRANSACTIONAL_ID_NOT_FOUND']

@@ -156,7 +156,7 @@ export const lagText = ({ total, uncounted }) =>
 
 /**
  * The high watermark of a partition's leader. Without a leader, that of the replica that is furthest ahead.
- * @param {import('./sources.js').Known} partition
+ * @param {import('./sources.js').PartitionState} partition
  */
 export function endOf({ leader, progress }) {
   const known = leader !== null && progress[leader]

@@ -4,6 +4,7 @@ import { Notifier } from '../notifier.js'
 
 /** @typedef {import('../../sdk/amqp.js').Queues['state']} State */
 
+/** The queue server's state, with listeners for its changes. */
 class QueueServerStatus extends Notifier {
   /**
    * Null until a view has asked for the server.

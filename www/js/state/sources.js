@@ -21,10 +21,13 @@ import { linkWorks, tolerance } from './quorum.js'
  *
  * @typedef {{ voters: number[], up: number[], majority: number, controller: number | null, epoch: number }
  *   & ReturnType<typeof tolerance>} Quorum up: voters that run
- *
+ */
+
+/**
+ * A partition as the views show it. Its `leader` and `isr` leave out brokers that are down, whereas `ledBy` and `told`
+ * are the leader and the ISR that the controller last reported.
  * @typedef {import('../../sdk/model.js').Partition & { ledBy: number | null, told: number[], silence: Silence | null }}
- *   Known leader and isr as they are now: without brokers that are down. ledBy, told: leader and ISR as the controller
- *   last reported them
+ *   PartitionState
  */
 
 const OFFSETS_TOPIC = '__consumer_offsets'
@@ -46,6 +49,7 @@ const UNHEARD = Object.freeze({
   readers: new Map(),
 })
 
+/** Says whether the page's facts about the cluster are current, and why not. */
 export class Sources {
   #store
 
@@ -216,7 +220,7 @@ export class Sources {
   /**
    * The current state of a topic's partitions, as far as it is known.
    * @param {string} topic
-   * @returns {Known[]}
+   * @returns {PartitionState[]}
    */
   partitions(topic) {
     // A partition may be reported before those with lower numbers.

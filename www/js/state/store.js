@@ -228,7 +228,7 @@ export class Store {
     let outOfSync = 0
     for (const topic of this.userTopics()) {
       const partitions = this.sources.partitions(topic)
-      const of = (/** @type {(partition: import('./sources.js').Known) => boolean} */ test) =>
+      const of = (/** @type {(partition: import('./sources.js').PartitionState) => boolean} */ test) =>
         partitions.flatMap((partition, index) => (test(partition) ? [index] : []))
       const led = of(({ leader }) => leader === id)
       const followed = of(({ leader, replicas }) => leader !== id && replicas.includes(id))

@@ -1,5 +1,6 @@
 // A Web Lock that one tab holds for as long as it is open. The others wait for it, and any of them can take it at once.
 
+/** Elects one tab among those that use the same lock name. */
 export class TabLock {
   #name
   #changed

@@ -28,6 +28,7 @@ export function kafkaRepair() {
   return { step: 'brokers', text, run: () => attempt(text, startAll) }
 }
 
+/** The notice that the quorum has no majority. */
 class Condition extends View {
   static slices = ['page', 'brokers', 'links']
   static properties = { broker: {} }

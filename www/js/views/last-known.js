@@ -7,7 +7,7 @@ import { html } from 'lit'
 import { View } from '../kit/view.js'
 import { clusterTime } from '../app.js'
 import { duration, t } from '../i18n/index.js'
-import { silenceInWords } from '../state/hindrances.js'
+import { silenceInWords } from '../state/delay-reasons.js'
 
 const SECOND_MS = 1000
 const MINUTE_MS = 60_000
@@ -41,7 +41,7 @@ function age(since) {
 }
 
 /** Draws itself again every second. */
-class Aging extends View {
+class TickingView extends View {
   static slices = ['page']
   static tickMs = SECOND_MS
   static properties = { draw: { attribute: false } }
@@ -56,4 +56,4 @@ class Aging extends View {
     return this.draw()
   }
 }
-customElements.define('tabmq-aging', Aging)
+customElements.define('tabmq-aging', TickingView)

@@ -1,4 +1,5 @@
-// An instance of a service on Kafka, in its worker: the runner with a real consumer and a real producer.
+// The worker's side of an instance of a service on Kafka. It gives the runner (services/runner.js) a real consumer and
+// producer, and exchanges the messages of types.d.ts with the page's side (instance.js).
 import { Partitioners } from '../../sdk/index.js'
 import { sentAtOf, stampOf } from '../services/messages.js'
 import { deadLettersOf, groupOf, isSource } from '../services/model.js'
@@ -16,12 +17,13 @@ import { REQUEST_TIMEOUT_MS } from './specs.js'
 
 const FIGURES_EVERY_MS = 250
 /** A wait for an ack that takes longer than this is reported with its reason, in ms. */
-const WAIT_TOLD_MS = 2000
+const REPORTED_WAIT_MS = 2000
 
+/** Connects a `Runner` to a Kafka consumer and producer, and carries out the page's commands. */
 export class KafkaAdapter {
   #service
   #kafka
-  #tell
+  #post
   #runner
   #producer
   #relays
@@ -31,23 +33,23 @@ export class KafkaAdapter {
   #postponed = new PostponedRecords()
 
   /**
-   * For each partition: the offsets that it has given back, to get them again in the next turn. They have their
-   * receipts.
+   * For each partition, the offsets that were fetched but not finished, and will be read again. Their receipts are
+   * already posted, and must not be posted twice.
    * @type {Map<string, string[]>}
    */
   #givenBack = new Map()
 
-  #told = ''
-  #timer = setInterval(() => this.#report(), FIGURES_EVERY_MS)
+  #lastFiguresJson = ''
+  #timer = setInterval(() => this.#postFigures(), FIGURES_EVERY_MS)
 
   /**
    * The numbers of partitions that each output has had, the latest first.
    * @type {Map<string, number[]>}
    */
-  #sizes = new Map()
+  #partitionCounts = new Map()
 
   /**
-   * Handlers wait for it.
+   * Pending while the user makes the instance hang. No record is processed until it resolves.
    * @type {Promise<unknown> | null}
    */
   #stuck = null
@@ -58,68 +60,77 @@ export class KafkaAdapter {
   #killAt
 
   /**
-   * The calls that wait for the handler, which answers in order.
+   * The requests that wait for the handler on the page, which answers in order.
    * @type {((decisions: import('../services/types.js').Decision[]) => void)[]}
    */
-  #calls = []
+  #pendingDecisions = []
 
   /**
    * @param {(options?: { requestTimeout?: number }) => import('../../sdk/index.js').Kafka} kafka
-   * @param {{ service: Service } & import('./types.js').Trial} start
-   * @param {(message: import('./types.js').FromInstance) => void} tell
+   * @param {{ service: Service } & import('./types.js').ExperimentSettings} start
+   * @param {(message: import('./types.js').FromInstance) => void} post
    */
-  constructor(kafka, { service, seed, killAt }, tell) {
+  constructor(kafka, { service, seed, killAt }, post) {
     this.#seed = seed
     this.#killAt = killAt
     this.#service = service
     this.#kafka = kafka()
-    this.#tell = tell
+    this.#post = post
+
     const { acks, idempotent, linger, batchSize, size } = service.options
     const producer = kafka(size ? {} : { requestTimeout: REQUEST_TIMEOUT_MS }).producer({
       ...{ linger, batchSize, idempotent: idempotent && acks === -1 },
-      // The default stays with one partition for a while, so a second instance could get nothing.
+      // The default partitioner sticks to one partition for a while, so a second instance could get nothing.
       ...(!size && { createPartitioner: Partitioners.RoundRobinPartitioner }),
     })
     this.#producer = withReceipts(
       producer,
-      (receipt) => tell({ type: 'receipt', receipt }),
-      (topic) => this.#sizes.get(topic) ?? [],
+      (receipt) => post({ type: 'receipt', receipt }),
+      (topic) => this.#partitionCounts.get(topic) ?? [],
     )
-    const hindered = (/** @type {unknown} */ error) => tell({ type: 'hindered', error: error ? plain(error) : null })
+
+    const hindered = (/** @type {unknown} */ error) => post({ type: 'hindered', error: error ? plain(error) : null })
     this.#relays = new Relays(this.#kafka, service, {
       send: (topic, records) => this.#send(topic, records),
       hindered,
-      refused: (reason) => tell({ type: 'report', report: { type: 'refused', reason, origins: [] } }),
+      refused: (reason) => post({ type: 'report', report: { type: 'refused', reason, origins: [] } }),
     })
+
     this.#runner = new Runner(service, {
       broker: 'kafka',
       send: async (output, messages, delay) =>
         this.#send(delay ? await this.#relays.topicFor(output, delay) : output.name, messages),
-      attempted: (call, how) => tell({ type: 'attempted', call, how }),
+      attempted: (call, how) => post({ type: 'attempted', call, how }),
       seed: () => this.#seed,
       killAt: () => this.#killAt,
-      awaitsKill: () => tell({ type: 'awaitsKill' }),
+      awaitsKill: () => post({ type: 'awaitsKill' }),
       decide: (calls) => {
-        tell({ type: 'decide', calls })
-        return new Promise((resolve) => this.#calls.push(resolve))
+        post({ type: 'decide', calls })
+        return new Promise((resolve) => this.#pendingDecisions.push(resolve))
       },
-      report: (report) => tell({ type: 'report', report }),
+      report: (report) => post({ type: 'report', report }),
       hindered,
-      finished: () => tell({ type: 'finished' }),
+      finished: () => post({ type: 'finished' }),
     })
   }
 
-  /** @param {number} lastNumber that a source has already sent */
+  /**
+   * Starts to produce if the service is a source, and otherwise to consume.
+   * @param {number} lastNumber the number of the last message that a source has already sent
+   */
   run(lastNumber) {
     if (isSource(this.#service)) return this.#runner.produce({ ...newSeries(), n: lastNumber })
     return this.#service.options.kind === 'share' ? this.#share() : this.#consume()
   }
 
-  /** @param {import('./types.js').ToInstance} command */
+  /**
+   * Carries out a command from the page.
+   * @param {import('./types.js').ToInstance} command
+   */
   async obey(command) {
     switch (command.type) {
       case 'decided':
-        return this.#calls.shift()?.(command.decisions)
+        return this.#pendingDecisions.shift()?.(command.decisions)
       case 'change':
         this.#seed = command.seed
         this.#killAt = command.killAt
@@ -129,7 +140,10 @@ export class KafkaAdapter {
       case 'delayTopic':
         return this.#relays.know(command.topic, command.exists)
       case 'partitions':
-        return this.#sizes.set(command.topic, [command.count, ...(this.#sizes.get(command.topic) ?? [])])
+        return this.#partitionCounts.set(command.topic, [
+          command.count,
+          ...(this.#partitionCounts.get(command.topic) ?? []),
+        ])
       case 'reject':
         return (this.#rejectsNext = true)
       case 'stuck':
@@ -145,14 +159,14 @@ export class KafkaAdapter {
           this.#relays.stop(),
           (this.#consumer ?? this.#producer).disconnect(),
         ])
-        this.#report()
-        return this.#tell({ type: 'stopped' })
+        this.#postFigures()
+        return this.#post({ type: 'stopped' })
       case 'end':
         // The page closes the connections, so the consumer sends no LeaveGroup.
         clearInterval(this.#timer)
         this.#postponed.clear()
         this.#relays.end()
-        for (const answer of this.#calls.splice(0)) answer(['held'])
+        for (const answer of this.#pendingDecisions.splice(0)) answer(['held'])
         this.#unstick()
         await Promise.allSettled([this.#runner.end(), this.#producer.disconnect({ force: true })])
     }
@@ -176,25 +190,27 @@ export class KafkaAdapter {
       ...(kind === 'consumer'
         ? { groupProtocol: 'consumer', remoteAssignor: assignor === 'range' ? 'range' : 'uniform' }
         : {
-            // The second is the only one that kafkajs has.
+            // The second assigner is the only one that kafkajs has, so its members can share the group.
             partitionAssigners: [assignor === 'range' ? 'range' : 'roundrobin', 'RoundRobinAssigner'],
             sessionTimeout,
             heartbeatInterval: Math.max(100, Math.min(1000, Math.floor(sessionTimeout / 3))),
           }),
     })
     if (!(await this.#subscribe(consumer))) return
+
     let hasFailed = false
     await consumer.run({
       ...{ autoCommit: commit === 'auto', autoCommitInterval: commitInterval, eachBatchAutoResolve: false },
       eachBatch: async (payload) => {
         const { topic, partition, messages } = payload.batch
-        // What is not resolved is read again.
-        const last = await this.#take(topic, partition, messages.slice(0, this.#runner.batchSize), payload)
+        // Records whose offsets are not resolved are read again, so the rest of a large batch can be left.
+        const last = await this.#process(topic, partition, messages.slice(0, this.#runner.batchSize), payload)
         if (!last || commit !== 'manual') return
+
         const error = await consumer
           .commitOffsets([{ topic, partition, offset: String(Number(last.offset) + 1) }])
           .then(() => null, plain)
-        if (error || hasFailed) this.#tell({ type: 'hindered', error })
+        if (error || hasFailed) this.#post({ type: 'hindered', error })
         hasFailed = error !== null
       },
     })
@@ -212,39 +228,41 @@ export class KafkaAdapter {
         if (this.#rejectsNext) {
           this.#rejectsNext = false
           reject()
-        } else if (!(await this.#take(topic, partition, [message]))) release()
+        } else if (!(await this.#process(topic, partition, [message]))) release()
       },
     })
   }
 
   /**
-   * False if it was stopped meanwhile.
-   * @param {import('../../sdk/index.js').Consumer | import('../../sdk/index.js').ShareConsumer} either
+   * Subscribes to the inputs, and forwards the group's events. Resolves with false if the instance has stopped
+   * meanwhile.
+   * @param {import('../../sdk/index.js').Consumer | import('../../sdk/index.js').ShareConsumer} anyConsumer
    */
-  async #subscribe(either) {
-    const consumer = (this.#consumer = /** @type {import('../../sdk/index.js').Consumer} */ (either))
+  async #subscribe(anyConsumer) {
+    const consumer = (this.#consumer = /** @type {import('../../sdk/index.js').Consumer} */ (anyConsumer))
     const { GROUP_JOIN, REBALANCING, CRASH } = consumer.events
     consumer.on(GROUP_JOIN, ({ payload: { memberId, isLeader = false, memberAssignment } }) =>
-      this.#tell({ type: 'joined', memberId, leads: isLeader, assignment: memberAssignment }),
+      this.#post({ type: 'joined', memberId, leads: isLeader, assignment: memberAssignment }),
     )
-    consumer.on(REBALANCING, ({ payload }) => this.#tell({ type: payload.lost ? 'lost' : 'revoked' }))
+    consumer.on(REBALANCING, ({ payload }) => this.#post({ type: payload.lost ? 'lost' : 'revoked' }))
     consumer.on(
       CRASH,
-      ({ payload }) => void (payload.restart || this.#tell({ type: 'failed', error: plain(payload.error) })),
+      ({ payload }) => void (payload.restart || this.#post({ type: 'failed', error: plain(payload.error) })),
     )
+
     const { inputs, options } = this.#service
     await consumer.subscribe({ topics: inputs.map(({ name }) => name), fromBeginning: options.fromBeginning })
     return !this.#runner.isEnded
   }
 
   /**
-   * Resolves with the last record that is finished.
+   * Hands the records of one partition to the runner. Resolves with the last one that is finished, or with null.
    * @param {string} topic
    * @param {number} partition
    * @param {KafkaMessage[]} records
    * @param {import('../../sdk/index.js').EachBatchPayload} [payload] missing in a share group
    */
-  async #take(topic, partition, records, payload) {
+  async #process(topic, partition, records, payload) {
     if (this.#runner.isEnded) return null
     const group = groupOf(this.#service)
     const name = `${topic}-${partition}`
@@ -252,12 +270,13 @@ export class KafkaAdapter {
 
     const givenBack = this.#givenBack.get(name) ?? []
     const fresh = records.filter(({ offset }, at) => offset !== givenBack[at])
-    for (const receipt of deliveries(group, topic, partition, fresh)) this.#tell({ type: 'receipt', receipt })
+    for (const receipt of deliveries(group, topic, partition, fresh)) this.#post({ type: 'receipt', receipt })
 
     if (this.#stuck) {
-      this.#tell({ type: 'stuck' })
+      this.#post({ type: 'stuck' })
       await this.#stuck
     }
+
     const input = this.#service.inputs.findIndex(({ name }) => name === topic)
     let finished = 0
     let isPostponed = false
@@ -295,24 +314,28 @@ export class KafkaAdapter {
         giveUp,
       }
     })
+
     await this.#runner.handle(messages, () => isPostponed || Boolean(payload?.isStale()))
     if (payload) {
       const offsets = [...records.map(({ offset }) => offset), ...givenBack.slice(records.length)]
       this.#givenBack.set(name, payload.isStale() ? [] : offsets.slice(finished))
     }
+
     this.#figures.read(topic, partition, records.slice(0, finished))
     return finished ? records[finished - 1] : null
   }
 
-  #report() {
+  /** Posts the figures to the page, if they have changed. */
+  #postFigures() {
     const waiting = this.#producer.waiting()
     const figures = {
       ...this.#runner.figures,
       ...this.#figures.take(),
-      waiting: waiting && waiting.ms >= WAIT_TOLD_MS ? waiting : null,
+      waiting: waiting && waiting.ms >= REPORTED_WAIT_MS ? waiting : null,
     }
-    const told = JSON.stringify(figures)
-    if (told !== this.#told) this.#tell({ type: 'figures', figures })
-    this.#told = told
+
+    const json = JSON.stringify(figures)
+    if (json !== this.#lastFiguresJson) this.#post({ type: 'figures', figures })
+    this.#lastFiguresJson = json
   }
 }

@@ -6,12 +6,12 @@ import { instancesHere } from './services.js'
 /**
  * @typedef {import('./instance.js').KafkaInstance} Instance
  * @typedef {{ name: string, group: string | null, state: Instance['state'], instance: Instance, member?: Instance }}
- *   Own A producer has no group, and is no member
+ *   PageClient A producer has no group, and is no member
  */
 
 /**
  * @param {string} topic
- * @returns {Own[]}
+ * @returns {PageClient[]}
  */
 export function clientsOf(topic) {
   return instancesHere().flatMap((instance) => {

@@ -13,14 +13,26 @@ import { readsOf } from './topology.js'
 
 /**
  * @typedef {import('./types.js').KafkaService} Service
- * @typedef {{ topic: string, partition: number, offset: number, label: string, order: number }} Arrival a record that a
- *   member got. `order` rises from one to the next
  * @typedef {import('../source/receipts.js').Receipt & { kind: 'delivered' }} Delivery
+ */
+
+/**
+ * A record that a member has received.
+ * @typedef {object} Arrival
+ * @property {string} topic
+ * @property {number} partition
+ * @property {number} offset
+ * @property {string} label
+ * @property {number} order rises from one arrival to the next
+ */
+
+/**
+ * The link to an instance's worker, from one start to its end.
  * @typedef {object} Run
  * @property {ReturnType<typeof joinThread>} post
- * @property {(options: { leaveGroups: boolean }) => void} cut
- * @property {Map<string, number>} sizes
- * @property {Promise<unknown>} deciding
+ * @property {(options: { leaveGroups: boolean }) => void} cut closes its connections
+ * @property {Map<string, number>} sizes the partition counts that the worker knows, by topic
+ * @property {Promise<unknown>} deciding settles when the handler's last decision is posted
  */
 
 /** The time in which an instance must stop before it is cut off, in ms. */
@@ -28,31 +40,32 @@ const STOP_WAIT_MS = 8000
 /** The minimum time between two updates of the views with figures, in ms. */
 const FIGURES_EVERY_MS = 250
 const ARRIVALS_MAX = 8
-const SLOWER = 10
+const SLOWDOWN = 10
 /** The work time of a slowed instance that had none, in ms: it falls behind the demo. */
 const SLOW_WORK_MS = 4000
 
 /** Tells of the instances' states, assignments and figures. */
 export const changes = new Notifier()
 /**
- * Called for all that members get.
+ * The listeners for every delivery to any instance.
  * @type {Set<(member: KafkaInstance, delivery: Delivery) => void>}
  */
 export const onDelivery = new Set()
-let arrived = 0
-let soon = 0
+let arrivalCount = 0
+let figuresTimer = 0
 
 /**
- * A heavy source would delay the heartbeats of the others.
+ * A heavy source gets a thread of its own, because it would delay the heartbeats of the others.
  * @param {Service} service
  */
 const threadOf = (service) => (isLight([{ ...service, running: true }]) ? SHARED_THREAD : `tabmq load ${service.name}`)
 /**
- * What is fixed when an instance starts.
+ * The settings that can only change with a restart, as JSON.
  * @param {Service} service
  */
-const fixedPart = (service) => JSON.stringify([service.inputs, service.options, threadOf(service)])
+const startSettingsOf = (service) => JSON.stringify([service.inputs, service.options, threadOf(service)])
 
+/** Starts and stops one instance in a worker, and mirrors its state for the views. */
 export class KafkaInstance {
   #owner
   #stateChanged
@@ -114,23 +127,25 @@ export class KafkaInstance {
     return this.error ? explain(this.error) : ''
   }
 
-  get #trial() {
+  get #experimentSettings() {
     return { seed: this.#owner.seed(), killAt: this.#owner.killAt() }
   }
 
   async start() {
     if (this.state === 'stopping') await this.#stopping
     if (this.#run || !this.isWanted) return
+
     const { name, service } = this
     const { port, end } = app.source.lend()
     /** @type {Run} */
     const run = {
-      post: joinThread(threadOf(service), (message) => this.#heard(run, message)),
+      post: joinThread(threadOf(service), (message) => this.#onMessage(run, message)),
       cut: end,
       sizes: new Map(),
       deciding: Promise.resolve(),
     }
     this.#run = run
+
     Object.assign(this, {
       error: null,
       figures: null,
@@ -142,12 +157,14 @@ export class KafkaInstance {
       out: false,
       stuck: '',
     })
+
     const lastNumber = service.count ? 0 : this.lastNumber
-    run.post({ type: 'start', name, service, port, lastNumber, ...this.#trial })
-    this.#tellSizes(run)
+    run.post({ type: 'start', name, service, port, lastNumber, ...this.#experimentSettings })
+    this.#postPartitionCounts(run)
     for (const topic of app.store.model.topics.keys()) this.tellTopic(topic, true)
+
     this.#mark('start')
-    this.#is('starting')
+    this.#setState('starting')
   }
 
   async stop() {
@@ -156,7 +173,7 @@ export class KafkaInstance {
       const timer = setTimeout(() => this.end('stopped'), STOP_WAIT_MS)
       this.#stopping = new Promise((resolve) => (this.#stopped = () => resolve(clearTimeout(timer))))
       this.#mark('stop')
-      this.#is('stopping')
+      this.#setState('stopping')
     }
     await this.#stopping
   }
@@ -169,12 +186,13 @@ export class KafkaInstance {
     if (!this.#run) return
     const { cut, deciding, post } = this.#run
     cut({ leaveGroups: state !== 'crashed' })
-    // It must know of each message that its handler has run for, or the next run would not count as a repeat.
+    // The worker must first get the handler's last decision, or the next run on that message would not count as a
+    // repeat.
     deciding.then(() => post({ type: 'end' }))
     this.#run = null
     if (state === 'crashed') this.#mark('crash')
     this.#stopped()
-    this.#is(state)
+    this.#setState(state)
   }
 
   /** @param {import('../services/types.js').Service} service */
@@ -182,13 +200,14 @@ export class KafkaInstance {
     const before = this.service
     this.service = /** @type {Service} */ (service)
     this.spec = memberSpec(this.service, this.name)
-    if (fixedPart(before) !== fixedPart(this.service)) return false
+    if (startSettingsOf(before) !== startSettingsOf(this.service)) return false
     this.slow(this.isSlow && before.workMs === service.workMs && before.rate === service.rate)
     return true
   }
 
   /**
-   * It also moves the records of a delay topic that another instance has made.
+   * Tells the worker that a delay topic was created or deleted, since it also relays those that other instances have
+   * made.
    * @type {(topic: string, exists: boolean) => void}
    */
   tellTopic(topic, exists) {
@@ -201,9 +220,9 @@ export class KafkaInstance {
    */
   slow(isSlow) {
     const { service } = this
-    const slowed = { rate: service.rate / SLOWER, workMs: service.workMs * SLOWER || SLOW_WORK_MS }
+    const slowed = { rate: service.rate / SLOWDOWN, workMs: service.workMs * SLOWDOWN || SLOW_WORK_MS }
     this.isSlow = isSlow
-    this.#run?.post({ type: 'change', service: { ...service, ...(isSlow && slowed) }, ...this.#trial })
+    this.#run?.post({ type: 'change', service: { ...service, ...(isSlow && slowed) }, ...this.#experimentSettings })
     changes.changed()
   }
 
@@ -222,14 +241,15 @@ export class KafkaInstance {
    * @param {Run} run
    * @param {import('./types.js').FromInstance} message
    */
-  #heard(run, message) {
+  #onMessage(run, message) {
     // What it did just before its end still counts.
     if (message.type === 'report') return this.#owner.report(message.report)
     if (message.type === 'receipt') app.ledger?.note(this.name, message.receipt)
     if (run !== this.#run) return
+
     switch (message.type) {
       case 'receipt':
-        return message.receipt.kind === 'delivered' && this.#arrive(message.receipt)
+        return message.receipt.kind === 'delivered' && this.#noteDelivery(message.receipt)
       case 'decide':
         run.deciding = this.#owner
           .decide(message.calls)
@@ -241,10 +261,10 @@ export class KafkaInstance {
       case 'awaitsKill':
         return this.#owner.awaitsKill()
       case 'figures':
-        this.#tellSizes(run)
-        return this.#show(message.figures)
+        this.#postPartitionCounts(run)
+        return this.#updateFigures(message.figures)
       case 'started':
-        return this.state === 'starting' && this.#is('running')
+        return this.state === 'starting' && this.#setState('running')
       case 'stopped':
         return this.end('stopped')
       case 'finished':
@@ -279,22 +299,22 @@ export class KafkaInstance {
   }
 
   /** @param {Delivery} delivery */
-  #arrive(delivery) {
+  #noteDelivery(delivery) {
     const { topic, partition, to, labels } = delivery
     for (const [at, label] of labels.entries())
-      this.arrivals.push({ topic, partition, offset: to - labels.length + at, label, order: ++arrived })
+      this.arrivals.push({ topic, partition, offset: to - labels.length + at, label, order: ++arrivalCount })
     this.arrivals.splice(0, this.arrivals.length - ARRIVALS_MAX)
     for (const listener of onDelivery) listener(this, delivery)
   }
 
   /** @param {import('./types.js').AllFigures} figures */
-  #show(figures) {
+  #updateFigures(figures) {
     for (const ms of figures.took) app.source.latency?.record(ms)
     // A pause holds figures back, like all other changes of the cluster.
     if (app.store.paused && this.figures && this.state === 'running') return
     this.figures = figures
-    soon ||= window.setTimeout(() => {
-      soon = 0
+    figuresTimer ||= window.setTimeout(() => {
+      figuresTimer = 0
       changes.changed()
     }, FIGURES_EVERY_MS)
   }
@@ -303,7 +323,7 @@ export class KafkaInstance {
    * The producer needs the numbers of partitions for its receipts.
    * @param {Run} run
    */
-  #tellSizes({ post, sizes }) {
+  #postPartitionCounts({ post, sizes }) {
     for (const { name: topic } of this.service.outputs) {
       const count = app.store.model.topics.get(topic)?.length ?? this.service.options.partitions
       if (count !== sizes.get(topic)) post({ type: 'partitions', topic, count })
@@ -317,7 +337,7 @@ export class KafkaInstance {
   }
 
   /** @param {KafkaInstance['state']} state */
-  #is(state) {
+  #setState(state) {
     this.state = state
     this.#stateChanged()
   }

@@ -10,6 +10,7 @@
  * @property {ReturnType<typeof setTimeout>} [timer] until the pause has ended
  */
 
+/** Keeps a partition paused until its failed record is due for the next attempt. */
 export class PostponedRecords {
   /**
    * The last one of each partition.

@@ -1,11 +1,13 @@
-// Kafka's delays: a topic for each, and a consumer that pauses until the oldest record is due and then moves it to its
-// output. All records of a topic have the same delay, so none waits behind one that is due later.
+// Delayed delivery on Kafka, which has none of its own. Each delay has a topic, and a consumer that pauses until the
+// oldest record is due and then moves it to its output. All records of a topic have the same delay, so none waits
+// behind one that is due later.
 /** @import { Consumer, EachBatchPayload, Kafka, KafkaMessage, Message } from '../../sdk/index.js' */
 /** @import { Place, Service } from '../services/types.js' */
 import { delayPlaceOf, delaysOf } from '../services/delays.js'
 import { REFUSALS } from '../services/messages.js'
 
 /**
+ * What the relays need from their instance.
  * @typedef {object} Owner
  * @property {(topic: string, records: Message[]) => Promise<unknown>} send
  * @property {(error: unknown) => void} hindered
@@ -18,12 +20,13 @@ const PAUSE_MAX_MS = 30_000
 /** The shortest session that Kafka allows by default, so that another instance soon takes over after a crash. */
 const SESSION = { sessionTimeout: 6000, heartbeatInterval: 1000 }
 
+/** Creates an instance's delay topics, and forwards their records when they are due. */
 export class Relays {
   #kafka
   #service
   #owner
   #isEnded = false
-  #isHindered = false
+  #hasError = false
 
   /**
    * The cluster's delay topics.
@@ -50,13 +53,16 @@ export class Relays {
   /** @param {Service} service */
   change(service) {
     this.#service = service
-    this.#follow()
+    this.#syncConsumers()
   }
 
-  /** @type {(topic: string, exists: boolean) => void} */
+  /**
+   * Notes that a delay topic was created or deleted.
+   * @type {(topic: string, exists: boolean) => void}
+   */
   know(topic, exists) {
     this.#topics[exists ? 'add' : 'delete'](topic)
-    this.#follow()
+    this.#syncConsumers()
   }
 
   /**
@@ -97,7 +103,7 @@ export class Relays {
   }
 
   /** Keeps one consumer for each delay topic of the service's outputs. */
-  #follow() {
+  #syncConsumers() {
     if (this.#isEnded) return
     const delays = delaysOf('kafka', this.#service, this.#topics)
     for (const topic of this.#consumers.keys()) if (!delays.some(({ name }) => name === topic)) this.#drop(topic)
@@ -114,13 +120,15 @@ export class Relays {
   async #consume(topic, output, ms) {
     const consumer = this.#kafka.consumer({ groupId: topic, allowAutoTopicCreation: false, ...SESSION })
     this.#consumers.set(topic, consumer)
+
     const isWanted = () => !this.#isEnded && this.#consumers.get(topic) === consumer
     const failed = (/** @type {unknown} */ error) => {
       if (!isWanted()) return
-      this.#tell(error)
+      this.#reportError(error)
       this.#drop(topic)
-      setTimeout(() => this.#follow(), RETRY_MS)
+      setTimeout(() => this.#syncConsumers(), RETRY_MS)
     }
+
     consumer.on(consumer.events.CRASH, ({ payload }) => void (payload.restart || failed(payload.error)))
     try {
       await consumer.subscribe({ topic, fromBeginning: true })
@@ -135,7 +143,7 @@ export class Relays {
           setTimeout(() => isWanted() && resume(), Math.min(waitMs, PAUSE_MAX_MS))
         },
       })
-      this.#tell(null)
+      this.#reportError(null)
     } catch (error) {
       failed(error)
     }
@@ -154,16 +162,16 @@ export class Relays {
       try {
         await this.#copy(due, output, resolveOffset)
       } catch (error) {
-        this.#tell(error)
+        this.#reportError(error)
         return RETRY_MS
       }
-      this.#tell(null)
+      this.#reportError(null)
     }
     return next ? Number(next.timestamp) + ms - Date.now() : null
   }
 
   /**
-   * Skips a record that the output will never take, since it would hold up all behind it.
+   * Sends due records to their output. It skips one that the output will never accept, which would block all behind it.
    * @type {(due: KafkaMessage[], output: string, resolveOffset: (offset: string) => void) => Promise<void>}
    */
   async #copy(due, output, resolveOffset) {
@@ -186,8 +194,8 @@ export class Relays {
   }
 
   /** @param {unknown} error null after a success */
-  #tell(error) {
-    if (!this.#isEnded && (error || this.#isHindered)) this.#owner.hindered(error)
-    this.#isHindered = Boolean(error)
+  #reportError(error) {
+    if (!this.#isEnded && (error || this.#hasError)) this.#owner.hindered(error)
+    this.#hasError = Boolean(error)
   }
 }

@@ -7,14 +7,14 @@ import { Notifier } from '../notifier.js'
 export const TIMEOUT_MS = 5 * 60_000
 
 /**
- * @typedef {object} Own
+ * @typedef {object} PageTransaction
  * @property {import('../../sdk/index.js').Producer} producer
  * @property {import('../../sdk/index.js').Transaction} transaction
  */
 
 /**
  * By transactional id.
- * @type {Map<string, Own>}
+ * @type {Map<string, PageTransaction>}
  */
 const own = new Map()
 atRewind.add(() => own.clear())
@@ -61,7 +61,7 @@ export async function begin(topic, records) {
  * @param {boolean} isCommit
  */
 export async function end(id, isCommit) {
-  const { producer, transaction } = /** @type {Own} */ (own.get(id))
+  const { producer, transaction } = /** @type {PageTransaction} */ (own.get(id))
   try {
     await (isCommit ? transaction.commit() : transaction.abort())
   } finally {

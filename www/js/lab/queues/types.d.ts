@@ -24,6 +24,7 @@ export type Publisher = Producer &
 /** `finished`: its last messages, the newest first. There, `redelivered` marks a repeat. */
 export type Worker = Consumer & Program & { finished: Message[]; outputs: { kind: string; name: string }[] }
 
+/** What the picture of queues draws of a run at one time. */
 export interface QueueScene extends Omit<Scene, 'state' | 'consumers' | 'queues'> {
   /** In the Lab, a message is `redelivered` only if a worker has had it. */
   queues: (Omit<Queue, 'messages'> & { messages: (Message & { number?: number | null })[] })[]

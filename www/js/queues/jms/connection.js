@@ -8,7 +8,8 @@ import { stompName } from './destination.js'
 /**
  * @typedef {import('../types.js').Connection<import('../types.js').JmsSubscription, import('../types.js').JmsMessage>}
  *   Connection
- * @typedef {(write: (client: Client, receipt: string) => void) => Promise<void>} Ask resolves with the frame's receipt,
+ * @typedef {(write: (client: Client, receipt: string) => void) => Promise<void>} RequestWithReceipt
+ *   resolves with the frame's receipt,
  *   and rejects with its ERROR
  */
 
@@ -56,7 +57,7 @@ export async function connect({ name, closed, ...options }) {
     throw error
   })
   let receipts = 0
-  /** @type {Ask} */
+  /** @type {RequestWithReceipt} */
   const ask = async (write) => {
     if (!client.connected) throw new Error(t('activemq.closed'))
     write(client, String(++receipts))
@@ -107,7 +108,7 @@ function receivedOf(client, message) {
 }
 
 /**
- * @param {Ask} ask
+ * @param {RequestWithReceipt} ask
  * @returns {Omit<Connection, 'label' | 'cut'>}
  */
 function callsOf(ask) {

@@ -1,7 +1,7 @@
 // The connections of the page's clients to the Lab's brokers (lab/src/guests.rs). A request that only reads is answered
 // by a copy of the world. Any other request becomes a command of the script.
 import { t } from '../../i18n/index.js'
-import { Mistake } from '../../lab/engine.js'
+import { ScriptError } from '../../lab/engine.js'
 import { pushClock, waitFor } from './waits.js'
 
 /** The copy answers a Fetch at once. A response with nothing new is held back for this long, in ms. */
@@ -59,7 +59,7 @@ export class Guests {
   constructor(session, replay) {
     this.#session = session
     this.#replay = replay
-    for (const { conn = 0, frame = '' } of session.run?.sight.script.commands ?? []) {
+    for (const { conn = 0, frame = '' } of session.run?.snapshot.script.commands ?? []) {
       this.#lastConn = Math.max(this.#lastConn, conn)
       this.#bytes += frame.length / 2
     }
@@ -183,7 +183,7 @@ export class Guests {
    */
   async #add(connection, request) {
     if (this.#bytes + request.frame.length / 2 > REQUEST_BYTES_MAX)
-      throw new Mistake({ place: '', what: t('lab.source.full', { size: { bytes: REQUEST_BYTES_MAX } }) })
+      throw new ScriptError({ place: '', what: t('lab.source.full', { size: { bytes: REQUEST_BYTES_MAX } }) })
     const add = (/** @type {object} */ command) => this.#session.ask({ add: { command } })
     for (const conn of this.#closed.splice(0)) await add({ do: 'hangUp', conn })
     connection.conn ??= ++this.#lastConn

@@ -6,7 +6,7 @@ import { FREQUENT } from './frequent-events.js'
 /**
  * @typedef {import('../cluster-source.js').ClusterEvent} ClusterEvent
  * @typedef {import('../../lab/types.js').Fact} Fact
- * @typedef {import('../../lab/types.js').Sight} Sight
+ * @typedef {import('../../lab/types.js').RunSnapshot} RunSnapshot
  */
 
 /** What brokers' clocks show at the start of a run (lab/src/fact.rs). */
@@ -42,7 +42,7 @@ export class Replay {
   /**
    * Tells what has happened since the last call.
    * @param {Fact[]} facts
-   * @param {Sight} sight
+   * @param {RunSnapshot} snapshot
    * @param {boolean} isPlaying
    */
   advance(facts, { clock, script, scene }, isPlaying) {
@@ -74,7 +74,7 @@ export class Replay {
 
   /**
    * @param {Fact} fact
-   * @param {Sight['scene']} scene
+   * @param {RunSnapshot['scene']} scene
    */
   #fact({ node: id, event, coded, state }, scene) {
     if (typeof id !== 'number') return
@@ -109,7 +109,7 @@ export class Replay {
 
   /**
    * The scene has the faults of links, but only the script says since when.
-   * @param {Sight['script']['commands'][0]} command
+   * @param {RunSnapshot['script']['commands'][0]} command
    */
   #links({ do: name, from, to, brokers, cut = false, delayMs = 0, lossPercent = 0 }) {
     if (!['link', 'isolate', 'heal'].includes(name)) return

@@ -68,7 +68,7 @@ export class LabSource {
 
   /** @param {Run} run */
   async #follow(run) {
-    const { clock, script } = run.sight
+    const { clock, script } = run.snapshot
     const hasOtherPast = run !== this.#run || script.commands.length < this.#commands
     const isRewound = hasOtherPast || clock.now < this.#replay.told
     if (isRewound) this.#facts = hasOtherPast ? [] : this.#facts.filter(({ at }) => at <= clock.now)
@@ -80,17 +80,17 @@ export class LabSource {
     this.#run = run
     this.#commands = script.commands.length
     if (isRewound) return this.#rewind(run)
-    this.#replay.advance(events, run.sight, this.#session.isPlaying)
+    this.#replay.advance(events, run.snapshot, this.#session.isPlaying)
     this.#guests.take(responses)
   }
 
   /** @param {Run} run */
-  async #rewind({ sight }) {
+  async #rewind({ snapshot }) {
     /** @type {Parameters<ClusterSource['subscribe']>[0]} */
     const tell = (event) => [...this.#listeners].forEach((listener) => listener(event))
     const replay = new Replay(tell)
     const guests = new Guests(this.#session, replay)
-    const brokers = sight.scene.brokers.map(({ id }) => `broker-${id}:9092`)
+    const brokers = snapshot.scene.brokers.map(({ id }) => `broker-${id}:9092`)
     const connect = (/** @type {boolean} */ mayPush) =>
       connectKafka(/** @type {any} */ ({ brokers, route: guests.route(mayPush) }))
     const clients = await Promise.all([connect(true), connect(false)])
@@ -99,7 +99,7 @@ export class LabSource {
     this.#replay = replay
     this.#guests = guests
     tell({ type: 'rewound', broker: null, at: replay.now, frequent: true })
-    replay.advance(this.#facts, sight, this.#session.isPlaying)
+    replay.advance(this.#facts, snapshot, this.#session.isPlaying)
   }
 
   get name() {

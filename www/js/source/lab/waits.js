@@ -31,7 +31,7 @@ export function waitFor(session, isDone) {
  */
 export async function pushClock(session, isDone, ms = PUSH_MAX_MS) {
   const end = session.now + ms
-  const isOver = () => isDone() || session.now >= end || !!(session.run?.sight.clock.limit || session.engine.failure)
+  const isOver = () => isDone() || session.now >= end || !!(session.run?.snapshot.clock.limit || session.engine.failure)
   for (let step = STEP_MS; !isOver(); step += STEP_MS) {
     await waitFor(session, () => isOver() || !session.isPlaying)
     const to = Math.min(session.now + step, end)

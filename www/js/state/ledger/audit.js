@@ -3,7 +3,7 @@ import { decodeBatches } from '../../../sdk/index.js'
 import { fingerprint } from '../../source/receipts.js'
 
 /**
- * @typedef {import('./book.js').Book} Book
+ * @typedef {import('./book.js').PartitionLedger} PartitionLedger
  * @typedef {(offset: number) => Promise<ReturnType<typeof decodeBatches>[0] | undefined>} Read the batch with an
  *   offset, or the next one
  */
@@ -17,7 +17,7 @@ const REPORT_MS = 2000
 
 /**
  * Decides what can be decided now. Rejects if the leader changes or does not answer.
- * @param {Book} book
+ * @param {PartitionLedger} book
  * @param {import('../../source/cluster-source.js').ClusterSource} source
  */
 export async function audit(book, source) {
@@ -66,7 +66,7 @@ async function fateOf({ from, to, prints }, end, read) {
 /**
  * Kept records were written before `epoch`. If the log has another epoch at their offsets, or ends before them, they
  * are lost.
- * @param {Book} book
+ * @param {PartitionLedger} book
  * @param {number} epoch
  * @param {import('./book.js').Offsets} log
  * @param {Read} read
@@ -94,7 +94,7 @@ async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
 }
 
 /**
- * @param {Book} book
+ * @param {PartitionLedger} book
  * @param {Parameters<typeof audit>[1]} source
  * @returns {Read}
  */

@@ -14,7 +14,8 @@ import { Spans, entry } from './spans.js'
 
 const EPOCHS_MAX = 32
 
-export class Book {
+/** Tracks whether each acknowledged record of one partition is still in its log. */
+export class PartitionLedger {
   /** @type {Set<Open>} */
   open = new Set()
   /** @type {Map<string, { acked: Spans, kept: Spans, lost: Spans, unchecked: number }>} */

@@ -4,7 +4,7 @@
  * @typedef {object} Step
  * @property {'sent' | 'appended' | 'copied' | 'watermark' | 'acked' | 'delivered' | 'committed' | 'truncated' | 'lost'}
  *   kind
- * @property {import('./book.js').Book} book the partition
+ * @property {import('./book.js').PartitionLedger} book the partition
  * @property {number | string} who a broker, a client or a group
  * @property {number} from
  * @property {number} to exclusive
@@ -14,6 +14,7 @@
 
 const STEPS_MAX = 40_000
 
+/** A bounded history of events about records. */
 export class Journal {
   /** @type {Step[]} */
   #ring = []

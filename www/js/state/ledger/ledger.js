@@ -3,7 +3,7 @@
 import { isDown } from '../brokers.js'
 import { isInternalTopic } from '../internal-topics.js'
 import { audit } from './audit.js'
-import { Book } from './book.js'
+import { PartitionLedger } from './book.js'
 import { Journal } from './journal.js'
 import { entry } from './spans.js'
 
@@ -23,8 +23,9 @@ const SETTLE_EVERY_MS = 250
 /** The most open runs in all partitions. Further ones are counted as unchecked. */
 const OPEN_MAX = 50_000
 
+/** Checks the receipts of this page's clients against the brokers' reports, for all partitions. */
 export class LiveLedger {
-  /** @type {Map<string, { books: Map<number, Book>, accounts: Map<string, Account> }>} */
+  /** @type {Map<string, { books: Map<number, PartitionLedger>, accounts: Map<string, Account> }>} */
   topics = new Map()
   journal = new Journal()
   since = Date.now()
@@ -120,10 +121,10 @@ export class LiveLedger {
   /**
    * @param {string} topic
    * @param {number} partition
-   * @returns {Book}
+   * @returns {PartitionLedger}
    */
   #book(topic, partition) {
-    return entry(this.#topic(topic).books, partition, () => new Book(topic, partition, this.journal))
+    return entry(this.#topic(topic).books, partition, () => new PartitionLedger(topic, partition, this.journal))
   }
 
   #take() {

@@ -5,6 +5,7 @@
 const SPANS_MAX = 64
 const SHOWN_MAX = 3
 
+/** A set of offsets, stored as ranges. */
 export class Spans {
   /**
    * In the order of their offsets. Beyond the limit the two lowest become one, which has gaps.

@@ -8,6 +8,7 @@ import { reasonOf, rich, t, time } from '../../i18n/index.js'
 import { deadLetterTopic, keepDeadLetters } from '../../work/dead-letters.js'
 import { factsOf } from '../topics/facts.js'
 
+/** The panel for a share group's dead letters. */
 class DeadLetters extends View {
   static slices = ['topics', 'progress', 'timeline', 'page']
   static everyMs = 500

@@ -15,6 +15,7 @@ const LOCK_MS = 30_000
 
 /** @typedef {import('../../state/shared.js').InFlight} InFlight */
 
+/** The panel that lists a share group's acquired records. */
 class InFlightView extends View {
   static slices = ['commits', 'groups', 'page']
   static everyMs = 100

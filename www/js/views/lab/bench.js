@@ -19,6 +19,7 @@ import { outputWords } from './words.js'
 
 /** @typedef {import('../../lab/session.js').Run} Run */
 
+/** The workspace that the Lab and the lessons share: the clock, the picture and a panel. */
 class Bench extends Part {
   static properties = { layers: { attribute: false }, isPlain: { attribute: false }, isMap: { attribute: false } }
   /** True if the reader may give commands. */
@@ -95,7 +96,7 @@ class Bench extends Part {
         <div class="bench-bar">
           <div class="bench-tabs">${panels.map(tab)}</div>
           ${this.isMap ? '' : this.#paging(run)}
-          ${this.isFree && !this.isMap ? layerSwitches(this.layers, (layers) => (this.layers = layers), queuePart?.layersOf(run.sight.script)) : ''}
+          ${this.isFree && !this.isMap ? layerSwitches(this.layers, (layers) => (this.layers = layers), queuePart?.layersOf(run.snapshot.script)) : ''}
         </div>
         ${content(true)}
       </section>`
@@ -114,9 +115,9 @@ class Bench extends Part {
    * @param {Run} run
    * @param {boolean} isOpen
    */
-  #isDrawn({ sight }, isOpen) {
+  #isDrawn({ snapshot }, isOpen) {
     const before = this.#drawn
-    this.#drawn = [sight.marks, this.session.other?.sight.marks, lang(), isOpen]
+    this.#drawn = [snapshot.marks, this.session.other?.snapshot.marks, lang(), isOpen]
     return this.#drawn.every((part, index) => part === before[index])
   }
 
@@ -135,12 +136,12 @@ class Bench extends Part {
       await showMessage(session, event.detail)
     }
     const showsCopies = this.layers.includes('copies') || this.layers.includes('replicas')
-    const { scene, flights } = inMotion(run.sight, session.isPlaying ? session.speed : 0, showsCopies)
+    const { scene, flights } = inMotion(run.snapshot, session.isPlaying ? session.speed : 0, showsCopies)
     const ofLog = () =>
       html`<tabmq-picture
         .scene=${{ ...scene, clients: scene.clients.map((one) => ({ ...one, settings: outputWords(one) })) }}
         .layers=${this.layers}
-        .parts=${this.isFree && run === session.run ? pictureControls(session, run.sight) : {}}
+        .parts=${this.isFree && run === session.run ? pictureControls(session, run.snapshot) : {}}
         .flights=${flights}
         .selection=${run === session.run ? session.focus.selection : null}
         @pick=${pick}
@@ -151,7 +152,7 @@ class Bench extends Part {
     const map = () =>
       customElements.get('tabmq-lab-map') ? html`<tabmq-lab-map .session=${session} .run=${run}></tabmq-lab-map>` : ''
     const picture = () =>
-      hasQueues(run.sight.script) ? queuePart?.pictures({ session, run, layers, isFree, pick }, ofLog) : ofLog()
+      hasQueues(run.snapshot.script) ? queuePart?.pictures({ session, run, layers, isFree, pick }, ofLog) : ofLog()
     return html`<section aria-label="${t('lab.picture')} ${run.name}" @open-message=${open}>
       ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
       ${this.isMap ? map() : picture()}
@@ -162,9 +163,9 @@ class Bench extends Part {
    * Buttons for the records that do not fit into the lanes.
    * @param {Run} run
    */
-  #paging({ sight }) {
+  #paging({ snapshot }) {
     const { cells, back } = this.session.focus
-    const hasEarlier = sight.scene.partitions.some(({ first }) => first > 0)
+    const hasEarlier = snapshot.scene.partitions.some(({ first }) => first > 0)
     const button = (/** @type {string} */ name, /** @type {boolean} */ can, /** @type {number} */ by) =>
       html`<button
         type="button"
@@ -185,10 +186,10 @@ class Bench extends Part {
    * @param {string} panel
    * @param {Run[]} shown
    */
-  #content({ sight }, panel, shown) {
+  #content({ snapshot }, panel, shown) {
     const { session } = this
     if (session.focus.selection) {
-      const { title, body } = details(session, sight, session.focus.selection, this.isFree)
+      const { title, body } = details(session, snapshot, session.focus.selection, this.isFree)
       return html`<div
         class="bench-details"
         @keydown=${(/** @type {KeyboardEvent} */ { key }) => key === 'Escape' && this.#close()}
@@ -196,12 +197,16 @@ class Bench extends Part {
         ${this.#header(title)} ${body}
       </div>`
     }
-    if (panel === 'messages') return diagram(session, sight)
-    if (panel === 'script') return scriptView(session, sight)
+    if (panel === 'messages') return diagram(session, snapshot)
+    if (panel === 'script') return scriptView(session, snapshot)
     if (panel === 'compare') return comparison(shown)
     if (panel === 'ledger')
-      return sight.ledger && (sight.ledger.queues && queuePart ? queuePart.ledgerView : ledgerView)(sight.ledger)
-    return html`<div class="bench-story" data-list="story">${factList(session, sight.story?.toReversed() ?? [])}</div>`
+      return (
+        snapshot.ledger && (snapshot.ledger.queues && queuePart ? queuePart.ledgerView : ledgerView)(snapshot.ledger)
+      )
+    return html`<div class="bench-story" data-list="story">
+      ${factList(session, snapshot.story?.toReversed() ?? [])}
+    </div>`
   }
 
   /** @param {unknown} title */

@@ -30,6 +30,7 @@ const icon = (/** @type {string} */ d) => html`<svg viewBox="0 0 24 24" aria-hid
 const speedName = (/** @type {number} */ speed) =>
   speed === Infinity ? t('lab.clock.fastest') : speed < 1 ? `1/${1 / speed}×` : `${speed}×`
 
+/** The playback controls of a Lab's session. */
 class Clock extends Part {
   #kind = 'any'
 
@@ -49,7 +50,7 @@ class Clock extends Part {
   render() {
     const { session } = this
     if (!session.run) return ''
-    const { clock, marks } = session.run.sight
+    const { clock, marks } = session.run.snapshot
     const span =
       this.#held?.span ?? (session.end === Infinity ? Math.ceil((clock.horizon + 1) / SPAN_MS) * SPAN_MS : session.end)
     const action = session.isPlaying ? 'pause' : clock.now >= session.end ? 'replay' : 'play'

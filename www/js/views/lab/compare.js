@@ -5,8 +5,8 @@ import { commandWords, figureName, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/session.js').Run} Run
- * @typedef {import('../../lab/types.js').Sight} Sight
- * @typedef {(sight: Sight) => [string, string][]} Rows a name and a value for each row
+ * @typedef {import('../../lab/types.js').RunSnapshot} RunSnapshot
+ * @typedef {(snapshot: RunSnapshot) => [string, string][]} Rows a name and a value for each row
  */
 
 const ROWS_MAX = 100
@@ -33,7 +33,7 @@ const PARTS = {
 /** @param {Run[]} runs two */
 export function comparison(runs) {
   return Object.entries(PARTS).map(([part, rowsOf]) => {
-    const [a, b] = runs.map(({ sight }) => new Map(rowsOf(sight)))
+    const [a, b] = runs.map(({ snapshot }) => new Map(rowsOf(snapshot)))
     const names = [...new Set([...a.keys(), ...b.keys()])].filter((name) => a.get(name) !== b.get(name))
     return html`<table class="lab-table" data-compare=${part}>
       <thead>

@@ -8,7 +8,7 @@ import { commandWords } from './words.js'
 /**
  * @typedef {import('../../lab/session.js').Session} Session
  * @typedef {import('../../lab/types.js').Command} Command
- * @typedef {import('../../lab/types.js').Sight} Sight
+ * @typedef {import('../../lab/types.js').RunSnapshot} RunSnapshot
  */
 
 /** The engine's bounds of a client's pace, in ms. */
@@ -52,7 +52,7 @@ export const quickButton = (session, command, label, act) =>
 /**
  * Opens the form for any command, filled in with this one.
  * @param {Session} session
- * @param {Sight} sight
+ * @param {RunSnapshot} snapshot
  * @param {Command} command
  */
 export function openCommand(session, { script }, command) {
@@ -73,18 +73,18 @@ const openService = (session, command, isNew = true) =>
 /**
  * A button that opens the form for a command.
  * @param {Session} session
- * @param {Sight} sight
+ * @param {RunSnapshot} snapshot
  * @param {Command} command
  * @param {string} label
  */
-export const formButton = (session, sight, command, label) =>
+export const formButton = (session, snapshot, command, label) =>
   quickButton(session, command, label, () =>
-    command.client ? openService(session, command) : openCommand(session, sight, command),
+    command.client ? openService(session, command) : openCommand(session, snapshot, command),
   )
 
 /**
  * What one more client needs to work as this one does.
- * @param {Sight} sight
+ * @param {RunSnapshot} snapshot
  * @param {string} name
  */
 export function settingsOf({ script, clock }, name) {
@@ -96,7 +96,7 @@ export function settingsOf({ script, clock }, name) {
 
 /**
  * A name that no command has yet, also no later one.
- * @param {Sight} sight
+ * @param {RunSnapshot} snapshot
  * @param {string} field
  * @param {string} stem
  */
@@ -111,29 +111,29 @@ export function freeName({ script }, field, stem) {
 
 /**
  * @param {Session} session
- * @param {Sight} sight
+ * @param {RunSnapshot} snapshot
  * @returns {import('../picture/picture.js').Parts}
  */
-export function pictureControls(session, sight) {
-  const { partitions, clients, links } = sight.scene
+export function pictureControls(session, snapshot) {
+  const { partitions, clients, links } = snapshot.scene
   const topic = partitions[0]?.topic
   const short = quickButton.bind(null, session)
-  const asked = formButton.bind(null, session, sight)
+  const asked = formButton.bind(null, session, snapshot)
   const member = (/** @type {string} */ group) => {
     // A new member reads as the others of its group do.
     const name = clients.find((client) => client.group === group)?.name ?? ''
-    const like = { do: 'consumer', topic, ...settingsOf(sight, name), group }
-    return short({ ...like, client: freeName(sight, 'client', 'consumer') }, t('lab.quick.consumer'))
+    const like = { do: 'consumer', topic, ...settingsOf(snapshot, name), group }
+    return short({ ...like, client: freeName(snapshot, 'client', 'consumer') }, t('lab.quick.consumer'))
   }
-  const reader = freeName(sight, 'client', 'reader')
+  const reader = freeName(snapshot, 'client', 'reader')
   return {
     producers: () =>
       topic &&
       html`<p>
-        ${asked({ do: 'producer', topic, client: freeName(sight, 'client', 'producer') }, t('lab.quick.producer'))}
+        ${asked({ do: 'producer', topic, client: freeName(snapshot, 'client', 'producer') }, t('lab.quick.producer'))}
       </p>`,
     brokers: () =>
-      html`${asked({ do: 'topic', topic: freeName(sight, 'topic', 'topic') }, t('lab.quick.topic'))}
+      html`${asked({ do: 'topic', topic: freeName(snapshot, 'topic', 'topic') }, t('lab.quick.topic'))}
       ${links.length ? short({ do: 'heal' }, t('lab.do.heal')) : ''}`,
     broker: ({ id, state }) =>
       ['running', 'stopping'].includes(state)
@@ -180,7 +180,7 @@ export function brokerControls(session, { id, state }, { links }) {
 export function clientControls(session, { name: client, state, paceMs, count = null }, more) {
   const running = [...(count === null ? [] : ['keepSending']), 'crashClient', 'stopClient', ...more]
   const names = state === 'running' ? running : state === 'stopping' ? ['crashClient'] : ['startClient']
-  const command = session.run && commandOf(session.run.sight.script, client, session.now)
+  const command = session.run && commandOf(session.run.snapshot.script, client, session.now)
   const change = () =>
     command &&
     openService(

@@ -18,7 +18,7 @@ const ABOUT = ['records', 'groups', 'cluster', 'routine']
 
 /**
  * @param {import('../../lab/session.js').Session} session
- * @param {import('../../lab/types.js').Sight} sight
+ * @param {import('../../lab/types.js').RunSnapshot} snapshot
  */
 export function diagram(session, { traffic = [], scene }) {
   const { about } = session.focus

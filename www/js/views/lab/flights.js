@@ -3,7 +3,7 @@
 
 /**
  * @typedef {import('../../lab/types.js').Scene} Scene
- * @typedef {import('../picture/flights.js').Flying} Flying
+ * @typedef {import('../picture/flights.js').ActiveFlight} ActiveFlight
  */
 
 /** While the clock runs, a frame is drawn for at least this long, in real ms. */
@@ -14,13 +14,13 @@ const LOST_MS = 5
 const SLOW = 0.1
 
 /**
- * @param {import('../../lab/types.js').Sight} sight
+ * @param {import('../../lab/types.js').RunSnapshot} snapshot
  * @param {number} speed 0 while the clock stands
  * @param {boolean} showsCopies
- * @returns {{ scene: Scene, flights: Flying[] }}
+ * @returns {{ scene: Scene, flights: ActiveFlight[] }}
  */
 export function inMotion({ scene, flights: frames, clock }, speed, showsCopies) {
-  /** @type {Flying[]} */
+  /** @type {ActiveFlight[]} */
   const flights = []
   /**
    * The records whose chips have not arrived, as `node record`.

@@ -11,7 +11,7 @@ import { ruleOf, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/session.js').Session} Session
- * @typedef {import('../../lab/types.js').Sight} Sight
+ * @typedef {import('../../lab/types.js').RunSnapshot} RunSnapshot
  * @typedef {import('../../lab/types.js').Explanation} Explanation
  * @typedef {object} Details
  * @property {unknown} title
@@ -22,7 +22,7 @@ const BYTES_MAX = 2048
 
 /**
  * @param {Session} session
- * @param {Sight} sight
+ * @param {RunSnapshot} snapshot
  * @param {import('../../lab/types.js').Selection} selection
  * @param {boolean} isFree true if the reader may give commands
  * @returns {Details}

@@ -17,11 +17,12 @@ import { checkFields, formDialog } from './forms.js'
 import { Part } from './part.js'
 import { errorNote, loadingNote } from './words.js'
 
-/** @typedef {import('../../lab/types.js').Sight} Sight */
+/** @typedef {import('../../lab/types.js').RunSnapshot} RunSnapshot */
 
 /** True if all views show the session. Then shell/lab-source.js keeps the address. */
 const isSource = option('source') === 'lab'
 
+/** The view of the Lab outside a lesson. */
 class Lab extends Part {
   static properties = { param: {}, query: { attribute: false } }
   session = session
@@ -38,7 +39,7 @@ class Lab extends Part {
     if (isSource) return
     this.session.remember = (isJump) => {
       const { run, now, isMap } = this.session
-      if (run && route().name === 'lab') writeAddress(labAddress(run.sight.script, now, isMap), isJump)
+      if (run && route().name === 'lab') writeAddress(labAddress(run.snapshot.script, now, isMap), isJump)
     }
   }
 
@@ -68,7 +69,7 @@ class Lab extends Part {
     </p>`
     return html`<div class="head lab-head">
         <h1>${t('nav.lab')}</h1>
-        ${run ? [this.#views(), this.#tools(run.sight)] : ''}
+        ${run ? [this.#views(), this.#tools(run.snapshot)] : ''}
       </div>
       ${
         run
@@ -78,7 +79,7 @@ class Lab extends Part {
                 .isMap=${this.session.isMap}
                 .layers=${guard([this.#linked], () => ['copies', ...this.#linked])}
               ></tabmq-bench
-              >${this.#files(run.sight, again)}`
+              >${this.#files(run.snapshot, again)}`
           : error
             ? [errorNote(error), again]
             : loadingNote(this.session)
@@ -104,8 +105,8 @@ class Lab extends Part {
     return html`<div class="bench-tabs lab-views">${button(false, t('lab.brokers'))}${button(true, t('nav.map'))}</div>`
   }
 
-  /** @param {Sight} sight */
-  #tools(sight) {
+  /** @param {RunSnapshot} snapshot */
+  #tools(snapshot) {
     const { session } = this
     const choose = async (/** @type {import('../../lab/session.js').Run} */ run) =>
       session.remember(await session.choose(run))
@@ -115,9 +116,9 @@ class Lab extends Part {
           ${t('lab.run', { name: run.name })}
         </button>`,
     )
-    const command = { do: 'crash', topic: sight.scene.partitions[0]?.topic }
+    const command = { do: 'crash', topic: snapshot.scene.partitions[0]?.topic }
     return html`<div class="lab-tools">
-      <button type="button" class="quiet" data-do="command" @click=${() => openCommand(session, sight, command)}>
+      <button type="button" class="quiet" data-do="command" @click=${() => openCommand(session, snapshot, command)}>
         ${t('lab.command')}
       </button>
       <button type="button" class="quiet" data-do="until" @click=${() => this.#until()}>${t('lab.until')}</button>
@@ -149,16 +150,16 @@ class Lab extends Part {
           : ''
       }
       <tabmq-present
-        .hash=${() => labAddress(sight.script, session.now, session.isMap).replace('?', `?${layersQuery(this.#layers())}`)}
+        .hash=${() => labAddress(snapshot.script, session.now, session.isMap).replace('?', `?${layersQuery(this.#layers())}`)}
       ></tabmq-present>
     </div>`
   }
 
   /**
-   * @param {Sight} sight
+   * @param {RunSnapshot} snapshot
    * @param {unknown} again
    */
-  #files(sight, again) {
+  #files(snapshot, again) {
     const take = (/** @type {File} */ file) =>
       textOf(file).then(
         (text) => this.#open(text),
@@ -169,7 +170,7 @@ class Lab extends Part {
       <button
         type="button"
         data-do="to-lesson"
-        @click=${() => this.#toLesson(sight).catch((error) => this.session.fail(error))}
+        @click=${() => this.#toLesson(snapshot).catch((error) => this.session.fail(error))}
       >
         ${t('lab.toLesson')}
       </button>
@@ -178,7 +179,7 @@ class Lab extends Part {
         type="button"
         data-do="export"
         title="make sim RUN=run.json"
-        @click=${() => save('run.json', { ...sight.script, until: sight.clock.now, digest: sight.clock.digest })}
+        @click=${() => save('run.json', { ...snapshot.script, until: snapshot.clock.now, digest: snapshot.clock.digest })}
       >
         ${t('lab.export')}
       </button>
@@ -203,11 +204,11 @@ class Lab extends Part {
     }
   }
 
-  /** @param {Sight} sight */
-  async #toLesson(sight) {
+  /** @param {RunSnapshot} snapshot */
+  async #toLesson(snapshot) {
     await this.session.pause()
     const { lessonOf } = await import('../../lab/to-lesson.js')
-    navigate(`#/lessons/edit?lesson=${packed(await lessonOf(this.session, sight))}`)
+    navigate(`#/lessons/edit?lesson=${packed(await lessonOf(this.session, snapshot))}`)
   }
 
   async #showInAllViews() {

@@ -17,6 +17,7 @@ await Promise.all([addTexts('map'), addTexts('lab-setup'), stylesReady()])
  * @typedef {import('../../lab/types.js').Selection} Selection
  */
 
+/** The map of the services in a Lab's run. */
 class LabMap extends Part {
   static properties = { run: { attribute: false }, room: { state: true } }
   #layouts = new Layouts()
@@ -47,14 +48,14 @@ class LabMap extends Part {
 
   /** While the clock runs, the ledger is fetched less often than the scene, and all figures must be of one time. */
   shouldUpdate() {
-    return !this.session.isPlaying || !this.hasUpdated || this.run?.sight.ledger !== this.#ledger
+    return !this.session.isPlaying || !this.hasUpdated || this.run?.snapshot.ledger !== this.#ledger
   }
 
   render() {
     const { session, run } = this
     if (!run) return ''
-    this.#ledger = run.sight.ledger
-    const { graph, parts, lost } = new Survey(run.sight)
+    this.#ledger = run.snapshot.ledger
+    const { graph, parts, lost } = new Survey(run.snapshot)
     const all = [...graph.nodes.values()]
     const isLinked = (/** @type {Node} */ { ins, outs, kind }) => kind === 'service' || ins.length + outs.length > 0
     const nodes = all.filter(isLinked)
@@ -70,7 +71,7 @@ class LabMap extends Part {
     const losses = [...lost].map(([figure, count]) => `${t(`lab.figure.${figure}`)} ${number(count)}`)
     return html`<div class="map-canvas ${session.isPlaying ? '' : 'still'}">
       <p class="map-sentence" data-sentence>
-        ${outage(run.sight.scene) || finding(graph) || html`<span class="hint">${t('labSetup.map.help')}</span>`}
+        ${outage(run.snapshot.scene) || finding(graph) || html`<span class="hint">${t('labSetup.map.help')}</span>`}
       </p>
       ${losses.length ? html`<p class="lab-map-lost" data-lost>${t('labSetup.map.lost', { figures: losses.join(', ') })}</p>` : ''}
       <div class="map-scroll">

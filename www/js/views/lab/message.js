@@ -92,7 +92,7 @@ async function ofLog(session, id) {
  * @returns {ReturnType<typeof ofLog>}
  */
 async function ofQueues(session, { id, queue, text }) {
-  const { scene, script } = /** @type {import('../../lab/session.js').Run} */ (session.run).sight
+  const { scene, script } = /** @type {import('../../lab/session.js').Run} */ (session.run).snapshot
   // After a restart, the server may not have the body in memory.
   const ready = scene.queues?.queues.find(({ name }) => name === queue)?.messages.find((one) => one.id === id)
   const number = Number(/^#(\d+)/.exec(text ?? '')?.[1]) || ready?.number

@@ -6,7 +6,7 @@ import { navigate, route } from '../../kit/router.js'
 import { packed } from '../../lab/address.js'
 import { session } from '../../lab/free-play.js'
 import { SOURCES_AT, scriptOf } from '../../setups/lab-script.js'
-import { NotBuilt } from '../../lab/engine.js'
+import { LabNotBuiltError } from '../../lab/engine.js'
 import { loadingNote } from './words.js'
 
 await Promise.all([addTexts('lab-setup'), addTexts('queues-lab')])
@@ -42,7 +42,7 @@ export async function openInLab(scenario) {
   prepare()
     .catch((error) => {
       body = html`<p role="alert">
-        ${error instanceof NotBuilt ? t('lab.notBuilt') : t('labSetup.refused', { reason: error.message })}
+        ${error instanceof LabNotBuiltError ? t('lab.notBuilt') : t('labSetup.refused', { reason: error.message })}
       </p>`
     })
     .then(() => {
@@ -69,7 +69,7 @@ async function tried(given) {
       ? new Error(`${command.client ?? command.queue ?? command[command.do]}, ${error.message.slice(place.length)}`)
       : error
   })
-  /** @type {Partial<import('../../lab/types.js').Sight>} */
+  /** @type {Partial<import('../../lab/types.js').RunSnapshot>} */
   const { script, story } = await engine.call(run, { script: { script: {} }, story: { story: { last: 400 } } })
   await engine.close(run)
   const refusal = story?.find(({ kind }) => kind === 'refused')

@@ -6,6 +6,7 @@ import { provideQueuePart } from '../../lab/queue-part.js'
 useStyles('./lab.css', import.meta.url)
 provideQueuePart(() => import('./queues/index.js'))
 
+/** A view that draws a Lab's session. */
 export class Part extends View {
   /**
    * Set before the element is on the page.

@@ -16,7 +16,7 @@ const once =
 
 /**
  * @param {import('../../lab/session.js').Session} session
- * @param {import('../../lab/types.js').Sight} sight
+ * @param {import('../../lab/types.js').RunSnapshot} snapshot
  */
 export function scriptView(session, { script, clock }) {
   const row = (/** @type {[number, import('../../lab/types.js').Command]} */ [index, command]) =>

@@ -20,7 +20,7 @@ export function editClient(session, { at: _, ...command }, isNew) {
     : CLIENTS.rabbitmq.includes(command.do)
       ? 'rabbitmq'
       : 'activemq'
-  const given = () => session.run?.sight.script.commands.filter(({ at = 0 }) => at <= session.now) ?? []
+  const given = () => session.run?.snapshot.script.commands.filter(({ at = 0 }) => at <= session.now) ?? []
   const targets = given().flatMap((one) =>
     [one.destination ?? [], one.outputs ?? [], one[one.do] ? `/${one.do}/${one[one.do]}` : []].flat(),
   )

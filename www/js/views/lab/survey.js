@@ -1,4 +1,4 @@
-// A run as the graph of a map. It follows from one sight alone, so a time looks the same however the clock has got
+// A run as the graph of a map. It follows from one snapshot alone, so a time looks the same however the clock has got
 // there. For that reason, the cards have totals instead of rates.
 import { number, t } from '../../i18n/index.js'
 import { commandOf, instancesOf } from '../../lab/commands.js'
@@ -7,7 +7,7 @@ import { placeIn } from '../../setups/lab-services.js'
 import { Graph, isDown, sum } from '../map/graph.js'
 
 /**
- * @typedef {import('../../lab/types.js').Sight} Sight
+ * @typedef {import('../../lab/types.js').RunSnapshot} RunSnapshot
  * @typedef {import('../../lab/types.js').Command} Command
  * @typedef {import('../../lab/types.js').Selection} Selection
  * @typedef {import('../../lab/types.js').LedgerRow} LedgerRow
@@ -42,6 +42,7 @@ const LOST = { topics: ['lost', 'missing', 'failed'], publishers: ['unrouted', '
 const figureOf = (rows = [], figure, name) =>
   sum(rows.flatMap((row) => (name && row.name !== name ? [] : (new Map(row.figures).get(figure)?.value ?? []))))
 
+/** Builds the map's graph from one snapshot of a run. */
 export class Survey {
   graph = new Graph()
 
@@ -71,11 +72,11 @@ export class Survey {
 
   /** @type {Command[]} */
   #given
-  #sight
+  #snapshot
 
-  /** @param {Sight} sight with its ledger */
-  constructor(sight) {
-    const { script, clock, scene, ledger } = (this.#sight = sight)
+  /** @param {RunSnapshot} snapshot with its ledger */
+  constructor(snapshot) {
+    const { script, clock, scene, ledger } = (this.#snapshot = snapshot)
     this.#given = script.commands.filter(({ at = 0 }) => at <= clock.now)
     this.#addTopics()
     if (scene.queues) this.#addQueues(scene.queues)
@@ -112,7 +113,7 @@ export class Survey {
    * @param {'sent' | 'processed'} figure
    */
   #addServices(clients, figure) {
-    const { script, clock } = this.#sight
+    const { script, clock } = this.#snapshot
     const all = clients.flatMap((client) => {
       const command = commandOf(script, client.name, clock.now)
       return command ? { client, command, node: this.graph.node({ kind: 'service', name: command.client }) } : []
@@ -156,7 +157,7 @@ export class Survey {
 
   #addTopics() {
     const { graph } = this
-    const { scene, ledger } = this.#sight
+    const { scene, ledger } = this.#snapshot
     const topicOf = (/** @type {string} */ name) => graph.node({ kind: 'topic', name })
     for (const { topic, partition } of scene.partitions) {
       topicOf(topic).stored ??= figureOf(ledger?.topics, 'inLog', topic)
@@ -187,7 +188,7 @@ export class Survey {
    * @returns {import('../map/types.js').Backlog}
    */
   #lagOf(group, topic) {
-    const { partitions, lags } = this.#sight.scene
+    const { partitions, lags } = this.#snapshot.scene
     const commands = this.#given.filter((one) => one.do === 'consumer' && one.group === group)
     /** @param {(name: string) => boolean} isCounted */
     const offsets = (isCounted) =>
@@ -220,7 +221,7 @@ export class Survey {
 
   /** The ledger counts a dead letter as skipped too. */
   #addSkipped() {
-    for (const row of this.#sight.ledger?.groups ?? []) {
+    for (const row of this.#snapshot.ledger?.groups ?? []) {
       const commands = this.#given.filter((one) => one.do === 'consumer' && one.group === row.name)
       if (commands.some(({ deadLetters }) => deadLetters)) continue
       const count = figureOf([row], 'skipped')
@@ -237,7 +238,7 @@ export class Survey {
    * @returns {[Node, string?]}
    */
   #destinationOf = (target) => {
-    const { scene } = this.#sight
+    const { scene } = this.#snapshot
     const { kind, name } = placeIn(target)
     if (kind !== 'topic') return [this.graph.node({ kind, name })]
     if (!scene.queues?.jms) return [this.graph.node({ kind: 'exchange', name: 'amq.topic' }), name]
@@ -248,7 +249,7 @@ export class Survey {
   /** @param {QueueScene} scene */
   #addQueues(scene) {
     const { graph } = this
-    const { ledger } = this.#sight
+    const { ledger } = this.#snapshot
     const exchangeOf = (/** @type {string} */ name) =>
       this.#destinationOf(`/${scene.jms ? 'topic' : 'exchange'}/${name}`)[0]
     // The scene of a server that is down is its last one.
@@ -321,7 +322,7 @@ export class Survey {
    * Lets the lines move that the last frames and events have passed. Those are too few for a rate that could be shown.
    */
   #addMotion() {
-    const { clock, scene, flights } = this.#sight
+    const { clock, scene, flights } = this.#snapshot
     const isRecent = (/** @type {{ at: number }} */ { at }) => at > clock.now - MOVES_MS
     /**
      * @param {Node | undefined} from
@@ -369,7 +370,7 @@ export class Survey {
 /**
  * A queue's row also counts what a publisher of the same name has lost elsewhere.
  * @param {string} queue
- * @param {Sight['ledger']} ledger
+ * @param {RunSnapshot['ledger']} ledger
  */
 function discardedAt(queue, ledger) {
   const { queues, publishers = [] } = ledger ?? {}

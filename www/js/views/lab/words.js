@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { reasonOf, t } from '../../i18n/index.js'
 import { fieldsOf, typed } from '../../lab/commands.js'
-import { Mistake, NotBuilt } from '../../lab/engine.js'
+import { ScriptError, LabNotBuiltError } from '../../lab/engine.js'
 import { queuePart } from '../../lab/queue-part.js'
 import { inWords } from '../../state/timeline.js'
 import { nodeName, partitionName } from '../picture/names.js'
@@ -56,9 +56,9 @@ export const loadingNote = ({ engine }) =>
 export function errorNote(error) {
   if (!error) return ''
   const text =
-    error instanceof NotBuilt
+    error instanceof LabNotBuiltError
       ? t('lab.notBuilt')
-      : t(error instanceof Mistake ? 'lab.mistake' : 'lab.failure', { reason: error.message })
+      : t(error instanceof ScriptError ? 'lab.mistake' : 'lab.failure', { reason: error.message })
   return html`<p class="lab-error" role="alert">${text}</p>`
 }
 

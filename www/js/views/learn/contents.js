@@ -11,8 +11,8 @@ import { brokersOf, said } from '../../lab/lesson-format.js'
 import { BROKERS, BROKER_NAMES, pathOf } from '../../shell/broker.js'
 
 /**
- * @import { Found, Listed } from './entries.js'
- * @import { Answer } from './search.js'
+ * @import { SearchHit, LessonSummary } from './entries.js'
+ * @import { SearchResult } from './search.js'
  */
 
 /** Of these statements an older book says something else: `learn.<statement>.now`. */
@@ -20,7 +20,7 @@ const CHANGED = ['again', 'keyless', 'acks', 'quorum']
 
 /**
  * An app's cluster has no presets.
- * @param {Found} found
+ * @param {SearchHit} found
  */
 const isAvailable = ({ kind }) => kind !== 'preset' || !app.source || app.isPlayground
 
@@ -48,7 +48,7 @@ function definitions() {
 
 /**
  * Says how well the results answer the question.
- * @param {Answer} answer
+ * @param {SearchResult} answer
  */
 function summaryOf({ found, unknown, isPartial }) {
   if (!found.length) return t('learn.notFound')
@@ -56,12 +56,13 @@ function summaryOf({ found, unknown, isPartial }) {
   return isPartial ? t('learn.partial') : t('learn.found', { count: found.length })
 }
 
+/** The view of the course's table of contents. */
 class Contents extends View {
   static properties = { statement: {} }
 
   /**
    * By id.
-   * @type {Record<string, Listed> | null}
+   * @type {Record<string, LessonSummary> | null}
    */
   #lessons = null
 
@@ -77,7 +78,7 @@ class Contents extends View {
 
   /**
    * Loaded for the first search.
-   * @type {((question: string) => Answer) | null}
+   * @type {((question: string) => SearchResult) | null}
    */
   #search = null
 
@@ -178,7 +179,7 @@ class Contents extends View {
     this.requestUpdate()
   }
 
-  /** @param {Found} found */
+  /** @param {SearchHit} found */
   #result(found) {
     const { address, title, text, brokers } = this.#shownOf(found)
     return html`<li data-kind=${found.kind}>
@@ -188,7 +189,7 @@ class Contents extends View {
     </li>`
   }
 
-  /** @param {Found} found */
+  /** @param {SearchHit} found */
   #shownOf({ kind, id, brokers }) {
     if (kind === 'term')
       return { address: lessonOf(id), title: glossary()[id].name, text: glossary()[id].text, brokers }

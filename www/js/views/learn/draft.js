@@ -22,6 +22,7 @@ import { addTo, removeFrom } from './lists.js'
 
 const PANELS = [undefined, 'story', 'messages', 'ledger']
 
+/** Draws the form fields that edit a lesson's draft. */
 export class Fields {
   /**
    * @param {Lesson} draft

@@ -10,7 +10,7 @@ import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { isService } from '../../lab/commands.js'
 import { fetchLesson } from '../../lab/course.js'
-import { Mistake } from '../../lab/engine.js'
+import { ScriptError } from '../../lab/engine.js'
 import { ADVICE_VERSION, JMS_VERSION, LESSON_VERSION, NEWEST_VERSION, upgraded } from '../../lab/lesson-format.js'
 import { loadQueuePartFor, queuePart } from '../../lab/queue-part.js'
 import { Part } from '../lab/part.js'
@@ -21,6 +21,7 @@ import { isEditable } from './lists.js'
 /** The lesson with which the first draft begins. */
 const EXAMPLE = 'decoupling'
 
+/** The view in which a user writes a lesson. */
 class Editor extends Part {
   static properties = { query: { attribute: false } }
   /** @type {import('../../lab/lesson-types.js').Lesson | null} */
@@ -136,7 +137,8 @@ class Editor extends Part {
 
   /** @param {() => Promise<unknown>} work */
   async #attempt(work) {
-    ;[this.#isBusy, this.#error] = [true, null]
+    this.#isBusy = true
+    this.#error = null
     this.requestUpdate()
     await work().catch((error) => (this.#error = error))
     this.#isBusy = false
@@ -161,7 +163,7 @@ function versionOf(draft) {
 /** @param {string} address */
 function copyLink(address) {
   const { href } = new URL(address, location.href)
-  if (href.length > LINK_MAX) throw new Mistake({ place: '', what: t('lab.link.long') })
+  if (href.length > LINK_MAX) throw new ScriptError({ place: '', what: t('lab.link.long') })
   return copy(href)
 }
 

@@ -13,10 +13,10 @@ import { BROKERS, BROKER_NAMES } from '../../shell/broker.js'
  * @import { Lesson } from '../../lab/lesson-types.js'
  */
 
-/** @typedef {Pick<Lesson, 'title' | 'steps'> & Partial<Lesson>} Listed */
+/** @typedef {Pick<Lesson, 'title' | 'steps'> & Partial<Lesson>} LessonSummary */
 
 /**
- * @typedef {object} Found
+ * @typedef {object} SearchHit
  * @property {'lesson' | 'term' | 'preset'} kind
  * @property {string} id
  * @property {string[]} brokers their names; none if it is about all of them
@@ -24,7 +24,7 @@ import { BROKERS, BROKER_NAMES } from '../../shell/broker.js'
 
 /**
  * A term's `lesson` is the one that shows it.
- * @typedef {Found & Record<'names' | 'topics' | 'summary' | 'body', string[]> & { lesson?: string }} Entry
+ * @typedef {SearchHit & Record<'names' | 'topics' | 'summary' | 'body', string[]> & { lesson?: string }} Entry
  */
 
 /**
@@ -36,7 +36,7 @@ export const isOfOtherBroker = ({ brokers }, asked) =>
   asked.length > 0 && brokers.length > 0 && !asked.some((broker) => brokers.includes(BROKER_NAMES[broker]))
 
 /**
- * @param {Record<string, Listed>} lessons by id
+ * @param {Record<string, LessonSummary>} lessons by id
  * @returns {Promise<Entry[]>}
  */
 export async function loadEntries(lessons) {
@@ -81,7 +81,7 @@ function termEntries(catalogues) {
 }
 
 /**
- * @param {Record<string, Listed>} lessons
+ * @param {Record<string, LessonSummary>} lessons
  * @param {Catalogue[]} catalogues
  * @param {Entry[]} terms
  * @returns {Entry[]}

@@ -12,6 +12,7 @@ import './lesson.js'
 
 useStyles('./learn.css', import.meta.url)
 
+/** The course's view, which shows the contents, a lesson or the editor according to the address. */
 class Learn extends View {
   static properties = { param: {}, query: { attribute: false } }
   #session = new Session()

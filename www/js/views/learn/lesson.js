@@ -29,7 +29,7 @@ useStyles('./lesson.css', import.meta.url)
 
 /**
  * @typedef {import('../../lab/lesson-types.js').Lesson} Lesson
- * @typedef {object} Place where the reader is
+ * @typedef {object} LessonPosition the reader's position in a lesson
  * @property {string} id
  * @property {string | null} link the packed lesson, if it is not one of the course
  * @property {Lesson} lesson
@@ -49,15 +49,16 @@ useStyles('./lesson.css', import.meta.url)
 const endOf = ({ steps }, step) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 
 /**
- * @param {Place} place
+ * @param {LessonPosition} place
  * @param {string} [more] further parameters, each after `&`
  */
 const addressOf = ({ id, link, run, step, isShort }, more = '') =>
   `#/lessons/${id}?step=${step}${run ? `&run=${run}` : ''}${more}${isShort ? '&path=short' : ''}${link ? `&lesson=${link}` : ''}`
 
+/** The view that plays a lesson step by step. */
 export class LessonView extends Part {
   static properties = { name: {}, query: { attribute: false } }
-  /** @type {Place | null} */
+  /** @type {LessonPosition | null} */
   #place = null
   /** @type {Error | null} */
   #error = null
@@ -90,7 +91,7 @@ export class LessonView extends Part {
 
   /**
    * Where the reader last chose an answer.
-   * @type {Place | null}
+   * @type {LessonPosition | null}
    */
   #answeredAt = null
 
@@ -203,7 +204,7 @@ export class LessonView extends Part {
     this.style.setProperty('--around', `${Math.ceil(around)}px`)
   }
 
-  /** @param {Place} place */
+  /** @param {LessonPosition} place */
   #textsFor({ lesson, outcomes, run }) {
     const before = this.#textsOf
     const now = [outcomes[run], this.#colours, lang()]
@@ -212,7 +213,7 @@ export class LessonView extends Part {
     return (this.#texts = new Texts(lesson, outcomes[run].script, this.#colours))
   }
 
-  /** @param {Place} place */
+  /** @param {LessonPosition} place */
   #buttons(place) {
     const { id, lesson, run, step, isShort } = place
     const other = (run + 1) % lesson.runs.length
@@ -230,7 +231,7 @@ export class LessonView extends Part {
 
   /**
    * The question with its answers. After the first step, a prediction that was made stays as it is.
-   * @param {Place} place
+   * @param {LessonPosition} place
    * @param {Texts} texts
    */
   #question({ id, lesson, run, step, progress }, texts) {
@@ -297,7 +298,7 @@ export class LessonView extends Part {
 
   /**
    * Opens the Lab with everything that has happened so far.
-   * @param {Place} place
+   * @param {LessonPosition} place
    */
   #playFreely({ outcomes, run }) {
     const { script } = outcomes[run]
@@ -329,11 +330,13 @@ export class LessonView extends Part {
         hasPicture: step < steps.length || !comparison?.length || isWatched || time !== undefined,
       }
       await this.#show(place, known === before && place.run === before.run, isWatched ? 0 : time)
-      ;[this.#place, this.#error] = [place, null]
+      this.#place = place
+      this.#error = null
       const plays = isWatched || (time === undefined && steps[place.step])
       if (plays && query === this.query && this.isConnected) this.session.play()
     } catch (error) {
-      ;[this.#place, this.#error] = [null, error]
+      this.#place = null
+      this.#error = error
     }
     this.#followed = query
     this.requestUpdate()
@@ -363,7 +366,7 @@ export class LessonView extends Part {
   }
 
   /**
-   * @param {Place} place
+   * @param {LessonPosition} place
    * @param {boolean} isOpen true if its run is the session's
    * @param {number} [time]
    */
@@ -390,7 +393,7 @@ customElements.define('tabmq-lesson', LessonView)
 
 /**
  * Where Next leads: to the next step, or to the next lesson of the short path or the course.
- * @param {Place} place
+ * @param {LessonPosition} place
  */
 function onward(place) {
   const { id, link, lesson, step, isShort } = place

@@ -16,7 +16,7 @@ const PANELS = ['story', 'messages', 'ledger']
 const GAP = 4
 
 /**
- * @param {import('./lesson.js').Place} place
+ * @param {import('./lesson.js').LessonPosition} place
  * @param {import('../../lab/session.js').Session} session
  * @param {Actions} actions
  */

@@ -14,6 +14,7 @@ const keyOf = (name) => spellingsOf(name).join('')
 /** The words of a question that compares two things. */
 const COMPARING = new Set(spellingsOf('vs versus difference differ same 차이 차이점 다른가요 달라요 같은 건가요 비교'))
 
+/** Matches the names of the glossary's terms in a question. */
 export class Names {
   /**
    * The terms that have each name.

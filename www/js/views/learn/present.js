@@ -16,6 +16,7 @@ useStyles('./present.css', import.meta.url)
 const root = document.documentElement
 const isPresenting = () => root.classList.contains('presenting')
 
+/** The buttons for presenting a lesson and for sharing its link. */
 class Present extends View {
   /** The address of what is shown, from its `#` on. */
   hash = () => location.hash

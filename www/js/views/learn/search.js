@@ -6,11 +6,11 @@ import { isOfOtherBroker, loadEntries } from './entries.js'
 import { Names } from './names.js'
 import { KNOWN_WORDS, spellingsOf, subjectOf, termsOf, wordsOf } from './words.js'
 
-/** @import { Entry, Found, Listed } from './entries.js' */
+/** @import { Entry, SearchHit, LessonSummary } from './entries.js' */
 
 /**
- * @typedef {object} Answer
- * @property {Found[]} found best first
+ * @typedef {object} SearchResult
+ * @property {SearchHit[]} found best first
  * @property {string[]} unknown the question's words that no text has
  * @property {boolean} isPartial whether the results leave out too much of the question to count as an answer
  */
@@ -48,8 +48,8 @@ const REPEATED_KIND = 0.6
 const DEFINITIONS_MAX = 2
 
 /**
- * @param {Record<string, Listed>} lessons by id
- * @returns {Promise<(question: string) => Answer>}
+ * @param {Record<string, LessonSummary>} lessons by id
+ * @returns {Promise<(question: string) => SearchResult>}
  */
 export async function createSearch(lessons) {
   const entries = await loadEntries(lessons)
@@ -80,6 +80,7 @@ export async function createSearch(lessons) {
 /** @param {Entry[]} entries */
 const listed = (entries) => [...new Set(entries)].slice(0, RESULTS_MAX)
 
+/** The search index of lessons, terms and presets. */
 class Index {
   #entries
   /** Every word of the texts, as it is written. */

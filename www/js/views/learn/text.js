@@ -26,6 +26,7 @@ const BLANK = '\uFFFC'
 
 const escaped = (/** @type {string} */ text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
+/** Draws a lesson's texts with their terms and names marked. */
 export class Texts {
   /**
    * The class of each name.

@@ -5,14 +5,14 @@ import { said, verdictOf, withFigures } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
 /**
- * @typedef {import('./lesson.js').Place} Place
+ * @typedef {import('./lesson.js').LessonPosition} LessonPosition
  * @typedef {import('./text.js').Texts} Texts
- * @typedef {(run: number) => string} Watch returns the address that plays a whole run
+ * @typedef {(run: number) => string} RunLink returns the address that plays a whole run
  */
 
 /**
  * Whether the reader's prediction was right.
- * @param {Place} place
+ * @param {LessonPosition} place
  */
 export function feedback({ lesson, outcomes, run, progress }) {
   const predicted = lesson.answers[progress.predictions[run] ?? -1]
@@ -25,9 +25,9 @@ export function feedback({ lesson, outcomes, run, progress }) {
 }
 
 /**
- * @param {Place} place
+ * @param {LessonPosition} place
  * @param {Texts} texts
- * @param {Watch} watch
+ * @param {RunLink} watch
  */
 export function results(place, texts, watch) {
   const { lesson, outcomes } = place
@@ -39,18 +39,18 @@ export function results(place, texts, watch) {
 
 /**
  * @param {number} run
- * @param {Watch} watch
+ * @param {RunLink} watch
  */
 const watchLink = (run, watch) =>
   html`<a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>`
 
 /**
- * @param {Place} place
+ * @param {LessonPosition} place
  * @param {Texts} texts
- * @param {Watch} watch
+ * @param {RunLink} watch
  */
 function cards({ lesson, outcomes, run: shown }, texts, watch) {
-  const setting = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
+  const setting = (/** @type {LessonPosition['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
     html`<li aria-current=${run === shown ? 'true' : nothing}>
       <h3 id="setting-${run}" dir="auto">${said(lesson.runs[run].label)}</h3>
       ${watchLink(run, watch)}
@@ -63,11 +63,11 @@ function cards({ lesson, outcomes, run: shown }, texts, watch) {
 
 /**
  * The runs as columns. A column is marked only beside its picture, or it would look like the winner.
- * @param {Place} place
- * @param {Watch} watch
+ * @param {LessonPosition} place
+ * @param {RunLink} watch
  */
 function comparison({ lesson, outcomes, run: shown, hasPicture }, watch) {
-  const column = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
+  const column = (/** @type {LessonPosition['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
     html`<th scope="col" aria-current=${hasPicture && run === shown ? 'true' : nothing}>
       <bdi id="setting-${run}">${said(lesson.runs[run].label)}</bdi> ${watchLink(run, watch)}
       <small class=${run === shown ? 'lesson-verdict' : ''} dir="auto">${verdictOf(lesson, outcome, run)}</small>
@@ -93,7 +93,7 @@ function comparison({ lesson, outcomes, run: shown, hasPicture }, watch) {
 }
 
 /**
- * @param {Place['lesson']} lesson
+ * @param {LessonPosition['lesson']} lesson
  * @param {Texts} texts
  */
 function advice({ runs }, texts) {
@@ -113,8 +113,8 @@ function advice({ runs }, texts) {
 }
 
 /**
- * @param {Place['lesson']} lesson
- * @param {Place['outcomes']} outcomes
+ * @param {LessonPosition['lesson']} lesson
+ * @param {LessonPosition['outcomes']} outcomes
  */
 function figureTable({ runs, figures }, outcomes) {
   const row = (/** @type {string} */ name) =>

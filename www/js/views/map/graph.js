@@ -61,6 +61,7 @@ function isOfSubscriber({ kind, name, type, ins, outs }) {
 /** @param {Edge[]} edges */
 const rateOf = (edges) => (edges.some(({ rate }) => rate !== null) ? sum(edges.map(({ rate }) => rate ?? 0)) : null)
 
+/** The nodes and edges of the map at one moment. */
 export class Graph {
   /** @type {Map<string, Node>} */
   nodes = new Map()

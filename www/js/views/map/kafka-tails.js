@@ -53,7 +53,8 @@ export class Markers {
 
   /** Forgets the ranges that nobody has asked for since the last call. */
   turn() {
-    ;[this.#before, this.#ranges] = [this.#ranges, new Map()]
+    this.#before = this.#ranges
+    this.#ranges = new Map()
   }
 
   /**

@@ -25,6 +25,7 @@ const headerOf = ({ headers }, wanted) => loosely(headersOf(headers).find(([name
 const diedAt = (record) =>
   ['topic', 'partition', 'offset'].map((name) => headerOf(record, `__dlq.errors.${name}`)).join(' ')
 
+/** The path of one trace through Kafka's topics. */
 export class KafkaTrail {
   /** @type {Map<string, RecordHistory>} */
   #histories = new Map()

@@ -24,7 +24,8 @@ const FORM_ID = 'page'
 /** The brokers remember every producer, so the playground drops one that has been quiet for so long, in ms. */
 const QUIET_MS = 10_000
 
-export class KafkaSurvey {
+/** Builds the map's graph for Kafka. */
+export class KafkaGraphBuilder {
   /**
    * When each producer has last written.
    * @type {Map<string, { records: number, at: number, wasOwn?: boolean }>}
@@ -264,10 +265,10 @@ function isOneService(groups, inputs, written) {
   return groups > 1 && inputs.length >= groups && new Set(inputs).size === inputs.length && !isChain
 }
 
-/** @param {import('../../state/sources.js').Known} partition */
+/** @param {import('../../state/sources.js').PartitionState} partition */
 const startOf = ({ progress }) => Math.max(0, ...Object.values(progress).map(({ logStart }) => logStart))
 
-/** @param {import('../../state/sources.js').Known} partition */
+/** @param {import('../../state/sources.js').PartitionState} partition */
 const storedIn = (partition) => Math.max(0, endOf(partition) - startOf(partition))
 
 /**

@@ -8,7 +8,7 @@ import { navigate } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
-import { GivenUp } from '../../kit/waiting.js'
+import { CancelledError } from '../../kit/waiting.js'
 import { Rates } from '../../queues/traffic-rates.js'
 import { numbered } from '../../services/model.js'
 import { servicesOf } from '../services/index.js'
@@ -24,7 +24,7 @@ import { drag } from './drag.js'
 import { placeControls } from './follow.js'
 import { handlerPanel } from './handler.js'
 import { Graph } from './graph.js'
-import { KafkaSurvey } from './kafka.js'
+import { KafkaGraphBuilder } from './kafka.js'
 import { Layouts, shrunk } from './layout.js'
 import { mermaidOf } from './mermaid.js'
 import { Walk } from './walk.js'
@@ -41,12 +41,13 @@ useStyles('./map.css', import.meta.url)
 /** With more nodes, there is a filter. */
 const FEW_NODES = 12
 
+/** The view of one broker's map. */
 class SystemMap extends View {
   static slices = ['page']
   static properties = Object.fromEntries(
     ['param', 'filter', 'picked', 'room', 'hint'].map((name) => [name, { state: true }]),
   )
-  /** @type {KafkaSurvey | import('./queues.js').QueueSurvey | undefined} */
+  /** @type {KafkaGraphBuilder | import('./queues.js').QueueGraphBuilder | undefined} */
   #survey
   /** @type {import('../../services/types.js').Services | undefined} */
   #services
@@ -87,7 +88,7 @@ class SystemMap extends View {
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && (this.picked ? this.#close() : this.#leave()))
     this.addEventListener('step', () => this.#reveal('[data-from]', '[data-lit]'))
     this.addEventListener('preset', (event) => {
-      const { detail } = /** @type {CustomEvent<import('../presets/menu.js').Chosen>} */ (event)
+      const { detail } = /** @type {CustomEvent<import('../presets/menu.js').AppliedPreset>} */ (event)
       Object.assign(this, { hint: detail.id ? null : detail.hint, filter: '', picked: null })
       this.#endWalk()
       if (detail.id) this.#showPattern(detail)
@@ -132,7 +133,7 @@ class SystemMap extends View {
     try {
       await (await import('../runs/launch.js')).runOn(services, to, isWatched)
     } catch (error) {
-      toast(explain(error), error instanceof GivenUp ? '' : 'bad')
+      toast(explain(error), error instanceof CancelledError ? '' : 'bad')
       // The system has stayed, but the switch still leads to the other broker.
       if (isWatched()) navigate(`#/${pathOf('map', to)}`)
     }
@@ -155,11 +156,11 @@ class SystemMap extends View {
       this.#endWalk()
     })
     // Kafka's map loads nothing of the queues.
-    if (this.broker === 'kafka') this.#survey ??= new KafkaSurvey(this)
+    if (this.broker === 'kafka') this.#survey ??= new KafkaGraphBuilder(this)
     else
       import('./queues.js').then(
-        ({ QueueSurvey }) => {
-          this.#survey ??= new QueueSurvey(this)
+        ({ QueueGraphBuilder }) => {
+          this.#survey ??= new QueueGraphBuilder(this)
           this.requestUpdate()
         },
         () => toast(t('start.files'), 'bad'),
@@ -280,7 +281,7 @@ class SystemMap extends View {
     </button>`
   }
 
-  /** @param {Pick<KafkaSurvey, 'hrefOf' | 'silence'>} survey */
+  /** @param {Pick<KafkaGraphBuilder, 'hrefOf' | 'silence'>} survey */
   #canvas({ hrefOf, silence }) {
     const graph = this.#graph
     const { nodes, edges, spare, loose, isCut } = graph.select(this.filter, this.#lines)
@@ -393,7 +394,7 @@ class SystemMap extends View {
 
   /**
    * What there is to try with a pattern needs the detailed picture.
-   * @param {import('../presets/menu.js').Chosen} detail
+   * @param {import('../presets/menu.js').AppliedPreset} detail
    */
   #showPattern(detail) {
     const main = this.parentElement

@@ -121,7 +121,9 @@ export class Drops {
   /** @param {number} beganAt when the server's recording began */
   async update(beganAt) {
     if (beganAt !== this.#beganAt) {
-      ;[this.#beganAt, this.#version, this.#isPartial] = [beganAt, 0, false]
+      this.#beganAt = beganAt
+      this.#version = 0
+      this.#isPartial = false
       for (const known of [this.#counted, this.#sums]) known.clear()
     }
     const isFirst = !this.#version

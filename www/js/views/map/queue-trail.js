@@ -22,6 +22,7 @@ const carrierOf = ({ content }) => (content ? rowOf(content, fieldsOf(content, {
 /** @type {(message: Recorded, wanted: string) => string} */
 const headerOf = ({ content }, wanted) => String(content?.headers?.find(([name]) => name === wanted)?.[2] ?? '')
 
+/** The path of one trace through exchanges and queues. */
 export class QueueTrail {
   #ref
 

@@ -28,7 +28,8 @@ import { QueueTrail } from './queue-trail.js'
  */
 const isPrivate = ({ name, subscription }) => Boolean(subscription) || isGenerated(name)
 
-export class QueueSurvey {
+/** Builds the map's graph for RabbitMQ or ActiveMQ. */
+export class QueueGraphBuilder {
   #isJms
   #hasBegun = false
   #drops = new Drops()

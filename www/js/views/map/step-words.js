@@ -1,6 +1,6 @@
 // A step of the followed message in words, with what a handler got, sent and changed in it.
 /**
- * @import { Handled } from '../../services/types.js'
+ * @import { AttemptRecord } from '../../services/types.js'
  * @import { Step } from './types.js'
  */
 import { html } from 'lit'
@@ -36,7 +36,7 @@ export function sentenceOf(step, broker) {
 /** @param {string | null} text */
 const code = (text) => (text === null ? t('map.fact.absent') : html`<code dir="auto">${text}</code>`)
 
-/** @param {Pick<Handled['sends'][number], 'key' | 'text' | 'headers'>} message */
+/** @param {Pick<AttemptRecord['sends'][number], 'key' | 'text' | 'headers'>} message */
 function messageOf({ key, text, headers = {} }) {
   const all = Object.entries(headers).map(([name, value]) => html` ${code(`${name}: ${value}`)}`)
   const headersLabel = key ? t('map.fact.andHeaders') : t('map.fact.headers')
@@ -52,12 +52,12 @@ const fact = (name, rows, count = rows.length) =>
       ${count > rows.length ? t('map.fact.more', { count: count - rows.length }) : ''}
     </dd>`
 
-/** @param {Handled['sends'][number]} send */
+/** @param {AttemptRecord['sends'][number]} send */
 const sendOf = ({ output, delay, ...message }) =>
   html`→ <b><bdi>${output}</bdi></b> ${delay ? t('map.fact.after', { time: duration(delay) }) : ''}
     ${messageOf(message)}`
 
-/** @param {Handled['changes'][number]} change */
+/** @param {AttemptRecord['changes'][number]} change */
 const changeOf = ({ key, before, after }) => html`<b><bdi>${key}</bdi></b> ${code(before)} → ${code(after)}`
 
 /** @param {Step} step */

@@ -1,6 +1,6 @@
 // Makes numbered steps of the hops of a followed message, and marks them on the map. It needs no browser.
 /**
- * @import { Handled } from '../../services/types.js'
+ * @import { AttemptRecord } from '../../services/types.js'
  * @import { Graph } from './graph.js'
  * @import { Hop, Node, Step } from './types.js'
  */
@@ -13,7 +13,7 @@ const ATTEMPTS_MAX = 101
 
 /**
  * The delivery that a handler's run belongs to: the last one before it.
- * @type {(hops: Hop[], run: Handled) => Hop | undefined}
+ * @type {(hops: Hop[], run: AttemptRecord) => Hop | undefined}
  */
 function deliveryOf(hops, { service, traceparent, input, at }) {
   const all = hops
@@ -29,7 +29,7 @@ function deliveryOf(hops, { service, traceparent, input, at }) {
 
 /**
  * A step for each attempt. Those that have left no run are known from the dead letter.
- * @type {(hop: Hop, runs: Handled[], hops: Hop[]) => Step[]}
+ * @type {(hop: Hop, runs: AttemptRecord[], hops: Hop[]) => Step[]}
  */
 function attemptsOf(hop, runs, hops) {
   const copy = hops.find(
@@ -59,7 +59,7 @@ function attemptsOf(hop, runs, hops) {
 
 /**
  * In the order of time, which is also that of the changes to a state.
- * @type {(hops: Hop[], runs: Handled[]) => Step[]}
+ * @type {(hops: Hop[], runs: AttemptRecord[]) => Step[]}
  */
 export function stepsOf(hops, runs) {
   const deliveries = runs.map((run) => deliveryOf(hops, run))

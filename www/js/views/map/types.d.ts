@@ -1,4 +1,5 @@
-import type { Handled, Place, Service, Status } from '../../services/types.js'
+// The graph that the map draws, its layout, and the steps of a message that the user follows through it.
+import type { AttemptRecord, Place, Service, Status } from '../../services/types.js'
 import type { QueueRef, RecordRef } from '../messages/open.js'
 import type { Trace } from '../messages/trace.js'
 
@@ -42,6 +43,7 @@ interface Marks {
   lit?: number
 }
 
+/** A card on the map: a service, a topic, a queue or an exchange. */
 export interface Node extends Marks {
   /** `KIND:NAME` */
   id: string
@@ -54,7 +56,7 @@ export interface Node extends Marks {
   /** The places that are drawn on its card: for retries, for dead letters, and a subscriber's own queue. */
   folded: Edge[]
   losses: Loss[]
-  /** Further lines that only its survey knows. */
+  /** Further lines that only its graph builder knows. */
   figures?: Line[]
   /** The followed message, or one that came of it, was lost here. */
   endsRoute?: boolean
@@ -87,6 +89,7 @@ export interface Node extends Marks {
   isAmbiguous?: boolean
 }
 
+/** A line along which messages flow from one card to another. */
 export interface Edge extends Marks {
   id: string
   from: Node
@@ -130,10 +133,11 @@ export interface Hop {
   failedAttempts?: number
 }
 
+/** A hop as the user steps through it, with the handler's attempt if there was one. */
 export interface Step extends Omit<Hop, 'kind'> {
   /** `again`: the next attempt. `repeated`: the broker has delivered it once more. */
   kind: Hop['kind'] | 'again' | 'repeated'
-  run?: Handled
+  run?: AttemptRecord
   hasFailed?: boolean
 }
 

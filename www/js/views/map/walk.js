@@ -15,6 +15,7 @@ import { mark, stepsOf } from './steps.js'
 
 const EVERY_MS = 500
 
+/** Steps through the path of one message on the map. */
 export class Walk {
   #view
   /** @type {Step[]} */

@@ -23,6 +23,7 @@ export const jsonOf = (bytes, size = bytes?.length ?? 0) =>
     ? loosely(bytes.subarray(0, FIELD_BYTES)) + (size > FIELD_BYTES ? '…' : '')
     : ''
 
+/** The JSON fields that a message list offers and shows as columns. */
 export class Columns {
   #host
 

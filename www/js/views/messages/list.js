@@ -107,6 +107,7 @@ export class Source {
   }
 }
 
+/** The element `<tabmq-message-list>`, which lists the messages of any broker. */
 export class MessageList extends View {
   static properties = { source: { attribute: false }, picked: { attribute: false }, isLive: { state: true } }
 
@@ -148,7 +149,10 @@ export class MessageList extends View {
       this.#drawn?.close()
       source.columns.chosen = this.#drawn?.columns.chosen ?? null
       if (this.#drawn) this.#drawn.list = null
-      ;[this.#drawn, this.#unwatch, this.#rowsMost, source.list] = [source, null, 0, this]
+      this.#drawn = source
+      this.#unwatch = null
+      this.#rowsMost = 0
+      source.list = this
       if (!this.#saving.running) this.#saving.dismiss()
       source.toTop()
     }

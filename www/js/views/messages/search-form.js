@@ -11,6 +11,7 @@ import { containing } from './search.js'
 
 export const NO_SEARCH = { test: null, text: '' }
 
+/** The search form of a message list. */
 export class Search {
   #changed
 

@@ -52,7 +52,7 @@ await addTexts('messages')
  * @property {unknown} [facts] its headers and properties, made with `factList`
  * @property {History} [history]
  * @property {{ id: string, isFull: boolean, hops: import('./trace.js').Hop[] }} [trace]
- * @property {import('../picture/route.js').Shown} [route]
+ * @property {import('../picture/route.js').HighlightedRoute} [route]
  * @property {unknown} [more]
  */
 
@@ -94,6 +94,7 @@ export function factList(name, label, facts) {
   </section>`
 }
 
+/** The element that shows one message of any broker. */
 class Viewer extends View {
   static properties = { message: { attribute: false }, chosen: { state: true } }
 

@@ -12,6 +12,7 @@ import '../timeline.js'
 
 const latest = () => /** @type {import('../../source/kafka.js').KafkaSource} */ (app.source).latest
 
+/** The view of an external Kafka cluster's brokers and quorum. */
 class KafkaCluster extends View {
   static slices = ['brokers', 'topics', 'page']
 

@@ -14,7 +14,7 @@ import { laneClass } from './names.js'
  * @property {'record' | 'ack' | 'lost'} kind
  * @property {string} [label]
  * @property {boolean} [isOwn]
- * @typedef {Flight & { progress: number }} Flying progress: from 0 to 1
+ * @typedef {Flight & { progress: number }} ActiveFlight progress: from 0 to 1
  */
 
 /**
@@ -67,7 +67,7 @@ const textOf = (/** @type {Flight} */ { kind, label = '' }) => (kind === 'ack' ?
  * Draws flights where they are on a clock that may stand still.
  * @param {Element} picture
  * @param {HTMLElement} layer
- * @param {Flying[]} flights
+ * @param {ActiveFlight[]} flights
  */
 export function drawFlights(picture, layer, flights) {
   const drawn = flights.map((flight) => {

@@ -43,6 +43,7 @@ useStyles('./picture.css', import.meta.url)
  * @property {(selection: Selection) => () => void} picks
  */
 
+/** The element that draws Kafka's producers, brokers and consumer groups. */
 export class Picture extends View {
   static properties = Object.fromEntries(
     ['scene', 'layers', 'parts', 'flights', 'selection'].map((name) => [name, { attribute: false }]),
@@ -61,7 +62,7 @@ export class Picture extends View {
     this.layers = []
     /** @type {Parts} */
     this.parts = {}
-    /** @type {import('./flights.js').Flying[]} */
+    /** @type {import('./flights.js').ActiveFlight[]} */
     this.flights = []
     /** @type {Selection | null} */
     this.selection = null

@@ -6,16 +6,17 @@ import { Notifier } from '../../notifier.js'
  *   groups?: string[] }} RecordRoute clients: those that are known to have sent or received it. groups:
  *   those that have committed it
  * @typedef {import('../../queues/traffic-types.js').Recorded} Recorded
- * @typedef {object} Shown
+ * @typedef {object} HighlightedRoute
  * @property {RecordRoute} [record]
  * @property {Recorded[]} [messages]
  */
 
+/** Holds the route that the pictures highlight, and notifies them when it changes. */
 class Route extends Notifier {
-  /** @type {Shown} */
+  /** @type {HighlightedRoute} */
   shown = {}
 
-  /** @param {Shown} shown */
+  /** @param {HighlightedRoute} shown */
   show(shown) {
     this.shown = shown
     this.changed()

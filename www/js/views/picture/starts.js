@@ -6,6 +6,7 @@ const TEXTS_MAX = 300
 /** A shorter start is not worth its ellipsis. */
 const START_MIN = 3
 
+/** Finds the common prefixes of texts, so that narrow cells can shorten them. */
 export class Starts {
   /**
    * The most characters that each text shares with another.

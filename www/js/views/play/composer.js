@@ -4,7 +4,7 @@ import { until } from 'lit/directives/until.js'
 import { app } from '../../app.js'
 import { explain, rich, t } from '../../i18n/index.js'
 import { Waiting } from '../../kit/waiting.js'
-import { delayInWords, hindranceOfChanges } from '../../state/hindrances.js'
+import { delayInWords, controllerDelayReason } from '../../state/delay-reasons.js'
 import { hasRegistry } from '../../state/schemas.js'
 import * as messages from './messages.js'
 import { OWN } from './scene.js'
@@ -19,6 +19,7 @@ import { quoted } from './sentence.js'
 /** The most messages that wait or have failed. */
 const UNSENT_MAX = 20
 
+/** Play's form for sending messages to Kafka. */
 export class Composer {
   #host
   #waiting
@@ -103,7 +104,7 @@ export class Composer {
 
   #showWait() {
     const abort = (this.#abort = new AbortController())
-    const why = () => delayInWords(messages.waiting()) || hindranceOfChanges()
+    const why = () => delayInWords(messages.waiting()) || controllerDelayReason()
     const waiting = this.#waiting.run(() => new Promise((resolve) => (this.#endWait = () => resolve(null))), { why })
     this.#cancelled = new Promise((_, reject) => waiting.catch(reject))
     this.#cancelled.catch(() => {

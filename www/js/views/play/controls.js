@@ -88,7 +88,7 @@ export function groupButton(group, topic, act) {
  * What can be done to a client.
  * @param {string} topic
  * @param {string} id
- * @param {(client: import('../../work/clients.js').Own, action: Action) => void} done
+ * @param {(client: import('../../work/clients.js').PageClient, action: Action) => void} done
  */
 export function clientButtons(topic, id, done) {
   const client = clientsOf(topic).findLast((one) => clientId(one) === id)

@@ -39,6 +39,7 @@ function selectorOf(subject, playback) {
   }
 }
 
+/** Scrolls a narrow page to the part of the picture that the sentence describes. */
 export class Follower {
   #play
   /** @type {{ subject: Subject, selector: string } | null} */

@@ -10,7 +10,7 @@ import { MESSAGES_MAX, restore } from './messages.js'
 import { Tail } from './tail.js'
 
 /**
- * @typedef {object} Place
+ * @typedef {object} SavedPosition
  * @property {string} topic
  * @property {number} partition
  * @property {number} offset
@@ -29,12 +29,12 @@ const saved = new Saved('sent')
  */
 const restoring = new Map()
 
-/** @returns {Place[]} */
+/** @returns {SavedPosition[]} */
 function savedPlaces() {
   if (!saved.isShared) return []
   return saved.intact(saved.read()?.messages, ({ topic, partition, offset, print }) => {
     if (typeof topic !== 'string' || ![partition, offset, print].every(Number.isSafeInteger)) throw new TypeError()
-    return /** @type {Place} */ ({ topic, partition, offset, print })
+    return /** @type {SavedPosition} */ ({ topic, partition, offset, print })
   })
 }
 
@@ -49,7 +49,7 @@ export function savePlace({ topic, partition, offset, label }) {
 
 /**
  * A leader that has just started serves its last records only when its followers have reported.
- * @param {import('../../state/sources.js').Known} partition
+ * @param {import('../../state/sources.js').PartitionState} partition
  */
 function isServed({ leader, progress }) {
   const replica = progress[leader ?? -1]
@@ -68,7 +68,7 @@ async function untilServed(topic) {
 
 /**
  * The beginning of the value that a broker has at this place, if any.
- * @param {Place} place
+ * @param {SavedPosition} place
  */
 async function labelAt({ topic, partition, offset }) {
   const known = app.store.sources.partitions(topic)[partition]

@@ -5,7 +5,7 @@ import { clientsOf } from '../../work/clients.js'
 import { isActive, servicesIn } from '../../work/members.js'
 
 /**
- * @typedef {import('../../state/sources.js').Known} Known
+ * @typedef {import('../../state/sources.js').PartitionState} PartitionState
  * @typedef {object} Progress
  * @property {(number | null)[]} positions by partition: where the group would go on after a restart; null if unknown
  * @property {number[]} lags by partition; 0 if unknown
@@ -13,13 +13,13 @@ import { isActive, servicesIn } from '../../work/members.js'
  * @property {number} uncounted the records of the partitions without a position
  */
 
-/** @param {Known} partition */
+/** @param {PartitionState} partition */
 export const startOf = ({ leader, ledBy, progress }) => progress[leader ?? ledBy ?? -1]?.logStart ?? 0
 
 /**
  * @param {string} group
  * @param {string} topic
- * @param {Known[]} partitions
+ * @param {PartitionState[]} partitions
  */
 function positionsOf(group, topic, partitions) {
   const known = app.store.model.groups.get(group)

@@ -48,6 +48,7 @@ const PARTITIONS_MAX = 6
 /** The topic for a message that is sent before there is any. */
 const FIRST_TOPIC = 'messages'
 
+/** The view Play for Kafka. */
 class Play extends View {
   static properties = Object.fromEntries(
     ['param', 'topic', 'from', 'room', 'selection', 'layers'].map((name) => [name, { state: true }]),
@@ -116,7 +117,7 @@ class Play extends View {
       if (this.selection?.kind === 'client' && !isInside) this.selection = null
     })
     this.addEventListener('preset', (event) => {
-      const { topic = '', hint } = /** @type {CustomEvent<import('../presets/menu.js').Chosen>} */ (event).detail
+      const { topic = '', hint } = /** @type {CustomEvent<import('../presets/menu.js').AppliedPreset>} */ (event).detail
       this.choose(topic)
       this.#say(hint)
       this.#hasPreset = true
@@ -531,7 +532,7 @@ class Play extends View {
 
   /**
    * Keeps what later sentences and lines need.
-   * @param {import('../../state/sources.js').Known[]} partitions
+   * @param {import('../../state/sources.js').PartitionState[]} partitions
    */
   #note(partitions) {
     for (const broker of app.store.brokers()) {

@@ -13,7 +13,7 @@ import { Tail } from './tail.js'
  * @typedef {import('./messages.js').Message} Message
  * @typedef {import('./messages.js').Member} Member
  * @typedef {import('./messages.js').Arrival} Arrival
- * @typedef {import('../../state/sources.js').Known} Known
+ * @typedef {import('../../state/sources.js').PartitionState} PartitionState
  * @typedef {import('../picture/flights.js').Flight} Flight
  * @typedef {object} Lane Its offsets are exclusive ends.
  * @property {number} taken of the records whose playback has begun
@@ -37,6 +37,7 @@ const PATIENCE_MS = 600
 const RECEIVED_MAX = 4
 const OWN_MAX = 3
 
+/** Replays one topic's events as a slow animation. */
 export class Playback {
   /**
    * By partition.
@@ -93,7 +94,7 @@ export class Playback {
 
   /**
    * Starts the chips for what is new.
-   * @param {[number, Known][]} shown partitions
+   * @param {[number, PartitionState][]} shown partitions
    * @param {number} room cells in a lane
    */
   advance(shown, room) {
@@ -215,7 +216,7 @@ export class Playback {
 
   /**
    * @param {number} index
-   * @param {Known} known
+   * @param {PartitionState} known
    * @returns {Lane}
    */
   #lane(index, known) {
@@ -242,7 +243,7 @@ export class Playback {
 
   /**
    * @param {number} index
-   * @param {Known} known
+   * @param {PartitionState} known
    * @param {number} room
    */
   #follow(index, known, room) {
@@ -273,7 +274,7 @@ export class Playback {
   /**
    * Shows the records up to `end`, with one chip for the last of them.
    * @param {Lane} lane
-   * @param {Known} known
+   * @param {PartitionState} known
    * @param {number} end
    * @param {Message | null} own
    * @param {unknown} [reading]

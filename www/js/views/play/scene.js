@@ -12,7 +12,7 @@ import { messagesTo } from './messages.js'
 /**
  * @typedef {import('../../lab/types.js').Client} Client
  * @typedef {import('../../lab/types.js').Cell} Cell
- * @typedef {import('../../state/sources.js').Known} Known
+ * @typedef {import('../../state/sources.js').PartitionState} PartitionState
  * @typedef {import('./playback.js').Playback} Playback
  */
 
@@ -45,7 +45,7 @@ export const OWN = clientId({ name: 'page' })
 
 /**
  * @param {Playback} playback
- * @param {[number, Known][]} shown partitions with their numbers
+ * @param {[number, PartitionState][]} shown partitions with their numbers
  * @param {number} room records in a lane
  * @returns {import('../../lab/types.js').Scene}
  */
@@ -99,7 +99,7 @@ function drawnProgress(playback, group) {
 /**
  * @param {Playback} playback
  * @param {number} partition
- * @param {Known} known
+ * @param {PartitionState} known
  * @param {number} room
  * @param {Map<string, ReturnType<typeof drawnProgress>>} groups
  * @returns {import('../../lab/types.js').Partition}
@@ -280,7 +280,7 @@ export function foreignProducers(topic) {
 /**
  * Members that run elsewhere.
  * @param {string} topic
- * @param {[number, Known][]} shown
+ * @param {[number, PartitionState][]} shown
  * @returns {Client[]}
  */
 export function foreignClients(topic, shown) {
@@ -290,7 +290,7 @@ export function foreignClients(topic, shown) {
     const others = names.filter((name) => !own.has(clientId({ name, group })))
     if (!others.length || app.store.sources.coordinator(group)) return []
     // The member that fetched a partition last has it. Members of a share group have partitions together.
-    const reads = (/** @type {string} */ name, /** @type {[number, Known]} */ [index, { readers }]) =>
+    const reads = (/** @type {string} */ name, /** @type {[number, PartitionState]} */ [index, { readers }]) =>
       kind === 'share'
         ? `${topic}-${index}` in shared
         : readers.has(name) && names.every((other) => (readers.get(other)?.at ?? 0) <= (readers.get(name)?.at ?? 0))

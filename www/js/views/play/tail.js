@@ -15,6 +15,7 @@ const READ_BYTES = 16 << 10
 const READ_TIMEOUT_MS = 2000
 const DECODE_WAIT_MS = 1000
 
+/** A cache of the last records of partitions. */
 export class Tail {
   /**
    * By offset.

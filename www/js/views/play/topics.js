@@ -15,6 +15,7 @@ import { isActive } from '../../work/members.js'
  */
 const sizeOf = (topic) => app.store.sources.partitions(topic).reduce((sum, known) => sum + endOf(known), 0)
 
+/** Holds Play's topic, and draws the form that changes it. */
 export class TopicChooser {
   #host
   #form

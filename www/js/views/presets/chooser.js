@@ -40,7 +40,7 @@ const hintOf = (preset) => t(`preset.${groupOf(preset)}.${preset.id}`)
  * the map by itself, and also resolves with nothing.
  * @param {Scenario['broker']} broker
  * @param {string} [id] of a preset to choose right away
- * @returns {Promise<import('./menu.js').Chosen | undefined>}
+ * @returns {Promise<import('./menu.js').AppliedPreset | undefined>}
  */
 export async function choosePreset(broker, id) {
   await stylesReady()

@@ -1,5 +1,6 @@
 // The button that each Play shows for its presets: `<tabmq-presets broker="rabbitmq"></tabmq-presets>`. When a preset
-// has been set up, it dispatches a bubbling `preset` event, whose detail is a `Chosen`. The presets load on demand.
+// has been set up, it dispatches a bubbling `preset` event, whose detail is an `AppliedPreset`. The presets load on
+// demand.
 // An address such as `#/map?preset=saga` chooses one.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
@@ -8,13 +9,14 @@ import { toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
 
 /**
- * @typedef {object} Chosen
+ * @typedef {object} AppliedPreset
  * @property {string} id
  * @property {string} [topic] Kafka's topic to show
  * @property {string} [vhost] RabbitMQ's virtual host to show
  * @property {() => string} hint a sentence on what to try
  */
 
+/** The element `<tabmq-presets>`, which opens the choice of presets. */
 class PresetMenu extends View {
   static properties = { broker: {} }
 

@@ -8,7 +8,7 @@ import { app } from '../../app.js'
 import { duration, number, t } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
 import { keyLabelOf } from '../../source/receipts.js'
-import { hindranceOfRecords } from '../../state/hindrances.js'
+import { produceDelayReason } from '../../state/delay-reasons.js'
 import { schemas, scopesOfTopic } from '../../state/schemas.js'
 import { Encoder } from '../schemas/encoder.js'
 import { fileButton } from '../schemas/file-button.js'
@@ -112,7 +112,7 @@ class ByHand extends View {
         data-form="produce"
         @submit=${(/** @type {SubmitEvent} */ event) =>
           this.form.submit(event, (given, signal) => this.#send(given, signal), {
-            why: () => hindranceOfRecords(this.producer.waiting()),
+            why: () => produceDelayReason(this.producer.waiting()),
           })}
       >
         <div class="row">

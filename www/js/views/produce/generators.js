@@ -15,7 +15,7 @@ import { actionOf } from '../../work/specs.js'
 import { instanceButtons } from '../instance-buttons.js'
 import { plainWarning } from '../schemas/plain-warning.js'
 import { commandsOf } from '../../commands/index.js'
-import { hindranceOfRecords } from '../../state/hindrances.js'
+import { produceDelayReason } from '../../state/delay-reasons.js'
 
 useStyles('../workers.css', import.meta.url)
 
@@ -89,7 +89,7 @@ class Generators extends View {
       ${service.count ? html`<progress aria-label=${t('produce.progress')} max=${service.count} .value=${figures?.sent ?? 0}></progress>` : ''}
       ${figures?.skipped ? html`<p class="note warn">${t('produce.skipped', { count: figures.skipped })}</p>` : ''}
       ${!runs && !unacked && figures?.inFlight ? html`<p class="note warn" data-unanswered>${t('produce.unanswered', { count: figures.inFlight })}</p>` : ''}
-      ${waiting ? html`<p class="note warn" data-waiting>${t('produce.waiting', { took: duration(waiting.ms) })} ${hindranceOfRecords(waiting)}</p>` : ''}
+      ${waiting ? html`<p class="note warn" data-waiting>${t('produce.waiting', { took: duration(waiting.ms) })} ${produceDelayReason(waiting)}</p>` : ''}
       ${plainWarning(topic, { key: service.key, value: true })}
       <p class="note bad" role="status">${failure}</p>
       <div class="row">${instanceButtons(instance)} ${copyAs(commandsOf([actionOf(service)]))}</div>

@@ -24,6 +24,7 @@ function options({ folded, notes }) {
   </details>`
 }
 
+/** Play's form for sending messages to the queue server. */
 export class Composer {
   #stage
   #outbox
@@ -71,7 +72,9 @@ export class Composer {
 
   /** Drops what was typed and is not valid. */
   reset() {
-    ;[this.#source, this.#hasOwnKey, this.#outbox.error] = ['', false, () => '']
+    this.#source = ''
+    this.#hasOwnKey = false
+    this.#outbox.error = () => ''
     this.#stage.requestUpdate()
   }
 
@@ -149,8 +152,11 @@ export class Composer {
     const { message } = this
     const form = this.#form
     formsOf(broker).current.set(vhost, message)
-    if (message && JSON.stringify(message) !== this.#source)
-      [form.values, form.errors, this.#source] = [fields.valuesOf(message), {}, JSON.stringify(message)]
+    if (message && JSON.stringify(message) !== this.#source) {
+      form.values = fields.valuesOf(message)
+      form.errors = {}
+      this.#source = JSON.stringify(message)
+    }
     const parts = message && fields.fields(form, offered)
     return html`<form
       class="play-form queue-form"

@@ -59,6 +59,7 @@ export function listenForDrags(stage) {
   })
 }
 
+/** Handles dragging between the cards of the picture. */
 class Drag {
   #stage
   #card

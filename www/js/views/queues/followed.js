@@ -8,7 +8,7 @@ import { consumerName } from '../picture/queues/names.js'
  * @typedef {import('../picture/queues/types.js').Delivery} Delivery
  * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
  * @typedef {{ name: string, isOwn: boolean, needsAck: boolean }} Receiver `name` is '' if it is not known
- * @typedef {object} Fate what has become of the message in one queue
+ * @typedef {object} QueueOutcome what has become of the message in one queue
  * @property {'held' | 'received' | 'acked' | 'sent' | 'dropped' | 'pending' | 'waits'} kind `received`: without a need
  *   to ack
  * @property {string} queue
@@ -18,6 +18,7 @@ import { consumerName } from '../picture/queues/names.js'
  * @property {string} [reason] why it was dropped
  */
 
+/** The progress of the message that Play's sentence describes. */
 export class Followed {
   /**
    * The last step in each queue.
@@ -75,7 +76,7 @@ export class Followed {
   /**
    * Its fate in each queue of which something is known.
    * @param {Scene} scene
-   * @returns {Fate[]}
+   * @returns {QueueOutcome[]}
    */
   fates(scene) {
     for (const consumer of scene.consumers) {
@@ -93,14 +94,14 @@ export class Followed {
   /**
    * @param {string} queue
    * @param {Scene['queues'][0] | undefined} drawn
-   * @returns {Fate[]}
+   * @returns {QueueOutcome[]}
    */
   #fatesIn(queue, drawn) {
     const step = this.#steps.get(queue)
     const isStream = drawn?.type === 'stream'
     const all = [...this.deliveries].filter(([, receiver]) => receiver.queue === queue)
     const isDeleted = !isStream && step?.type === 'acked'
-    /** @returns {Fate | Fate[]} */
+    /** @returns {QueueOutcome | QueueOutcome[]} */
     const fateOf = (/** @type {Delivery} */ { outcome, redelivered }, /** @type {Receiver} */ { name, needsAck }) => {
       if (!needsAck) return { kind: 'received', queue, name, isDeleted: !isStream }
       if (outcome === 'ack') return { kind: 'acked', queue, name, isDeleted }

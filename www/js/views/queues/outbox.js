@@ -10,6 +10,7 @@ import { needsTrace, newTraceparent } from '../messages/new-trace.js'
 
 const UNSENT_MAX = 20
 
+/** The messages that the user has typed and that wait to be sent. */
 export class Outbox {
   #stage
 

@@ -29,6 +29,7 @@ import { Stage } from './stage.js'
  */
 const loadScene = (vhost) => getScene(path`tabmq/scene/${vhost}?messages=8`)
 
+/** The view Play for RabbitMQ. */
 export class QueuePlay extends Stage {
   /** '' until the first answer has told which ones exist. */
   vhost = ''
@@ -144,7 +145,10 @@ export class QueuePlay extends Stage {
 
   /** @param {string} vhost '' lets `fetch` choose */
   #show(vhost) {
-    ;[this.vhost, this.param, this.selection, this.producer] = [vhost, vhost, null, undefined]
+    this.vhost = vhost
+    this.param = vhost
+    this.selection = null
+    this.producer = undefined
     if (this.isConnected) history.replaceState(history.state, '', vhost ? path`#/rabbitmq/${vhost}` : '#/rabbitmq')
     this.sentence.begin(null)
     this.composer.reset()

@@ -19,8 +19,8 @@ await addTexts('queues-sentences')
  * @typedef {import('../picture/queues/types.js').Consumer} Consumer
  * @typedef {import('../picture/queues/types.js').Sent} Sent
  * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
- * @typedef {Extract<TraceEvent, { type: 'routed' }>} Routed
- * @typedef {import('./followed.js').Fate} Fate
+ * @typedef {Extract<TraceEvent, { type: 'routed' }>} RoutedEvent
+ * @typedef {import('./followed.js').QueueOutcome} QueueOutcome
  * @typedef {'ack' | 'requeue' | 'reject' | 'kill' | 'start'} Action
  * @typedef {{ broker: import('../../queues/types.js').Broker, drawn: Scene, scene: Scene, isConnected: boolean,
  *   clients: import('../../queues/clients.js').Clients, vhost: string,
@@ -49,6 +49,7 @@ function canStore() {
   return server.state === 'running' && journal?.leader !== null && !queueServerStatus.lacksBrokers
 }
 
+/** Describes the user's last action and its effect in one sentence. */
 export class Sentence {
   /**
    * Says what the user has done, and what became of it.
@@ -58,7 +59,7 @@ export class Sentence {
 
   /**
    * The user's last message, while that is the subject.
-   * @type {{ sent: Sent, routed?: Routed } | null}
+   * @type {{ sent: Sent, routed?: RoutedEvent } | null}
    */
   #own = null
 
@@ -73,7 +74,7 @@ export class Sentence {
 
   /**
    * How the followed message was made from an earlier one.
-   * @type {{ routed: Routed, death?: TraceEvent } | null}
+   * @type {{ routed: RoutedEvent, death?: TraceEvent } | null}
    */
   #origin = null
 
@@ -281,7 +282,7 @@ export class Sentence {
     return parts.length ? parts.flatMap((part) => (part ? [part, ' '] : [])) : null
   }
 
-  /** @param {{ sent: Sent, routed?: Routed }} own */
+  /** @param {{ sent: Sent, routed?: RoutedEvent }} own */
   #ofSent({ sent, routed }) {
     const { state, reply } = sent
     const text = quoted(sent.text)
@@ -305,7 +306,7 @@ export class Sentence {
 
   /**
    * Where the user's message went.
-   * @param {Routed} routed
+   * @param {RoutedEvent} routed
    * @param {unknown} text
    */
   ofRoute({ routingKey: key, exchanges: [exchange = ''], queues }, text) {
@@ -322,7 +323,7 @@ export class Sentence {
 
   /**
    * Where a dead letter or a delayed message went.
-   * @param {Routed} routed
+   * @param {RoutedEvent} routed
    * @param {boolean} isDead
    */
   ofSuccessor({ exchanges: [exchange = ''], queues }, isDead) {
@@ -385,7 +386,7 @@ export class Sentence {
     return [died, routed && this.ofSuccessor(routed, Boolean(death)), ...said]
   }
 
-  /** @param {Fate} fate the only one */
+  /** @param {QueueOutcome} fate the only one */
   #ofFate({ kind, queue, name, isAgain, isDeleted }) {
     if (kind === 'waits') return this.whyItWaits(queue, Number(this.#followed?.id))
     const params = { name: this.named(name), queue: this.queueName(queue) }
@@ -400,7 +401,7 @@ export class Sentence {
     return [rich('queues.say.acked', params), rest && ' ', rest]
   }
 
-  /** @param {Fate[]} same of one kind */
+  /** @param {QueueOutcome[]} same of one kind */
   #ofCopies(same) {
     const [{ kind, reason }] = same
     const queues = this.names(same.map(({ queue }) => queue))

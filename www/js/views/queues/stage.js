@@ -48,6 +48,7 @@ const UNFILTERED_MAX = 6
 /** Below this width, in px, the form and the consumers' buttons need the picture to be one column. */
 const NARROW_PX = 940
 
+/** The base class of the views Play for RabbitMQ and for ActiveMQ. */
 export class Stage extends View {
   static slices = ['page', 'topics', 'brokers', 'links']
   static everyMs = 200

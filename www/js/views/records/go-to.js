@@ -9,7 +9,7 @@ import { rangesOf } from './source.js'
 import { Merger, cutAtTime } from './merge.js'
 import { Reader } from './reader.js'
 
-/** @typedef {import('./merge.js').Place} Place */
+/** @typedef {import('./merge.js').RecordPosition} RecordPosition */
 
 /**
  * Resolves with the record's place; undefined after Cancel.
@@ -52,7 +52,7 @@ export function goTo(selection) {
 async function firstSince(selection, time, signal) {
   const reader = new Reader(selection.topic, signal)
   const [, since] = await cutAtTime(reader, rangesOf(selection), time)
-  const placeOf = (/** @type {Place} */ { partition, offset }) => ({ partition, offset })
+  const placeOf = (/** @type {RecordPosition} */ { partition, offset }) => ({ partition, offset })
   for await (const { kept } of new Merger(reader, 16).scan(since, false, placeOf)) if (kept.length) return kept[0]
   throw Object.assign(new Error(t('records.nothingSince', { time: dateTime(time) })), { field: 'time' })
 }

@@ -38,6 +38,7 @@ function causesFirst(steps) {
   })
 }
 
+/** Collects one record's history for the message viewer. */
 export class RecordHistory {
   #topic
   #place
@@ -66,7 +67,7 @@ export class RecordHistory {
 
   /**
    * @param {string} topic
-   * @param {import('./merge.js').Place & { isLost?: boolean }} place
+   * @param {import('./merge.js').RecordPosition & { isLost?: boolean }} place
    */
   constructor(topic, place) {
     this.#topic = topic

@@ -4,7 +4,7 @@ import { Merger, from, sample, sizeOf } from './merge.js'
 
 /**
  * @typedef {import('./merge.js').Range} Range
- * @typedef {import('./merge.js').Place} Place
+ * @typedef {import('./merge.js').RecordPosition} RecordPosition
  * @typedef {import('./merge.js').Stamped} Stamped
  */
 /**
@@ -99,7 +99,7 @@ export class Listing {
 
   /**
    * The index of a record; -1 if it is not among the rows that are read.
-   * @param {Place} place
+   * @param {RecordPosition} place
    */
   indexOf(place) {
     const { block, start } = this.#findPlace(place)
@@ -109,7 +109,7 @@ export class Listing {
 
   /**
    * Reads the rows around a record, so that `indexOf` finds it.
-   * @param {Place} place
+   * @param {RecordPosition} place
    */
   locate(place) {
     return this.#inTurn(async () => {
@@ -293,7 +293,7 @@ export class Listing {
     this.#viewer.spliced(index, removed, added)
   }
 
-  /** @param {Place} place */
+  /** @param {RecordPosition} place */
   #findPlace({ partition, offset }) {
     let start = 0
     for (const block of this.#blocks) {
@@ -306,8 +306,8 @@ export class Listing {
 }
 
 /**
- * @param {Place} a
- * @param {Place} b
+ * @param {RecordPosition} a
+ * @param {RecordPosition} b
  */
 export const isAt = (a, b) => a.partition === b.partition && a.offset === b.offset
 

@@ -6,7 +6,7 @@ import { Merger, from } from './merge.js'
 /**
  * @typedef {import('./merge.js').Range} Range
  * @typedef {import('./reader.js').Reader} Reader
- * @typedef {import('./row.js').Brief | null} Match
+ * @typedef {import('./row.js').RecordSummary | null} Match
  */
 
 const MATCHES_MAX = 1000
@@ -18,10 +18,11 @@ const MATCHES_MAX = 1000
  */
 export const scannerOf = (reader, ranges) => new Merger(reader, Math.max(5000, 200 * ranges.length))
 
+/** The results of a search in a topic's records. */
 export class Matches {
   #reader
   #options
-  /** @type {import('./row.js').Brief[]} */
+  /** @type {import('./row.js').RecordSummary[]} */
   #rows = []
 
   /**
@@ -59,7 +60,7 @@ export class Matches {
     return this.#rows.at(index)
   }
 
-  /** @param {import('./merge.js').Place} place */
+  /** @param {import('./merge.js').RecordPosition} place */
   indexOf(place) {
     return this.#rows.findIndex((row) => isAt(row, place))
   }
@@ -89,7 +90,7 @@ export class Matches {
     if (!added.length || (!newestFirst && this.count >= MATCHES_MAX)) return
     this.#searched = null
     try {
-      /** @type {import('./row.js').Brief[]} */
+      /** @type {import('./row.js').RecordSummary[]} */
       const rows = []
       await this.#scan(this.#reader, added, rows)
       viewer.spliced(newestFirst ? 0 : this.count, 0, rows.length)
@@ -109,7 +110,7 @@ export class Matches {
   /**
    * @param {Reader} reader
    * @param {Range[]} ranges
-   * @param {import('./row.js').Brief[]} rows gets the matches
+   * @param {import('./row.js').RecordSummary[]} rows gets the matches
    * @param {(done: number, of: number) => void} [progress]
    */
   async #scan(reader, ranges, rows, progress) {

@@ -6,11 +6,11 @@
 
 /**
  * @typedef {{ partition: number, from: number, to: number }} Range of offsets, without `to`
- * @typedef {object} Place
+ * @typedef {object} RecordPosition
  * @property {number} partition
  * @property {number} offset
  *
- * @typedef {Place & { timestamp: number }} Stamped
+ * @typedef {RecordPosition & { timestamp: number }} Stamped
  */
 /**
  * A topic's records.

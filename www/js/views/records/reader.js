@@ -19,6 +19,7 @@ const TIMEOUT_MS = 15000
  * @typedef {import('./merge.js').Range & { rows: Row[], markers: Row[], bytes: number }} Piece
  */
 
+/** Reads a topic's records through a cache of recently used ranges. */
 export class Reader {
   #topic
   #signal
@@ -56,7 +57,7 @@ export class Reader {
 
   /**
    * Null if there is no record at that offset.
-   * @param {import('./merge.js').Place} place
+   * @param {import('./merge.js').RecordPosition} place
    */
   async get({ partition, offset }) {
     return (await this.piece(partition, offset)).rows.find((row) => row.offset === offset) ?? null
@@ -81,7 +82,7 @@ export class Reader {
   /**
    * How a record's transaction has ended: the producer's next marker tells. Null if the records up to that marker are
    * not fetched.
-   * @param {import('./merge.js').Place} place
+   * @param {import('./merge.js').RecordPosition} place
    * @param {number} producerId
    * @param {number} highWatermark
    * @returns {'commit' | 'abort' | 'open' | null}

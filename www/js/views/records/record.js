@@ -42,7 +42,7 @@ class RecordView extends View {
   constructor() {
     super()
     this.topic = ''
-    /** `isLost`: the offset now belongs to another record. @type {import('./merge.js').Place & { isLost?: boolean }} */
+    /** `isLost`: the offset now belongs to another record. @type {import('./merge.js').RecordPosition & { isLost?: boolean }} */
     this.place = { partition: 0, offset: 0 }
     /** Without it, the record is read as soon as consumers could read it. @type {Row | null} */ this.row = null
     /** Why there is no `row`. @type {() => string} */ this.absence = () => t('messages.reading')

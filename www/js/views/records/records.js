@@ -22,7 +22,7 @@ import { RecordSource, rangesOf } from './source.js'
 import './record.js'
 
 /**
- * @typedef {import('./merge.js').Place} Place
+ * @typedef {import('./merge.js').RecordPosition} RecordPosition
  * @typedef {import('./source.js').Selection & { text: string, kind: string }} Selection with the search as it was entered
  */
 
@@ -32,7 +32,7 @@ class Records extends View {
   static slices = ['topics', 'page']
   static properties = { query: { attribute: false }, selection: { state: true }, picked: { state: true } }
 
-  /** The record to open when its topic is known. @type {Place | null} */ #due = null
+  /** The record to open when its topic is known. @type {RecordPosition | null} */ #due = null
   #opening = new AbortController()
 
   constructor() {
@@ -129,7 +129,7 @@ class Records extends View {
     this.requestUpdate()
   }
 
-  /** @param {Place} place @param {boolean} reveals true: the list scrolls to the record */
+  /** @param {RecordPosition} place @param {boolean} reveals true: the list scrolls to the record */
   async #open({ partition, offset }, reveals) {
     this.#due = null
     this.#opening.abort()
@@ -149,7 +149,7 @@ class Records extends View {
     }
   }
 
-  /** @param {CustomEvent<Place & { topic: string }>} event */
+  /** @param {CustomEvent<RecordPosition & { topic: string }>} event */
   #follow({ detail }) {
     this.#choose({ topic: detail.topic, partition: null })
     this.#due = detail
@@ -179,7 +179,7 @@ class Records extends View {
               class="panel records-list"
               .source=${this.source}
               .picked=${this.picked}
-              @open=${(/** @type {CustomEvent<Place>} */ event) => this.#open(event.detail, false)}
+              @open=${(/** @type {CustomEvent<RecordPosition>} */ event) => this.#open(event.detail, false)}
             ></tabmq-message-list>
             ${this.picked ? html`<section class="panel record-panel" aria-label=${t('records.oneRecord')}><tabmq-record .topic=${topic} .place=${this.picked} .row=${this.picked} @close=${this.#close} @open-message=${this.#follow}></tabmq-record></section>` : ''}
           </div>`

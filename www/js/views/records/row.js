@@ -7,7 +7,7 @@ import { compressionOf, inflatedStart } from '../messages/compressed.js'
 import { previewOf, schemaTag } from '../schemas/previews.js'
 import { markerOf } from './control.js'
 
-/** @typedef {ReturnType<typeof brief>} Brief */
+/** @typedef {ReturnType<typeof brief>} RecordSummary */
 
 /**
  * A key and a value as a list shows them.
@@ -56,7 +56,7 @@ export const transactionTag = (outcome) =>
   html`<b class="tag ${outcome === 'abort' ? 'warn' : ''}">${outcome ? t(`records.tx.${outcome}`) : 'tx'}</b> `
 
 /**
- * @param {Brief} row
+ * @param {RecordSummary} row
  * @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction
  * @param {import('../messages/columns.js').Columns} fields
  */

@@ -16,7 +16,7 @@ import { Reader } from './reader.js'
 import { brief, columns, line } from './row.js'
 
 /**
- * @typedef {import('./merge.js').Place} Place
+ * @typedef {import('./merge.js').RecordPosition} RecordPosition
  * @typedef {{ topic: string, partition: number | null, newestFirst: boolean, test:
  *   import('../messages/filter.js').Test | null }} Selection partition: null for all
  */
@@ -41,11 +41,11 @@ const partitionsOf = ({ topic, partition }) =>
     .map((one, index) => Object.assign(one, { index }))
     .filter(({ index }) => partition === null || index === partition)
 
-/** @extends {Source<Place>} */
+/** @extends {Source<RecordPosition>} */
 export class RecordSource extends Source {
   #selection
   #showAll
-  /** @type {Listing<import('./reader.js').Row, import('./row.js').Brief> | Matches | undefined} */
+  /** @type {Listing<import('./reader.js').Row, import('./row.js').RecordSummary> | Matches | undefined} */
   #rows
   /** @type {Reader | undefined} */
   #reader
@@ -59,7 +59,7 @@ export class RecordSource extends Source {
 
   /**
    * The record to scroll to when it is listed.
-   * @type {Place | null}
+   * @type {RecordPosition | null}
    */
   #due = null
 
@@ -84,7 +84,7 @@ export class RecordSource extends Source {
 
   /**
    * Scrolls to a record.
-   * @param {Place} place
+   * @param {RecordPosition} place
    */
   reveal(place) {
     this.#due = place
@@ -165,7 +165,7 @@ export class RecordSource extends Source {
       )
   }
 
-  /** @returns {import('../messages/list.js').Content<Place> | null} */
+  /** @returns {import('../messages/list.js').Content<RecordPosition> | null} */
   content() {
     const rows = this.#rows
     if (!rows) return null

@@ -36,6 +36,7 @@ const NAMES_CHARS = 200
 const printOf = (services) =>
   JSON.stringify([services.vhost, services.list().map((one) => ({ ...one, running: true }))])
 
+/** The panel with a system's balance and the comparison of the brokers. */
 class Runs extends View {
   static properties = { broker: {}, vhost: {}, services: { state: true } }
   static tickMs = 500

@@ -42,7 +42,8 @@ function watchRegistry() {
     const { log, content } = registryState()
     if (log === before && (!missedAt || missedAt === content)) return
     const hasMissed = missedAt
-    ;[before, missedAt] = [log, '']
+    before = log
+    missedAt = ''
     if (hasMissed) (await openCodec().catch(() => null))?.clear()
     outdate()
   })

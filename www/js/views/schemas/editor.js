@@ -36,6 +36,7 @@ function referencesIn(text) {
   }
 }
 
+/** The form for a new version of a schema. */
 class SchemaEditor extends View {
   static properties = { base: { attribute: false }, level: {} }
 

@@ -16,6 +16,7 @@ const OWN = 'own'
 const FILE = 'file'
 const SUBJECT = 'subject:'
 
+/** Lets the user choose a schema, and encodes a field's JSON with it. */
 export class Encoder {
   #name
   #stored
@@ -63,7 +64,8 @@ export class Encoder {
     this.#stored = stored
     this.#own = decoded?.state === 'decoded' ? decoded : undefined
     if (!this.#own) return
-    ;[this.#choice, this.#schema] = [OWN, this.#own.schema]
+    this.#choice = OWN
+    this.#schema = this.#own.schema
     this.untouched = this.#layOut(this.#own.json ?? '')
   }
 
@@ -137,7 +139,8 @@ export class Encoder {
     if (choice === NONE) form.values[this.#name] = this.toPlain(form.values[this.#name])
     const file = choice === FILE ? fileOf(this.#stored.scopes) : undefined
     if (choice !== this.#choice || file) {
-      ;[this.#choice, this.#message] = [choice, file?.message]
+      this.#choice = choice
+      this.#message = file?.message
       this.#schema = choice === OWN ? this.#own?.schema : file?.schema
     }
     this.#failure = ''
@@ -149,7 +152,8 @@ export class Encoder {
         this.#message = schema.messages().find((one) => one === this.#message)
       } catch (error) {
         if (choice !== this.#choice) return
-        ;[this.#schema, this.#failure] = [undefined, t('schemas.state.unavailable', { reason: error.message })]
+        this.#schema = undefined
+        this.#failure = t('schemas.state.unavailable', { reason: error.message })
       }
     this.#fill(form)
   }
@@ -177,7 +181,8 @@ export class Encoder {
 
   /** Keeps it from changing its field any more. */
   close() {
-    ;[this.#seen, this.#choice] = [{}, NONE]
+    this.#seen = {}
+    this.#choice = NONE
   }
 
   /**

@@ -4,7 +4,8 @@ import { labelOf } from '../../source/receipts.js'
 import { fileOf, hasRegistry, schemas } from '../../state/schemas.js'
 
 /**
- * @typedef {object} Place
+ * The record whose key or value is decoded.
+ * @typedef {object} RecordContext
  * @property {string} topic
  * @property {number} partition
  * @property {number | string} offset
@@ -47,7 +48,7 @@ function labelOfPreview(preview) {
 
 /**
  * @template {string | null | undefined} Label
- * @param {Place} place
+ * @param {RecordContext} place
  * @param {Label} label
  * @param {'key' | 'value'} [part]
  */
@@ -58,7 +59,7 @@ export function recordLabel(place, label, part = 'value') {
 
 /**
  * Decodes a record that is at hand, so that `recordLabel` need not fetch it.
- * @param {Place} place
+ * @param {RecordContext} place
  * @param {string} label
  * @param {'key' | 'value'} part
  * @param {import('./record-previews.js').Record} record

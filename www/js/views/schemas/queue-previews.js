@@ -6,7 +6,7 @@ import { previewing } from './previews.js'
 
 /**
  * @typedef {import('../messages/queues/exact.js').Content} Content
- * @typedef {object} Place
+ * @typedef {object} QueueContext
  * @property {string} vhost
  * @property {number} id
  * @property {string[]} queues
@@ -24,7 +24,7 @@ export const queuesOf = (message, shown) =>
   shown ? [shown] : (message?.origin?.queues ?? [...new Set(message?.steps.flatMap(({ queue }) => queue ?? []))])
 
 /**
- * @param {Pick<Place, 'vhost' | 'queues'>} place
+ * @param {Pick<QueueContext, 'vhost' | 'queues'>} place
  * @param {Content} content
  * @returns {import('./decode.js').Stored}
  */
@@ -36,7 +36,7 @@ export const storedBody = ({ vhost, queues }, content) => ({
 })
 
 /**
- * @param {Place} place
+ * @param {QueueContext} place
  * @param {string} start of the body, since a new cluster uses ids again
  * @param {Content} [known]
  */

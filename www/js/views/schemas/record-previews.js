@@ -7,12 +7,12 @@ import { previewing } from './previews.js'
 
 const TIMEOUT_MS = 2000
 
-/** @param {import('./labels.js').Place} place */
+/** @param {import('./labels.js').RecordContext} place */
 const fetchRecord = ({ topic, partition, offset }) =>
   new Reader(topic, AbortSignal.timeout(TIMEOUT_MS)).get({ partition, offset: Number(offset) })
 
 /**
- * @param {import('./labels.js').Place} place
+ * @param {import('./labels.js').RecordContext} place
  * @param {string} label
  * @param {'key' | 'value'} part
  * @param {Record} [known]

@@ -22,17 +22,17 @@ useStyles('./schemas.css', import.meta.url)
 await addTexts('schemas')
 
 /**
- * @typedef {object} Place
+ * @typedef {object} SchemaVersion
  * @property {string} subject
  * @property {number | string} version
  *
- * @typedef {Place & { id: number, schemaType: string, schema: string, references?: (Place & { name: string })[],
- *   versions: number[], level: string }} Shown
+ * @typedef {SchemaVersion & { id: number, schemaType: string, schema: string,
+ *   references?: (SchemaVersion & { name: string })[], versions: number[], level: string }} SchemaDetails
  */
 
 const LEVELS = [...['BACKWARD', 'FORWARD', 'FULL'].flatMap((level) => [level, `${level}_TRANSITIVE`]), 'NONE']
 
-/** @param {Place} place */
+/** @param {SchemaVersion} place */
 const queryOf = ({ subject, version }) => new URLSearchParams({ subject, version: String(version) })
 /** @param {string} subject */
 const configPath = (subject) => `/config/${encodeURIComponent(subject)}`
@@ -44,8 +44,8 @@ const configPath = (subject) => `/config/${encodeURIComponent(subject)}`
 const compact = (json) => laidOut(json).replace(/[[{]\n[^[\]{}]{1,120}\n *[\]}]/g, (part) => part.replace(/\n */g, ' '))
 
 /**
- * @param {Place} place
- * @returns {Promise<Shown>}
+ * @param {SchemaVersion} place
+ * @returns {Promise<SchemaDetails>}
  */
 async function read({ subject, version }) {
   const [versions, { schemaType = 'AVRO', schema, ...rest }, { compatibilityLevel: level }] = await Promise.all([
@@ -56,13 +56,14 @@ async function read({ subject, version }) {
   return { ...rest, versions, level, schemaType, schema: schemaType === 'PROTOBUF' ? schema : compact(schema) }
 }
 
+/** The view of the schema registry. */
 class Schemas extends View {
   static slices = ['topics', 'progress', 'page']
   static everyMs = 500
   static properties = { query: { attribute: false }, filter: { state: true }, editing: { state: true } }
   /** @type {string[] | null} */
   #subjects = null
-  /** @type {Shown | null} */
+  /** @type {SchemaDetails | null} */
   #shown = null
   /** @type {unknown} */
   #failure = null
@@ -83,8 +84,10 @@ class Schemas extends View {
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    if (changed.has('query') && this.query.size && `${this.query}` !== `${this.#wanted}`)
-      [this.#wanted, this.editing] = [this.query, '']
+    if (changed.has('query') && this.query.size && `${this.query}` !== `${this.#wanted}`) {
+      this.#wanted = this.query
+      this.editing = ''
+    }
     const state = `${this.#wanted} ${registryState().content}`
     if (state === this.#read || this.#isReading) return
     this.#read = state
@@ -117,14 +120,14 @@ class Schemas extends View {
     this.requestUpdate()
   }
 
-  /** @param {Place} place */
+  /** @param {SchemaVersion} place */
   #open(place) {
     replaceQuery((this.#wanted = queryOf(place)))
     this.editing = ''
     this.#reload()
   }
 
-  /** @param {CustomEvent<Place | null>} event */
+  /** @param {CustomEvent<SchemaVersion | null>} event */
   async #done({ detail }) {
     this.editing = ''
     if (detail) this.#open(detail)
@@ -207,7 +210,7 @@ class Schemas extends View {
   }
 
   /**
-   * @param {Shown} shown
+   * @param {SchemaDetails} shown
    * @param {boolean} canWrite
    */
   #version(shown, canWrite) {

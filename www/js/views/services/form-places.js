@@ -14,6 +14,7 @@ import { KINDS, aliasOf } from '../../services/model.js'
  *   the names of its fields
  */
 
+/** The rows of the service form for its inputs or for its outputs. */
 export class PlaceRows {
   #broker
   #side

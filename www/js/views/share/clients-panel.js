@@ -13,6 +13,7 @@ const COMMANDS = {
   activemq: 'npx tabmq attach --stomp-port 61613 --openwire-port 61616',
 }
 
+/** The panel that connects clients outside the browser. */
 class Clients extends View {
   static slices = ['page']
 

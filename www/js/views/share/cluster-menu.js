@@ -24,6 +24,7 @@ const section = (title, content) =>
     ${content}
   </section>`
 
+/** The content of the cluster's menu in the header. */
 class ClusterMenu extends View {
   render() {
     const isHere = app.source.can('runInBrowser')

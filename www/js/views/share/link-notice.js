@@ -11,6 +11,7 @@ import { VISITS_MAX, endVisit, visitOf } from '../../state/visits.js'
 
 useStyles('./panels.css', import.meta.url)
 
+/** The notice that this cluster was opened from a link. */
 class LinkNotice extends View {
   static slices = ['page']
 

@@ -30,6 +30,7 @@ const shownView = () =>
     document.querySelector('main > .view')
   )
 
+/** The panel that shares the current program or setup. */
 class LinkPanel extends View {
   #job = new Job(this)
 

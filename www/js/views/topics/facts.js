@@ -106,7 +106,7 @@ export function readersOf(topic, index, { readers }) {
 
 /**
  * The readers of some partitions, each with its colour.
- * @param {string} topic @param {import('./partition.js').Numbered[]} partitions @returns {Map<string, string>}
+ * @param {string} topic @param {import('./partition.js').NumberedPartition[]} partitions @returns {Map<string, string>}
  */
 export function coloursOf(topic, partitions) {
   const readers = partitions.flatMap(({ index, partition }) => readersOf(topic, index, partition))

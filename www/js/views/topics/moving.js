@@ -10,14 +10,14 @@ import { commandsOf } from '../../commands/index.js'
 import { leading } from './facts.js'
 import { progressPanel } from './progress.js'
 
-/** @typedef {import('../../state/sources.js').Known} Known */
+/** @typedef {import('../../state/sources.js').PartitionState} PartitionState */
 
 /** ELECTION_NOT_NEEDED: the preferred replica already leads. */
 const NOT_NEEDED = 84
 /** The number of partitions whose fields the dialog shows at once. */
 const PAGE = 12
 
-export const notPreferred = (/** @type {Known} */ { leader, replicas, isr }) =>
+export const notPreferred = (/** @type {PartitionState} */ { leader, replicas, isr }) =>
   leader !== null && replicas.length > 0 && leader !== replicas[0] && isr.includes(replicas[0])
 
 /** @param {string} topic @param {number[]} partitions */
@@ -119,7 +119,7 @@ export function openMove(topic) {
   })
 }
 
-/** The reassignments in progress. @param {string} topic @param {Known[]} partitions */
+/** The reassignments in progress. @param {string} topic @param {PartitionState[]} partitions */
 export function moving(topic, partitions) {
   const under = partitions.flatMap((partition, index) => {
     const { adding, removing, progress } = partition

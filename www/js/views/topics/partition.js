@@ -10,16 +10,16 @@ import { electPreferred, notPreferred } from './moving.js'
 import { strip } from './strip.js'
 import { lastKnown } from '../last-known.js'
 
-/** @typedef {import('../../state/sources.js').Known} Known */
+/** @typedef {import('../../state/sources.js').PartitionState} PartitionState */
 /**
- * @typedef {object} Numbered
+ * @typedef {object} NumberedPartition
  * @property {number} index
- * @property {Known} partition
+ * @property {PartitionState} partition
  */
 
 /**
  * @param {string} topic
- * @param {Numbered} numbered
+ * @param {NumberedPartition} numbered
  * @param {{ colours: Map<string, string>, isPointed: boolean, open: boolean, toggle: (open: boolean) => void }} look
  *   open: its table of replicas is shown
  */
@@ -102,7 +102,7 @@ export function card(topic, { index, partition }, { colours, isPointed, open, to
  * The columns of a table of partitions.
  * @param {number} chosen
  * @param {(index: number) => void} choose
- * @returns {import('../../kit/table.js').Column<Numbered>[]}
+ * @returns {import('../../kit/table.js').Column<NumberedPartition>[]}
  */
 export const columns = (chosen, choose) => [
   {
@@ -140,10 +140,10 @@ export const columns = (chosen, choose) => [
  */
 const ifWatched = (part) => (app.source.can('watchBrokers') ? part : '')
 
-const roleOf = (/** @type {number} */ id, /** @type {Known} */ { leader, isr }) =>
+const roleOf = (/** @type {number} */ id, /** @type {PartitionState} */ { leader, isr }) =>
   id === leader ? 'leader' : isr.includes(id) ? 'inSync' : 'outOfSync'
 
-const chip = (/** @type {number} */ id, /** @type {Known} */ partition) =>
+const chip = (/** @type {number} */ id, /** @type {PartitionState} */ partition) =>
   html`<span
     class="replica ${partition.isr.includes(id) ? 'in-sync' : ''} ${id === partition.leader ? 'leads' : ''}"
     title=${t(`replica.${roleOf(id, partition)}`, { id })}
@@ -168,7 +168,7 @@ function readerLine({ name, group, shares, committed, position, lag }, colours) 
 }
 
 /**
- * @param {Known} partition
+ * @param {PartitionState} partition
  * @param {number} index
  * @param {number} logEnd
  */

@@ -139,7 +139,7 @@ class Topic extends View {
 
   /**
    * A card for each of a few partitions. Many are a table, with the card of the chosen one.
-   * @param {string} topic @param {import('./partition.js').Numbered[]} all
+   * @param {string} topic @param {import('./partition.js').NumberedPartition[]} all
    */
   #partitions(topic, all) {
     const isMany = all.length > LISTED_MAX

@@ -24,6 +24,7 @@ const QUEUE_SERVER = 'tabmq-streams'
 /** @param {number[]} numbers */
 const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
 
+/** Supplies the rows of the view Traffic for Kafka. */
 export class KafkaClients {
   /** A first commit may be at any offset, and is no traffic. */
   #rates = new Rates({ startsAtZero: false })
@@ -95,7 +96,7 @@ export class KafkaClients {
 
 /**
  * @param {string} topic
- * @returns {import('../../state/sources.js').Known[]}
+ * @returns {import('../../state/sources.js').PartitionState[]}
  */
 const partitionsOf = (topic) => app.store.sources.partitions(topic)
 

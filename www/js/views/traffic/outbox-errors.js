@@ -1,5 +1,6 @@
 // Asks the outboxes of all tabs why they fail, which no broker knows. www/sdk/outbox/error-channel.js is the other end.
 
+/** Collects the errors of the outboxes in all tabs. */
 export class OutboxErrors {
   /** The window's class, so that the channel closes with the devtools' frame. */
   #channel = new window.BroadcastChannel('tabmq outbox errors 1')

@@ -37,6 +37,7 @@ const sum = (items, count) => items.reduce((all, item) => all + count(item), 0)
  */
 const named = (name, href) => (href ? html`<a href=${href}><bdi>${name}</bdi></a>` : html`<bdi>${name}</bdi>`)
 
+/** Supplies the rows of the view Traffic for RabbitMQ or ActiveMQ. */
 export class QueueClients {
   #broker
   #isJms

@@ -26,6 +26,7 @@ const ROWS_SHOWN = 12
 /** @param {number} value */
 const perSecond = (value) => t('charts.aSecond', { value: number(value, value < 10 ? 1 : 0) })
 
+/** The view of one broker's clients, rates and newest messages. */
 class Traffic extends View {
   static slices = ['page']
   static properties = { broker: {}, param: {}, query: { attribute: false } }

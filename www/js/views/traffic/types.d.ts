@@ -1,3 +1,4 @@
+// The rows of the view Traffic, in a form that is the same for every broker.
 import type { Silence } from '../../state/sources.js'
 
 /** What one client does with one topic, exchange or queue. A figure is null if it is unknown or does not apply. */

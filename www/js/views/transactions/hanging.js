@@ -15,7 +15,7 @@ const SETTLED_MS = 3000
 const EVERY_MS = 1000
 
 /**
- * @typedef {object} Hanging
+ * @typedef {object} HangingTransaction
  * @property {string} topic
  * @property {number} partition
  * @property {string} startOffset
@@ -24,6 +24,7 @@ const EVERY_MS = 1000
  * @property {number} lastTimestamp
  */
 
+/** The panel that finds and aborts hanging transactions. */
 class HangingView extends View {
   static slices = ['transactions', 'page']
   static everyMs = 500
@@ -40,7 +41,7 @@ class HangingView extends View {
     super()
     /**
      * The hanging transactions, by suspect.
-     * @type {Map<string, Hanging[]>}
+     * @type {Map<string, HangingTransaction[]>}
      */
     this.found = new Map()
   }
@@ -125,7 +126,7 @@ function suspectsNow() {
   return suspects
 }
 
-/** @param {Hanging} hanging */
+/** @param {HangingTransaction} hanging */
 async function abort({ topic, partition, startOffset }) {
   const place = `${topic}-${partition}`
   const work = () => app.admin.abortTransaction({ topic, partition, startOffset })

@@ -23,6 +23,7 @@ const RECORDS_MAX = 10_000
 
 /** @typedef {ReturnType<typeof transactionsNow>[number]} Row */
 
+/** The view of Kafka's transactions. */
 class Transactions extends View {
   static slices = ['transactions', 'topics', 'page']
   static everyMs = 200

@@ -24,6 +24,7 @@ const PRODUCERS_MAX = 3
 /** @param {CustomEvent<Parameters<typeof import('../../messages/open.js').openMessage>[0]>} event */
 const open = async ({ detail }) => (await import('../../messages/open.js')).openMessage(detail)
 
+/** The read-only picture of the queues that a program in Code uses. */
 class ProgramPicture extends View {
   static slices = ['page']
   static properties = { vhost: {}, run: {}, isJms: { type: Boolean } }

@@ -15,28 +15,28 @@ const WORK_MS = 1500
 
 /**
  * @param {import('../../../lab/session.js').Session} session
- * @param {import('../../../lab/types.js').Sight} sight
+ * @param {import('../../../lab/types.js').RunSnapshot} snapshot
  * @returns {Parts}
  */
-export function controls(session, sight) {
-  const { queues: scene, brokers } = sight.scene
+export function controls(session, snapshot) {
+  const { queues: scene, brokers } = snapshot.scene
   const quick = (/** @type {Command} */ command, /** @type {string} */ label) => quickButton(session, command, label)
-  const asked = formButton.bind(null, session, sight)
+  const asked = formButton.bind(null, session, snapshot)
   const isUp = (state = 'running') => ['running', 'stopping'].includes(state)
   const start = (/** @type {Command} */ command) => quick(command, t('lab.quick.start'))
   const kill = (/** @type {Command} */ command) => quick(command, t('lab.quick.kill'))
-  const exchange = sight.script.commands.find((command) => command.do === 'exchange')?.exchange
+  const exchange = snapshot.script.commands.find((command) => command.do === 'exchange')?.exchange
   const first = scene?.queues[0]?.name
-  const named = (/** @type {string} */ kind, field = kind) => ({ do: kind, [field]: freeName(sight, field, kind) })
+  const named = (/** @type {string} */ kind, field = kind) => ({ do: kind, [field]: freeName(snapshot, field, kind) })
   const worker = (/** @type {string} */ queue) => {
     // A plain worker beside a service would take its messages, and send no outputs.
     const like = {
-      ...settingsOf(sight, scene?.consumers.find((one) => one.queue === queue && !one.destination)?.label ?? ''),
+      ...settingsOf(snapshot, scene?.consumers.find((one) => one.queue === queue && !one.destination)?.label ?? ''),
       ...named('worker', 'client'),
     }
     return isService(like) ? like : { ...named('worker', 'client'), queue, workMs: WORK_MS }
   }
-  const destination = sight.script.commands.find((command) => command.destination)?.destination
+  const destination = snapshot.script.commands.find((command) => command.destination)?.destination
   /** @type {Parts} */
   const ofJms = {
     producers: () => html`<p>${asked({ ...named('sender', 'client'), destination }, t('lab.quick.producer'))}</p>`,

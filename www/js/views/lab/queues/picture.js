@@ -13,7 +13,7 @@ import { hasJms, withDestinations } from './jms.js'
  * @typedef {import('../../../lab/queues/types.js').Publisher} Publisher
  * @typedef {import('../../../lab/session.js').Session} Session
  * @typedef {import('../../../lab/session.js').Run} Run
- * @typedef {object} Shown
+ * @typedef {object} PictureState
  * @property {Session} session
  * @property {Run} run
  * @property {string[]} layers
@@ -45,12 +45,12 @@ const hasTopics = ({ commands }) => commands.some((command) => command.do === 't
 export const layersOf = (script) => (hasQueues(script) && !hasTopics(script) ? ['keys', 'acks'] : undefined)
 
 /**
- * @param {Shown} shown
+ * @param {PictureState} shown
  * @param {() => unknown} ofLog draws the picture of brokers and topics
  */
 export function pictures(shown, ofLog) {
   const ofQueues = html`<tabmq-lab-queues .shown=${shown}></tabmq-lab-queues>`
-  const { script } = shown.run.sight
+  const { script } = shown.run.snapshot
   if (!hasTopics(script)) return ofQueues
   return html`<div class="lab-twins ${shown.isFree ? '' : 'beside'}">
     <div>
@@ -64,6 +64,7 @@ export function pictures(shown, ofLog) {
   </div>`
 }
 
+/** The picture of queues for a Lab's run. */
 class LabQueues extends View {
   static properties = { shown: { attribute: false } }
 
@@ -75,14 +76,14 @@ class LabQueues extends View {
 
   constructor() {
     super()
-    /** @type {Shown | null} */
+    /** @type {PictureState | null} */
     this.shown = null
   }
 
   willUpdate() {
     if (!this.shown) return
     const { session, run, layers } = this.shown
-    const { now } = run.sight.clock
+    const { now } = run.snapshot.clock
     const before = this.#flown
     const picture = this.querySelector('tabmq-queue-picture')
     this.#flown = { run, now }
@@ -91,7 +92,7 @@ class LabQueues extends View {
     const drawn = /** @type {import('../../picture/queues/picture.js').QueuePicture} */ (picture)
     const isSmooth = speed !== Infinity && now > before.now && now - before.now <= JUMP_MS * Math.max(1, speed)
     if (run !== before.run || !isSmooth) return drawn.reset()
-    const { events: all = [], producers = [] } = run.sight.scene.queues ?? {}
+    const { events: all = [], producers = [] } = run.snapshot.scene.queues ?? {}
     const isOfSender = (/** @type {number | null} */ id) =>
       producers.some((one) => one.connection === id && one.destination)
     const events = all
@@ -107,8 +108,8 @@ class LabQueues extends View {
   render() {
     if (!this.shown) return ''
     const { session, run, layers, isFree, pick } = this.shown
-    const scene = withDestinations(withOutputs(run.sight.scene.queues ?? NOT_STARTED))
-    const free = isFree && run === session.run ? controls(session, run.sight) : {}
+    const scene = withDestinations(withOutputs(run.snapshot.scene.queues ?? NOT_STARTED))
+    const free = isFree && run === session.run ? controls(session, run.snapshot) : {}
     // The body of a sender's message has its key, which is also its group.
     const labelled = (/** @type {import('../../picture/queues/types.js').Message[]} */ messages) =>
       messages.map((one) => ({
@@ -123,7 +124,7 @@ class LabQueues extends View {
       done: labelled(one.finished),
     }))
     const hasWorkers =
-      isFree || run.sight.script.commands.some((command) => ['worker', 'receiver'].includes(command.do))
+      isFree || run.snapshot.script.commands.some((command) => ['worker', 'receiver'].includes(command.do))
     const parts = {
       ...free,
       producer: (/** @type {Publisher} */ one) =>

@@ -1,7 +1,7 @@
 // The queue server's calls for single messages.
 import { path, server } from '../../../queues/server.js'
 
-/** @typedef {import('./exact.js').Queued} Queued */
+/** @typedef {import('./exact.js').QueuedMessage} QueuedMessage */
 
 /**
  * @typedef {{ ready: number[], ready_count: number, unacked: [id: number, holder: string | null][], unacked_count:
@@ -25,10 +25,10 @@ export const idsOf = (vhost, queue) => server.api('GET', path`tabmq/queues/${vho
  * @param {number} [truncate] bytes of a body
  */
 export async function read(vhost, queue, ids, truncate) {
-  /** @type {Map<number, Queued>} */
+  /** @type {Map<number, QueuedMessage>} */
   const found = new Map()
   for (let left = ids; left.length;) {
-    /** @type {{ messages: Queued[], more: boolean }} */
+    /** @type {{ messages: QueuedMessage[], more: boolean }} */
     const { messages, more } = await server.api('POST', path`tabmq/queues/${vhost}/${queue}/read`, {
       ids: left,
       truncate,

@@ -18,7 +18,7 @@ import { ENCODING_HEADER, compressionNamed } from '../compressed.js'
  * @property {boolean} [is_binary] that value is a binary
  * @property {string} [json] a whole body that is any other value of AMQP 1.0, or a map or a stream of JMS
  * @typedef {Content & { id: number, state: 'ready' | 'pending' | 'unacked', delivered_before: boolean,
- *   expires_at: number | null }} Queued
+ *   expires_at: number | null }} QueuedMessage
  */
 
 /**

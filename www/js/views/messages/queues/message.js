@@ -20,7 +20,7 @@ import { resendMessage } from './resend.js'
 /**
  * @typedef {import('./exact.js').Content} Content
  * @typedef {import('../viewer.js').Message} Message
- * @typedef {{ queue: string, state: string, wasDelivered: boolean }} Place where the message is now
+ * @typedef {{ queue: string, state: string, wasDelivered: boolean }} MessageLocation where the message is now
  */
 
 /** The most bytes of a body that the viewer holds. */
@@ -50,6 +50,7 @@ function deathTable(entries) {
   ])
 }
 
+/** Shows a queue's message in the viewer, and polls for its state. */
 class QueueMessage extends View {
   static properties = { ref: { attribute: false } }
 
@@ -62,7 +63,7 @@ class QueueMessage extends View {
   #isFromQueue = false
   /** @type {Trace<import('./history.js').Recorded> | undefined} */
   #trace
-  /** @type {Poll<{ related: import('./history.js').Recorded[], place?: Place }>} */
+  /** @type {Poll<{ related: import('./history.js').Recorded[], place?: MessageLocation }>} */
   #poll = new Poll(this, () => this.#load())
 
   constructor() {
@@ -88,7 +89,7 @@ class QueueMessage extends View {
     const { vhost, id, queue: named } = this.ref
     const related = await relatedTo(vhost, id)
     const own = related.find((one) => one.id === id)
-    /** @type {Place | undefined} */
+    /** @type {MessageLocation | undefined} */
     let place
     for (const queue of named ? [named] : (own?.origin?.queues.slice(0, QUEUES_TRIED) ?? [])) {
       const found = await readOne(vhost, queue, id, this.#isFromQueue ? 0 : BODY_BYTES_MAX)
@@ -152,7 +153,7 @@ class QueueMessage extends View {
 
   /**
    * @param {Content} content
-   * @param {Place | undefined} place
+   * @param {MessageLocation | undefined} place
    * @returns {Partial<Message>}
    */
   #partsOf(content, place) {

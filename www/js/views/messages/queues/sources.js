@@ -18,7 +18,7 @@ import { QUEUE_FILES } from './lines.js'
 
 /**
  * @typedef {import('./exact.js').Content} Content
- * @typedef {import('./exact.js').Queued} Queued
+ * @typedef {import('./exact.js').QueuedMessage} QueuedMessage
  * @typedef {import('./history.js').Recorded} Recorded
  * @typedef {import('../filter.js').Test} Test
  * @typedef {import('../columns.js').Columns} Columns
@@ -44,7 +44,7 @@ const cell = (columns, column, text) => html`<span title=${text}>${columns.text(
 
 /**
  * @param {Columns} columns
- * @param {import('../../schemas/queue-previews.js').Place} place
+ * @param {import('../../schemas/queue-previews.js').QueueContext} place
  * @param {Content} content
  * @param {boolean} jms
  * @param {unknown} [tags]
@@ -109,7 +109,7 @@ const isSame = (one, other) =>
 
 /**
  * A queue's unacked messages, and then its ready ones in the order of delivery.
- * @extends {IdSource<Queued>}
+ * @extends {IdSource<QueuedMessage>}
  */
 export class QueueSource extends IdSource {
   #queue
@@ -157,17 +157,17 @@ export class QueueSource extends IdSource {
     return read(this.#queue.vhost, this.#queue.queue, ids, isWhole ? undefined : FIELD_BYTES)
   }
 
-  /** @param {Queued} message */
+  /** @param {QueuedMessage} message */
   #placeOf({ id }) {
     return { vhost: this.#queue.vhost, id, queues: [this.#queue.queue] }
   }
 
-  /** @param {Queued} message */
+  /** @param {QueuedMessage} message */
   partsOf(message) {
     return { value: storedBody(this.#placeOf(message), message) }
   }
 
-  /** @param {Queued} message */
+  /** @param {QueuedMessage} message */
   rowOf(message) {
     const row = rowOf(message, fieldsOf(message, { id: message.id, jms: this.#queue.jms }))
     return { ...row, texts: [...(row.texts ?? []), this.#holders.get(message.id) ?? ''] }
@@ -189,7 +189,7 @@ export class QueueSource extends IdSource {
     })
   }
 
-  /** @param {Queued} message */
+  /** @param {QueuedMessage} message */
   #line(message) {
     const { jms } = this.#queue
     const holder = this.#holders.get(message.id)

@@ -31,6 +31,7 @@ const TRIPS_MAX = 500
 const NOTE_MS = 4000
 const SAMPLES = [0, 0.12, 0.25, 0.38, 0.5, 0.62, 0.75, 0.88, 1]
 
+/** Animates messages along the lines of the picture of queues. */
 export class Flights {
   #picture
   /** @type {Map<number, Trip>} */

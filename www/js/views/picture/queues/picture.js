@@ -56,6 +56,7 @@ const PUBLISHERS_MAX = 2 * EVENTS_MAX
 /** @type {Scene} */
 export const EMPTY_SCENE = { exchanges: [], bindings: [], queues: [], consumers: [], connections: [] }
 
+/** The element that draws producers, exchanges, queues and consumers. */
 export class QueuePicture extends View {
   static properties = Object.fromEntries(
     ['scene', 'vhost', 'producers', 'parts', 'selection', 'filter'].map((name) => [name, { attribute: false }]),

@@ -2,6 +2,7 @@
 // `GET /api/tabmq/jms/scene` has the same form with `jms`: its exchanges are topics, and its bindings' keys are
 // selectors.
 
+/** A message in a queue or at a consumer. */
 export interface Message {
   id: number
   routing_key?: string
@@ -37,6 +38,7 @@ export interface Sent {
   reply?: { id: number; text: string }
 }
 
+/** An exchange, or a topic of JMS. */
 export interface Exchange {
   name: string
   type: string
@@ -45,6 +47,7 @@ export interface Exchange {
   enqueued?: number
 }
 
+/** A route from an exchange to a queue or to another exchange. */
 export interface Binding {
   source: string
   destination: string
@@ -55,6 +58,7 @@ export interface Binding {
   implicit?: 'default' | 'alternate'
 }
 
+/** A JMS subscription to topics. */
 export interface Subscription {
   client_id: string
   /** Null unless it is durable. */
@@ -63,6 +67,7 @@ export interface Subscription {
   selector: string | null
 }
 
+/** A queue with its counts and its first messages. */
 export interface Queue {
   name: string
   type: string
@@ -93,6 +98,7 @@ export interface Queue {
   hasEnded?: boolean
 }
 
+/** A consumer with its unacknowledged messages. */
 export interface Consumer {
   id: number
   tag: string
@@ -128,6 +134,7 @@ export interface Consumer {
   work?: { startedAt: number; ms: number } | { progress: number }
 }
 
+/** Everything that the picture draws of one virtual host. */
 export interface Scene {
   jms?: boolean
   /** JMS: the number of scheduled messages. */
@@ -141,6 +148,7 @@ export interface Scene {
   state?: 'loading' | 'running' | 'blocked' | 'killed' | 'failed' | 'closed'
 }
 
+/** A client that publishes. */
 export interface Producer {
   connection: number
   label: string

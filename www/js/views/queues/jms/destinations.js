@@ -47,6 +47,7 @@ useStyles('../inspect.css', import.meta.url)
 
 const SCHEDULES_MAX = 100
 
+/** The view of ActiveMQ's queues, and the base class of the view of its topics. */
 export class Destinations extends View {
   static slices = ['page']
   static properties = { param: {}, filter: { state: true }, showsForeign: { state: true } }
@@ -109,7 +110,7 @@ export class Destinations extends View {
       location.replace(pageOf(queue))
   }
 
-  /** @type {import('./tables.js').Acts} */
+  /** @type {import('./tables.js').ActionHandlerFactory} */
   #acts = (change) => async () => {
     await change()
     this.poll.refresh()

@@ -10,6 +10,7 @@ import { JmsSentence } from './sentence.js'
 
 /** @typedef {import('../../picture/queues/types.js').Scene} Scene */
 
+/** The view Play for ActiveMQ. */
 export class JmsPlay extends Stage {
   /** @type {JmsSentence} */
   sentence = new JmsSentence(this)

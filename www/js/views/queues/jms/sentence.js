@@ -4,6 +4,7 @@ import { isScheduled, topicOf } from '../../picture/queues/jms.js'
 import { consumerName } from '../../picture/queues/names.js'
 import { Sentence, isFull } from '../sentence.js'
 
+/** Words Play's sentence for ActiveMQ. */
 export class JmsSentence extends Sentence {
   /** @type {Sentence['ofRoute']} */
   ofRoute(routed, text) {

@@ -20,7 +20,8 @@ import { askSend } from './send-dialog.js'
  * @typedef {import('../../picture/queues/types.js').Queue} Queue
  * @typedef {{ destination: string, due: number | null, properties: Record<string, unknown>, payload: string,
  *   payload_encoding: string, payload_bytes: number }} Message a scheduled one
- * @typedef {(change: () => unknown) => () => void} Acts makes a handler that shows the outcome of a change
+ * @typedef {(change: () => unknown) => () => void} ActionHandlerFactory makes an event handler that shows the outcome
+ *   of a change
  */
 /**
  * @template Row
@@ -104,7 +105,7 @@ const countColumns = (...ids) =>
 /**
  * @param {Scene} scene
  * @param {Queue[]} rows
- * @param {Acts} acts
+ * @param {ActionHandlerFactory} acts
  */
 export function queueTable(scene, rows, acts) {
   const consumers = groupBy(scene.consumers, ({ queue }) => queue)
@@ -153,7 +154,7 @@ export function queueTable(scene, rows, acts) {
 /**
  * @param {Scene} scene
  * @param {Scene['exchanges']} rows
- * @param {Acts} acts
+ * @param {ActionHandlerFactory} acts
  */
 export function topicTable({ bindings }, rows, acts) {
   const subscriptions = groupBy(bindings, ({ source }) => source)
@@ -205,7 +206,7 @@ export function stateTag({ consumers }, { name, subscription }) {
 /**
  * @param {Scene} scene
  * @param {Queue[]} rows
- * @param {Acts} acts
+ * @param {ActionHandlerFactory} acts
  */
 export const subscriberTable = (scene, rows, acts) =>
   panel('subscribers', t('activemq.subscribers'), rows, ({ name }) => name, [
@@ -277,7 +278,7 @@ function openScheduled({ destination, due, properties, payload, payload_encoding
  * @param {number} shown the schedules that were read, of queues and topics
  * @param {number} count of all
  * @param {Message[]} rows
- * @param {Acts} acts
+ * @param {ActionHandlerFactory} acts
  */
 export function scheduleTable(shown, count, rows, acts) {
   const text = (/** @type {Message} */ { payload }) => clipped(payload, TEXT_MAX) || '␣'

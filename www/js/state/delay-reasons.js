@@ -7,19 +7,19 @@ import { queueServerStatus } from './queue-server.js'
 /** @typedef {import('./delay.js').Delay} Delay */
 
 /**
- * A silence as a sentence.
+ * Says in a sentence why a source can't report.
  * @param {import('./sources.js').Silence} silence
  */
 export const silenceInWords = ({ why, params }) => t(`silent.${why}`, params)
 
 /** What delays every change of topics, groups and configs; '' if nothing does. */
-export function hindranceOfChanges() {
+export function controllerDelayReason() {
   const silence = app.store?.sources.controller()
   return silence ? silenceInWords(silence) : ''
 }
 
 /** What delays a request to the queue server, in words that need no knowledge of Kafka; '' if nothing does. */
-export function hindranceOfQueues() {
+export function queueDelayReason() {
   const silence = app.store.sources.owner()
   if (silence) return silenceInWords(silence)
   return queueServerStatus.lacksBrokers ? t('storedInKafka.short') : ''
@@ -30,17 +30,17 @@ export function hindranceOfQueues() {
  * @param {Delay | null} delay
  */
 export function delayInWords(delay) {
-  if (!delay) return hindranceOfChanges()
+  if (!delay) return controllerDelayReason()
   const { cause, needsController } = causeOf(app.store, delay)
-  return `${cause ? t(`delay.${cause.why}`, cause.params) : ''} ${needsController ? hindranceOfChanges() : ''}`.trim()
+  return `${cause ? t(`delay.${cause.why}`, cause.params) : ''} ${needsController ? controllerDelayReason() : ''}`.trim()
 }
 
 /**
  * As `delayInWords`, after the partition's name and Kafka's error.
  * @param {Delay | null} delay
  */
-export function hindranceOfRecords(delay) {
-  if (!delay) return hindranceOfChanges()
+export function produceDelayReason(delay) {
+  if (!delay) return controllerDelayReason()
   const { topic, partition, error } = delay
   const place = partition === null ? topic : `${topic}-${partition}`
   return `${place}: ${error ? `${error}. ` : ''}${delayInWords(delay) || (error ? '' : t('delay.topic'))}`.trim()
