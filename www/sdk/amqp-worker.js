@@ -14,7 +14,7 @@ let driver
 self.onmessage = async ({ data, ports }) => {
   /** @type {import('./amqp/messages.js').ToWorker} */
   const message = data
-  if (message.type !== 'open') return driver?.heard(message, ports[0])
+  if (message.type !== 'open') return driver?.handleMessage(message, ports[0])
   try {
     if (message.version !== QUEUES_VERSION) throw new WebAssembly.LinkError()
     const { memory } = await init({ module_or_path: message.module })

@@ -9,13 +9,13 @@ export interface To<Message> {
 /** To a worker that shares no memory with the owner: all injected faults that are pending now. */
 export interface FaultsChanged {
   type: 'faults'
-  pending: import('./broker/faults.js').Pending[]
+  pending: import('./broker/faults.js').PendingFault[]
 }
 
 /** From such a worker. */
 export interface FaultHasHit {
   type: 'faultHit'
-  found: import('./broker/faults.js').Pending
+  found: import('./broker/faults.js').PendingFault
   hit: import('./index.js').FaultHit
 }
 
@@ -43,7 +43,7 @@ export type ToBroker =
   | { type: 'resetCredentials' }
   /** With a port for the response, which is a BrokerProgress. */
   | { type: 'progress'; probes: import('./waits/progress.js').Probe[] }
-  | ({ type: 'nextTurn' } & import('./waits/progress.js').TurnQuestion)
+  | ({ type: 'nextTurn' } & import('./waits/progress.js').TurnRequest)
   /** With a port for the response, which is a LogList. */
   | { type: 'listLogs' }
   /** With a port for the response, which comes when the records below `starts` are deleted. */
@@ -137,7 +137,7 @@ export interface ConfigReport {
  * `up`: brokers that accept connections. `silent`: brokers that were killed silently, and don't even refuse
  * connections.
  */
-export interface Reach {
+export interface Reachability {
   up: number[]
   silent: number[]
 }
@@ -159,7 +159,15 @@ export type ToOwner =
 
 /** From the owner to a tab that joined. */
 export type FromOwner =
-  | { type: 'welcome'; version: string; jobsVersion?: number; tab: string; epoch: number; known: any; reach: Reach }
+  | {
+      type: 'welcome'
+      version: string
+      jobsVersion?: number
+      tab: string
+      epoch: number
+      known: any
+      reach: Reachability
+    }
   /** All brokers are running. `created`: the number of brokers when the cluster was created. */
   | {
       type: 'ready'
@@ -168,7 +176,7 @@ export type FromOwner =
       settings: import('./cluster/settings.js').Settings | null
       clusterId?: string
     }
-  | { type: 'events'; events: any[]; memory: Map<number, number>; reach: Reach }
+  | { type: 'events'; events: any[]; memory: Map<number, number>; reach: Reachability }
   | { type: 'result'; id: number; value?: any; error?: any }
   | { type: 'queues'; message: import('./amqp/messages.js').Incoming }
   | { type: 'pong' }

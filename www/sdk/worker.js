@@ -116,7 +116,7 @@ self.onmessage = async ({ data: message, ports }) => {
       host.setLink(data.broker, data.cut, data.delayMs, data.lossRatio)
       break
     case 'faults':
-      faults?.heard(data)
+      faults?.handleMessage(data)
       break
     case 'freeze':
       host.wake()

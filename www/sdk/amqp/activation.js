@@ -9,7 +9,7 @@ const PAUSES_MS = [200, 800, 2000]
 
 /**
  * Imports the definitions, and lets the host serve clients. The request is on its way when this returns its promise.
- * @param {import('./messages.js').Served} queues
+ * @param {import('./messages.js').QueuesHandle} queues
  * @param {import('./messages.js').Link} link
  * @param {string | undefined} definitions
  */

@@ -1,4 +1,4 @@
-// Says on the console when the queue server blocks publishers, why, and when that is over.
+// Logs to the console when the queue server blocks publishers, with the reason, and when it unblocks them.
 
 /**
  * By the `reason` of the state.
@@ -10,6 +10,7 @@ const REASONS = {
   lowMemory: "256 MiB of messages wait in memory for their streams' topics",
 }
 
+/** Follows the server's state, and logs when a block begins and ends. */
 export class BlockLog {
   #isBlocked = false
 

@@ -1,11 +1,12 @@
-// The queue server's connections to brokers, in its worker: a MessagePort to a broker's worker, or a TCP socket. The
-// host only passes a port to its broker, and reports when that broker has ended. With the broker's acceptor, the
-// worker passes the port itself.
+// The queue server's connections to brokers, in its worker. Each is a MessagePort to a broker's worker, or a TCP
+// socket. The host only passes a port on to its broker, and reports when that broker has ended. If the worker has the
+// broker's *acceptor*, a port that takes new connections, it passes the port on itself.
 import { SaslLoginHost } from '../queues.js'
 import { addressOf, countGarbage, postBytes } from '../base/index.js'
 import { tcp } from '../platform/index.js'
 import { credentialsOf, loggingIn } from '../sasl/index.js'
 
+/** The open connections to brokers, by the number that the server's wasm has given each. */
 export class BrokerPorts {
   /** True once the server has run. From then on it waits for brokers that can't be reached. */
   wasReached = false
@@ -22,10 +23,11 @@ export class BrokerPorts {
    * Why TCP addresses can't be reached.
    * @type {Map<string, string>}
    */
-  #troubles = new Map()
+  #connectErrors = new Map()
 
   /**
-   * By the broker's host name, with the connections made through it. No `port`: the broker is down.
+   * Each broker's acceptor by its host name, with the connections made through it. `port` is undefined while the broker
+   * is down.
    * @type {Map<string, { port: MessagePort | undefined, from: string | undefined, conns: Set<number> }>}
    */
   #acceptors = new Map()
@@ -33,21 +35,21 @@ export class BrokerPorts {
   #servers
   #route
   #credentials
-  #take
+  #enqueue
   #post
   #unreachable
 
   /**
    * @param {import('./messages.js').Journal} journal
-   * @param {(input: import('./driver.js').Input, isUrgent?: boolean) => void} take
+   * @param {(input: import('./driver.js').Input, isUrgent?: boolean) => void} enqueue
    * @param {(message: import('./messages.js').FromWorker, transfer?: Transferable[]) => void} post
    * @param {(reason: string) => void} unreachable is called if none of the journal's TCP addresses can be reached
    */
-  constructor(journal, take, post, unreachable) {
+  constructor(journal, enqueue, post, unreachable) {
     this.#servers = journal.servers
     this.#route = journal.tcp && tcp(journal.servers, journal.tcp.ssl)
     this.#credentials = journal.tcp?.sasl && credentialsOf(journal.tcp.sasl)
-    this.#take = take
+    this.#enqueue = enqueue
     this.#post = post
     this.#unreachable = unreachable
   }
@@ -59,12 +61,14 @@ export class BrokerPorts {
    */
   connect(conn, host, port) {
     const acceptor = this.#acceptors.get(host)
-    if (acceptor && !acceptor.port) return this.#take((server, now) => server.brokerClosed(now, conn))
-    const told = (/** @type {string | null} */ reason) => this.#told(addressOf(host, port), reason)
-    let end = this.#route?.connect(host, port, told) ?? this.#channel(conn, host, port)
+    if (acceptor && !acceptor.port) return this.#enqueue((server, now) => server.brokerClosed(now, conn))
+
+    const report = (/** @type {string | null} */ reason) => this.#onConnectResult(addressOf(host, port), reason)
+    let end = this.#route?.connect(host, port, report) ?? this.#openChannel(conn, host, port)
     // A refusal is reported as the reason why the broker can't be reached.
-    if (this.#credentials) end = loggingIn(SaslLoginHost, end, this.#credentials, ({ message }) => told(message))
+    if (this.#credentials) end = loggingIn(SaslLoginHost, end, this.#credentials, ({ message }) => report(message))
     this.#ports.set(conn, end)
+
     end.onmessage = ({ data }) => {
       if (data === null) return this.closed(conn)
       if (!(data instanceof ArrayBuffer)) return
@@ -72,9 +76,10 @@ export class BrokerPorts {
       countGarbage(data.byteLength)
       // A socket is paused until its bytes are reported.
       if (this.#route) end.postMessage(data.byteLength)
-      this.#take((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)), true)
+      this.#enqueue((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)), true)
     }
-    this.#take((server, now) => server.brokerOpened(now, conn))
+
+    this.#enqueue((server, now) => server.brokerOpened(now, conn))
   }
 
   /**
@@ -82,7 +87,7 @@ export class BrokerPorts {
    * @param {string} host
    * @param {number} port
    */
-  #channel(conn, host, port) {
+  #openChannel(conn, host, port) {
     const { port1, port2 } = new MessageChannel()
     const acceptor = this.#acceptors.get(host)
     if (acceptor) {
@@ -93,7 +98,7 @@ export class BrokerPorts {
   }
 
   /**
-   * A broker starts, or is down: the connections to its last run are over.
+   * Replaces a broker's acceptor when the broker starts or goes down. The connections to its last run are closed.
    * @param {{ broker: string, from: string | undefined }} message
    * @param {MessagePort | undefined} port
    */
@@ -108,11 +113,11 @@ export class BrokerPorts {
    * @param {string} address
    * @param {string | null} reason null if it is connected
    */
-  #told(address, reason) {
-    if (reason === null) return void this.#troubles.delete(address)
-    this.#troubles.set(address, reason)
-    if (this.wasReached || !this.#servers.every((server) => this.#troubles.has(server))) return
-    this.#unreachable([...this.#troubles].map(([where, why]) => `${where}: ${why}`).join('; '))
+  #onConnectResult(address, reason) {
+    if (reason === null) return void this.#connectErrors.delete(address)
+    this.#connectErrors.set(address, reason)
+    if (this.wasReached || !this.#servers.every((server) => this.#connectErrors.has(server))) return
+    this.#unreachable([...this.#connectErrors].map(([where, why]) => `${where}: ${why}`).join('; '))
   }
 
   /**
@@ -140,17 +145,20 @@ export class BrokerPorts {
     return true
   }
 
-  /** The server has ended. An open port would keep it in the memory of a worker that runs the next one. */
+  /**
+   * Call it when the server has ended. An open port would keep that server in memory while the worker runs the next
+   * one.
+   */
   closeAll() {
     for (const conn of this.#ports.keys()) this.close(conn)
     for (const { port } of this.#acceptors.values()) port?.close()
   }
 
   /**
-   * The broker has closed a connection, has refused it, or has ended.
+   * Tells the server that the broker has closed a connection, has refused it, or has ended.
    * @param {number} conn
    */
   closed(conn) {
-    if (this.close(conn)) this.#take((server, now) => server.brokerClosed(now, conn))
+    if (this.close(conn)) this.#enqueue((server, now) => server.brokerClosed(now, conn))
   }
 }

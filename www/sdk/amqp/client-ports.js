@@ -1,24 +1,27 @@
-// The connections of clients, in the queue server's worker. Each is a MessagePort that carries, both ways: an
-// ArrayBuffer of bytes; a number, for so many more bytes that were read; and `null`, which closes it. A port with
-// users first posts them, as a list of [name, password].
+// The connections of clients, in the queue server's worker. Each is a MessagePort that carries three kinds of message
+// in both directions: an ArrayBuffer has data, a number says how many more bytes the sender has read, and `null` closes
+// the connection. If a TCP port has its own users, its connections first post them, as a list of [name, password].
 import { countGarbage, postBytes } from '../base/index.js'
 
 /** The server reports after it has read so many bytes. */
 const REPORT_BYTES = 64 << 10
-/** A client is cut off when it is so far ahead: it ignores the window of 1 MiB, and its bytes would fill the memory. */
+/**
+ * A client that is this far ahead of the server is cut off. It ignores the window of 1 MiB, and its bytes would fill
+ * the memory.
+ */
 const AHEAD_BYTES_MAX = 64 << 20
 
 /**
- * `ahead`: bytes of the client that the server has not read. `read`: those that it has read, and not reported.
- * `unconfirmed`: bytes of the server that the client has not reported.
+ * A client's connection, with the counts for its flow control.
  * @typedef {object} Client
  * @property {MessagePort} port
  * @property {string} tab
- * @property {number} ahead
- * @property {number} read
- * @property {number} unconfirmed
+ * @property {number} ahead the client's bytes that the server has not read
+ * @property {number} read those that the server has read, but not yet reported
+ * @property {number} unconfirmed the server's bytes that the client has not reported as read
  */
 
+/** Turns the messages on the clients' ports into inputs of the server, and writes its outputs to them. */
 export class ClientPorts {
   /**
    * By socket.
@@ -26,12 +29,12 @@ export class ClientPorts {
    */
   #clients = new Map()
 
-  #last = 0
-  #take
+  #lastSocket = 0
+  #enqueue
 
-  /** @param {(input: import('./driver.js').Input) => void} take */
-  constructor(take) {
-    this.#take = take
+  /** @param {(input: import('./driver.js').Input) => void} enqueue */
+  constructor(enqueue) {
+    this.#enqueue = enqueue
   }
 
   /**
@@ -39,11 +42,12 @@ export class ClientPorts {
    * @param {Extract<import('./messages.js').ToWorker, { type: 'accept' }>} client
    */
   accept(port, { tab, name, protocol, isInProcess = false }) {
-    const socket = (this.#last = (this.#last + 1) >>> 0)
+    const socket = (this.#lastSocket = (this.#lastSocket + 1) >>> 0)
     const client = { port, tab, ahead: 0, read: 0, unconfirmed: 0 }
     this.#clients.set(socket, client)
-    this.#take((server, now) => server.accepted(now, socket, name, protocol, isInProcess))
-    port.onmessage = ({ data }) => this.#heard(socket, client, data)
+    this.#enqueue((server, now) => server.accepted(now, socket, name, protocol, isInProcess))
+
+    port.onmessage = ({ data }) => this.#handleMessage(socket, client, data)
     // Node reports a port whose other end was closed without a `null`.
     port.addEventListener('close', () => this.#drop(socket))
   }
@@ -53,17 +57,17 @@ export class ClientPorts {
    * @param {Client} client
    * @param {unknown} data
    */
-  #heard(socket, client, data) {
+  #handleMessage(socket, client, data) {
     if (typeof data === 'number') {
       const bytes = Math.min(Math.floor(data), client.unconfirmed)
       if (!(bytes > 0)) return
       client.unconfirmed -= bytes
-      this.#take((server, now) => server.written(now, socket, bytes))
+      this.#enqueue((server, now) => server.written(now, socket, bytes))
     } else if (data instanceof ArrayBuffer && (client.ahead += data.byteLength) <= AHEAD_BYTES_MAX)
-      this.#take((server, now) => server.bytes(now, socket, new Uint8Array(data)))
+      this.#enqueue((server, now) => server.bytes(now, socket, new Uint8Array(data)))
     else if (Array.isArray(data)) {
       const [names, passwords] = [0, 1].map((at) => data.map((user) => String(user?.[at])))
-      this.#take((server) => server.setPortUsers(socket, names, passwords))
+      this.#enqueue((server) => server.setPortUsers(socket, names, passwords))
     } else this.#drop(socket)
   }
 
@@ -79,6 +83,7 @@ export class ClientPorts {
   }
 
   /**
+   * Notes that the server has read bytes of a client, and reports them once there are enough.
    * @param {number} socket
    * @param {number} bytes
    */
@@ -88,6 +93,7 @@ export class ClientPorts {
     countGarbage(bytes)
     client.ahead -= bytes
     client.read += bytes
+
     if (client.read < REPORT_BYTES) return
     client.port.postMessage(client.read)
     client.read = 0
@@ -112,7 +118,7 @@ export class ClientPorts {
    * @param {number} socket
    */
   #drop(socket) {
-    if (this.close(socket)) this.#take((server, now) => server.closed(now, socket))
+    if (this.close(socket)) this.#enqueue((server, now) => server.closed(now, socket))
   }
 
   /**

@@ -1,6 +1,7 @@
 // This tab's ends of its clients' connections to the queue server.
 import { hangUp, prepared, stayAlive } from '../platform/index.js'
 
+/** Creates a MessageChannel for each client, and can close them all when the server is lost. */
 export class Connections {
   /** @type {Set<MessagePort>} */
   #ports = new Set()

@@ -1,4 +1,5 @@
-// Warns of the messages that the queue server drops because of a fault. It tells of these while tracing is off, too.
+// Warns of the messages that the queue server drops because of a fault. The server reports these even while tracing is
+// off.
 
 /**
  * By the `reason` of the event.
@@ -13,6 +14,7 @@ const HAS_FAULT = new RegExp(`"reason":"(${Object.keys(FAULTS).join('|')})"`)
 /** Drops that follow a warning within this time are counted, and share the next one. In ms. */
 const QUIET_MS = 1000
 
+/** Picks the dropped messages out of the server's events, and logs them. */
 export class DropLog {
   /**
    * By queue and cause.

@@ -16,6 +16,7 @@ import { Supervisor } from './supervisor.js'
  * @property {Set<string>} definitions
  */
 
+/** Passes the tabs' connections and requests to the server that its `Supervisor` keeps running. */
 export class Host {
   #link
   #supervisor
@@ -112,7 +113,7 @@ export class Host {
    * @param {import('./messages.js').ToHost & { from: string }} message
    * @param {MessagePort} [port]
    */
-  heard(message, port) {
+  handleMessage(message, port) {
     const { from } = message
     const tab = this.#tabs.get(from) ?? { traces: false, records: false, parts: [], definitions: new Set() }
     this.#tabs.set(from, tab)
@@ -213,7 +214,7 @@ export class Host {
     this.#waiting ??= []
     this.#setAccess()
     if (mode === 'replace' && server) {
-      // A client may have published since the first look.
+      // A client may have published since the first check.
       server.post({ type: 'hangUp' })
       if (!(await isEmpty(server))) return {}
       const { status, body } = await server.request({ method: 'GET', path: '/api/definitions', body: '' })

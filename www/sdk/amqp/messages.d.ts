@@ -5,7 +5,7 @@ import type { JournalDamage, Protocol, Queues, StandbyState, StompDialect } from
 
 export type StateChange = import('../amqp.js').StateChange<StandbyState>
 /** What the code around a server's start uses of the queues. */
-export type Served = Pick<Queues<StandbyState>, 'state' | 'connect' | 'request' | 'api'>
+export type QueuesHandle = Pick<Queues<StandbyState>, 'state' | 'connect' | 'request' | 'api'>
 
 /** A request of the management API. `body` is JSON, or empty. */
 export interface ApiRequest {
@@ -103,7 +103,7 @@ export interface JournalHost {
   /** The server is about to take the journal. Resolves with where clients find it, or rejects with why it must wait. */
   admit(): Promise<string>
   /** The server is ready for clients. */
-  serve(queues: Served): Promise<void>
+  serve(queues: QueuesHandle): Promise<void>
   /** A server that was admitted has ended. */
   release(): void
   /** Prints a warning about the definitions. */
@@ -229,7 +229,7 @@ export type ToAcceptor =
   | ({ type: 'request'; id: number } & ApiRequest)
 
 /** Why a server has ended. `unreachable`: no broker of a real Kafka cluster accepts a connection. */
-export interface Ending {
+export interface ServerExit {
   /** `notStarted`: the wasm or the worker's script is missing, or of another build. */
   cause: 'stopped' | 'fenced' | 'failed' | 'notStarted' | 'crashed' | 'unreachable'
   reason?: string | undefined
@@ -254,4 +254,4 @@ export type FromWorker =
   | { type: 'ping' }
   | { type: 'warning'; text: string }
   /** The last message. All connections of clients are closed. */
-  | ({ type: 'ended'; memoryBytes?: number } & Ending)
+  | ({ type: 'ended'; memoryBytes?: number } & ServerExit)

@@ -56,7 +56,10 @@ const COMMON = {
   workerUrl: url,
 }
 
-/** @typedef {ReturnType<typeof checkOptions>} Options */
+/**
+ * The options of `openQueues` after they were checked.
+ * @typedef {ReturnType<typeof checkOptions>} Options
+ */
 /** @param {unknown} given */
 export function checkOptions(given) {
   const options = check(given, COMMON)

@@ -18,6 +18,7 @@ const END_TIMEOUT_MS = 10_000
  * @typedef {{ data(bytes: ArrayBuffer): void, drain?(): void, closed(isOwn: boolean): void }} Listener
  */
 
+/** A byte stream with flow control over one MessagePort. */
 export class PortStream {
   /** Written and not sent. */
   waitingBytes = 0

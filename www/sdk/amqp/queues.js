@@ -1,4 +1,4 @@
-// The object that `openQueues` gives: the queue server as a tab uses it, in whichever tab it runs.
+// The object that `openQueues` returns. Through it a tab uses the queue server, whichever tab runs that server.
 import {
   DEFINE_QUEUES,
   JOBS_LINK,
@@ -33,6 +33,7 @@ const EARLIER_WAIT_MS = 10000
 /** @typedef {import('./messages.js').StateChange} StateChange */
 /** @typedef {import('../amqp.js').JournalDamage} JournalDamage */
 
+/** The implementation of the public `Queues` in amqp.d.ts. */
 export class Queues {
   WebSocket = webSocketClass((subprotocol) => {
     if (!subprotocol.endsWith('.stomp')) return this.connect()

@@ -13,6 +13,7 @@ const PART_LENGTH = 32 << 10
 /** @typedef {import('./messages.js').ToHost} ToHost */
 /** @typedef {import('./messages.js').ApiResponse} ApiResponse */
 
+/** Sends this tab's messages to the current host, which may be this tab itself. */
 export class Route {
   #link
   #settings
@@ -53,7 +54,7 @@ export class Route {
     this.#link = link
     this.#settings = settings
     this.#on = on
-    link.receive = (message, port) => this.#heard(message, port)
+    link.receive = (message, port) => this.#handleMessage(message, port)
     this.#unwatch = link.watch((hasOwner) => {
       this.#follow(undefined)
       if (hasOwner) link.post({ type: 'join' })
@@ -70,7 +71,7 @@ export class Route {
    * @param {import('./messages.js').Incoming} message
    * @param {MessagePort} [port]
    */
-  #heard(message, port) {
+  #handleMessage(message, port) {
     switch (message.type) {
       case 'route':
         this.#follow(message.host)
@@ -95,7 +96,7 @@ export class Route {
       case 'lost':
         return this.#on.lost()
       default:
-        if (this.#host) this.#host.heard(message, port)
+        if (this.#host) this.#host.handleMessage(message, port)
         else if (port) refuse(port)
     }
   }

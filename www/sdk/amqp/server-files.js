@@ -7,6 +7,7 @@ import { WorkerPool, moduleAt } from '../platform/index.js'
 /** A wasm's memory never shrinks, so a worker whose server has needed more than this is not kept. */
 const KEPT_BYTES_MAX = 32 << 20
 
+/** Loads the server's wasm module, and keeps workers ready to run it. */
 export class ServerFiles {
   /** False until `openQueues` has succeeded. Until then, its caller gets the error of a missing file. */
   isRetried = false

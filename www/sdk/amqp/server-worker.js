@@ -1,4 +1,5 @@
-// One life of a queue server, as its host sees it: starts the worker, connects it to brokers, and ends it.
+// The host's side of a queue server's worker. The host is the tab or process that runs the server. This file starts the
+// worker, connects it to the brokers, passes requests to it, and ends it. driver.js is the worker's side.
 import { QUEUES_VERSION, otherScript } from '../base/index.js'
 import { stayAlive } from '../platform/index.js'
 import { TAKING } from './load-progress.js'
@@ -7,16 +8,18 @@ import { warnOnce } from './warnings.js'
 
 /** The time in which a worker must end its server before it is terminated, in ms. */
 const END_WAIT_MS = 1000
-/** The same for a clean shutdown, which commits the last acks. */
+/** The time for a clean shutdown, in ms. It is longer, because the server first commits the last acks. */
 const SHUT_DOWN_WAIT_MS = 3000
 
-/** @typedef {import('./messages.js').Ending} Ending */
+/** @typedef {import('./messages.js').ServerExit} ServerExit */
 /** @typedef {import('./messages.js').ToWorker} ToWorker */
 /**
+ * What is needed to start a server.
  * @typedef {Pick<import('./options.js').Options, 'cacheBytes' | 'timeout'> &
  *   { files: import('./server-files.js').ServerFiles }} Settings
  */
 
+/** One run of a queue server. After a crash, the `Supervisor` creates a new one. */
 export class ServerWorker {
   #link
   #on
@@ -24,35 +27,35 @@ export class ServerWorker {
   #worker
 
   /**
-   * Messages that wait for the worker's `ready`; null after that.
-   * @type {[ToWorker, MessagePort[]][] | null}
+   * The messages that are held back until the worker reports `ready`. It is null after that.
+   * @type {{ message: ToWorker, ports: MessagePort[] }[] | null}
    */
-  #early = []
+  #pendingMessages = []
 
   /**
-   * Ports that report the end of a broker, by connection.
+   * For each connection to a broker, a port that gets a message when that broker ends.
    * @type {Map<number, MessagePort>}
    */
-  #brokers = new Map()
+  #brokerCloseSignals = new Map()
 
   /** @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
   #requests = new Map()
-  #lastRequest = 0
+  #lastRequestId = 0
   /** @type {(() => void)[]} */
-  #pauses = []
+  #pauseCallbacks = []
   #isEnded = false
-  #isLost = false
+  #isAbandoned = false
   #hasSuccessor = false
-  /** The size of the wasm's memory at the end. A worker of an earlier release does not tell. */
+  /** The size of the wasm's memory when the server ended. A worker of an earlier release does not report it. */
   #memoryBytes = Infinity
   /** @type {import('../cluster/faults.js').Faults | null | undefined} */
   #faults
-  /** @type {(ending: Ending) => void} */
+  /** @type {(exit: ServerExit) => void} */
   #resolveEnded
 
   /**
    * Resolves when the server has ended.
-   * @type {Promise<Ending>}
+   * @type {Promise<ServerExit>}
    */
   ended = new Promise((resolve) => (this.#resolveEnded = resolve))
 
@@ -66,9 +69,11 @@ export class ServerWorker {
   constructor(link, settings, on) {
     this.#link = link
     this.#on = on
+
     this.#faults = link.faults?.()
     const unfollow = this.#faults?.follow((message) => this.post(message))
     this.ended.then(unfollow)
+
     this.#start(settings).catch((error) => this.#finish({ cause: 'failed', reason: error.message }))
   }
 
@@ -78,12 +83,14 @@ export class ServerWorker {
     this.ended.then(async ({ cause }) => this.#release(await starting, files, cause)).catch(() => {})
     const [module, worker] = await Promise.all([files.module(), starting])
     if (this.#isEnded) return
+
     this.#worker = worker
     worker.onerror = (event) => {
       event.preventDefault()
-      this.#lose({ cause: 'crashed', reason: event.message })
+      this.#abandon({ cause: 'crashed', reason: event.message })
     }
-    worker.onmessage = ({ data }) => this.#heard(data)
+    worker.onmessage = ({ data }) => this.#handleMessage(data)
+
     const { isSeparate, hasOpenJms, rabbitmqVersion, limits, aheadMs } = this.#link
     this.#send({
       type: 'open',
@@ -101,15 +108,18 @@ export class ServerWorker {
   }
 
   /**
+   * Disposes of the worker after its server has ended. A worker that may be broken is terminated, and any other is kept
+   * for reuse. One that is still starting must first become ready, and then be told to end.
    * @param {import('../cluster/workers.js').BrokerWorker} worker
    * @param {Settings['files']} files
-   * @param {Ending['cause']} cause
+   * @param {ServerExit['cause']} cause
    */
   #release(worker, files, cause) {
     const { pool } = files
     if (!this.#worker) return pool.release(worker)
-    if (this.#isLost || cause === 'crashed' || cause === 'notStarted') return worker.terminate()
-    if (!this.#early) return this.#hasSuccessor ? files.keep(worker, this.#memoryBytes) : pool.release(worker)
+    if (this.#isAbandoned || cause === 'crashed' || cause === 'notStarted') return worker.terminate()
+    if (!this.#pendingMessages) return this.#hasSuccessor ? files.keep(worker, this.#memoryBytes) : pool.release(worker)
+
     const endWhenReady = (/** @type {(value: void) => void} */ resolve) => {
       worker.onmessage = ({ data }) => {
         if (data.type === 'ready') this.#send({ type: 'end' })
@@ -120,14 +130,14 @@ export class ServerWorker {
   }
 
   /** @param {import('./messages.js').FromWorker | { type: 'failed' }} message */
-  #heard(message) {
+  #handleMessage(message) {
     if (this.#isEnded) return
     switch (message.type) {
       case 'ready':
-        for (const early of this.#early?.splice(0) ?? []) this.#send(...early)
-        this.#early = null
+        for (const pending of this.#pendingMessages?.splice(0) ?? []) this.#send(pending.message, pending.ports)
+        this.#pendingMessages = null
         break
-      // `workerUrl` names the script of a broker.
+      // Only a broker's script sends this, so the option `workerUrl` names the wrong file.
       case 'failed':
         return this.#finish({ cause: 'failed', reason: otherScript('amqp-worker.js').text })
       case 'state':
@@ -147,8 +157,8 @@ export class ServerWorker {
       case 'connectBroker':
         return this.#connectBroker(message)
       case 'closeBroker':
-        this.#brokers.get(message.conn)?.close()
-        return void this.#brokers.delete(message.conn)
+        this.#brokerCloseSignals.get(message.conn)?.close()
+        return void this.#brokerCloseSignals.delete(message.conn)
       case 'warning':
         return warnOnce(this.#link, message.text)
       case 'asking':
@@ -156,14 +166,14 @@ export class ServerWorker {
       case 'ping':
         return this.post({ type: 'pong' })
       case 'paused':
-        return this.#pauses.shift()?.()
+        return this.#pauseCallbacks.shift()?.()
       case 'ended':
         this.#memoryBytes = message.memoryBytes ?? Infinity
         return this.#finish(message)
     }
   }
 
-  /** Lets the server take a shared journal, once the command has its ports. */
+  /** Lets the server take over a shared journal, once the `tabmq` command has opened its ports. */
   async #admit() {
     const host = this.#link.sharing?.host
     try {
@@ -182,7 +192,7 @@ export class ServerWorker {
     try {
       const report = this.#link.connect(host, port, end)
       report.onmessage = closed
-      this.#brokers.set(conn, report)
+      this.#brokerCloseSignals.set(conn, report)
     } catch {
       end.close()
       closed()
@@ -190,12 +200,13 @@ export class ServerWorker {
   }
 
   /**
+   * Sends a message to the worker, as soon as it is ready. If the server has ended, the ports are closed instead.
    * @param {ToWorker} message
    * @param {MessagePort[]} [ports]
    */
   post(message, ports = []) {
     if (this.#isEnded) ports.forEach(refuse)
-    else if (this.#early) this.#early.push([message, ports])
+    else if (this.#pendingMessages) this.#pendingMessages.push({ message, ports })
     else this.#send(message, ports)
   }
 
@@ -209,79 +220,86 @@ export class ServerWorker {
   }
 
   /**
-   * Resolves with status 503 if the server ends first.
+   * Calls the server's HTTP API. Resolves with status 503 if the server ends first.
    * @param {import('./messages.js').ApiRequest} request
    * @returns {Promise<import('./messages.js').ApiResponse>}
    */
   request({ method, path, body, login }) {
-    return this.#ask((id) => ({ type: 'request', id, method, path, body, login }))
+    return this.#call((id) => ({ type: 'request', id, method, path, body, login }))
   }
 
   /**
-   * Resolves when all that is due by then has happened, or with false if the server ends first.
+   * Sets how far the server's clock is ahead. Resolves with true when everything that is due by then has happened, or
+   * with false if the server ends first.
    * @param {number} aheadMs
    */
   async advance(aheadMs) {
-    return (await this.#ask((id) => ({ type: 'advance', id, aheadMs }))).status < 300
+    return (await this.#call((id) => ({ type: 'advance', id, aheadMs }))).status < 300
   }
 
   /**
    * @param {(id: number) => ToWorker} message
    * @returns {Promise<import('./messages.js').ApiResponse>}
    */
-  async #ask(message) {
+  async #call(message) {
     if (this.#isEnded) return unavailable('the queue server has ended')
-    const id = ++this.#lastRequest
+    const id = ++this.#lastRequestId
     this.post(message(id))
     return new Promise((resolve) => this.#requests.set(id, resolve))
   }
 
   /**
-   * Resolves when the server is between two turns.
+   * Pauses or resumes the server. Resolves when it is between two turns.
    * @param {boolean} isPaused
    * @returns {Promise<void>}
    */
   async pause(isPaused) {
     if (this.#isEnded) return
     this.post({ type: 'pause', isPaused })
-    return new Promise((resolve) => this.#pauses.push(resolve))
+    return new Promise((resolve) => this.#pauseCallbacks.push(resolve))
   }
 
   /**
    * Ends the server.
    * @param {Object} how
-   * @param {boolean} how.cleanly it closes its connections, and commits, first
-   * @param {boolean} [how.hasSuccessor] another one will start in this tab, and can use the worker
+   * @param {boolean} how.cleanly the server first closes its connections and commits
+   * @param {boolean} [how.hasSuccessor] another server will start in this tab, and can use the worker
    */
   async end({ cleanly, hasSuccessor = false }) {
     this.#hasSuccessor = hasSuccessor
-    if (this.#early) return this.#finish({ cause: 'stopped' })
-    const done = stayAlive()
+    if (this.#pendingMessages) return this.#finish({ cause: 'stopped' })
+
+    const allowExit = stayAlive()
     this.post({ type: cleanly ? 'shutDown' : 'end' })
-    const late = () => (cleanly ? this.end({ cleanly: false }) : this.#lose({ cause: 'stopped' }))
-    const timer = setTimeout(late, cleanly ? SHUT_DOWN_WAIT_MS : END_WAIT_MS)
+    const escalate = () => (cleanly ? this.end({ cleanly: false }) : this.#abandon({ cause: 'stopped' }))
+    const timer = setTimeout(escalate, cleanly ? SHUT_DOWN_WAIT_MS : END_WAIT_MS)
     await this.ended
     clearTimeout(timer)
-    done()
+    allowExit()
   }
 
-  /** @param {Ending} ending */
-  #lose(ending) {
-    this.#isLost = true
+  /**
+   * Gives up on a worker that has crashed or does not answer, and so can't close its clients' connections.
+   * @param {ServerExit} exit
+   */
+  #abandon(exit) {
+    this.#isAbandoned = true
     if (!this.#isEnded) this.#on.lost()
-    this.#finish(ending)
+    this.#finish(exit)
   }
 
-  /** @param {Ending} ending */
+  /** @param {ServerExit} exit */
   #finish({ cause, reason }) {
     if (this.#isEnded) return
     this.#isEnded = true
-    for (const [, ports] of this.#early?.splice(0) ?? []) ports.forEach(refuse)
-    for (const report of this.#brokers.values()) report.close()
+
+    for (const { ports } of this.#pendingMessages?.splice(0) ?? []) ports.forEach(refuse)
+    for (const report of this.#brokerCloseSignals.values()) report.close()
     this.#link.disconnect()
     for (const respond of this.#requests.values()) respond(unavailable(reason ?? 'the queue server has ended'))
-    for (const paused of this.#pauses) paused()
-    this.#resolveEnded({ cause: cause === 'failed' && this.#early ? 'notStarted' : cause, reason })
+    for (const paused of this.#pauseCallbacks) paused()
+
+    this.#resolveEnded({ cause: cause === 'failed' && this.#pendingMessages ? 'notStarted' : cause, reason })
   }
 }
 

@@ -6,49 +6,52 @@ const PING_MS = 1000
 
 /** @typedef {import('./messages.js').FromWorker} FromWorker */
 
-export class Sharing {
+/** The worker's side of the messages with which the host admits a server to a shared journal. */
+export class SharedJournalLink {
   /**
    * Why the server waits as a standby.
    * @type {string | undefined}
    */
   reason
 
-  #take
+  #enqueue
   #post
   #hasAsked = false
-  #isPinged = false
+  #awaitsPong = false
   #isStalled = false
   #timer = setInterval(() => this.#ping(), PING_MS)
 
   /**
-   * @param {(input: import('./driver.js').Input) => void} take
+   * @param {(input: import('./driver.js').Input) => void} enqueue
    * @param {(message: FromWorker) => void} post
    */
-  constructor(take, post) {
-    this.#take = take
+  constructor(enqueue, post) {
+    this.#enqueue = enqueue
     this.#post = post
   }
 
   /**
-   * Follows each turn until the server runs.
+   * Tells the host if the server has become a standby or asks for the journal. Call it after each turn until the server
+   * runs.
    * @param {import('../queues.js').QueueServer} server
    */
   follow(server) {
     const reason = server.standbyReason()
     if (reason !== undefined && reason !== this.reason) this.#post({ type: 'state', state: 'standby', reason })
     this.reason = reason
+
     if (this.#hasAsked || !server.isAsking()) return
     this.#hasAsked = true
     this.#post({ type: 'asking' })
   }
 
   /** @param {Extract<import('./messages.js').ToWorker, { type: 'admit' | 'decline' | 'pong' }>} message */
-  heard(message) {
+  handleMessage(message) {
     if (message.type === 'pong') {
-      this.#isPinged = false
+      this.#awaitsPong = false
       return this.#setStalled(false)
     }
-    this.#take((server, at) => {
+    this.#enqueue((server, at) => {
       this.#hasAsked = false
       if (message.type === 'admit') server.admit(at, message.label)
       else server.decline(at, message.reason)
@@ -60,14 +63,14 @@ export class Sharing {
   }
 
   #ping() {
-    if (this.#isPinged) return this.#setStalled(true)
-    this.#isPinged = true
+    if (this.#awaitsPong) return this.#setStalled(true)
+    this.#awaitsPong = true
     this.#post({ type: 'ping' })
   }
 
   /** @param {boolean} isStalled */
   #setStalled(isStalled) {
-    if (isStalled !== this.#isStalled) this.#take((server, at) => server.setHostStalled(at, isStalled))
+    if (isStalled !== this.#isStalled) this.#enqueue((server, at) => server.setHostStalled(at, isStalled))
     this.#isStalled = isStalled
   }
 }

@@ -1,7 +1,7 @@
-// What a user's test does to the queue server, in its worker: injected faults, and a later time.
+// Applies a test's injected faults and `advanceTime` to the queue server, inside its worker.
 import { FaultSlots, PostedFaults, QUEUES_KEY } from '../broker/index.js'
 
-/** @import { Pending } from '../broker/faults.js' */
+/** @import { PendingFault } from '../broker/faults.js' */
 /** @import { QueueServer } from '../queues.js' */
 /** @import { FromWorker, ToWorker } from './messages.js' */
 
@@ -9,19 +9,20 @@ const ALWAYS = 2 ** 32 - 1
 /** Kafka's id for no broker. */
 const NO_BROKER = -1
 
-export class Testing {
+/** The driver calls these hooks before and after each turn, and whenever a fault hits. */
+export class TestHooks {
   #server
   #post
   #faults
 
   /**
-   * Those that the server has.
-   * @type {Pending[]}
+   * The faults that the server was last given.
+   * @type {PendingFault[]}
    */
   #pending = []
 
   /**
-   * The calls that wait for the server's clock.
+   * The ids of the `advance` requests that are answered when the server has caught up with its clock.
    * @type {number[]}
    */
   #advances = []
@@ -39,17 +40,18 @@ export class Testing {
   }
 
   /** @param {Extract<ToWorker, { type: 'faults' | 'advance' }>} message */
-  heard(message) {
+  handleMessage(message) {
     if (message.type === 'advance') {
       this.#server.advanceTo(message.aheadMs)
       this.#advances.push(message.id)
-    } else if (this.#faults instanceof PostedFaults) this.#faults.heard(message)
+    } else if (this.#faults instanceof PostedFaults) this.#faults.handleMessage(message)
   }
 
   beforeTurn() {
     const hadAny = this.#pending.length > 0
     this.#pending = this.#faults.pending(QUEUES_KEY)
     if (!hadAny && this.#pending.length === 0) return
+
     const rules = this.#pending.map(({ rule, hitCount }) => ({
       ...rule,
       hitsLeft: rule.count === 'always' ? ALWAYS : Number(rule.count) - hitCount,

@@ -19,7 +19,10 @@ const DEFAULT_URL = 'ws://tabmq'
 
 const encoder = new TextEncoder()
 
-/** @typedef {(subprotocol: string) => MessagePort | Promise<MessagePort>} Connect */
+/**
+ * Opens a connection to the queue server for a WebSocket subprotocol.
+ * @typedef {(subprotocol: string) => MessagePort | Promise<MessagePort>} Connect
+ */
 
 /**
  * A class with the interface of `WebSocket`. Each instance is a connection to the queue server, whatever its URL.
@@ -64,7 +67,7 @@ function install(Ours, href) {
     }
   }
   // Node 20 has no WebSocket.
-  const Other = before ?? /** @type {typeof WebSocket} */ (Object.defineProperties(Missing, STATES))
+  const Other = before ?? /** @type {typeof WebSocket} */ (Object.defineProperties(MissingWebSocket, STATES))
   const routing = new Proxy(Other, {
     construct: (target, [url, ...rest], newTarget) =>
       isOurs(url) ? new Ours(url, ...rest) : Reflect.construct(target, [url, ...rest], newTarget),
@@ -77,7 +80,8 @@ function install(Ours, href) {
   }
 }
 
-class Missing {
+/** Stands in for the global `WebSocket` in a version of Node that has none. */
+class MissingWebSocket {
   /** @param {string} url */
   constructor(url) {
     throw new TypeError(`There is no WebSocket for ${url}: this version of Node has none of its own`)
@@ -101,6 +105,7 @@ function urlOf(given) {
   return url.href
 }
 
+/** The standard WebSocket interface over a MessagePort. */
 class PortWebSocket extends EventTarget {
   #url
   #protocol = ''

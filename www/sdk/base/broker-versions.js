@@ -1,7 +1,13 @@
 // The versions of RabbitMQ and Kafka that tabmq can follow. Each named version gets the rules of the closest one.
 
-/** @typedef {'3.13' | '4.0' | '4.2'} RabbitmqSeries */
-/** @typedef {'3.9' | '4.4'} KafkaSeries */
+/**
+ * A release series of RabbitMQ whose rules tabmq has.
+ * @typedef {'3.13' | '4.0' | '4.2'} RabbitmqSeries
+ */
+/**
+ * A release series of Kafka whose rules tabmq has.
+ * @typedef {'3.9' | '4.4'} KafkaSeries
+ */
 /** @typedef {import('./options.js').Rule<string | number | undefined>} VersionRule */
 
 export const DEFAULT_RABBITMQ_SERIES = '4.2'

@@ -1,6 +1,7 @@
 // Counts the turns of a broker or the queue server in its worker, so that `waitFor` and `drained` poll only when
 // something may have changed (waits/shared-polls.js).
 
+/** A count of turns, for whose next change a caller can wait. */
 export class TurnCounter {
   count = 0
 
@@ -14,7 +15,7 @@ export class TurnCounter {
 
   /**
    * Calls `respond` when the next poll is due: after the pause, and as soon as the count has changed.
-   * @param {import('../waits/progress.js').TurnQuestion} question
+   * @param {import('../waits/progress.js').TurnRequest} question
    * @param {() => void} respond
    */
   whenDue({ count, pauseMs, idleMs }, respond) {

@@ -9,18 +9,21 @@ const DETAILS_MAX = 50
 const RULE_BYTES = 9216
 const HIT_BYTES = 512
 
-/** A slot's state is the number of hits, the flag `PENDING`, and above them the low bits of its rule's id. */
+// A slot's state is one 32-bit word, so that it can change atomically. From the lowest bit up, it has the number of
+// hits, the flag `PENDING`, and the low bits of the rule's id.
 const HITS = 0xfffff
 const PENDING = 0x100000
 const ID_SHIFT = 21
-/** A slot's numbers. The lengths of the hits' texts follow the rule's; a length is 0 until its text is written. */
+
+// The indexes of a slot's numbers: its state, its API key, the length of its rule's JSON, and the length of each hit's
+// JSON. A hit's length is 0 until its text is written.
 const STATE = 0
 const API = 1
 const RULE_LENGTH = 2
 const HIT_LENGTHS = 3
 const NUMBERS = 3 + DETAILS_MAX
 const SLOT_BYTES = RULE_BYTES + DETAILS_MAX * HIT_BYTES
-/** The last number counts the slots that may have a pending rule. */
+/** The index of the last number, which counts the slots that may have a pending rule. */
 const USED = FAULTS_MAX * NUMBERS
 export const FAULTS_BYTES = 4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES
 
@@ -28,7 +31,11 @@ export const FAULTS_BYTES = 4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES
  * A fault as src/hosts/web/host/faults.rs reads it. `id` rises with each one, `key` is that of the API, and `code` that
  * of the error, or 0.
  * @typedef {import('../index.js').Fault & { id: number, key: number, code: number }} Rule
- * @typedef {object} Pending
+ */
+
+/**
+ * A rule that can still hit requests, with the slot that holds it.
+ * @typedef {object} PendingFault
  * @property {Rule} rule
  * @property {number} slot
  * @property {number} hitCount
@@ -39,6 +46,7 @@ export const FAULTS_BYTES = 4 * (USED + 1) + FAULTS_MAX * SLOT_BYTES
 /** @param {unknown} value */
 const encode = (value) => new TextEncoder().encode(JSON.stringify(value))
 
+/** A table of faults in shared memory. The owner writes the rules, and the brokers count their hits. */
 export class FaultSlots {
   /** @type {Int32Array} */
   #numbers
@@ -50,14 +58,14 @@ export class FaultSlots {
     this.#texts = new Uint8Array(buffer, 4 * (USED + 1))
   }
 
-  /** Only for the owner: a slot that no broker writes to any more. */
+  /** Finds a slot that no broker writes to any more. Only the owner calls it. */
   freeSlot() {
     for (let slot = 0; slot < FAULTS_MAX; slot++) if (!this.isPending(slot) && this.hasDetails(slot)) return slot
     return undefined
   }
 
   /**
-   * Only for the owner.
+   * Puts a rule into a slot, and makes it pending. Only the owner calls it.
    * @param {number} slot
    * @param {Rule} rule
    */
@@ -67,19 +75,21 @@ export class FaultSlots {
     this.#texts.set(text, slot * SLOT_BYTES)
     this.#numbers.set([rule.key, text.length], at + API)
     this.#numbers.fill(0, at + HIT_LENGTHS, at + NUMBERS)
+
+    // The state is stored after the rule, so that a broker that sees `PENDING` also sees the whole rule.
     Atomics.store(this.#numbers, at + STATE, (rule.id << ID_SHIFT) | PENDING)
     Atomics.store(this.#numbers, USED, Math.max(slot + 1, this.#numbers[USED]))
   }
 
   /**
-   * Only for the owner. The slot keeps its hits.
+   * Ends a slot's rule, but keeps its hits. Only the owner calls it.
    * @param {number} slot
    */
   clear(slot) {
     Atomics.and(this.#numbers, slot * NUMBERS + STATE, ~PENDING)
   }
 
-  /** Only for the owner. */
+  /** Ends all rules. Only the owner calls it. */
   clearAll() {
     for (let slot = 0; slot < FAULTS_MAX; slot++) this.clear(slot)
     Atomics.store(this.#numbers, USED, 0)
@@ -90,14 +100,15 @@ export class FaultSlots {
    * @param {number} [api] only those of this API
    */
   pending(api) {
-    /** @type {Pending[]} */
+    /** @type {PendingFault[]} */
     const found = []
     for (let slot = 0; slot < Atomics.load(this.#numbers, USED); slot++) {
       const state = this.#state(slot)
       const at = slot * NUMBERS
       if (!(state & PENDING) || (api !== undefined && this.#numbers[at + API] !== api)) continue
+
       const text = this.#text(slot * SLOT_BYTES, this.#numbers[at + RULE_LENGTH])
-      // Otherwise the slot may have got another rule meanwhile, and the text may be torn.
+      // If anything but the count of hits has changed, the slot may have got another rule, and the text may be torn.
       const isWhole = (this.#state(slot) | HITS) === (state | HITS)
       if (isWhole) found.push({ rule: JSON.parse(text), slot, hitCount: state & HITS })
     }
@@ -106,17 +117,19 @@ export class FaultSlots {
 
   /**
    * Counts a hit. False if the rule is no longer pending.
-   * @param {Pending} found
+   * @param {PendingFault} found
    * @param {Hit} hit
-   * @param {boolean} [hasHappened] it counts even then
+   * @param {boolean} [hasHappened] counts the hit even if the rule is no longer pending
    */
   claim({ rule, slot }, hit, hasHappened = false) {
     for (;;) {
       const state = this.#state(slot)
       if (((state & ~HITS) | (hasHappened ? PENDING : 0)) !== ((rule.id << ID_SHIFT) | PENDING)) return false
+
       const before = state & HITS
       const next = (before === HITS ? state : state + 1) & (before + 1 === rule.count ? ~PENDING : ~0)
       if (Atomics.compareExchange(this.#numbers, slot * NUMBERS + STATE, state, next) !== state) continue
+
       if (before < DETAILS_MAX) this.#writeHit(slot, before, hit)
       return true
     }
@@ -148,6 +161,7 @@ export class FaultSlots {
   }
 
   /**
+   * Stores the details of a hit, with its names shortened until they fit into `HIT_BYTES`.
    * @param {number} slot
    * @param {number} index
    * @param {Hit} hit
@@ -163,6 +177,7 @@ export class FaultSlots {
         queue: hit.queue?.slice(0, max),
         exchange: hit.exchange?.slice(0, max),
       })
+
     this.#texts.set(text, hitAt(slot, index))
     Atomics.store(this.#numbers, slot * NUMBERS + HIT_LENGTHS + index, text.length)
   }
@@ -203,15 +218,15 @@ const hitAt = (slot, index) => slot * SLOT_BYTES + RULE_BYTES + index * HIT_BYTE
 export const lacksDetails = ({ hitCount, hits }) => hits.length < Math.min(hitCount, DETAILS_MAX)
 
 /**
- * In a broker's worker: what src/hosts/web/host/faults.rs asks.
+ * The object through which a broker's wasm finds and claims its faults (src/hosts/web/host/faults.rs).
  * @param {Pick<FaultSlots, 'pending' | 'claim'>} slots
  * @param {number} broker
  * @param {(clientId: string) => boolean} isSpared true for a client that only the faults with its `clientId` hit
  */
 export function brokerFaults(slots, broker, isSpared) {
   /**
-   * Those of the current request.
-   * @type {Pending[]}
+   * The faults that may hit the current request.
+   * @type {PendingFault[]}
    */
   let found = []
   return {
@@ -228,9 +243,9 @@ export function brokerFaults(slots, broker, isSpared) {
      * @param {number} [partition]
      */
     claim(id, clientId, groupId, topic, partition) {
-      const own = found.find(({ rule }) => rule.id === id)
-      if (!own || (own.rule.clientId === undefined && isSpared(clientId))) return false
-      return slots.claim(own, { broker, clientId, groupId, topic, partition })
+      const fault = found.find(({ rule }) => rule.id === id)
+      if (!fault || (fault.rule.clientId === undefined && isSpared(clientId))) return false
+      return slots.claim(fault, { broker, clientId, groupId, topic, partition })
     },
   }
 }

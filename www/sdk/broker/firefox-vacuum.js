@@ -3,7 +3,7 @@
 // quota refused.
 
 const STORE = 'meta'
-/** Not the key of any row. */
+/** A key that no real row has. */
 const KEY = 0
 
 const isFirefox = /Firefox\//.test(globalThis.navigator?.userAgent ?? '')
@@ -19,7 +19,7 @@ export async function vacuum(name, bytes) {
   if (!database) return false
   try {
     await transact(database, (store) => {
-      // A Blob is not compressed.
+      // Firefox does not compress a Blob, so these zeros exceed the quota.
       store.put(new Blob([new Uint8Array(bytes)]), KEY).onsuccess = () => store.transaction.abort()
     })
     await transact(database, (store) => store.delete(KEY))

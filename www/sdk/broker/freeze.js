@@ -1,9 +1,9 @@
 // Freezes a broker's thread, as a long garbage collection or SIGSTOP would. The thread and its owner share one number.
 import { KafkaJSNonRetriableError } from '../base/index.js'
 
-const ASKED = 0
+const REQUESTED = 0
 const FROZEN = 1
-const FREE = 2
+const THAWED = 2
 
 /** @typedef {import('../cluster/workers.js').BrokerWorker} BrokerWorker */
 /** @type {WeakMap<BrokerWorker, Int32Array>} */
@@ -17,10 +17,12 @@ const states = new WeakMap()
 export async function freeze(worker, isRunning) {
   if (typeof SharedArrayBuffer === 'undefined')
     throw new KafkaJSNonRetriableError('pause needs shared memory, which this page lacks: use it in Node')
+
   const state = states.get(worker) ?? new Int32Array(new SharedArrayBuffer(4))
   states.set(worker, state)
   worker.postMessage({ type: 'freeze', state })
-  while (Atomics.load(state, 0) === ASKED && isRunning()) await new Promise((resolve) => setTimeout(resolve, 1))
+
+  while (Atomics.load(state, 0) === REQUESTED && isRunning()) await new Promise((resolve) => setTimeout(resolve, 1))
 }
 
 /** @param {BrokerWorker} worker */
@@ -31,15 +33,15 @@ export function thaw(worker) {
   const state = states.get(worker)
   if (!state) return
   states.delete(worker)
-  Atomics.store(state, 0, FREE)
+  Atomics.store(state, 0, THAWED)
   Atomics.notify(state, 0)
 }
 
 /**
- * In the broker's thread: returns after `thaw`.
+ * Blocks the broker's thread, in which it is called, until the owner calls `thaw`.
  * @param {Int32Array} state
  */
 export function standStill(state) {
-  Atomics.compareExchange(state, 0, ASKED, FROZEN)
+  Atomics.compareExchange(state, 0, REQUESTED, FROZEN)
   Atomics.wait(state, 0, FROZEN)
 }

@@ -22,7 +22,7 @@ export function haltAll(workers) {
 }
 
 /**
- * In a broker's thread, when the broker has ended.
+ * Wakes the thread that waits in `haltAll`. A broker's thread calls it when its broker has ended.
  * @param {Int32Array} state
  */
 export function confirmHalt(state) {

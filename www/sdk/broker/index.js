@@ -1,4 +1,5 @@
-// The JavaScript beside a broker's wasm, in its worker. The page uses it to freeze a broker and to free its space.
+// The JavaScript that runs beside a broker's wasm in its worker: injected faults, freezing, shutdown and reserved
+// storage. The cluster's owner imports it too, to control these from outside the worker.
 export { FAULTS_BYTES, FAULTS_MAX, FaultSlots, QUEUES_KEY, brokerFaults, lacksDetails } from './faults.js'
 export { freeze, isFrozen, standStill, thaw } from './freeze.js'
 export { confirmHalt, haltAll } from './halt.js'

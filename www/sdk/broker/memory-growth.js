@@ -6,16 +6,16 @@ const STEP_BYTES = 32 << 20
 const BYTES_MAX = 1 << 30
 
 /**
- * Returns a function to call often.
+ * Returns a function that adds a large step to the memory if it has grown since the last call. Call it often.
  * @param {import('../tabmq.js').InitOutput} wasm
  */
 export function headroom({ memory, __wbindgen_malloc: allocate, __wbindgen_free: free }) {
-  let known = STEP_BYTES
+  let lastSize = STEP_BYTES
   return () => {
     const size = memory.buffer.byteLength
-    if (size <= known || size > BYTES_MAX) return
-    // The allocator keeps what is freed.
+    if (size <= lastSize || size > BYTES_MAX) return
+    // The allocator keeps freed memory, so later allocations use it without growing the memory again.
     free(allocate(STEP_BYTES, 1), STEP_BYTES, 1)
-    known = memory.buffer.byteLength
+    lastSize = memory.buffer.byteLength
   }
 }

@@ -1,4 +1,5 @@
-// A broker answers the pings of joined tabs, which so tell a busy owner from a frozen one (tabs/owner-liveness.js).
+// A broker answers the pings of joined tabs. This lets them tell a busy owner from a frozen one
+// (tabs/owner-liveness.js).
 
 /** @param {string} name of the BroadcastChannel */
 export function answerPulse(name) {

@@ -1,12 +1,13 @@
-// The injected faults in a worker of a page, which shares no memory. The owner posts them, and hears of each hit.
+// The injected faults of a worker that shares no memory with the cluster's owner, as in a browser page. The owner posts
+// the faults to the worker, and the worker posts each hit back.
 
 /** @import { FaultHit } from '../index.js' */
-/** @import { Pending } from './faults.js' */
+/** @import { PendingFault } from './faults.js' */
 /** @import { FaultsChanged, FaultHasHit } from '../messages.js' */
 
-/** It has the methods of `FaultSlots` that a worker needs. */
+/** A worker's own copy of the pending faults. It has the methods of `FaultSlots` that a worker needs. */
 export class PostedFaults {
-  /** @type {Map<number, Pending>} */
+  /** @type {Map<number, PendingFault>} */
   #byId = new Map()
   #post
 
@@ -16,8 +17,8 @@ export class PostedFaults {
   }
 
   /** @param {FaultsChanged} message */
-  heard({ pending }) {
-    // The owner may not know of this worker's last hits yet.
+  handleMessage({ pending }) {
+    // A fault that is already here keeps its count, because the owner may not know of this worker's last hits yet.
     this.#byId = new Map(pending.map((one) => [one.rule.id, this.#byId.get(one.rule.id) ?? one]))
   }
 
@@ -28,7 +29,7 @@ export class PostedFaults {
   }
 
   /**
-   * @param {Pending} found
+   * @param {PendingFault} found
    * @param {FaultHit} hit
    */
   claim(found, hit) {

@@ -13,17 +13,20 @@ import { vacuum } from './firefox-vacuum.js'
 /** The number of parts of a broker's reserve. */
 const PARTS = 2
 /**
- * Bytes a part may have: the first that is at most an eighth of what is free, or else the last. It is much because
- * Chromium counts some files twice while it compacts them.
+ * The possible sizes of a part, in bytes. A broker takes the first that is at most an eighth of the free space, or else
+ * the last. They are large because Chromium counts some files twice while it compacts them.
  */
-const SIZES = [4, 2, 1, 0.5].map((megabytes) => megabytes * 1024 * 1024)
+const PART_SIZES = [4, 2, 1, 0.5].map((megabytes) => megabytes * 1024 * 1024)
 const SHARE = 8
 /**
  * The number of further parts that must fit before brokers accept clients' records again. With less room, the storage
  * would be full again at once.
  */
 const HEADROOM = 2
-/** The parts' worth of records that a broker writes between two probes: while `SHARE` parts are free, and with less. */
+/**
+ * How many parts' worth of records a broker may write between two probes. `CREDIT` applies while `SHARE` parts are
+ * free, and `TIGHT_CREDIT` when fewer are.
+ */
 const CREDIT = 2
 const TIGHT_CREDIT = 0.25
 const PROBE = 'probe'
@@ -34,6 +37,7 @@ const LOCK_WAIT_MS = 2000
 
 /** @typedef {{ getSize(): number, truncate(size: number): void, close(): void }} SyncFile an open file, in a worker */
 
+/** The files in which one broker sets space aside, and releases it when the quota is reached. */
 export class Reserve {
   #name
   #cluster
@@ -46,9 +50,10 @@ export class Reserve {
 
   #peersFull = false
   /** The size of a part in bytes; 0 until it is chosen. */
-  #size = 0
-  /** The bytes of records that may be written before the next probe, and during it. */
+  #partBytes = 0
+  /** The bytes of records that may be written before the next probe. */
   #credit = 0
+  /** The further bytes that may be written while that probe runs. */
   #overdraft = 0
   /** @type {Promise<boolean> | undefined} */
   #probing
@@ -65,7 +70,7 @@ export class Reserve {
 
   /** The size of a part; 0 until it is chosen. */
   get partBytes() {
-    return this.#size
+    return this.#partBytes
   }
 
   /** True after another broker has found the quota reached, until one has found room again. */
@@ -90,19 +95,19 @@ export class Reserve {
   async setAside() {
     const folder = await usableFolder()
     if (!folder) return null
-    return alone(async () => {
+    return withSpaceLock(async () => {
       const parts = await this.#makeParts(folder)
-      return parts + Number(parts === PARTS && (await this.#probe(folder, [HEADROOM * this.#size])) > 0)
+      return parts + Number(parts === PARTS && (await this.#probe(folder, [HEADROOM * this.#partBytes])) > 0)
     })
   }
 
   /** Frees the space of deleted rows after `setAside` has found no room. False if that can't help in this browser. */
   vacuum() {
-    return alone(() => vacuum(decodeURIComponent(this.#name), (HEADROOM + 1) * this.#size))
+    return withSpaceLock(() => vacuum(decodeURIComponent(this.#name), (HEADROOM + 1) * this.#partBytes))
   }
 
   /**
-   * False unless the reserve is set aside, and so many bytes of records fit beside it.
+   * Resolves with true if the reserve is set aside, and this many bytes of records fit beside it.
    * @param {number} bytes
    */
   async admits(bytes) {
@@ -125,22 +130,27 @@ export class Reserve {
     return released(this.#cluster, 1)
   }
 
-  /** @param {number} bytes of the next write */
+  /**
+   * Probes for free space, and sets how much may be written until the next probe. Resolves with false if there is none.
+   * @param {number} bytes of the next write
+   */
   async #renewCredit(bytes) {
     const folder = await usableFolder()
     if (!folder) {
-      this.#credit = CREDIT * SIZES[0]
+      this.#credit = CREDIT * PART_SIZES[0]
       return true
     }
-    const free = await alone(async () => {
+
+    const free = await withSpaceLock(async () => {
       if (this.#overdraft === 0 && (await this.#makeParts(folder)) < PARTS) return 0
-      return this.#probe(folder, [Math.max(bytes, SHARE * this.#size), Math.max(bytes, this.#size)])
+      return this.#probe(folder, [Math.max(bytes, SHARE * this.#partBytes), Math.max(bytes, this.#partBytes)])
     })
-    const isRoomy = free >= SHARE * this.#size
+
+    const isRoomy = free >= SHARE * this.#partBytes
     // Only Chromium has this property. Other browsers check each write against what is free now.
     const parts = 'userAgentData' in navigator ? (isRoomy ? CREDIT : TIGHT_CREDIT) : Infinity
-    this.#credit = free > 0 ? parts * this.#size : 0
-    this.#overdraft = isRoomy ? this.#size : 0
+    this.#credit = free > 0 ? parts * this.#partBytes : 0
+    this.#overdraft = isRoomy ? this.#partBytes : 0
     return free > 0
   }
 
@@ -151,14 +161,16 @@ export class Reserve {
   async #makeParts(folder) {
     const names = Array.from({ length: PARTS }, (_, part) => `${this.#name}-${part}`)
     const sizes = await Promise.all(names.map((name) => sizeOf(folder, name)))
-    const known = Math.min(SIZES[0], Math.max(this.#size, ...sizes, SIZES[SIZES.length - 1]))
-    const larger = SIZES.filter((size) => size > known).map((size) => size * SHARE)
-    this.#size = Math.max(known, (await this.#probe(folder, larger, 0)) / SHARE)
+
+    const known = Math.min(PART_SIZES[0], Math.max(this.#partBytes, ...sizes, PART_SIZES[PART_SIZES.length - 1]))
+    const larger = PART_SIZES.filter((size) => size > known).map((size) => size * SHARE)
+    this.#partBytes = Math.max(known, (await this.#probe(folder, larger, 0)) / SHARE)
+
     // The last part is released last, so it is the first to be set aside again.
     for (let part = PARTS - 1; part >= 0; part--) {
       // A file's size counts for the quota, whether or not anything was written to it.
-      const make = () => withFile(folder, names[part], (file) => fits(file, this.#size)).catch(saysNothing)
-      if (sizes[part] === this.#size || (await make())) continue
+      const make = () => withFile(folder, names[part], (file) => fits(file, this.#partBytes)).catch(isInconclusive)
+      if (sizes[part] === this.#partBytes || (await make())) continue
       // A broker without any part refuses offsets, so it takes the space of a first part.
       if (part === 0 || !(await released(this.#cluster, 1, 0)) || !(await make())) return PARTS - 1 - part
     }
@@ -176,7 +188,7 @@ export class Reserve {
       const fitting = sizes.find((size) => fits(file, size)) ?? 0
       file.truncate(0)
       return fitting
-    }).catch((error) => (saysNothing(error) ? ifUnknown : 0))
+    }).catch((error) => (isInconclusive(error) ? ifUnknown : 0))
   }
 }
 
@@ -205,7 +217,7 @@ async function withFile(folder, name, work) {
  * has deleted the folder, or the file system does not answer.
  * @param {Error} error
  */
-const saysNothing = ({ name }) =>
+const isInconclusive = ({ name }) =>
   ['NoModificationAllowedError', 'InvalidStateError', 'NotFoundError', 'TimeoutError'].includes(name)
 
 /**
@@ -255,17 +267,17 @@ const usableFolder = async () => ('FileSystemSyncAccessHandle' in globalThis ? f
  * @param {() => Promise<T>} work
  * @returns {Promise<T>}
  */
-async function alone(work) {
-  let begun = false
+async function withSpaceLock(work) {
+  let hasBegun = false
   const once = () => {
-    begun = true
+    hasBegun = true
     return work()
   }
   try {
     return await navigator.locks.request(LOCK, { signal: AbortSignal.timeout(LOCK_WAIT_MS) }, once)
   } catch (error) {
-    // A broker of a frozen tab may hold the lock.
-    if (begun) throw error
+    // If the lock was not granted, the work runs without it, because a broker of a frozen tab may hold it for ever.
+    if (hasBegun) throw error
     return work()
   }
 }
@@ -325,13 +337,15 @@ export async function withReserve(cluster, work) {
 export async function isFree(cluster, bytes) {
   const folder = await folderOf(true)
   if (!folder) return true
+
   const name = encodeURIComponent(`tabmq/${cluster}/${PROBE}`)
   const probe = async () => {
     const file = await (await folder.getFileHandle(name, { create: true })).createWritable()
     await file.truncate(bytes).finally(() => file.abort())
     return true
   }
-  const found = await alone(() => callOn(folder, probe)).catch((error) => error?.name !== 'QuotaExceededError')
+
+  const found = await withSpaceLock(() => callOn(folder, probe)).catch((error) => error?.name !== 'QuotaExceededError')
   await remove(folder, name)
   return found
 }
@@ -347,8 +361,9 @@ export async function spareBytes(cluster, brokers) {
   const prefix = encodeURIComponent(`tabmq/${cluster}/`)
   const names = (await namesIn(folder).catch(() => [])).filter((name) => name.startsWith(prefix) && /-\d$/.test(name))
   const sizes = await Promise.all(names.map((name) => sizeOf(folder, name)))
+
   const parts = PARTS * brokers.length + (brokers.some(({ storageFull }) => storageFull) ? HEADROOM : 1)
-  return sizes.reduce((rest, size) => rest - size, parts * Math.max(SIZES[SIZES.length - 1], ...sizes))
+  return sizes.reduce((rest, size) => rest - size, parts * Math.max(PART_SIZES[PART_SIZES.length - 1], ...sizes))
 }
 
 /**
@@ -361,6 +376,7 @@ export async function released(cluster, count = Infinity, lastPart = PARTS - 1) 
   if (!folder) return false
   const prefix = encodeURIComponent(`tabmq/${cluster}/`)
   const names = (await namesIn(folder).catch(() => [])).filter((name) => name.startsWith(prefix))
+
   // A probe that a worker has left behind counts as a first part.
   const part = (/** @type {string} */ name) => Number(name.slice(name.lastIndexOf('-') + 1)) || 0
   let freed = 0

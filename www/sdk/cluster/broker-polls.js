@@ -5,13 +5,14 @@ import { within } from '../platform/index.js'
 
 /** @import { BrokerWorker } from './workers.js' */
 /** @import { ToBroker } from '../messages.js' */
-/** @import { BrokerProgress, Probe, TurnQuestion, Turns } from '../waits/progress.js' */
+/** @import { BrokerProgress, Probe, TurnRequest, Turns } from '../waits/progress.js' */
 
 /** A broker that owes an answer may have been killed or paused meanwhile. That is checked at this interval, in ms. */
 const CHECK_EVERY_MS = 1000
 /** A running broker is left out after so many checks. A joined tab waits only 10 s for the whole answer. */
 const CHECKS_MAX = 8
 
+/** Sends one poll to all running brokers, and collects their responses. */
 export class BrokerPolls {
   #running
 
@@ -35,7 +36,7 @@ export class BrokerPolls {
   /**
    * A promise for each broker, which resolves when it finds the next poll due.
    * @param {Turns['brokers'] | undefined} counts without them, one broker is enough to time the pause
-   * @param {Omit<TurnQuestion, 'count'>} timing
+   * @param {Omit<TurnRequest, 'count'>} timing
    */
   nextTurns(counts, timing) {
     const asked = [...this.#reachable()].slice(0, counts ? undefined : 1)

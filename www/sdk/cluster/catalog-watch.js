@@ -28,11 +28,11 @@ export async function watchCatalog(name, clusterId, deleted, signal) {
  * @param {string} clusterId
  */
 export function isDeleted(name, clusterId) {
-  const look = async () => {
+  const probe = async () => {
     const database = await openCatalog(name)
     return !database || isOfOther(database, clusterId).finally(() => database.close())
   }
-  return within(ANSWER_WAIT_MS, look(), Error).catch(() => false)
+  return within(ANSWER_WAIT_MS, probe(), Error).catch(() => false)
 }
 
 /**

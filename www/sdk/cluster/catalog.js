@@ -20,7 +20,8 @@ const RECLAIM_PAUSE_MS = 50
 const VERSION = 2
 
 /**
- * @typedef {Object} Stored
+ * The catalog in the form in which it is stored.
+ * @typedef {Object} StoredCatalog
  * @property {number} version
  * @property {string} clusterId
  * @property {number[]} brokers
@@ -35,13 +36,14 @@ const VERSION = 2
 
 /** @typedef {import('./settings.js').Settings} Settings */
 
+/** The owner's copy of the catalog, which stores each change. */
 export class Catalog {
   /** True if nothing was stored when it was opened. */
   isNew = false
   #name
   #epoch
   #folder
-  /** @type {Stored} */
+  /** @type {StoredCatalog} */
   #stored
   /** The last write. Losses are found at any time, also during another change. */
   #saving = Promise.resolve()
@@ -141,7 +143,7 @@ export class Catalog {
     return this.#stored.losses ?? []
   }
 
-  /** @param {Stored['losses']} losses */
+  /** @param {StoredCatalog['losses']} losses */
   keepLosses(losses) {
     return this.#save({ losses })
   }
@@ -149,7 +151,7 @@ export class Catalog {
   /**
    * Stores the settings, if they have changed.
    * @param {Settings} settings
-   * @param {Stored['fromFiles']} fromFiles
+   * @param {StoredCatalog['fromFiles']} fromFiles
    */
   async keep(settings, fromFiles) {
     const next = { ...this.#stored, settings, fromFiles }
@@ -202,14 +204,14 @@ export class Catalog {
     await this.#save({ gone: [] })
   }
 
-  /** @param {Partial<Stored>} changes */
+  /** @param {Partial<StoredCatalog>} changes */
   #save(changes) {
     const saved = this.#saving.then(() => this.#write({ ...this.#stored, ...changes }))
     this.#saving = saved.catch(() => {})
     return saved
   }
 
-  /** @param {Stored} catalog */
+  /** @param {StoredCatalog} catalog */
   async #write(catalog) {
     const epoch = this.#epoch
     if (epoch !== null) {
@@ -236,7 +238,7 @@ export async function nextEpoch(name) {
 /**
  * The stored catalog in the current version; null if there is none.
  * @param {string} name
- * @returns {Promise<Stored | null>}
+ * @returns {Promise<StoredCatalog | null>}
  */
 async function read(name) {
   return current(name, await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
@@ -245,7 +247,7 @@ async function read(name) {
 /**
  * @param {string} name
  * @param {string | null | undefined} text as stored
- * @returns {Stored | null}
+ * @returns {StoredCatalog | null}
  */
 function current(name, text) {
   if (text === null || text === undefined) return null
@@ -264,7 +266,7 @@ function current(name, text) {
 
 /**
  * FNV-1a. A changed digit in a setting could make retention delete records.
- * @param {Stored} catalog
+ * @param {StoredCatalog} catalog
  */
 function checksumOf(catalog) {
   const bytes = new TextEncoder().encode(JSON.stringify(catalog))
@@ -273,7 +275,7 @@ function checksumOf(catalog) {
 
 /**
  * The catalogs of earlier releases have no checksum.
- * @param {Stored} catalog as parsed
+ * @param {StoredCatalog} catalog as parsed
  */
 function isPlausible({ version, clusterId, brokers, voters, gone = [], next = Infinity, settings }) {
   const areIds = (/** @type {number[]} */ ids) =>
@@ -378,7 +380,7 @@ const databaseOf = (name, id) => `tabmq/${name}/${id}`
 
 /**
  * @param {number[]} brokers
- * @returns {Stored}
+ * @returns {StoredCatalog}
  */
 function newCluster(brokers, clusterId = randomClusterId()) {
   const count = brokers.length

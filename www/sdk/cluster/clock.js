@@ -1,17 +1,18 @@
-// `cluster.advanceTime`. The queue server has a clock of its own that moves on. The brokers' clock doesn't, so this
-// deletes the records that retention would have.
+// Implements `cluster.advanceTime`. The queue server has a clock of its own, which is moved forward. The brokers' clock
+// is not, so this file deletes the records that retention would have deleted in that time.
 import { DAY_MS, KafkaJSTimeout, TabmqOptionError, abortSignal, by, check, whole } from '../base/index.js'
 import { asking, sleep, within } from '../platform/index.js'
 import { Retention } from './retention.js'
 
 /** @import { Link } from '../amqp/messages.js' */
 /** @import { Admin } from '../kafka/index.js' */
-/** @import { FirstSince, LedList } from './retention.js' */
+/** @import { OffsetForTime, LedList } from './retention.js' */
 
 const STEP = whole(0, 3660 * DAY_MS)
 const OPTIONS = { timeout: by(whole(1, DAY_MS), 30_000), signal: abortSignal }
 const RETRY_MS = 5
 
+/** Carries out the calls of `advanceTime` for one cluster. */
 export class Clock {
   #cluster
   #admin
@@ -104,7 +105,7 @@ export class Clock {
   /**
    * One request serves all partitions of a topic.
    * @param {AbortSignal} ended
-   * @returns {FirstSince}
+   * @returns {OffsetForTime}
    */
   #sharedLookups(ended) {
     /** @type {Map<string, Promise<Map<number, number>>>} */

@@ -10,7 +10,7 @@ import { Catalog } from './catalog.js'
 import { watchCatalog } from './catalog-watch.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 import { Decommission } from './decommission.js'
-import { Emptying } from './emptying.js'
+import { DataReset } from './emptying.js'
 import { ExternalListener } from './external-listener.js'
 import { checkLink } from './links.js'
 import { Faults } from './faults.js'
@@ -50,7 +50,7 @@ export class Cluster {
   #host
   #faults = new Faults()
   /** The brokers that ran before the cluster was opened this time. @type {number[]} */ #earlierBrokers = []
-  /** All that were given, also those without an effect on the brokers. @type {import('./settings.js').Asked['config']} */
+  /** All that were given, also those without an effect on the brokers. @type {import('./settings.js').RequestedSettings['config']} */
   #config = {}
   /** Aborted with the reason when the brokers are ended. It ends all waits. */
   #closing = new AbortController()
@@ -413,7 +413,7 @@ export class Cluster {
       emptied: (topic) => this.#feed.emit({ type: 'topicEmptied', broker: null, topic }),
       closed: this.#closing.signal,
     }
-    return new Emptying(parts, queues).run()
+    return new DataReset(parts, queues).run()
   }
 
   faults() {

@@ -10,6 +10,7 @@ import { abortTransactions, forEach, unless } from './reset.js'
 /** @import { LogStart } from '../messages.js' */
 
 /**
+ * What a reset needs of the queue server.
  * @typedef {Object} QueueServer
  * @property {boolean} isOpen true if a tab has opened the queues
  * @property {() => Promise<{ close: () => Promise<unknown> }>} open opens them in this tab
@@ -17,6 +18,7 @@ import { abortTransactions, forEach, unless } from './reset.js'
  */
 
 /**
+ * What a reset needs of the cluster.
  * @typedef {Object} Parts
  * @property {import('./logs.js').Logs} logs
  * @property {Admin} admin
@@ -28,8 +30,8 @@ import { abortTransactions, forEach, unless } from './reset.js'
 
 const TIMEOUT_MS = 30_000
 
-/** One call. */
-export class Emptying {
+/** One call of `reset({ keepDefinitions: true })`. */
+export class DataReset {
   #parts
   #queues
   /** Aborted when the time is over, or the cluster is closed. */

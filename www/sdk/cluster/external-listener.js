@@ -14,6 +14,7 @@ import { resetCredentials } from './credentials.js'
  * @typedef {{ addresses(): string[], settled(): Promise<void> }} OpenPorts
  */
 
+/** Opens and closes the ports through which clients outside this process reach one cluster. */
 export class ExternalListener {
   /**
    * Set by `listen` and `attach`.

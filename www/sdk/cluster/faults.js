@@ -20,7 +20,10 @@ import { FAULTS_BYTES, FAULTS_MAX, FaultSlots, QUEUES_KEY, lacksDetails } from '
 
 /** @typedef {import('../index.js').Fault} Fault */
 /** @typedef {import('../index.js').FaultStatus} FaultStatus */
-/** @typedef {(message: import('../messages.js').FaultsChanged) => void} Follower */
+/**
+ * Posts the pending faults to a worker whenever they change.
+ * @typedef {(message: import('../messages.js').FaultsChanged) => void} Follower
+ */
 
 /** The names that kafkajs and librdkafka still have for Kafka's errors. */
 const OLD_NAMES = new Map([
@@ -68,6 +71,7 @@ const OPTIONS = {
 }
 const WAIT_OPTIONS = { count: by(whole(1, COUNT_MAX), 1), timeout: by(whole(0, DAY_MS), 30_000), signal: abortSignal }
 
+/** The injected faults of one cluster, on the owner's side. */
 export class Faults {
   /** For the threads of Node. A page has no shared memory, and posts its faults to the workers. */
   buffer = storageRule.default === 'memory' ? new SharedArrayBuffer(FAULTS_BYTES) : undefined

@@ -3,6 +3,7 @@ import { TabmqOptionError, wholeOf } from '../base/index.js'
 
 /** @typedef {{ cut: boolean, delayMs: number, lossRatio: number }} Faults of one direction */
 
+/** Remembers the faults of each link, and applies them again when a broker restarts. */
 export class Links {
   /** @type {Map<string, Faults>} By `from>to`. */
   #faults = new Map()

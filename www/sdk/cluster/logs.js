@@ -6,7 +6,10 @@ import { sleep } from '../platform/index.js'
 import { isFrozen } from '../broker/index.js'
 
 /** @import { ListedPartition, LogList, LogStart, ToBroker } from '../messages.js' */
-/** @typedef {ListedPartition & { log: NonNullable<ListedPartition['log']> }} LedPartition */
+/**
+ * A partition whose leader has reported its log.
+ * @typedef {ListedPartition & { log: NonNullable<ListedPartition['log']> }} LedPartition
+ */
 
 /** The pause between two lists while a partition has no leader, in ms. */
 const RETRY_MS = 5
@@ -24,6 +27,7 @@ export function topicNames(partitions) {
   return [...new Set(partitions.map(({ topic }) => topic))].slice(0, NAMES_MAX).join(', ')
 }
 
+/** Lists and trims logs by messages to the brokers' workers. */
 export class Logs {
   #workers
   #feed

@@ -8,6 +8,7 @@ import { allAccepted, covers, lossLines, unaccepted } from '../events/index.js'
 const RANGES_MAX = 100
 const RETRY_MS = 5000
 
+/** The lost records that brokers have reported, until the program accepts them. */
 export class Losses {
   /** @type {StoredLoss[]} */
   #list = []

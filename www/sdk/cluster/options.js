@@ -116,7 +116,7 @@ function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubU
 
 /**
  * @param {object | undefined} given
- * @returns {import('./settings.js').Asked['defaults']}
+ * @returns {import('./settings.js').RequestedSettings['defaults']}
  */
 function checkDefaults(given) {
   if (!given) return undefined

@@ -3,7 +3,8 @@
 import { KafkaJSNonRetriableError, coded } from '../base/index.js'
 
 /**
- * @typedef {object} Held
+ * A partition that has a replica on the broker that is being removed.
+ * @typedef {object} HostedPartition
  * @property {string} topic
  * @property {number} partition
  * @property {number} leader
@@ -74,7 +75,7 @@ async function partitionsOf(admin, model) {
 /**
  * Throws if the other brokers can't take over the partitions.
  * @param {number} id
- * @param {Held[]} partitions
+ * @param {HostedPartition[]} partitions
  * @param {number[]} others
  */
 function checkRoom(id, partitions, others) {

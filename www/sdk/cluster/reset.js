@@ -22,6 +22,7 @@ const CALLS_MAX = 50
 const CLIENT_METRICS = 16
 const CLIENT_METRICS_CONFIG = 7
 
+/** Carries out `cluster.reset`, with clients that it keeps from one call to the next. */
 export class Reset {
   #end
   #model
@@ -67,7 +68,7 @@ export class Reset {
    * Deletes all groups, the journal, and all topics but the internal ones. Resolves when no running broker has such a
    * topic, and a queue server runs again. No client is served between the deletion and the end of `fill`.
    * @template T
-   * @param {import('../files/restore.js').Refill<T>} refill
+   * @param {import('../files/restore.js').ResetHooks<T>} refill
    */
   async run({ check, fill, hasJournal }) {
     await check?.()

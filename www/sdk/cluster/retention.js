@@ -1,14 +1,18 @@
-// Which records `advanceTime` makes too old. The brokers' clock stays with that of their clients, which stamp the
-// records. So this remembers which records were there at each call: only those have aged by its step.
+// Decides which records `advanceTime` has made too old for their retention. The brokers' clock must stay in step with
+// that of their clients, which give records their timestamps. So this file remembers which records existed at each
+// call, because only those have aged by that call's step.
 import { isDateOff } from '../clocks/index.js'
 import { keyOf } from './logs.js'
 
 /** @import { LedPartition } from './logs.js' */
-/** @typedef {Awaited<ReturnType<import('./logs.js').Logs['listLed']>>} LedList */
+/**
+ * The partitions that have a leader, as `Logs.listLed` returns them.
+ * @typedef {Awaited<ReturnType<import('./logs.js').Logs['listLed']>>} LedList
+ */
 
 /**
  * The records of a partition that a call was the first to see.
- * @typedef {Object} Mark
+ * @typedef {Object} AgeMark
  * @property {number} end the offset after them
  * @property {number} date of the call, by the brokers' clock
  * @property {number} aheadMs the sum of the steps before the call
@@ -17,13 +21,14 @@ import { keyOf } from './logs.js'
 
 /**
  * The offset of a partition's first record whose timestamp is at least `time`, or else its end.
- * @typedef {(partition: LedPartition, time: number) => Promise<number>} FirstSince
+ * @typedef {(partition: LedPartition, time: number) => Promise<number>} OffsetForTime
  */
 
+/** The marks of all partitions, from which the age of their records follows. */
 export class Retention {
   /**
    * By partition, oldest first.
-   * @type {Map<string, Mark[]>}
+   * @type {Map<string, AgeMark[]>}
    */
   #marks = new Map()
 
@@ -51,7 +56,7 @@ export class Retention {
   /**
    * The offset of the first record that `retention.ms` still keeps.
    * @param {LedPartition} partition
-   * @param {{ date: number, aheadMs: number, retentionCheckMs: number, firstSince: FirstSince }} now
+   * @param {{ date: number, aheadMs: number, retentionCheckMs: number, firstSince: OffsetForTime }} now
    */
   async firstKept(partition, { date, aheadMs, retentionCheckMs, firstSince }) {
     const { retentionMs } = partition.log

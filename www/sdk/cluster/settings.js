@@ -5,7 +5,7 @@ import { TabmqOptionError, entriesOf } from '../base/index.js'
 /** @typedef {import('../index.js').ClusterSettings} Settings */
 /**
  * What the options of `createCluster` say of the settings. A config that is null goes back to its default.
- * @typedef {object} Asked
+ * @typedef {object} RequestedSettings
  * @property {Settings['profile']} [profile]
  * @property {Record<string, string | null>} config
  * @property {Settings & { store: boolean }} [defaults]
@@ -13,7 +13,7 @@ import { TabmqOptionError, entriesOf } from '../base/index.js'
 
 /**
  * For a tab that continues with the stored settings.
- * @type {Asked}
+ * @type {RequestedSettings}
  */
 export const UNCHANGED = Object.freeze({ profile: undefined, config: {} })
 
@@ -29,7 +29,7 @@ const withoutUnit = (name) => name.replace(/\.(ms|minutes|hours)$/, '')
 /**
  * The settings with which the brokers start, and whether to store them.
  * @param {Settings | null} stored
- * @param {Asked} asked
+ * @param {RequestedSettings} asked
  * @returns {{ settings: Settings, store: boolean }}
  */
 export function settle(stored, { profile, config, defaults }) {
@@ -47,7 +47,7 @@ export function settle(stored, { profile, config, defaults }) {
  * As in Kafka, config files count anew at each start: they replace all that earlier files have set. A start without
  * files keeps those configs, because it may only want to look at the data.
  * @param {{ settings: Settings | null, fromFiles?: Record<string, string> }} catalog
- * @param {Asked['config']} config
+ * @param {RequestedSettings['config']} config
  * @param {string[] | undefined} namesInFiles those of `config` that come from files
  * @returns {{ stored: Settings | null, fromFiles?: Record<string, string> }} stored: the settings that still count
  */
@@ -69,7 +69,7 @@ export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
 /**
  * The names of the settings that a tab has asked for, and the cluster does not have.
  * @param {Settings | null} stored
- * @param {Asked} asked
+ * @param {RequestedSettings} asked
  */
 export function unmet(stored, { profile, config }) {
   const names = Object.keys(config).filter((name) => config[name] !== (stored?.config[name] ?? null))
@@ -79,7 +79,7 @@ export function unmet(stored, { profile, config }) {
 /**
  * The values of the option `config`, as text.
  * @param {Record<string, unknown>} config
- * @returns {Asked['config']}
+ * @returns {RequestedSettings['config']}
  */
 export function configTexts(config) {
   const entries = entriesOf(config, 'config').map(([name, value]) => [name, value === null ? null : String(value)])

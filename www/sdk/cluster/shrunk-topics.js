@@ -1,6 +1,7 @@
 // Warns when a topic that `reset` has deleted is created automatically with fewer partitions than it had. An app that
 // stays up doesn't declare its topics again, and its producer would wait for partitions that no longer exist.
 
+/** Remembers how many partitions each deleted topic had. */
 export class ShrunkTopics {
   #model
 

@@ -1,5 +1,7 @@
-// One worker for each broker, and a MessageChannel for each pair of brokers. The page starts, connects and ends the
-// workers. Messages between brokers never pass through the page.
+// Runs each broker in a worker of its own, with a MessageChannel between each pair of brokers. The page that owns the
+// cluster starts, connects and ends the workers. Messages between brokers never pass through that page.
+//
+// The script that runs inside a worker is worker.js, and messages.d.ts lists the messages in both directions.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
 import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, because, coded, otherScript } from '../base/index.js'
 import { onPageCache, within } from '../platform/index.js'
@@ -18,8 +20,8 @@ const STORAGE_LATE = coded(
   { seconds: START_WAIT_MS / 1000 },
 )
 /**
- * The time in which a worker must close its storage before it is terminated, in ms. For browsers that would not close
- * it.
+ * The time in which a worker must close its storage before it is terminated, in ms. It applies only in browsers that
+ * keep the storage of a terminated worker locked.
  */
 const END_WAIT_MS = 1000
 const CLOSED = 'the cluster was closed'
@@ -28,61 +30,88 @@ const TEST_KIT_CLIENTS = ['tabmq-clock', 'tabmq-reset', 'tabmq-topics']
 const QUEUE_SERVER_CLIENTS = ['tabmq-queues', 'tabmq-streams']
 
 /**
+ * The part of a `Worker` that the cluster uses.
  * @typedef {import('../messages.js').To<import('../messages.js').ToBroker> & Pick<Worker, 'terminate' | 'onmessage' |
  *   'onerror'>} BrokerWorker
- * @typedef {string | import('../events.js').Coded | undefined} Reason
+ */
+
+/**
+ * Why a broker has failed or ended, as plain text or as a text with a code.
+ * @typedef {string | import('../events.js').Coded | undefined} EndReason
  */
 
 /** @param {{ reason: string, fenced?: boolean, dataDeleted?: boolean }} crash */
-const crashOf = ({ reason, fenced, dataDeleted }) =>
+const crashReason = ({ reason, fenced, dataDeleted }) =>
   fenced ? coded('ownerFenced', reason) : dataDeleted ? coded('storedDeleted', reason) : reason
 
+/** The workers of a cluster's brokers, and the connections to and between them. */
 export class Workers {
-  /** @type {Set<number>} Brokers whose storage did not answer when they last started. */
+  /**
+   * The brokers whose storage did not answer when they last started.
+   * @type {Set<number>}
+   */
   unanswered = new Set()
+
   ignoredConfigs = new IgnoredConfigs()
   links = new Links((id, message) => this.#workers.get(id)?.postMessage(message))
-  /** @type {Map<number, BrokerWorker>} Workers that have announced themselves. */
+
+  /**
+   * The workers that have reported `ready`, by broker id.
+   * @type {Map<number, BrokerWorker>}
+   */
   #workers = new Map()
 
   /**
-   * @type {Map<number, (reason: Reason) => void>} For each worker that has not announced itself yet, the function that
-   *   reports its failure.
+   * For each worker that has not reported `ready` yet, the function that makes its start fail.
+   * @type {Map<number, (reason: EndReason) => void>}
    */
-  #starting = new Map()
+  #failStart = new Map()
 
-  /** @type {Map<number, Promise<void>>} The starts of workers that are under way. */
+  /**
+   * The starts that are in progress, which concurrent calls of `start` share.
+   * @type {Map<number, Promise<void>>}
+   */
   #starts = new Map()
-  /** @type {Set<number>} Brokers that were killed silently: their connections stay open. */
+
+  /**
+   * The brokers that were killed silently, so that their connections stay open.
+   * @type {Set<number>}
+   */
   #silent = new Set()
 
   /**
-   * @type {Map<number, { worker: BrokerWorker, ended: Promise<void> }>} In a cluster in memory, the workers of ended
-   *   brokers. They have the brokers' data, as disks do, and run them again.
+   * The workers of ended brokers, in a cluster without persistent storage. Such a worker keeps its broker's data, as a
+   * disk would, and runs the broker again after a restart.
+   * @type {Map<number, { worker: BrokerWorker, ended: Promise<void> }>}
    */
-  #disks = new Map()
+  #memoryDisks = new Map()
 
-  /** @type {Map<number, number>} Each worker's wasm memory, in bytes. */
+  /**
+   * The size of each worker's wasm memory, in bytes.
+   * @type {Map<number, number>}
+   */
   #memory
+
   #connections = new Connections()
 
   /**
-   * @type {Map<number | string, import('../messages.js').ToBroker>} What a broker must know before it accepts TCP
-   *   clients: the users, and the addresses of each listener.
+   * The latest broadcast of each kind, such as the users and the addresses of each listener. A broker that starts gets
+   * them before it accepts TCP clients.
+   * @type {Map<number | string, import('../messages.js').ToBroker>}
    */
-  #forListeners = new Map()
+  #latestSettings = new Map()
 
   /**
-   * Acceptors that wait for their broker's start.
+   * The ports through which TCP connections will arrive, for brokers that have not started yet.
    * @type {Map<number, MessagePort[]>}
    */
   #acceptors = new Map()
 
   /**
-   * The tab of each reset or restore for which the clients wait.
+   * The tab of each reset or restore that is holding the clients' requests back.
    * @type {string[]}
    */
-  #holders = []
+  #holdingTabs = []
 
   #pool
   #module
@@ -123,6 +152,7 @@ export class Workers {
   }) {
     this.shrunkTopics = new ShrunkTopics(feed, closed)
     this.spareClients(false)
+
     this.#producerHost = producerHost
     this.#faults = faults
     faults.follow((message) => this.#workers.forEach((worker) => worker.postMessage(message)))
@@ -141,7 +171,7 @@ export class Workers {
   }
 
   /**
-   * True if the broker's worker has announced itself, and has not ended.
+   * True if the broker's worker has reported `ready`, and has not ended.
    * @param {number} id
    */
   isUp(id) {
@@ -161,7 +191,7 @@ export class Workers {
     return this.#silent.has(id)
   }
 
-  /** The brokers that accept connections, and the silent ones, which don't even refuse them. */
+  /** Lists the brokers that accept connections, and the silent ones, which neither accept nor refuse them. */
   reach() {
     return { up: [...this.#workers.keys()], silent: [...this.#silent] }
   }
@@ -177,28 +207,30 @@ export class Workers {
   }
 
   /**
-   * Starts a broker's worker and connects it to the others. Resolves when the worker has announced itself.
+   * Starts a broker's worker and connects it to the others. Resolves when the worker has reported `ready`.
    * @param {number} id
    */
   start(id) {
-    const start = this.#starts.get(id) ?? this.#start(id).finally(() => this.#starts.delete(id))
+    const start = this.#starts.get(id) ?? this.#startWorker(id).finally(() => this.#starts.delete(id))
     this.#starts.set(id, start)
     return start
   }
 
   /**
-   * As `start`, if the worker is not starting already.
+   * Does the work of `start`, which ensures that it runs only once at a time for each broker.
    * @param {number} id
    */
-  async #start(id) {
+  async #startWorker(id) {
     const reason = this.unanswered.delete(id) ? STORAGE_LATE : undefined
     this.#closed.throwIfAborted()
+
     const roles = this.#isVoter(id) ? ['broker', 'controller'] : ['broker']
     this.#feed.emit({
       type: 'workerState',
       broker: id,
       facts: { id, state: 'starting', roles, ...because(reason) },
     })
+
     const worker = await this.#workerFor(id).catch((reason) => {
       this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', ...because(reason) } })
       throw new TabmqStartError(coded('brokerNotStarted', 'Broker {id} did not start: {cause}', { id, cause: reason }))
@@ -207,10 +239,11 @@ export class Workers {
       this.#pool.release(worker)
       throw this.#closed.reason
     }
+
     await new Promise((resolve, reject) => {
-      const failed = (/** @type {Reason} */ reason) => {
+      const failed = (/** @type {EndReason} */ reason) => {
         clearTimeout(deadline)
-        this.#starting.delete(id)
+        this.#failStart.delete(id)
         if (reason === CLOSED && !this.#isInMemory) this.#pool.release(worker, () => endWhenReady(worker))
         else worker.terminate()
         this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', ...because(reason) } })
@@ -222,22 +255,25 @@ export class Workers {
         this.unanswered.add(id)
         failed(STORAGE_LATE)
       }, START_WAIT_MS)
-      this.#starting.set(id, failed)
+      this.#failStart.set(id, failed)
+
       worker.onerror = (event) => {
         event.preventDefault()
         if (this.#workers.get(id) === worker) this.#crashed(id, event.message)
         else failed(event.message ?? coded('scriptNotLoaded', 'its script could not be loaded'))
       }
+
       worker.onmessage = ({ data: message }) => {
         /** @type {import('../messages.js').FromBroker} */
         const data = message
         if ((data.type === 'ready' || data.type === 'failed') && data.version !== MESSAGES_VERSION)
           return failed(otherScript('worker.js'))
+
         switch (data.type) {
           case 'ready':
             clearTimeout(deadline)
             if (this.#silent.delete(id)) this.#connections.hangUp(id)
-            this.#starting.delete(id)
+            this.#failStart.delete(id)
             this.#workers.set(id, worker)
             resolve(undefined)
             break
@@ -245,9 +281,9 @@ export class Workers {
             failed(data.coded ?? data.reason)
             break
           case 'crashed':
-            if (this.#workers.get(id) === worker) this.#crashed(id, crashOf(data), data.fenced)
-            else if (data.fenced || data.dataDeleted) failed(crashOf(data))
-            // So far the broker has only read what it had stored.
+            if (this.#workers.get(id) === worker) this.#crashed(id, crashReason(data), data.fenced)
+            else if (data.fenced || data.dataDeleted) failed(crashReason(data))
+            // Before `ready`, a broker does nothing but read its storage, so that must be what has failed.
             else failed(coded('storageNotRead', "storage can't be read: {cause}", { cause: data.reason }))
             if (data.fenced) this.#fenced()
             if (data.dataDeleted) this.#dataDeleted()
@@ -281,19 +317,23 @@ export class Workers {
             break
         }
       }
+
       const config = this.#configOf(id)
       worker.postMessage({ type: 'open', version: MESSAGES_VERSION, module: this.#module, config, pulse: this.#pulse })
     })
+
     this.#faults.tell((message) => worker.postMessage(message))
-    for (const message of this.#forListeners.values()) worker.postMessage(message)
+    for (const message of this.#latestSettings.values()) worker.postMessage(message)
     for (const port of this.#acceptors.get(id)?.splice(0) ?? []) worker.postMessage({ type: 'addAcceptor' }, [port])
-    for (const [other, peer] of this.#workers) {
-      if (other === id) continue
+
+    // Each pair of brokers gets a channel of its own, to which any injected network faults apply at once.
+    for (const [peerId, peer] of this.#workers) {
+      if (peerId === id) continue
       const { port1, port2 } = new MessageChannel()
-      worker.postMessage({ type: 'connectPeer', broker: other }, [port1])
+      worker.postMessage({ type: 'connectPeer', broker: peerId }, [port1])
       peer.postMessage({ type: 'connectPeer', broker: id }, [port2])
-      this.links.apply(id, other)
-      this.links.apply(other, id)
+      this.links.apply(id, peerId)
+      this.links.apply(peerId, id)
     }
   }
 
@@ -303,19 +343,20 @@ export class Workers {
    * @returns {Promise<BrokerWorker>}
    */
   async #workerFor(id) {
-    const disk = this.#disks.get(id)
+    const disk = this.#memoryDisks.get(id)
     if (!disk) {
       const worker = await this.#pool.take(`tabmq broker ${id}`)
-      return this.#isInMemory ? worker : endingWithPage(worker)
+      return this.#isInMemory ? worker : terminateOnPageCache(worker)
     }
+
     await within(START_WAIT_MS, disk.ended, () => new Error('its worker does not answer'))
-    this.#disks.delete(id)
+    this.#memoryDisks.delete(id)
     return disk.worker
   }
 
   /**
    * @param {number} id
-   * @param {Reason} reason
+   * @param {EndReason} reason
    */
   #crashed(id, reason, isFenced = false) {
     this.end(id, 'crashed', { reason, isBroken: !isFenced })
@@ -326,25 +367,28 @@ export class Workers {
    * `silent`.
    * @param {number} id
    * @param {'crashed' | 'stopped'} state
-   * @param {{ silent?: boolean, reason?: Reason, comesBack?: boolean, isBroken?: boolean }} [how] comesBack: keeps what
-   *   the broker has stored in memory; isBroken: its wasm can't run another broker
+   * @param {{ silent?: boolean, reason?: EndReason, comesBack?: boolean, isBroken?: boolean }} [how] `comesBack`
+   *   keeps what the broker has stored in memory, and `isBroken` says that its wasm can't run another broker
    */
   end(id, state, { silent = false, reason, comesBack = false, isBroken = false } = {}) {
     const worker = this.#workers.get(id)
     if (!worker) return
     this.#workers.delete(id)
-    if (comesBack && this.#isInMemory) this.#disks.set(id, { worker, ended: endBroker(worker) })
+
+    if (comesBack && this.#isInMemory) this.#memoryDisks.set(id, { worker, ended: endBroker(worker) })
     else if (isBroken || this.#isInMemory || !this.#pool.keepsWorkers) endWorker(worker)
     else this.#pool.release(worker, () => endBroker(worker))
+
     if (silent) {
       this.#silent.add(id)
-      // Or peers that sleep would never notice.
+      // The links are cut explicitly, because an idle peer would otherwise never notice that the broker is gone.
       for (const peer of this.#workers.values())
         peer.postMessage({ type: 'setLink', broker: id, cut: true, delayMs: 0, lossRatio: 0 })
     } else {
       for (const peer of this.#workers.values()) peer.postMessage({ type: 'disconnectPeer', broker: id })
       this.#connections.hangUp(id)
     }
+
     this.#feed.emit({ type: 'workerState', broker: id, facts: { state, quorumRole: '', ...because(reason) } })
   }
 
@@ -360,10 +404,10 @@ export class Workers {
    */
   remove(id) {
     this.unanswered.delete(id)
-    this.#starting.get(id)?.('the broker was removed')
+    this.#failStart.get(id)?.('the broker was removed')
     this.end(id, 'stopped')
-    this.#disks.get(id)?.worker.terminate()
-    this.#disks.delete(id)
+    this.#memoryDisks.get(id)?.worker.terminate()
+    this.#memoryDisks.delete(id)
   }
 
   /**
@@ -382,10 +426,10 @@ export class Workers {
   }
 
   endAll() {
-    for (const failed of [...this.#starting.values()]) failed(CLOSED)
+    for (const failed of [...this.#failStart.values()]) failed(CLOSED)
     for (const id of [...this.#workers.keys()]) this.end(id, 'stopped')
-    for (const { worker } of this.#disks.values()) worker.terminate()
-    this.#disks.clear()
+    for (const { worker } of this.#memoryDisks.values()) worker.terminate()
+    this.#memoryDisks.clear()
     this.#connections.hangUpAll()
   }
 
@@ -413,7 +457,7 @@ export class Workers {
    * @param {[number, string][]} hosts
    */
   advertise(ports, hosts, listener = 0) {
-    this.#tellAll(listener, { type: 'advertise', ports, hosts, listener })
+    this.#broadcast(listener, { type: 'advertise', ports, hosts, listener })
   }
 
   /**
@@ -421,49 +465,50 @@ export class Workers {
    * @param {[name: string, password: string, mechanism?: string][]} users
    */
   setUsers(users) {
-    this.#tellAll('users', { type: 'setUsers', users, saltKey: crypto.getRandomValues(new Uint8Array(32)) })
+    this.#broadcast('users', { type: 'setUsers', users, saltKey: crypto.getRandomValues(new Uint8Array(32)) })
   }
 
   /**
-   * Also tells the brokers that start later.
+   * Sends a message to all brokers, including those that start later. It replaces the last message with the same key.
    * @param {number | string} key
    * @param {import('../messages.js').ToBroker} message
    */
-  #tellAll(key, message) {
-    this.#forListeners.set(key, message)
+  #broadcast(key, message) {
+    this.#latestSettings.set(key, message)
     for (const worker of this.#workers.values()) worker.postMessage(message)
   }
 
   /** @param {string[]} streams */
   hideQueueTopics(streams) {
-    this.#tellAll('hidden', { type: 'hideQueueTopics', streams })
+    this.#broadcast('hidden', { type: 'hideQueueTopics', streams })
   }
 
   /**
-   * Tells all brokers which clients are hit only by the faults that name them.
+   * Tells all brokers which clients are exempt from injected faults, except from those that name their client id.
    * @param {boolean} withQueueServer
    */
   spareClients(withQueueServer) {
     const clientIds = [...TEST_KIT_CLIENTS, ...(withQueueServer ? QUEUE_SERVER_CLIENTS : [])]
-    this.#tellAll('spared', { type: 'spareClients', clientIds })
+    this.#broadcast('spared', { type: 'spareClients', clientIds })
   }
 
   /** @param {string[]} hosts */
   setEndedHosts(hosts) {
-    this.#tellAll('ended', { type: 'setEndedHosts', hosts })
+    this.#broadcast('ended', { type: 'setEndedHosts', hosts })
   }
 
   /**
-   * Begins or ends one hold of the clients.
-   * @param {string} tab its host
+   * Begins or ends a hold, during which the brokers serve only the clients of a reset or a restore.
+   * @param {string} tab the host name of the tab that resets or restores
    * @param {boolean} isHeld
    * @param {boolean} [isUnbounded] lifts `memoryBytes` during the hold
    */
   holdClients(tab, isHeld, isUnbounded) {
-    if (isHeld) this.#holders.push(tab)
-    else if (this.#holders.includes(tab)) this.#holders.splice(this.#holders.indexOf(tab), 1)
-    const except = this.#holders.length > 0 ? REPLACING_CLIENTS : undefined
-    this.#tellAll('held', { type: 'holdClients', except, isUnbounded: isHeld && isUnbounded })
+    if (isHeld) this.#holdingTabs.push(tab)
+    else if (this.#holdingTabs.includes(tab)) this.#holdingTabs.splice(this.#holdingTabs.indexOf(tab), 1)
+
+    const except = this.#holdingTabs.length > 0 ? REPLACING_CLIENTS : undefined
+    this.#broadcast('held', { type: 'holdClients', except, isUnbounded: isHeld && isUnbounded })
   }
 
   /** @type {import('../net/listeners.js').Door['addAcceptor']} */
@@ -477,7 +522,7 @@ export class Workers {
    * Passes the broker's end of a connection to the broker.
    * @param {number} id
    * @param {MessagePort} end
-   * @param {string} host the client's
+   * @param {string} host the client's host name
    * @param {string} [reached] for a client that came through TCP, the address at which it has reached the broker. The
    *   broker names all brokers by this address and their ports, as Kafka does for each of its listeners
    */
@@ -496,24 +541,25 @@ export class Workers {
    */
   disconnectHost(host) {
     for (const worker of this.#workers.values()) worker.postMessage({ type: 'disconnectHost', host })
-    while (this.#holders.includes(host)) this.holdClients(host, false)
+    while (this.#holdingTabs.includes(host)) this.holdClients(host, false)
   }
 }
 
 /**
- * The pool may give a worker out many times.
+ * The workers that `terminateOnPageCache` has seen. The pool may hand out the same worker many times.
  * @type {WeakSet<BrokerWorker>}
  */
-const endWithPage = new WeakSet()
+const watchedWorkers = new WeakSet()
 
 /**
  * Terminates a worker when its page enters the back/forward cache, even if the worker is closing its storage. If it
  * were frozen during a transaction, no other page could open that storage.
  * @param {BrokerWorker} worker
  */
-function endingWithPage(worker) {
-  if (endWithPage.has(worker)) return worker
-  endWithPage.add(worker)
+function terminateOnPageCache(worker) {
+  if (watchedWorkers.has(worker)) return worker
+  watchedWorkers.add(worker)
+
   const terminate = worker.terminate.bind(worker)
   const unlisten = onPageCache(() => worker.terminate())
   worker.terminate = () => {
@@ -534,7 +580,7 @@ function endWorker(worker) {
 }
 
 /**
- * As `endBroker`, for one that is still starting.
+ * Like `endBroker`, for a broker that is still starting.
  * @param {BrokerWorker} worker
  * @returns {Promise<void>}
  */
@@ -554,7 +600,7 @@ function endWhenReady(worker) {
  */
 function endBroker(worker) {
   return new Promise((resolve) => {
-    // For all others the broker has already ended, so later errors are ignored.
+    // The rest of the cluster already treats the broker as ended, so later errors are ignored.
     worker.onerror = (event) => event.preventDefault()
     worker.onmessage = ({ data }) => {
       if (data.type === 'ended') resolve()

@@ -23,6 +23,7 @@ export function pageUrl(element, { src, lang = element.closest('[lang]')?.getAtt
   return url
 }
 
+/** The iframe of one embedded playground. */
 export class PageFrame {
   #parent
   #parts

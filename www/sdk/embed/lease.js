@@ -2,7 +2,8 @@
 import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError, recordTraffic } from '../base/index.js'
 
 /**
- * @typedef {(end: () => unknown) => () => void} Own registers a clean-up, and returns a function that unregisters it
+ * Registers a clean-up, and returns a function that unregisters it.
+ * @typedef {(end: () => unknown) => () => void} AddCleanup
  */
 
 /**
@@ -23,7 +24,7 @@ export function checkCluster(cluster) {
  * @returns {import('./types.js').Lease}
  */
 export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
-  /** @type {Own} */
+  /** @type {AddCleanup} */
   const own = (end) => {
     const listener = () => Promise.resolve(end()).catch(() => {})
     if (signal.aborted) listener()
@@ -85,7 +86,7 @@ const isolated = (listener) => (/** @type {T} */ event) => {
 /**
  * The queues stay open, because the app shares them.
  * @param {import('../amqp.js').Queues} queues
- * @param {Own} own
+ * @param {AddCleanup} own
  */
 function leaseQueues(queues, own) {
   return override(queues, {
@@ -109,7 +110,7 @@ function leaseQueues(queues, own) {
 /**
  * Registers a clean-up that the page may also call earlier.
  * @template T
- * @param {Own} own
+ * @param {AddCleanup} own
  * @param {(options?: T) => void} end
  */
 function owned(own, end) {

@@ -9,6 +9,7 @@ import { unpack } from './packed-data.js'
  * @property {AbortSignal} signal
  */
 
+/** A stand-in for a `Worker` whose script is still loading. */
 export class DeferredWorker {
   /** @type {((event: MessageEvent) => void) | null} */
   onmessage = null

@@ -47,6 +47,7 @@ const OF_REPLICAS = new Set(['partitionRole', 'partitionProgress', 'logSegments'
 /** The most reports that are kept for a deleted topic. */
 const LATE_MAX = 200
 
+/** The brokers, topics, groups and transactions, which `apply` updates with each event. */
 export class ClusterModel {
   /**
    * The reports on replicas that arrived after their topic was deleted. A broker that was down then still starts these

@@ -16,6 +16,7 @@ const NOTHING_LEFT_OUT = new Float64Array()
  * @property {boolean} [commits]
  */
 
+/** The transactions that are open while one partition is imported. */
 export class ImportedTransactions {
   #parts
   /** @type {ReturnType<typeof Kafka.openCopier>[]} */

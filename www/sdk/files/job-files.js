@@ -11,7 +11,10 @@ import { piecesOf } from './segments.js'
 const BODY_BYTES_MAX = 16 << 20
 
 /** @typedef {import('./manifest.js').JobFile} JobFile */
-/** @typedef {JobFile & { file: import('../zip/format.js').Readable }} Saved */
+/**
+ * A job's file as the manifest lists it, with its entry in the archive.
+ * @typedef {JobFile & { file: import('../zip/format.js').Readable }} SavedJobFile
+ */
 
 /**
  * Adds the files to a .zip, while no job is added or removed.
@@ -86,7 +89,7 @@ function checkRoom(bytes) {
 /**
  * Returns the number of jobs whose files the snapshot lacks.
  * @param {import('./restore.js').Topic} journal
- * @param {Saved[]} all
+ * @param {SavedJobFile[]} all
  * @param {boolean} areInJournal true if the cluster keeps them there
  */
 export function checkJobFiles(journal, all, areInJournal) {
@@ -102,7 +105,7 @@ export function checkJobFiles(journal, all, areInJournal) {
 /**
  * The journal's jobs that have their files in the snapshot.
  * @param {import('./restore.js').Topic} journal
- * @param {Saved[]} all
+ * @param {SavedJobFile[]} all
  */
 function jobsIn({ files, facts }, all) {
   const jobs = new JobsWithFiles()
@@ -123,7 +126,7 @@ function jobsIn({ files, facts }, all) {
  * Stores the files, and keeps them while `work` restores their jobs.
  * @template T
  * @param {string} cluster
- * @param {Saved[]} all
+ * @param {SavedJobFile[]} all
  * @param {() => Promise<T>} work
  * @param {AbortSignal} [signal]
  */
@@ -148,7 +151,7 @@ export function withJobFiles(cluster, all, work, signal) {
  * Writes the messages of a restored journal again, with their files.
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {import('./restore.js').Topic} journal
- * @param {Saved[]} all
+ * @param {SavedJobFile[]} all
  * @param {{ time: number, signal?: AbortSignal }} options time: of the records
  */
 export async function putIntoJournal(cluster, journal, all, { time, signal }) {

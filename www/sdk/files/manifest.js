@@ -80,7 +80,7 @@ export function manifestIn(paths) {
 /**
  * Reads the manifest, and returns it with each topic's files, by their path in the topic.
  * @param {Files} files
- * @returns {{ manifest: Manifest, files: Record<string, Files>, jobFiles: import('./job-files.js').Saved[] }}
+ * @returns {{ manifest: Manifest, files: Record<string, Files>, jobFiles: import('./job-files.js').SavedJobFile[] }}
  */
 export function read(files) {
   const found = manifestIn(Object.keys(files))

@@ -1,5 +1,5 @@
-// What would make a restore fail while it writes, as far as that can be known before a reset deletes the cluster's
-// data.
+// Checks in advance for what would make a restore fail while it writes, because by then a reset has deleted the
+// cluster's data.
 import { ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { checkRoom, tooLarge } from './room.js'
 

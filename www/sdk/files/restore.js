@@ -49,23 +49,24 @@ const WHILE_WRITING = {
 }
 /** So many positions are far less than a batch. */
 const POSITIONS_AT_ONCE = 5000
-/** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
+/** The longest wait for a broker to learn of new configs, and the pause between two polls, in ms. */
 const LEARN_MS = 2000
 const LOOK_MS = 1
 
 /**
  * What a reset does around its deletion. `check` may still refuse, and `fill` writes the new data.
  * @template T
- * @typedef {object} Refill
+ * @typedef {object} ResetHooks
  * @property {() => Promise<void>} [check]
  * @property {() => Promise<T>} fill
  * @property {boolean} [hasJournal]
  */
 /**
+ * What a restore needs of the cluster into which it writes.
  * @typedef {Object} Target
  * @property {import('./snapshot.js').HoldQueues} holdQueues
  * @property {import('./running-app.js').HoldClients | undefined} holdClients only if the restore follows a reset
- * @property {<T>(refill: Refill<T>) => Promise<T>} reset
+ * @property {<T>(refill: ResetHooks<T>) => Promise<T>} reset
  * @property {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  * @property {import('./unfinished.js').UnfinishedRestores} unfinished
  * @property {() => Promise<number | undefined>} memoryBytes the most that a broker can store, if the cluster is in
@@ -132,11 +133,11 @@ export async function restore(cluster, file, given, target) {
       if (topic === JOURNAL_TOPIC) jobsWithoutFiles = checkJobFiles(topics[index], jobFiles, !storedAs)
     }
     const began = Date.now()
-    /** @type {import('./room.js').Placed[]} */
+    /** @type {import('./room.js').PlacedLog[]} */
     let placed = []
     const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
     const change = async (/** @type {() => Promise<void>} */ commit) => {
-      const restoring = new Restoring(cluster, admin, followsReset, signal)
+      const restoring = new RestoreWriter(cluster, admin, followsReset, signal)
       try {
         await restoring.makeRoom(replaced)
         for (const [index, topic] of topics.entries()) {
@@ -172,7 +173,7 @@ export async function restore(cluster, file, given, target) {
     }
     const hasJournal = topics.some(({ topic }) => topic === JOURNAL_TOPIC)
     const fill = async (isEmpty = true) => {
-      // The clients were served since the first look.
+      // The clients were served since the first check.
       if (followsReset) replaced = await inTheWay(admin, manifest)
       if (hasJournal) await makeRoomForJournal(admin, isEmpty)
       return storedAs && jobFiles.length > 0 ? withJobFiles(storedAs, jobFiles, write, signal) : write()
@@ -214,7 +215,7 @@ function afterReset(cause, signal) {
  * @param {number} began
  */
 async function planOf(admin, topics, groups, began) {
-  /** @type {import('./unfinished.js').Step[]} */
+  /** @type {import('./unfinished.js').RestoreLogEntry[]} */
   const steps = topics.map(({ topic, facts }) => ({
     topic,
     newest: facts.partitions.reduce((latest, { newest }) => Math.max(latest, newest), began),
@@ -263,7 +264,7 @@ function unzipped(file, signal) {
 }
 
 /** Writes checked topics and groups, and remembers how to undo that. */
-class Restoring {
+class RestoreWriter {
   #cluster
   #admin
   #followsReset
@@ -316,7 +317,7 @@ class Restoring {
 
   /**
    * @param {Topic} entry
-   * @param {import('./room.js').Placed[]} placed empty if the controller chooses the brokers
+   * @param {import('./room.js').PlacedLog[]} placed empty if the controller chooses the brokers
    */
   async topic({ topic, replicationFactor, configs: own, partitions, files, facts }, placed) {
     const admin = this.#admin

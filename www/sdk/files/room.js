@@ -1,4 +1,4 @@
-// Whether a snapshot's records fit into the cluster once a reset has emptied it.
+// Checks whether a snapshot's records will fit into the cluster once a reset has emptied it.
 import { JOURNAL_TOPIC, QUEUE_LINK, TabmqSnapshotError, breaks } from '../base/index.js'
 import { fitsQuota } from './browser-room.js'
 import { folderRoom } from './folder-room.js'
@@ -8,6 +8,7 @@ import { countBelow, piecesOf } from './segments.js'
 /** @import { GroupEntry } from './manifest.js' */
 /** @import { Topic } from './restore.js' */
 /**
+ * The size of one partition in a snapshot.
  * @typedef {object} Log
  * @property {string} topic
  * @property {number} partition
@@ -15,7 +16,10 @@ import { countBelow, piecesOf } from './segments.js'
  * @property {number} bytes
  * @property {number} batches
  */
-/** @typedef {Log & { replicas: number[] }} Placed */
+/**
+ * A partition with the brokers that will hold its replicas.
+ * @typedef {Log & { replicas: number[] }} PlacedLog
+ */
 
 /** What each batch takes beside itself, in bytes: see src/kafka/log/seal.rs. */
 const SEAL_BYTES = 4
@@ -28,7 +32,7 @@ const CHUNK_BYTES = 104
  * @param {ClusterTab} cluster
  * @param {{ topics: Topic[], groups: GroupEntry[], jobFiles: { bytes: number }[], signal?: AbortSignal }} snapshot
  * @param {number | undefined} memoryBytes of each broker, if the cluster is in memory
- * @returns {Promise<Placed[]>}
+ * @returns {Promise<PlacedLog[]>}
  */
 export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, memoryBytes) {
   const { storedAs } = cluster[QUEUE_LINK]

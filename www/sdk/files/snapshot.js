@@ -37,7 +37,7 @@ const FILE_BYTES_MAX = 2 << 20
 const NAME = 'the snapshot'
 const COORDINATED = ['__consumer_offsets', '__transaction_state']
 export const OPTIONS = { signal: abortSignal, onProgress: func }
-/** The time in which a committed transaction must have its markers, and the pause between two looks, in ms. */
+/** The time in which a committed transaction must have its markers, and the pause between two polls, in ms. */
 const MARKERS_MS = 30000
 const LOOK_MS = 2
 
@@ -45,6 +45,7 @@ const LOOK_MS = 2
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
 /** @typedef {import('./saved-partition.js').Output} Output */
 /**
+ * A group's committed offset for one partition.
  * @typedef {object} Commit
  * @property {number} partition
  * @property {string} offset

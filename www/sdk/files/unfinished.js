@@ -13,16 +13,17 @@ const CONFIGS = { 'min.insync.replicas': '1', 'max.message.bytes': '1048576' }
 const STEPS_AT_ONCE = 1000
 /** A tab that was just closed may keep its lock for this long, in ms. */
 const LOCK_WAIT_MS = 2000
-/** The longest wait for a broker to learn of a deletion, and the pause between two looks, in ms. */
+/** The longest wait for a broker to learn of a deletion, and the pause between two polls, in ms. */
 const LEARN_MS = 2000
 const LOOK_MS = 1
 
 /**
  * `newest`: no restored record of the topic has a later timestamp. `configs`: the group's values before the restore.
  * @typedef {{ topic: string, newest: number } | { group: string, isNew: boolean, configs: Record<string, string | null>
- *   } | { done: true }} Step
+ *   } | { done: true }} RestoreLogEntry
  */
 
+/** Records each restore of a cluster while it runs, and undoes one that was interrupted. */
 export class UnfinishedRestores {
   #cluster
   #feed
@@ -129,7 +130,7 @@ export class UnfinishedRestores {
    * Runs `work` with its plan on record. If `work` fails, it has undone its changes, or its error is `leftOver`.
    * @template T
    * @param {Admin} admin
-   * @param {() => Promise<Step[]>} plan
+   * @param {() => Promise<RestoreLogEntry[]>} plan
    * @param {(commit: () => Promise<void>) => Promise<T>} work calls `commit` as its last step
    */
   async recorded(admin, plan, work) {
@@ -142,7 +143,7 @@ export class UnfinishedRestores {
     ]
     if (!(await admin.createTopics({ topics }))) throw new TabmqSnapshotError('topicsExist', { names: [RESTORE_TOPIC] })
     const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer({ allowAutoTopicCreation: false })
-    const write = (/** @type {Step[]} */ some) =>
+    const write = (/** @type {RestoreLogEntry[]} */ some) =>
       producer.send({
         topic: RESTORE_TOPIC,
         acks: -1,
@@ -223,7 +224,7 @@ export class UnfinishedRestores {
   /**
    * The steps to undo. Null if the topic is a program's own.
    * @param {Admin} admin
-   * @returns {Promise<Step[] | null>}
+   * @returns {Promise<RestoreLogEntry[] | null>}
    */
   async #read(admin) {
     // Unlike a fetch, this waits until a new leader knows its high watermark.
@@ -233,7 +234,7 @@ export class UnfinishedRestores {
     )
     const records = logs.flatMap(([, bytes]) => decodeBatches(bytes)).flatMap(({ messages }) => messages)
     if (records.some(({ key }) => key?.text() !== KEY)) return null
-    /** @type {Step[]} */
+    /** @type {RestoreLogEntry[]} */
     const steps = records.map(({ value }) => JSON.parse(String(value?.text())))
     return steps.some((step) => 'done' in step) ? [] : steps
   }
@@ -277,7 +278,7 @@ async function hasLater(admin, topic, timestamp) {
 /**
  * A group stays if it has members, or offsets in other topics.
  * @param {Admin} admin
- * @param {Step[]} steps
+ * @param {RestoreLogEntry[]} steps
  * @param {Set<string>} deleted topics
  */
 async function undoGroups(admin, steps, deleted) {

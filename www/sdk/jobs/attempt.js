@@ -1,4 +1,4 @@
-// One run of a job.
+// One attempt to run a job's handler.
 import { TabmqOptionError } from '../base/index.js'
 
 /** The shortest time between two reports of progress, in ms. */
@@ -16,6 +16,7 @@ const SIGNAL = {
   configurable: true,
 }
 
+/** The state of a running attempt, and the signal that aborts it. */
 export class Attempt {
   /** Of its delivery. 0 once the job is lost, because the next server may give that tag to another job. */
   tag

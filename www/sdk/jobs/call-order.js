@@ -1,5 +1,6 @@
 // Calls keep their order, although storing files takes time. Only those for the same job wait for a video.
 
+/** Holds a call back until the earlier calls that it must follow have been sent. */
 export class CallOrder {
   /**
    * Resolves when the earlier calls are with the connection.

@@ -35,6 +35,7 @@ const OTHER_VERSION = 'another tab has a different version of tabmq'
  * @property {boolean} [isRepeat]
  */
 /**
+ * A request that has not been answered yet.
  * @typedef {object} Call
  * @property {Request} request
  * @property {import('./data.js').Body} [body]
@@ -49,6 +50,7 @@ const OTHER_VERSION = 'another tab has a different version of tabmq'
 /** @type {Parts} */
 const NO_PARTS = { jobs: [], rows: [], total: 0, ids: [] }
 
+/** Sends calls in the jobs' protocol, and matches the replies with them. */
 export class Connection {
   #link
   #hello
@@ -107,7 +109,7 @@ export class Connection {
    * @param {import('../messages.js').JobsLink} link
    * @param {() => { name: string, note: string, listens?: boolean }} hello note: the client's name
    * @param {{ opened: () => void, lost?: () => void, refused?: (reason: string) => void,
-   *   heard: (news: import('./frames.js').News) => void }} on
+   *   heard: (news: import('./frames.js').ServerEvent) => void }} on
    */
   constructor(link, hello, on) {
     link.closed.throwIfAborted()
@@ -193,7 +195,7 @@ export class Connection {
 
   #connect() {
     this.#resets = this.#link.resets?.()
-    const read = frameReader((response) => stream === this.#stream && this.#heard(response))
+    const read = frameReader((response) => stream === this.#stream && this.#handleResponse(response))
     /** @type {PortStream} */
     const stream = new PortStream(this.#link.connect(), {
       data: (chunk) => {
@@ -213,7 +215,7 @@ export class Connection {
   }
 
   /** @param {import('./frames.js').Response} response */
-  #heard(response) {
+  #handleResponse(response) {
     if (response.type === 'ping') return this.post({ op: 'pong' })
     if (response.type === 'pause')
       this.#paused = { pause: response, until: Date.now() + response.leftMs, resets: this.#link.resets?.() }

@@ -14,6 +14,7 @@ const NEWLINE = 10
 const VIEW = /^((Big)?(Int|Uint|Float)\d+(Clamped)?Array|DataView)$/
 
 /**
+ * Describes binary data that was taken out of a job's JSON, and where it belongs.
  * @typedef {object} Attachment
  * @property {string[]} path
  * @property {string} kind
@@ -23,13 +24,14 @@ const VIEW = /^((Big)?(Int|Uint|Float)\d+(Clamped)?Array|DataView)$/
  * @property {number} [lastModified]
  */
 /**
+ * The body of a message, in parts, with their total size.
  * @typedef {object} Body
  * @property {(Uint8Array | Blob)[]} parts
  * @property {number} size
  */
 /**
  * The files, and the body without them.
- * @typedef {object} Apart
+ * @typedef {object} SplitBody
  * @property {Body} body
  * @property {Blob[]} blobs
  */
@@ -41,7 +43,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true })
  * Copies bytes, because the caller may change them. Blobs are read later.
  * @param {unknown} data
  * @param {boolean} storesFiles
- * @returns {Body & { contentType: string, apart?: Apart }}
+ * @returns {Body & { contentType: string, apart?: SplitBody }}
  */
 export function encode(data, storesFiles) {
   if (data === undefined) throw new TabmqOptionError('data', 'is missing')

@@ -3,6 +3,7 @@
 /** Failures that follow a warning within this time are counted, and share the next one. In ms. */
 const QUIET_MS = 10_000
 
+/** Collects failed jobs, and limits how many warnings they cause. */
 export class FailureLog {
   #name
   #count = 0

@@ -14,7 +14,10 @@ const CAUSES_MAX = 3
  * @property {number} [status]
  * @property {number} [waitMs]
  */
-/** @typedef {Failure | { result: unknown }} Outcome */
+/**
+ * How an attempt has ended: with a failure, or with the handler's result.
+ * @typedef {Failure | { result: unknown }} Outcome
+ */
 
 /**
  * By the outbox's rules.
@@ -122,11 +125,11 @@ const isInstance = (error, Class) => safely(() => error instanceof Class)
 /**
  * A handler may throw anything, even a value whose getters throw.
  * @template T
- * @param {() => T} look
+ * @param {() => T} read
  */
-function safely(look) {
+function safely(read) {
   try {
-    return look()
+    return read()
   } catch {
     return undefined
   }

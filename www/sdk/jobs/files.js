@@ -10,6 +10,7 @@ const LONG_BYTES = 128 << 20
 
 /** @typedef {import('./connection.js').Connection} Connection */
 
+/** Stores and reads the files of jobs, and deletes those that no job needs any more. */
 export class Files {
   #link
   #stored

@@ -1,8 +1,10 @@
-// The frames of src/queues/server/jobs/frame.rs.
+// Encodes the requests and decodes the responses of the jobs' protocol. src/queues/server/jobs/frame.rs is the server's
+// side.
 
 const LENGTHS_BYTES = 8
 
 /**
+ * A call to the server. Which fields it has depends on `op`.
  * @typedef {object} Request
  * @property {string} op
  * @property {number} [call]
@@ -32,7 +34,10 @@ const LENGTHS_BYTES = 8
  * @property {boolean} isManual
  * @property {number | null} status
  * @property {number} leftMs
- *
+ */
+
+/**
+ * A job as the server sends it.
  * @typedef {object} Delivery
  * @property {'job'} type
  * @property {number} call
@@ -45,13 +50,17 @@ const LENGTHS_BYTES = 8
  * @property {string | null} failure
  * @property {number} interruptions
  * @property {Uint8Array} body
- *
+ */
+
+/**
+ * One job in a list, as the array that the server sends.
  * @typedef {[added: number, message: number, state: number, progress: string]} Row
  * @typedef {Delivery | { type: 'counts', counts: number[] } | { type: 'cancelled', tag: number }
  *   | { type: 'claimed', added: number, tag: number } | { type: 'kept', id: string } | ({ type: 'pause' } & Pause)
  *   | { type: 'progress' | 'failed', id: string, note: string }
- *   | { type: 'done', id: string, note: string, status: number | null, body: Uint8Array }} News
- * @typedef {News | { type: 'reply', call: number, ok: boolean } | { type: 'refusal', call: number, reason: string }
+ *   | { type: 'done', id: string, note: string, status: number | null, body: Uint8Array }} ServerEvent
+ * @typedef {ServerEvent | { type: 'reply', call: number, ok: boolean }
+ *   | { type: 'refusal', call: number, reason: string }
  *   | { type: 'rows', call: number, rows: Row[], total: number } | { type: 'unused', call: number, ids: string[] }
  *   | { type: 'ping' }} Response
  */

@@ -4,6 +4,7 @@
 /** The longest wait, in ms. The lock's holder may be frozen. */
 const WAIT_MS = 5000
 
+/** The Web Locks that keep workers waiting until a new server has been told of pauses and running jobs. */
 export class Handover {
   #lock
 

@@ -1,4 +1,4 @@
-// The object that `openJobs` gives.
+// The object that `openJobs` returns.
 import { JOBS_LINK, QUEUE_LINK, TabmqOptionError, check, messageOf } from '../base/index.js'
 import { Store } from '../outbox/index.js'
 import { PIECE_BYTES, persist, randomText } from '../platform/index.js'
@@ -27,6 +27,7 @@ const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 /** @typedef {ReturnType<Api['getSnapshot']>} Counts */
 /** @typedef {import('./connection.js').Reply} Reply */
 
+/** The implementation of the public `Jobs` in jobs.d.ts. */
 export class Jobs {
   #link
   #rules
@@ -103,7 +104,7 @@ export class Jobs {
     this.#rules = { ...jobRules(defaults), id: ID }
     this.#connection = new Connection(link, () => ({ name, note: name, listens: this.#listens }), {
       opened: () => this.#opened(),
-      heard: (news) => this.#heard(news),
+      heard: (news) => this.#handleEvent(news),
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     const close = () => this.close()
@@ -296,8 +297,8 @@ export class Jobs {
     this.#files?.collect()
   }
 
-  /** @param {import('./frames.js').News} news */
-  #heard(news) {
+  /** @param {import('./frames.js').ServerEvent} news */
+  #handleEvent(news) {
     if (news.type === 'counts') {
       const [waiting, delayed, active, failed] = news.counts
       this.#setCounts({ waiting, delayed, active, failed }, this.getSnapshot().paused)
@@ -344,7 +345,7 @@ export class Jobs {
   /**
    * @param {Request & { id: string }} request
    * @param {import('./data.js').Body} whole
-   * @param {import('./data.js').Apart} apart
+   * @param {import('./data.js').SplitBody} apart
    */
   async #addWithFiles(request, whole, { body, blobs }) {
     const { id } = request

@@ -16,7 +16,8 @@ const PAUSE_MS = 50
 /** @typedef {import('./frames.js').Delivery} Delivery */
 /** @typedef {import('./files.js').Files | undefined} Files */
 /**
- * @typedef {object} Which
+ * Selects the jobs of a list.
+ * @typedef {object} JobFilter
  * @property {ListedJob['state']} [state]
  * @property {number} [limit]
  */
@@ -64,7 +65,7 @@ export async function contentsOf(jobs, files, mustLast = false) {
  * The server sends only the jobs that `earlier` lacks. What has not changed stays the same object.
  * @param {Call} call
  * @param {Files} files
- * @param {Which} which
+ * @param {JobFilter} which
  * @param {Row[]} earlier
  */
 export async function loadRows(call, files, { state, limit = Infinity }, earlier = []) {

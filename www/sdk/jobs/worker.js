@@ -25,6 +25,7 @@ const HELD_UP_MS = 1000
 /** @typedef {import('./frames.js').Delivery} Delivery */
 /** @typedef {import('./failure.js').Outcome} Outcome */
 
+/** The implementation of the public `JobWorker` in jobs.d.ts. */
 export class JobWorker {
   #link
   #name

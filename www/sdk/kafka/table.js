@@ -14,7 +14,7 @@ import { Admin, topicIdOf } from './admin/index.js'
 import { Consumer, decoder } from './consumer/index.js'
 
 /**
- * The longest pause between two looks at the consumer's positions, in ms. No event reports that it has passed a marker.
+ * The longest pause between two polls of the consumer's positions, in ms. No event reports that it has passed a marker.
  */
 const LOOK_MS = 5
 /**
@@ -45,6 +45,7 @@ const REST_FACTOR = 4
 /** @param {{ type?: string }} error */
 const isMissing = ({ type }) => type === 'UNKNOWN_TOPIC_OR_PARTITION'
 
+/** Reads a topic to its end, and then applies each new record to its entries. */
 export class Table {
   #shared
   #topic

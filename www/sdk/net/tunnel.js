@@ -38,15 +38,17 @@ export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page
 const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
 
 /**
+ * One connection inside a tunnel, with the part of a MessagePort's interface that its users need.
  * @typedef {object} Line
  * @property {((event: { data: any }) => void) | null} onmessage
  * @property {(data: any) => void} postMessage
  * @property {() => void} close
  */
 
+/** One end of a WebSocket that multiplexes connections. */
 export class Tunnel {
   #socket
-  #heard
+  #onMessage
   #refusal
 
   /**
@@ -61,18 +63,18 @@ export class Tunnel {
 
   /**
    * @param {Pick<WebSocket, 'send' | 'close' | 'readyState'> & { onmessage: any, binaryType: any }} socket
-   * @param {(message: any) => void} heard is called with the JSON of the other end
+   * @param {(message: any) => void} onMessage is called with the JSON of the other end
    * @param {number} refusal the code for `close`
    */
-  constructor(socket, heard, refusal = REFUSED) {
+  constructor(socket, onMessage, refusal = REFUSED) {
     this.#refusal = refusal
     this.#socket = socket
-    this.#heard = heard
+    this.#onMessage = onMessage
     socket.binaryType = 'arraybuffer'
     socket.onmessage = (/** @type {{ data: any }} */ { data }) => {
       if (this.closedFor) return
       try {
-        if (typeof data === 'string') this.#heard(JSON.parse(data))
+        if (typeof data === 'string') this.#onMessage(JSON.parse(data))
         else this.#pass(data)
       } catch (error) {
         this.close(`it sends what no tabmq sends: ${error.message}`)
@@ -216,11 +218,11 @@ const COMMANDS = { attach: 'npx tabmq attach', pipe: 'npx tabmq pipe', ui: 'npx 
  * Connects to a command. Resolves with what it says first.
  * @param {keyof typeof COMMANDS} command
  * @param {any} url that the command has printed
- * @param {(message: any) => void} heard is called with each later message
+ * @param {(message: any) => void} onMessage is called with each later message
  * @param {(reason: string | import('../events.js').Coded) => void} gone is called when the connection has ended
  * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: unknown) => void }>}
  */
-export async function dial(command, url, heard, gone) {
+export async function dial(command, url, onMessage, gone) {
   checkUrl(command, url)
   const Socket = await webSocket()
   return new Promise((resolve, reject) => {
@@ -244,7 +246,7 @@ export async function dial(command, url, heard, gone) {
         hangUp: (reason) => socket.close(1000, shortened((own = codedOf(reason)).text)),
       })
     }
-    const tunnel = new Tunnel(socket, (message) => (isOpen ? heard(message) : greeted(message)), REFUSED_BY_PAGE)
+    const tunnel = new Tunnel(socket, (message) => (isOpen ? onMessage(message) : greeted(message)), REFUSED_BY_PAGE)
     socket.onerror = () => {}
     socket.onclose = (event) => {
       clearTimeout(timer)

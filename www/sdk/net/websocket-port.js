@@ -7,6 +7,7 @@ import { relay } from './tunnel.js'
 /** The most connections of one page at the same time. */
 const CONNECTIONS_MAX = 10000
 
+/** A stand-in for a MessagePort whose other end is across a WebSocket. */
 export class FarPort {
   #tunnel
   #hangUp

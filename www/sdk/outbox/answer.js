@@ -36,7 +36,7 @@ const SHORT_BYTES = 32
  */
 export async function failureOf(send, signal, name = 'send') {
   try {
-    return await judge(await send(), signal, name)
+    return await classify(await send(), signal, name)
   } catch (error) {
     return thrown(error)
   }
@@ -65,7 +65,7 @@ const weight = ({ error, waitMs = 0 }) => (isRejection(error) ? -1 : waitMs)
  * @param {string} name
  * @returns {Promise<Failure | null>}
  */
-async function judge(answer, signal, name) {
+async function classify(answer, signal, name) {
   if (isError(answer)) return thrown(answer)
   if (Array.isArray(answer) || answer instanceof Set || answer instanceof Map) {
     // One request for each record, with or without Promise.all.
@@ -81,7 +81,7 @@ async function judge(answer, signal, name) {
   const { status, value, reason, ok, error } = Object(answer)
   // A result of Promise.allSettled.
   if (status === 'rejected' && 'reason' in Object(answer)) return thrown(reason)
-  if (status === 'fulfilled') return judge(value, signal, name)
+  if (status === 'fulfilled') return classify(value, signal, name)
   if (isError(error)) return thrown(error)
   if (answer !== false && ok !== false) return null
   return { error: new KafkaJSError(`${name} resolved with ${answer === false ? 'false' : 'ok: false'}`) }

@@ -16,6 +16,7 @@
  * @property {{ offset: string, key: Uint8Array | null }[]} messages
  */
 
+/** The offsets of one partition's records, from which it counts those that are left. */
 export class Backlog {
   /**
    * In the order of their offsets.

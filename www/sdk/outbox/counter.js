@@ -16,6 +16,10 @@ const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted']
 
 /**
  * @typedef {import('./progress.js').Progress} Progress
+ */
+
+/**
+ * What the counter needs of its outbox.
  * @typedef {Object} Parts
  * @property {import('../kafka/kafka.js').Kafka} kafka
  * @property {import('../kafka/admin/admin.js').Admin} admin
@@ -26,6 +30,7 @@ const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted']
  * @property {(error: Error) => void} failed
  */
 
+/** Keeps the number of undelivered records up to date. */
 export class Counter {
   #parts
   #topicId = ''
@@ -89,7 +94,7 @@ export class Counter {
       this.#due = new AbortController()
       let idleMs = IDLE_MS
       try {
-        await this.#look(reader, tried)
+        await this.#recount(reader, tried)
       } catch (error) {
         if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') this.#partitions.clear()
         if (!signal.aborted) failed(error)
@@ -109,7 +114,7 @@ export class Counter {
    * @param {BatchReader} reader
    * @param {() => void} estimated
    */
-  async #look(reader, estimated) {
+  async #recount(reader, estimated) {
     const { admin, topic, signal, counted } = this.#parts
     const topicId = await topicIdOf(admin, topic)
     const commits = await commitsOf(admin, topic)

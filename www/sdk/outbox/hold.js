@@ -4,11 +4,12 @@ import { after } from './timer.js'
 /**
  * As it is stored. `until`: its end by this machine's clock, in ms since the Unix epoch. `ms`: its length, which bounds
  * the wait after the clock was set back.
- * @typedef {object} Held
+ * @typedef {object} StoredHold
  * @property {number} until
  * @property {number} ms
  */
 
+/** The pause that the server has asked for, if there is one. */
 export class Hold {
   #changed
   #ended
@@ -19,7 +20,7 @@ export class Hold {
   #restored = 0
   /** When the program last asked to try now, in ms since the Unix epoch. */
   #liftedAt = 0
-  /** @type {Held | null} */
+  /** @type {StoredHold | null} */
   current = null
 
   /**
@@ -50,7 +51,7 @@ export class Hold {
 
   /**
    * Takes over what the partitions' commits say.
-   * @param {(Held | null | undefined)[]} stored
+   * @param {(StoredHold | null | undefined)[]} stored
    */
   restore(stored) {
     const [held] = stored.flatMap((one) => one ?? []).sort((a, b) => b.until - a.until)

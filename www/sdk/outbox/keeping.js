@@ -11,7 +11,8 @@ const FOR_LETTERS = [
   { name: 'max.message.bytes', value: String(100 << 20) },
 ]
 
-export class Keeping {
+/** Sets the configs that turn retention off for the outbox's topics. */
+export class RetentionGuard {
   #admin
 
   /**

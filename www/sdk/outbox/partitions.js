@@ -12,14 +12,18 @@ const PAUSE_MS = 1000
 const EARLIEST = '-2'
 
 /**
+ * The commits that an outbox finds when it is assigned its topic.
  * @typedef {object} Stored
  * @property {string} topicId
- * @property {Map<number, import('./progress.js').Committed>} commits
- *
+ * @property {Map<number, import('./progress.js').CommittedOffset>} commits
+ */
+
+/**
+ * What `Partitions` needs of its outbox.
  * @typedef {Object} Parts
  * @property {import('../kafka/admin/admin.js').Admin} admin
  * @property {import('../kafka/consumer/consumer.js').Consumer} consumer
- * @property {import('./keeping.js').Keeping} keeping
+ * @property {import('./keeping.js').RetentionGuard} keeping
  * @property {import('./hold.js').Hold} hold
  * @property {string} topic
  * @property {import('../kafka/common/logger.js').Logger} log
@@ -37,6 +41,7 @@ const OUTDATED = ['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER
  */
 const isRefusal = ({ type, retriable }) => type !== undefined && !retriable && !OUTDATED.includes(type)
 
+/** The `Undelivered` records of each assigned partition. */
 export class Partitions {
   #parts
 
@@ -138,7 +143,7 @@ export class Partitions {
   /**
    * Null if the commit is not about this log. By such a commit, new records would count as accepted.
    * @param {number} partition
-   * @param {import('./progress.js').Committed} committed
+   * @param {import('./progress.js').CommittedOffset} committed
    * @param {string} topicId
    */
   async #progress(partition, committed, topicId) {

@@ -17,14 +17,14 @@ import { fieldsOf } from '../base/index.js'
 const VERSION = 1
 
 /**
- * @typedef {{ offset: string, metadata: string | null }} Committed offset: '-1' if there is none
+ * @typedef {{ offset: string, metadata: string | null }} CommittedOffset offset: '-1' if there is none
  * @typedef {Object} Progress
  * @property {number} upTo every record below this offset is accepted, or in `tries`
  * @property {Map<number, number>} tries how often each of these was sent, by offset, in order
- * @property {import('./hold.js').Held | null} hold
+ * @property {import('./hold.js').StoredHold | null} hold
  */
 
-/** @type {Committed} */
+/** @type {CommittedOffset} */
 export const NOTHING_COMMITTED = { offset: '-1', metadata: null }
 
 /** @returns {Progress} */
@@ -43,7 +43,7 @@ const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
  * The commits of the outbox, by partition. Throws if one has an unknown version.
  * @param {import('../kafka/admin/admin.js').Admin} admin
  * @param {string} topic
- * @returns {Promise<Map<number, Committed>>}
+ * @returns {Promise<Map<number, CommittedOffset>>}
  */
 export async function commitsOf(admin, topic) {
   const groupId = groupFor(topic)
@@ -55,7 +55,7 @@ export async function commitsOf(admin, topic) {
 /**
  * Null if the commit is for another topic of this name. Where the metadata is damaged, no record from the committed
  * offset on counts as accepted.
- * @param {Committed} committed
+ * @param {CommittedOffset} committed
  * @param {{ topic: string, topicId: string }} place
  * @returns {Progress | null}
  */
@@ -78,7 +78,7 @@ export function progressOf({ offset, metadata }, { topic, topicId }) {
 /**
  * @param {Progress} progress
  * @param {string} topicId
- * @returns {Committed}
+ * @returns {CommittedOffset}
  */
 export function commitOf({ upTo, tries, hold }, topicId) {
   const base = tries.keys().next().value ?? upTo

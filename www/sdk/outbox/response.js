@@ -8,7 +8,7 @@ const BODY_KEPT_MS = 1000
 
 /**
  * The fields that are looked at. Each library has some of them.
- * @typedef {Object} Given
+ * @typedef {Object} ResponseFields
  * @property {unknown} [status]
  * @property {unknown} [statusCode]
  * @property {unknown} [statusText]
@@ -27,9 +27,10 @@ const BODY_KEPT_MS = 1000
  * @property {unknown} [response]
  * @property {unknown} [body]
  * @property {boolean} [bodyUsed]
- * @property {() => Given} [clone]
+ * @property {() => ResponseFields} [clone]
  */
 
+/** A response of any of these libraries, behind one interface. */
 export class HttpResponse {
   #given
 
@@ -42,7 +43,7 @@ export class HttpResponse {
     return found ? new HttpResponse(found) : null
   }
 
-  /** @param {Given} given */
+  /** @param {ResponseFields} given */
   constructor(given) {
     this.#given = given
     this.status = Number(statusOf(given))
@@ -116,13 +117,13 @@ export class HttpResponse {
   }
 }
 
-/** @param {Given} given */
+/** @param {ResponseFields} given */
 const statusOf = ({ status, statusCode }) => (typeof status === 'number' ? status : statusCode)
 
 /**
  * The parsed body of a response may have a `status`, too, and 0 often means success there. So a bare number counts only
  * if it is one of HTTP's errors, as in the problem details of RFC 9457.
- * @param {Given} given
+ * @param {ResponseFields} given
  */
 function isResponse(given) {
   const status = statusOf(given)

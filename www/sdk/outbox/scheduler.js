@@ -6,21 +6,23 @@
 // - The reserved slot takes those keys newest first, because the oldest were written together with the one that hung.
 import { nextTurn } from './undelivered.js'
 
-/** @import { Line, Undelivered } from './undelivered.js' */
+/** @import { KeyQueue, Undelivered } from './undelivered.js' */
 
 /**
+ * The key whose records one request sends, with its partition.
  * @typedef {Object} Request
  * @property {Undelivered} undelivered
- * @property {Line} line
+ * @property {KeyQueue} line
  */
 
+/** Hands out the slots for concurrent requests. */
 export class Scheduler {
   #freeSharedSlots
   #hasReservedSlot
 
   /**
    * The line that is being sent in the reserved slot.
-   * @type {Line | null}
+   * @type {KeyQueue | null}
    */
   #reservedBy = null
 

@@ -11,7 +11,7 @@ import { after } from './timer.js'
 const WAITING_MAX = 200
 
 /**
- * @typedef {import('./progress.js').Committed} Committed
+ * @typedef {import('./progress.js').CommittedOffset} CommittedOffset
  * @typedef {import('../index.js').KafkaMessage} KafkaMessage
  */
 
@@ -21,7 +21,7 @@ let turns = 0
 export const nextTurn = () => ++turns
 
 /** The waiting records of one key, in their order. */
-export class Line {
+export class KeyQueue {
   /**
    * Null unless the line pauses.
    * @type {(() => void) | null}
@@ -62,6 +62,7 @@ export class Line {
   }
 }
 
+/** A partition's undelivered records, in one `KeyQueue` for each key. */
 export class Undelivered {
   /**
    * Offsets that an earlier tab had not delivered, and which this tab has not read yet.
@@ -74,7 +75,7 @@ export class Undelivered {
 
   /**
    * By key; records without a key are in line, too.
-   * @type {Map<string | null, Line>}
+   * @type {Map<string | null, KeyQueue>}
    */
   #lines = new Map()
 
@@ -103,7 +104,7 @@ export class Undelivered {
   /**
    * @param {number} partition
    * @param {string} topicId
-   * @param {Committed} committed
+   * @param {CommittedOffset} committed
    * @param {import('./progress.js').Progress} progress
    */
   constructor(partition, topicId, committed, { upTo, tries }) {
@@ -132,7 +133,7 @@ export class Undelivered {
 
   /**
    * True if the group's commit is this object's own: nobody else had the partition since.
-   * @param {Committed} committed
+   * @param {CommittedOffset} committed
    */
   isAt(committed) {
     return textOf(this.committed) === textOf(committed)
@@ -202,7 +203,7 @@ export class Undelivered {
       this.upTo = offset + 1
     }
     const key = message.key?.toString('latin1') ?? null
-    const line = this.#lines.get(key) ?? new Line()
+    const line = this.#lines.get(key) ?? new KeyQueue()
     this.#lines.set(key, line)
     if (line.records.length === 0) line.hasFailed = this.triesOf(message) > 0
     line.records.push(message)
@@ -233,7 +234,7 @@ export class Undelivered {
 
   /**
    * The next records of a line to send together: one that has failed goes alone.
-   * @param {Line} line
+   * @param {KeyQueue} line
    * @param {number} max
    */
   next({ records }, max) {
@@ -243,7 +244,7 @@ export class Undelivered {
 
   /**
    * The first records of a line are done.
-   * @param {Line} line
+   * @param {KeyQueue} line
    * @param {number} count
    */
   finish(line, count) {
@@ -263,7 +264,7 @@ export class Undelivered {
 
   /**
    * What to commit; null if the group has that already.
-   * @param {import('./hold.js').Held | null} hold
+   * @param {import('./hold.js').StoredHold | null} hold
    */
   unsaved(hold) {
     if (this.#sentTo === 0) return null
@@ -273,5 +274,5 @@ export class Undelivered {
   }
 }
 
-/** @param {Committed} committed */
+/** @param {CommittedOffset} committed */
 const textOf = ({ offset, metadata }) => `${offset} ${metadata || ''}`

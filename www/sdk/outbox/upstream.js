@@ -2,7 +2,7 @@
 // it promises.
 //
 // All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions
-// (outbox/only-one.js). It reads the records into one `Undelivered` a partition, sends them line by line, and commits
+// (outbox/only-one.js). It reads the records into one `Undelivered` a partition, sends them key by key, and commits
 // after each result. Accepted records are deleted from the topic.
 import {
   DAY_MS,
@@ -26,7 +26,7 @@ import { failureOf } from './answer.js'
 import { Counter } from './counter.js'
 import { shareError } from './error-channel.js'
 import { Hold } from './hold.js'
-import { Keeping } from './keeping.js'
+import { RetentionGuard } from './keeping.js'
 import { onlyOne } from './only-one.js'
 import { Partitions } from './partitions.js'
 import { commitsOf, groupFor } from './progress.js'
@@ -62,10 +62,11 @@ const RETRY = {
 /**
  * @typedef {import('../index.js').KafkaMessage} KafkaMessage
  * @typedef {import('../index.js').UpstreamState} State
- * @typedef {import('./undelivered.js').Line} Line
+ * @typedef {import('./undelivered.js').KeyQueue} KeyQueue
  * @typedef {import('./undelivered.js').Undelivered} Undelivered
  */
 
+/** The outbox that `cluster.upstream` starts. */
 export class Upstream {
   #options
   #retry
@@ -130,7 +131,7 @@ export class Upstream {
     this.#log = kafka.logger().namespace('Upstream')
     this.#admin = kafka.admin()
     this.#letters = new DeadLetters(kafka.admin(), kafka.producer())
-    this.#keeping = new Keeping(this.#admin)
+    this.#keeping = new RetentionGuard(this.#admin)
     this.#counter = new Counter({
       kafka,
       admin: this.#admin,
@@ -303,7 +304,7 @@ export class Upstream {
   /**
    * Sends the next records of a line.
    * @param {Undelivered} undelivered
-   * @param {Line} line
+   * @param {KeyQueue} line
    */
   async #deliver(undelivered, line) {
     const records = undelivered.next(line, this.#options.maxRecords)
@@ -335,7 +336,7 @@ export class Upstream {
   /**
    * Reports a failure, and gives a record up if it must. Resolves with true if the line is to pause.
    * @param {Undelivered} undelivered
-   * @param {Line} line
+   * @param {KeyQueue} line
    * @param {KafkaMessage[]} records
    * @param {Error} error
    */

@@ -93,6 +93,7 @@ export async function tokenOf(unique, blob, checkGoesOn) {
   return unique + SEPARATOR + (await checksumOf(blob, checkGoesOn))
 }
 
+/** A job's stored file is missing. */
 export class LostFileError extends Error {
   name = 'NotFoundError'
 
@@ -102,6 +103,7 @@ export class LostFileError extends Error {
   }
 }
 
+/** A job's stored file is not what was written. */
 class DamagedFileError extends Error {
   name = 'NotReadableError'
   message = "The job's file is damaged: its bytes in the browser's storage are not those that were added"

@@ -21,9 +21,9 @@ const BYTES_PER_MS = 2000
 
 /**
  * `token` tells the files of two jobs with one id apart.
- * @typedef {[name: string, id: string, token: string]} Place
+ * @typedef {[name: string, id: string, token: string]} JobFileId
  */
-/** @typedef {[...Place, lock: string, ...piece: number[]]} Key */
+/** @typedef {[...JobFileId, lock: string, ...piece: number[]]} Key */
 /**
  * @typedef {object} Pieces
  * @property {string} lock
@@ -31,8 +31,8 @@ const BYTES_PER_MS = 2000
  */
 /**
  * @typedef {Object} Writer
- * @property {(place: Place, blob: Blob) => Promise<void>} put stores files from a snapshot
- * @property {(place: Place, blob: Blob, checkGoesOn: () => void) => Promise<void>} copy stores those of a user
+ * @property {(place: JobFileId, blob: Blob) => Promise<void>} put stores files from a snapshot
+ * @property {(place: JobFileId, blob: Blob, checkGoesOn: () => void) => Promise<void>} copy stores those of a user
  * @property {() => Promise<void>} undo deletes what was stored, as far as it can
  */
 
@@ -55,6 +55,7 @@ const rangeOf = (parts) => IDBKeyRange.bound(parts, [...parts, []])
  */
 const isPieces = (row) => 'lock' in Object(row)
 
+/** The IndexedDB database that holds the files of one cluster's jobs. */
 export class JobFiles {
   #database
 
@@ -116,7 +117,7 @@ export class JobFiles {
 
   /**
    * Undefined for those that are missing.
-   * @param {Place[]} places
+   * @param {JobFileId[]} places
    * @returns {Promise<(Blob | undefined)[]>}
    */
   async get(places) {
@@ -126,7 +127,7 @@ export class JobFiles {
   }
 
   /**
-   * @param {Place} place
+   * @param {JobFileId} place
    * @param {Pieces} pieces
    */
   async #joined([name, id], { lock, count }) {
@@ -138,11 +139,11 @@ export class JobFiles {
 
   /**
    * Of all files that are whole, once each: a restore may have stored the same ones again.
-   * @returns {Promise<Place[]>}
+   * @returns {Promise<JobFileId[]>}
    */
   async places() {
     const keys = (await this.keys([[]])).filter(([, , token]) => token !== PIECE)
-    return [...new Map(keys.map(([name, id, token]) => [token, /** @type {Place} */ ([name, id, token])])).values()]
+    return [...new Map(keys.map(([name, id, token]) => [token, /** @type {JobFileId} */ ([name, id, token])])).values()]
   }
 
   /**

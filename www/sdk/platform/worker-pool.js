@@ -1,5 +1,7 @@
-// Browsers download a worker's file again for each new worker, which fails offline and after a site update. So a page
-// that can't start workers from a blob starts them in advance, and reuses them. Elsewhere the pool stays empty.
+// A pool of workers that are started in advance and reused.
+//
+// Browsers download a worker's file again for each new worker, which fails offline and after a site update. Workers
+// that start from a blob avoid this, so only a page that can't use blobs needs the pool. Elsewhere it stays empty.
 import { startWorker, storageRule } from './browser.js'
 import { within } from './waiting.js'
 import { startsOffline } from './workers.js'
@@ -9,28 +11,30 @@ const IDLE_WAIT_MS = 5000
 
 /** @typedef {import('../cluster/workers.js').BrokerWorker} PoolWorker */
 
+/** Hands out idle workers, and starts replacements for them while the site can be reached. */
 export class WorkerPool {
   #url
   #trust
   #refuses
 
   /**
-   * Those that are not terminated, idle or not.
+   * All workers that have not been terminated, whether they are idle or in use.
    * @type {Set<PoolWorker>}
    */
-  #living = new Set()
+  #alive = new Set()
 
   /**
-   * Those that have run come first: a later download may be of another build.
+   * The workers that `take` can hand out. Those that have already run come first, because a later download may belong
+   * to another build.
    * @type {Promise<PoolWorker>[]}
    */
   #idle = []
 
-  #loading = 0
-  #size = 0
-  #filled = Promise.resolve()
+  #startingCount = 0
+  #targetSize = 0
+  #lastFill = Promise.resolve()
   #isClosed = false
-  #refill = () => (this.#filled = this.#filled.then(() => this.#fill()).catch(() => {}))
+  #refill = () => (this.#lastFill = this.#lastFill.then(() => this.#fill()).catch(() => {}))
 
   /**
    * @param {string | URL | undefined} url
@@ -43,30 +47,33 @@ export class WorkerPool {
     this.#refuses = refuses
   }
 
+  /** True if workers are reused. Otherwise each one is started on demand and terminated after use. */
   get keepsWorkers() {
     const isNode = storageRule.default === 'memory'
     return !isNode && !this.#isClosed && !startsOffline(this.#url)
   }
 
   /**
-   * Starts so many workers in all, and one to replace a crashed one. Only `take` reports failures.
+   * Fills the pool with `count` workers, and a spare to replace one that crashes. It ignores a failure to start them,
+   * which `take` reports when a worker is needed.
    * @param {number} count
    */
   async reserve(count) {
     if (!this.keepsWorkers) return
-    this.#size = count + 1
+    this.#targetSize = count + 1
     globalThis.addEventListener('online', this.#refill)
     await this.#refill()
   }
 
   /**
-   * @param {string} name of a new worker
+   * Returns an idle worker, or starts one if there is none.
+   * @param {string} name the name for the worker, if a new one is started
    * @returns {Promise<PoolWorker>}
    */
   async take(name) {
     for (let next; (next = this.#idle.shift());) {
       const worker = await next
-      if (!this.#living.has(worker)) continue
+      if (!this.#alive.has(worker)) continue
       this.#refill()
       return worker
     }
@@ -76,10 +83,11 @@ export class WorkerPool {
   /**
    * Keeps a worker for reuse, or terminates it.
    * @param {PoolWorker} worker
-   * @param {() => Promise<void>} [makeIdle]
+   * @param {() => Promise<void>} [makeIdle] ends what the worker is running
    */
   release(worker, makeIdle = async () => {}) {
     if (!this.keepsWorkers) return void worker.terminate()
+
     const idle = within(IDLE_WAIT_MS, makeIdle(), Error).catch(() => worker.terminate())
     this.#idle.unshift(idle.then(() => worker))
   }
@@ -91,13 +99,14 @@ export class WorkerPool {
   }
 
   async #fill() {
-    const missing = () => (this.keepsWorkers ? this.#size - this.#living.size - this.#loading : 0)
+    const missing = () => (this.keepsWorkers ? this.#targetSize - this.#alive.size - this.#startingCount : 0)
     const add = async () => {
       const worker = await this.#start('tabmq')
       if (this.keepsWorkers) this.#idle.push(Promise.resolve(worker))
       else worker.terminate()
     }
-    // The first one shows whether the page allows blobs.
+
+    // The first worker starts alone, because it shows whether the page allows blobs. If so, no others are needed.
     if (missing() > 0) await add()
     await Promise.all(Array.from({ length: missing() }, add))
   }
@@ -107,14 +116,16 @@ export class WorkerPool {
    * @returns {Promise<PoolWorker>}
    */
   async #start(name) {
-    this.#loading++
-    const worker = await startWorker(this.#url, name, this.#trust, this.#refuses).finally(() => this.#loading--)
+    this.#startingCount++
+    const worker = await startWorker(this.#url, name, this.#trust, this.#refuses).finally(() => this.#startingCount--)
+
     const terminate = worker.terminate.bind(worker)
     worker.terminate = () => {
-      this.#living.delete(worker)
+      this.#alive.delete(worker)
       terminate()
     }
-    this.#living.add(worker)
+
+    this.#alive.add(worker)
     return worker
   }
 }

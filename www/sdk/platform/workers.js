@@ -19,6 +19,7 @@ const POLICY = 'tabmq'
 /** @typedef {{ createScriptURL: (url: string) => any }} Policy */
 /** @type {Policy | undefined} */
 let policy
+
 /**
  * The blob of a broker's script; false when this page's CSP refused one.
  * @type {string | false | undefined}
@@ -43,37 +44,42 @@ export const refusesBlobs = () => !hasBlobRun && (workerBlob === false || forbid
  * Starts a broker's worker. Resolves when its script runs.
  * @param {string | URL | undefined} given
  * @param {string} name
- * @param {typeof trusted} [trust] that of another bundle: a page may allow only one policy of a name
- * @param {typeof refusesBlobs} [refuses] that of another bundle, which knows more
+ * @param {typeof trusted} [trust] another bundle's `trusted`, because a page may allow only one policy of a name
+ * @param {typeof refusesBlobs} [refuses] another bundle's `refusesBlobs`, which has seen more starts
  * @returns {Promise<Worker>}
  */
 export async function startWorker(given, name, trust = trusted, refuses = refusesBlobs) {
   const deadline = performance.now() + LOAD_WAIT_MS
   const file = given ?? workerFile()
   if (!given && workerText && workerBlob === undefined) workerBlob = blobOf(workerText)
+
   /** @type {string[]} */
   const refusals = []
   const attempt = async (/** @type {string | URL} */ url) => {
     try {
-      return await loaded(url, name, deadline - performance.now(), trust)
+      return await loadWorker(url, name, deadline - performance.now(), trust)
     } catch (error) {
       refusals.push(`${url}: ${error.message}`)
     }
   }
+
   const isFileFirst = !given && workerBlob && !hasBlobRun && String(file).startsWith(`${self.origin}/`) && refuses()
-  const first = isFileFirst && (await attempt(file))
-  if (first) return first
+  const workerFromFile = isFileFirst && (await attempt(file))
+  if (workerFromFile) return workerFromFile
+
   if (!given && workerBlob) {
     const worker = await attempt(workerBlob)
     hasBlobRun ||= Boolean(worker)
     if (worker) return worker
   }
-  const importing = file && blobOf(`import ${JSON.stringify(absolute(file))}`)
-  const worker = file && ((!isFileFirst && (await attempt(file))) || (await attempt(importing)))
-  if (importing) URL.revokeObjectURL(importing)
-  // In all other cases, the blob's failure may be temporary.
+
+  const importingBlob = file && blobOf(`import ${JSON.stringify(absolute(file))}`)
+  const worker = file && ((!isFileFirst && (await attempt(file))) || (await attempt(importingBlob)))
+  if (importingBlob) URL.revokeObjectURL(importingBlob)
+  // The blob is given up only if it has never run and the file works. Otherwise its failure may be temporary.
   if (worker && !given && !hasBlobRun) workerBlob = false
   if (worker) return worker
+
   throw new TabmqStartError(
     coded(
       'scriptNotLoaded',
@@ -84,29 +90,31 @@ export async function startWorker(given, name, trust = trusted, refuses = refuse
 }
 
 /**
+ * Starts a worker from one URL. Resolves when its script runs, and rejects if that fails or takes longer than `ms`.
  * @param {string | URL} url
  * @param {string} name
  * @param {number} ms
  * @param {typeof trusted} trust
  * @returns {Promise<Worker>}
  */
-function loaded(url, name, ms, trust) {
+function loadWorker(url, name, ms, trust) {
   return new Promise((resolve, reject) => {
-    // In a sandboxed frame a module can't be a blob.
+    // The blob is a classic script, because a sandboxed frame can't load a module from a blob.
     const worker = new Worker(trust(url), { type: url === workerBlob ? 'classic' : 'module', name })
     const failed = (/** @type {string} */ reason) => {
-      clearTimeout(late)
+      clearTimeout(timer)
       worker.terminate()
       reject(new Error(reason))
     }
-    const late = setTimeout(() => failed('no answer'), ms)
+    const timer = setTimeout(() => failed('no answer'), ms)
+
     worker.onerror = (event) => {
       event.preventDefault()
       failed(event.message || 'refused or not there')
     }
-    // The first message of the script: see worker.js.
+    // The script posts a first message as soon as it runs (worker.js).
     worker.onmessage = () => {
-      clearTimeout(late)
+      clearTimeout(timer)
       resolve(worker)
     }
   })
@@ -121,6 +129,7 @@ export function hubFor(given) {
   const file = given ?? hubFile()
   const url = file && absolute(file)
   if (!hubText || (url?.startsWith(`${self.origin}/`) && !hubRefused)) return url
+
   // A bundler may turn the package's own file into a data: URL, which is no mistake of the program.
   if (given && !url?.startsWith('data:') && !hasWarnedOfHub) {
     hasWarnedOfHub = true
@@ -147,12 +156,14 @@ export function connectHub(url, refused) {
     hubRefused = false
     return new MessageChannel().port1
   }
+
   hub.onerror = (event) => {
     event.preventDefault()
     // If the blob fails too, the next meeting tries the file again.
     hubRefused = url !== hubBlob
     if (hubRefused) refused()
   }
+
   // The browser keeps `hub` as long as its worker runs, and `refused` would keep a closed cluster with it.
   const close = hub.port.close.bind(hub.port)
   hub.port.close = () => {

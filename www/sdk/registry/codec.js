@@ -15,7 +15,11 @@ const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 /**
  * @typedef {import('./types.js').SchemaRef} SchemaRef
  * @typedef {import('./types.js').SchemaEntry} SchemaEntry
- * @typedef {object} Cached
+ */
+
+/**
+ * A schema in the cache, which may still be loading.
+ * @typedef {object} CachedSchema
  * @property {Promise<Schema>} loading
  * @property {Schema | Error} [result]
  * @property {number} expiresAt
@@ -25,6 +29,7 @@ const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 /** @param {import('./types.js').SchemaSource} [registry] */
 export const openCodec = async (registry) => new Codec(new Parser(await loadWasm()), registry)
 
+/** Loads the schemas that records refer to, and caches them. */
 export class Codec {
   #parser
   #registry
@@ -32,7 +37,7 @@ export class Codec {
 
   /**
    * By path, oldest first.
-   * @type {Map<string, Cached>}
+   * @type {Map<string, CachedSchema>}
    */
   #cache = new Map()
 
@@ -87,9 +92,9 @@ export class Codec {
     if (known && performance.now() < known.expiresAt) return known.loading
     if ('subject' in ref) return this.#get(path).then((entry) => this.#resolve(entry))
     const loading = this.#get(path).then((entry) => this.#resolve({ ...entry, ...ref }))
-    /** @type {Cached} */
+    /** @type {CachedSchema} */
     const pending = { loading, expiresAt: Infinity, weight: BASE_WEIGHT }
-    const settle = (/** @type {Partial<Cached>} */ facts) => {
+    const settle = (/** @type {Partial<CachedSchema>} */ facts) => {
       if (this.#lookUp(path) === pending) this.#store(path, { ...pending, ...facts })
     }
     this.#store(path, pending)
@@ -139,7 +144,7 @@ export class Codec {
 
   /**
    * @param {string} path
-   * @param {Cached} cached
+   * @param {CachedSchema} cached
    */
   #store(path, cached) {
     this.#remove(path)

@@ -63,6 +63,7 @@ export async function openRegistry(cluster, given) {
   }
 }
 
+/** The implementation of the public `Registry` in registry.d.ts. */
 class Registry {
   #store
   #options

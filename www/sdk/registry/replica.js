@@ -7,6 +7,7 @@
  * @property {number} port
  */
 
+/** A copy of the registry's state, which catches up by reading the topic. */
 export class Replica {
   #state
   #newState

@@ -50,6 +50,7 @@ export class Parser {
   }
 }
 
+/** One parsed schema, which encodes, decodes and checks values. */
 export class Schema {
   #parser
   /** @type {import('./json-check.js').Node | undefined} */

@@ -28,6 +28,7 @@ const FENCED =
   /^(PRODUCER_FENCED|INVALID_(PRODUCER_|TXN_STATE)|TRANSACTION_ABORTABLE|OUT_OF_ORDER|UNKNOWN_(PRODUCER|TOPIC))/
 
 /**
+ * A request to the registry's HTTP API.
  * @typedef {object} Call
  * @property {string} method
  * @property {string} target
@@ -41,6 +42,7 @@ const FENCED =
  * @property {Answer} [answer]
  */
 
+/** Serves the registry's API from a `Replica`, and writes changes through a `Writer`. */
 export class Store {
   #kafka
   #link

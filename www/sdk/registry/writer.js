@@ -6,6 +6,7 @@ const TRANSACTIONAL_ID = 'tabmq-registry'
 /** An abandoned transaction is aborted after this long, in ms, even if no other writer comes. */
 const TRANSACTION_MS = 10000
 
+/** The registry's transactional producer. */
 export class Writer {
   #producer
 

@@ -4,7 +4,7 @@ import { DATABASE_VERSION, KafkaJSNonRetriableError, coded } from '../base/index
 import { within } from '../platform/index.js'
 import { joined } from '../files/index.js'
 
-/** @typedef {import('./salvage.js').Stored} Stored */
+/** @typedef {import('./salvage.js').StoredCluster} StoredCluster */
 /**
  * The rows of one value: several for a chunk in pieces.
  * @typedef {object} Value
@@ -25,7 +25,7 @@ const IDS_TRIED = 64
  * Holds the owner's lock meanwhile, so that no tab opens the cluster.
  * @template T
  * @param {string} name
- * @param {(stored: Stored) => Promise<T>} work
+ * @param {(stored: StoredCluster) => Promise<T>} work
  * @returns {Promise<T>}
  */
 export async function readDatabases(name, work) {
@@ -46,16 +46,16 @@ export async function readDatabases(name, work) {
 /**
  * @template T
  * @param {string} name
- * @param {(stored: Stored) => Promise<T>} work
+ * @param {(stored: StoredCluster) => Promise<T>} work
  */
 async function withDatabases(name, work) {
   /** @type {IDBDatabase[]} */
   const databases = []
   /** @type {Value[]} */
   const values = []
-  /** @type {Stored['brokers']} */
+  /** @type {StoredCluster['brokers']} */
   const brokers = []
-  /** @type {Stored['failures']} */
+  /** @type {StoredCluster['failures']} */
   const failures = new Map()
   /** @param {number} blob */
   async function read(blob) {

@@ -9,7 +9,7 @@ import { checkOptions } from '../cluster/index.js'
 import { readDatabases } from './databases.js'
 
 /**
- * A broker has either `rows`, or `files` and maybe an `index`. A blob is a number for `Stored.read`.
+ * A broker has either `rows`, or `files` and maybe an `index`. A blob is a number for `StoredCluster.read`.
  * @typedef {object} StoredBroker
  * @property {number} id
  * @property {number} [index]
@@ -17,7 +17,8 @@ import { readDatabases } from './databases.js'
  * @property {{ store: string, name: string, base: number, blob: number }[]} [rows]
  */
 /**
- * @typedef {Object} Stored
+ * The stored data of a closed cluster, and a function that reads its blobs.
+ * @typedef {Object} StoredCluster
  * @property {StoredBroker[]} brokers
  * @property {(blob: number, from: number, to: number) => Uint8Array | Promise<Uint8Array>} read the result lasts until
  *   the next call
@@ -27,7 +28,7 @@ import { readDatabases } from './databases.js'
 /** @typedef {import('../index.js').SalvageOptions} Options */
 /**
  * @typedef {Pick<import('../files/manifest.js').Manifest, 'topics' | 'groups' | 'positions'> & { missing: { topic:
- *   string, partition: number, from: number, to?: number }[], warnings: import('../events.js').Coded[] }} Found
+ *   string, partition: number, from: number, to?: number }[], warnings: import('../events.js').Coded[] }} SalvageResult
  */
 
 const OPTIONS = {
@@ -52,14 +53,14 @@ export async function salvage(given = {}) {
   /** @type {Uint8Array[]} */
   const parts = []
   const zip = new ZipWriter(write ?? ((bytes) => parts.push(bytes)))
-  const save = (/** @type {Stored} */ stored) => saveInto(zip, stored, name, { signal, onProgress })
+  const save = (/** @type {StoredCluster} */ stored) => saveInto(zip, stored, name, { signal, onProgress })
   const report = await (readFolder && dataDir ? readFolder(dataDir, save) : readDatabases(name, save))
   return write ? report : { ...report, file: joined(parts) }
 }
 
 /**
  * @param {ZipWriter} zip
- * @param {Stored} stored
+ * @param {StoredCluster} stored
  * @param {string} name
  * @param {Options} options
  */
@@ -67,7 +68,7 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
   const pause = breaks(signal)
   const jobs = readFolder ? undefined : new JobTokens()
   const io = {
-    /** @type {Stored['read']} */
+    /** @type {StoredCluster['read']} */
     read: (blob, from, to) => pause().then(() => stored.read(blob, from, to)),
     /**
      * @param {string} topic
@@ -81,10 +82,11 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
       await pause()
     },
   }
-  /** @type {Found} */
+  /** @type {SalvageResult} */
   const { missing, warnings, ...contents } = withoutMaps(await salvageStored(stored.brokers, io))
   const losses = lossesIn(stored.catalog)
-  const isOwn = (/** @type {Found['missing'][0]} */ gap) => !losses.some((loss) => covers(loss, { to: null, ...gap }))
+  const isOwn = (/** @type {SalvageResult['missing'][0]} */ gap) =>
+    !losses.some((loss) => covers(loss, { to: null, ...gap }))
   const holes = [...missing.filter(isOwn), ...losses]
   const mayHaveFiles = jobs && contents.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
   const unreadable = (/** @type {string} */ what, /** @type {unknown} */ error) => stored.failures.set(what, error)
@@ -156,7 +158,7 @@ function manifestOf(contents, holes) {
 
 /**
  * The logs may have been trimmed past these since.
- * @param {Stored['catalog']} catalog
+ * @param {StoredCluster['catalog']} catalog
  */
 function lossesIn(catalog = '{}') {
   try {

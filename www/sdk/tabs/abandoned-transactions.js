@@ -7,6 +7,7 @@
 import { isCached } from './cached-tabs.js'
 import { hostOf, tabOf } from './client-hosts.js'
 
+/** Watches the hosts of open transactions, in the tab that owns the cluster. */
 export class AbandonedTransactions {
   #cluster
   #presence

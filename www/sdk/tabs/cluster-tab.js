@@ -48,7 +48,7 @@ import { workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
 import { queueLink } from './queue-link.js'
 import { transition, waitForTransitions } from './transitions.js'
-import { Visit } from './websocket-join.js'
+import { WebSocketJoin } from './websocket-join.js'
 
 /** @param {import('../index.js').ClusterOptions} [given] */
 export async function createCluster(given = {}) {
@@ -100,7 +100,7 @@ export async function joinCluster(url) {
   const token = searchParams.get('join')
   if (!token) throw new TabmqOptionError('url', 'must be the address that cluster.ui() or npx tabmq --ui has given')
   const feed = new Feed()
-  const visit = new Visit(feed)
+  const visit = new WebSocketJoin(feed)
   try {
     await asking(() => visit.open(`${protocol === 'https:' ? 'wss' : 'ws'}://${host}/ui/${token}`))
   } catch (error) {
@@ -138,7 +138,7 @@ export class ClusterTab {
   #unfinished
 
   /**
-   * @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership
+   * @param {string} name @param {Feed} feed @param {Ownership | WebSocketJoin} ownership
    * @param {string} [storageKey] @param {Partial<Options>} [options]
    */
   constructor(name, feed, ownership, storageKey, { topics = [], rabbitmqVersion } = {}) {
@@ -151,7 +151,7 @@ export class ClusterTab {
     this.name = name
     this.model = feed.model
     this.#unfinished = new UnfinishedRestores(this, feed, this.#holdQueues, {
-      isRecorded: isStored || ownership instanceof Visit,
+      isRecorded: isStored || ownership instanceof WebSocketJoin,
       isShared: isStored && storageRule.default === 'indexeddb',
     })
     const link = (this.#queueLink = ownership.queueLink = queueLink(this, feed, ownership))
@@ -168,8 +168,8 @@ export class ClusterTab {
       if (replay) for (const event of feed.snapshot().past) listener(withMemberPairs(event))
       return feed.watch((event) => listener(withMemberPairs(event)))
     }
-    const restartKey = ownership instanceof Visit ? ownership.restartKey : ''
-    const compatibility = ownership instanceof Visit ? ownership.compatibility : undefined
+    const restartKey = ownership instanceof WebSocketJoin ? ownership.restartKey : ''
+    const compatibility = ownership instanceof WebSocketJoin ? ownership.compatibility : undefined
     // A closure, so that it also works through a proxy.
     Object.defineProperty(this, DEVTOOLS_LINK, {
       value: () => ({ cluster: tab, observe, restartKey, compatibility }),
@@ -344,7 +344,8 @@ export class ClusterTab {
   /** @type {Api['advanceTime']} */
   async advanceTime(ms, options = {}) {
     this.closed.throwIfAborted()
-    if (this.#ownership instanceof Visit) throw new KafkaJSNonRetriableError('Call advanceTime where the brokers run')
+    if (this.#ownership instanceof WebSocketJoin)
+      throw new KafkaJSNonRetriableError('Call advanceTime where the brokers run')
     if (this.#isStored)
       throw new KafkaJSNonRetriableError(
         'advanceTime works only for a cluster in memory, because it deletes what expires',
@@ -471,7 +472,7 @@ export class ClusterTab {
    */
   async storage() {
     const full = this.brokers().some(({ storageFull }) => storageFull)
-    if (this.#ownership instanceof Visit && !this.closed.aborted) {
+    if (this.#ownership instanceof WebSocketJoin && !this.closed.aborted) {
       // An earlier release in Node does not know the command.
       const folder = await this.#ownership.command('folderUsage').catch(() => undefined)
       if (folder !== undefined) return { usage: 0, quota: Infinity, persisted: false, ...folder, full }
@@ -626,7 +627,7 @@ export class ClusterTab {
 
   /**
    * @template T
-   * @param {import('../files/restore.js').Refill<T>} refill
+   * @param {import('../files/restore.js').ResetHooks<T>} refill
    */
   async #resetWith(refill) {
     this.#reset ??= new Reset(this.#clientEnd, this.model, this.#holdQueues, this.#holdClients, (topics) =>

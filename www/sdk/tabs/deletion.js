@@ -10,12 +10,14 @@ const DESTROY_RETRY_MS = 20
  * What a deletion needs of ownership.js. The state can change at each `await`.
  * @typedef {object} Tab
  * @property {AbortSignal} closed
- * @property {() => { owning: import('./owned-cluster.js').Owning | null, joined: import('./joined-cluster.js').Joined |
+ * @property {() => { owning: import('./owned-cluster.js').OwnedCluster | null,
+ *   joined: import('./joined-cluster.js').Joined |
  *   null, starting: Promise<void> | null, released: Promise<void> | undefined, reason: string }} state
  * @property {() => Error} nobody
  * @property {(reason: string) => void} close
  */
 
+/** Carries out the deletion of a cluster's data in this tab. */
 export class Deletion {
   #name
   #presence

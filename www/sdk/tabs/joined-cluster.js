@@ -5,7 +5,7 @@
 import { KafkaJSConnectionError, KafkaJSTimeout, coded, restored, unproxied } from '../base/index.js'
 import { Connections } from '../cluster/index.js'
 import { Heartbeat } from './heartbeat.js'
-import { Pulse } from './owner-liveness.js'
+import { OwnerHeartbeat } from './owner-liveness.js'
 import { ownerReason } from './owner-reasons.js'
 
 /** The calls that a joined tab can make, with their timeouts in ms. Each is a little longer than the owner's own.
@@ -45,13 +45,13 @@ export class Joined {
   #presence
   #on
   #connections = new Connections()
-  /** @type {import('../messages.js').Reach} */
+  /** @type {import('../messages.js').Reachability} */
   #reach = { up: [], silent: [] }
   /** @type {Map<number, (result: any) => void>} */
   #calls = new Map()
   #nextCall = 0
   #beats
-  /** @type {Pulse | undefined} */ #pulse
+  /** @type {OwnerHeartbeat | undefined} */ #pulse
   #ping = () => this.#owner.postMessage({ type: 'ping' })
   #left = new AbortController()
   /** The owner's tab; null before its first message. @type {string | null} */
@@ -97,7 +97,7 @@ export class Joined {
         for (const event of message.events) this.#feed.emit(event)
         break
       case 'ready':
-        if (message.pulse) this.#pulse = new Pulse(message.pulse, this.#ping, () => this.#noPulse())
+        if (message.pulse) this.#pulse = new OwnerHeartbeat(message.pulse, this.#ping, () => this.#noPulse())
         this.settings = message.settings ?? null
         this.#on.ready(message)
         break
@@ -120,7 +120,7 @@ export class Joined {
 
   /**
    * Closes connections to brokers that have ended. The owner can't close them, because they don't go through it.
-   * @param {import('../messages.js').Reach} reach
+   * @param {import('../messages.js').Reachability} reach
    */
   #reached(reach) {
     const { up } = this.#reach

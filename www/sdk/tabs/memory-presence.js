@@ -2,7 +2,8 @@
 // place of presence.js, because no other tab of this browser can reach such a cluster.
 import { randomText } from '../platform/index.js'
 
-export class Visitors {
+/** The part of `Presence` that a cluster in memory needs. */
+export class MemoryPresence {
   /** The id of the page or process that runs the brokers. */
   id
 

@@ -6,20 +6,21 @@ import { AbandonedTransactions } from './abandoned-transactions.js'
 import { tabOf } from './client-hosts.js'
 import { Guests } from './joined-tabs.js'
 import { QueueRouter } from './queue-router.js'
-import { Departed } from './stale-members.js'
+import { StaleMembers } from './stale-members.js'
 
 /** What time alone changes, such as a wait's patience, is noticed after this many ms. */
 const IDLE_POLL_MS = 100
 
 /** @typedef {ConstructorParameters<typeof Cluster>[0]} Parts */
 
-export class Owning {
+/** The cluster as its owner has it. joined-cluster.js has its counterpart in the other tabs. */
+export class OwnedCluster {
   #tab
   /** @type {Cluster | null} */
   cluster = null
   /** @type {Guests | null} */
   guests = null
-  /** @type {Departed | null} */
+  /** @type {StaleMembers | null} */
   #departed = null
   /** @type {AbandonedTransactions | null} */
   #transactions = null
@@ -27,7 +28,7 @@ export class Owning {
   /**
    * @param {import('./presence.js').Hold | null} hold the owner's lock; null for a cluster in memory
    * @param {Pick<Parts, 'options' | 'feed' | 'host' | 'loadQueues'> & { undoAdvanceTime: () => void } &
-   *   { presence: import('./presence.js').Presence | import('./memory-presence.js').Visitors }} tab
+   *   { presence: import('./presence.js').Presence | import('./memory-presence.js').MemoryPresence }} tab
    */
   constructor(hold, tab) {
     this.hold = hold
@@ -55,7 +56,7 @@ export class Owning {
     const cluster = new Cluster({ ...parts, options, feed, host, loadQueues, producerHost })
     this.cluster = cluster
 
-    this.#departed = new Departed({ feed, cluster, living: () => presence.living(), hosts })
+    this.#departed = new StaleMembers({ feed, cluster, living: () => presence.living(), hosts })
     // A migration ends the transactions of its source itself, so that it can name them in a warning.
     if (!options.temporary) this.#transactions = new AbandonedTransactions(cluster, presence, hosts)
     return cluster
@@ -123,8 +124,8 @@ export class Owning {
   }
 
   /**
-   * @param {import('../waits/progress.js').Question} question
-   * @returns {Promise<import('../waits/progress.js').Answer>}
+   * @param {import('../waits/progress.js').ProgressRequest} question
+   * @returns {Promise<import('../waits/progress.js').ProgressResponse>}
    */
   async progress({ probes, readsSockets, ...target }) {
     if (readsSockets) await readSockets()

@@ -5,7 +5,7 @@ import { Heartbeat } from './heartbeat.js'
 const FROZEN_AFTER = { beatMs: 250, beats: 5 }
 
 /** In a joined tab. It asks the brokers only if the owner's page has not answered. */
-export class Pulse extends Heartbeat {
+export class OwnerHeartbeat extends Heartbeat {
   #channel
 
   /**

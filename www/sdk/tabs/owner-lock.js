@@ -19,6 +19,7 @@ export async function releaseWhenTaken(hold) {
   hold.release()
 }
 
+/** This tab's requests for the Web Lock whose holder owns the cluster. */
 export class OwnerLock {
   #name
   #presence

@@ -45,8 +45,8 @@ import { markCached, unmarkCached } from './cached-tabs.js'
 import { hostOf } from './client-hosts.js'
 import { Deletion } from './deletion.js'
 import { Joined } from './joined-cluster.js'
-import { Visitors } from './memory-presence.js'
-import { Owning } from './owned-cluster.js'
+import { MemoryPresence } from './memory-presence.js'
+import { OwnedCluster } from './owned-cluster.js'
 import { Search, whyUnshared } from './owner-discovery.js'
 import { LOCK_WAIT_MS, OwnerLock, releaseWhenTaken } from './owner-lock.js'
 import { Presence } from './presence.js'
@@ -62,6 +62,7 @@ const RETRY_MS = 3000
 
 /** @typedef {import('./presence.js').Hold} Hold */
 
+/** This tab's role in one cluster, and the changes between owning and joining it. */
 export class Ownership {
   #options
   #feed
@@ -80,7 +81,7 @@ export class Ownership {
   #visitors
   /** @type {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} */
   #role = 'opening'
-  /** @type {Owning | null} */
+  /** @type {OwnedCluster | null} */
   #owning = null
   /** @type {Joined | null} */
   #joined = null
@@ -167,7 +168,7 @@ export class Ownership {
     this.#feed = feed
     this.#name = options.name
     this.#pool = new WorkerPool(options.workerUrl)
-    this.#visitors = new Visitors(Boolean(options.dataDir))
+    this.#visitors = new MemoryPresence(Boolean(options.dataDir))
     this.#host = hostOf(this.#visitors.id)
   }
 
@@ -241,7 +242,7 @@ export class Ownership {
     if (dataDir) this.#options.folder = await (temporary?.openFolder ?? openFolder)?.(dataDir, this.closed, wait)
     if (temporary || dataDir || storage !== 'memory') this.#feed.watch(temporary?.onEvent ?? damageWarner())
     if (storage === 'memory') return this.#own(null)
-    this.#presence = new Presence(this.#name, (message) => this.#heard(message))
+    this.#presence = new Presence(this.#name, (message) => this.#handleMessage(message))
     this.#lock = new OwnerLock(this.#name, this.#presence)
     this.#deletion = new Deletion(this.#name, this.#presence, this.#lock, {
       closed: this.closed,
@@ -328,7 +329,7 @@ export class Ownership {
   /** @param {Hold | null} hold */
   async #startBrokers(hold) {
     const fresh = this.#role === 'opening'
-    const owning = new Owning(hold, {
+    const owning = new OwnedCluster(hold, {
       options: this.#options,
       feed: this.#feed,
       host: this.#host,
@@ -410,7 +411,7 @@ export class Ownership {
 
   /**
    * Stops being the owner, because another tab has taken over.
-   * @param {Owning} owning
+   * @param {OwnedCluster} owning
    * @param {string} reason
    */
   #dethroned(owning, reason) {
@@ -440,7 +441,7 @@ export class Ownership {
   /**
    * Makes way for a later owner. When a site's data is cleared, Chromium leaves its open pages their old locks, which
    * new pages don't see. Two such pages would take the cluster from each other for ever.
-   * @param {Owning} owning
+   * @param {OwnedCluster} owning
    * @param {{ tab: string, epoch: number }} later
    */
   async #succeeded(owning, { tab, epoch }) {
@@ -648,7 +649,7 @@ export class Ownership {
    * Handles a message of another tab. See presence.js.
    * @param {any} message
    */
-  #heard(message) {
+  #handleMessage(message) {
     switch (message.type) {
       case 'seek':
         if (this.#deletion.hasBegun) this.#presence.say({ type: 'starting', to: message.tab })

@@ -6,7 +6,7 @@ import { workerOn } from './client-hosts.js'
 /**
  * @param {import('./cluster-tab.js').ClusterTab} cluster
  * @param {import('../events/feed.js').Feed} feed
- * @param {import('./ownership.js').Ownership | import('./websocket-join.js').Visit} ownership
+ * @param {import('./ownership.js').Ownership | import('./websocket-join.js').WebSocketJoin} ownership
  * @returns {import('../amqp/messages.js').Link}
  */
 export function queueLink(cluster, feed, ownership) {

@@ -15,11 +15,15 @@ const ROUTER = 'router'
 const POLL_WAIT_MS = 2000
 
 /** @typedef {import('../amqp/messages.js').HoldResult} HoldResult */
-/** @typedef {(message: import('../amqp/messages.js').Incoming, port?: MessagePort) => void} Deliver */
+/**
+ * Passes a message to one tab that has opened the queues.
+ * @typedef {(message: import('../amqp/messages.js').Incoming, port?: MessagePort) => void} Deliver
+ */
 
 /** @param {import('../amqp/messages.js').Outgoing} message */
 export const opensJobs = (message) => message.type === 'connect' && message.protocol === 'jobs'
 
+/** The tabs that have opened the queues, and which of them is the host. */
 export class QueueRouter {
   /**
    * By name, in the order in which they have joined.
@@ -155,7 +159,7 @@ export class QueueRouter {
 
   /**
    * Asks the server for its progress (src/queues/server/progress.rs). Undefined if no tab has opened the queues.
-   * @param {Pick<import('../waits/progress.js').Question, 'topic' | 'exchange'>} target
+   * @param {Pick<import('../waits/progress.js').ProgressRequest, 'topic' | 'exchange'>} target
    * @returns {Promise<import('../amqp/messages.js').ApiResponse | undefined>}
    */
   async progress(target) {
@@ -165,7 +169,7 @@ export class QueueRouter {
 
   /**
    * Resolves when the server finds the next poll of the waits due.
-   * @param {import('../waits/progress.js').TurnQuestion} question
+   * @param {import('../waits/progress.js').TurnRequest} question
    */
   nextTurn(question) {
     return this.#askForWait('nextTurn', question)

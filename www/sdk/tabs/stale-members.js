@@ -12,13 +12,15 @@ const REQUEST_TIMEOUT_MS = 30000
 const AWAY = -2
 
 /**
+ * A group's member, with the tab or worker in which it runs.
  * @typedef {object} Member
  * @property {string} id
  * @property {string} host
  * @property {boolean} isStatic
  */
 
-export class Departed {
+/** The tabs and workers that have ended, whose members must be removed from their groups. */
+export class StaleMembers {
   #feed
   #cluster
   #living

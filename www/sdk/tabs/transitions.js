@@ -5,13 +5,13 @@ import { nextTask } from '../platform/index.js'
 
 /**
  * The pending calls, each with its cluster's key.
- * @typedef {Map<Promise<unknown>, string>} Calls
+ * @typedef {Map<Promise<unknown>, string>} PendingCalls
  */
-/** @type {Record<'open' | 'end', Calls>} */
+/** @type {Record<'open' | 'end', PendingCalls>} */
 const pending = { open: new Map(), end: new Map() }
 
 /**
- * @param {Calls} calls
+ * @param {PendingCalls} calls
  * @param {string | undefined} key
  */
 const callsOn = (calls, key) => [...calls.keys()].filter((call) => calls.get(call) === key)

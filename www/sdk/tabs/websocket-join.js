@@ -10,7 +10,8 @@ import { Joined } from './joined-cluster.js'
 /** The time in which the other side must tell the state of the cluster, in ms. */
 const WELCOME_WAIT_MS = 10000
 
-export class Visit {
+/** A page's connection to a cluster in Node. It has the methods of `Ownership` that such a page needs. */
+export class WebSocketJoin {
   #feed
 
   /**

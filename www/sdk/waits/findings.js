@@ -1,4 +1,4 @@
-// What one poll has found. There are three degrees of knowledge:
+// The result of checking one poll. Work that may be unfinished is of three kinds:
 //
 // - *Pending* work is certainly unfinished, so the wait goes on.
 // - *Doubtful* work is unfinished, but its consumer may have stopped on purpose. To wait for it could hang a test that
@@ -8,24 +8,26 @@
 /** @import { BlindSpot } from '../index.js' */
 
 /**
- * @typedef {object} Doubt
- * @property {BlindSpot} blindSpot what it becomes when the wait gives up
+ * Unfinished work whose consumer may have stopped on purpose.
+ * @typedef {object} DoubtfulWork
+ * @property {BlindSpot} blindSpot what is reported when the wait gives up
  * @property {string[]} reasons what is unfinished
  * @property {string} progress changes whenever the consumer shows that it is alive
  * @property {number} patienceMs how long to wait for such a change
- * @property {string} [episode] once a wait has given up, later ones don't wait until this changes. The default is
- *   `progress`
- * @property {number} idleMs how long ago the last one was, if a broker knows that
+ * @property {string} [episode] after a wait has given up, later waits skip this work until this value changes. The
+ *   default is `progress`
+ * @property {number} idleMs how long ago the last progress was, or 0 if no broker knows that
  */
 
 /**
- * Why a wait goes on. A function makes a costly sentence only when an error shows it.
+ * Why a wait goes on. A sentence that is costly to build is given as a function, which is called only for an error.
  * @typedef {string | (() => string)} Reason
  */
 
-/** Ends a reason if the group or queue has no consumer now. */
+/** The end of a reason for a group or queue that has no consumer at present. */
 export const MAY_COME_BACK = ', and its consumers may come back'
 
+/** The lists to which the checks of one poll add. */
 export class Findings {
   /**
    * A sentence for each piece of pending work.
@@ -34,13 +36,13 @@ export class Findings {
   pending = []
 
   /**
-   * By `keyOf`.
-   * @type {Map<string, Doubt>}
+   * The doubtful work, by the `keyOf` its blind spot.
+   * @type {Map<string, DoubtfulWork>}
    */
   doubts = new Map()
 
   /**
-   * By `keyOf`.
+   * The blind spots, by their `keyOf`.
    * @type {Map<string, BlindSpot>}
    */
   blindSpots = new Map()
@@ -52,17 +54,17 @@ export class Findings {
   advice = new Set()
 
   /**
-   * The ends of logs and the counters of queues that were checked. If the next poll has others, messages are still
+   * The log end offsets and queue counters that were checked. If they differ in the next poll, messages are still
    * moving.
    * @type {unknown[]}
    */
   counters = []
 
-  /** @param {Doubt} doubt */
+  /** @param {DoubtfulWork} doubt */
   addDoubt(doubt) {
     const key = keyOf(doubt.blindSpot)
-    const known = this.doubts.get(key)
-    if (known) known.reasons.push(...doubt.reasons)
+    const existing = this.doubts.get(key)
+    if (existing) existing.reasons.push(...doubt.reasons)
     else this.doubts.set(key, doubt)
   }
 
@@ -74,8 +76,8 @@ export class Findings {
 }
 
 /**
- * Blind spots with the same key are one. Many clients get a new id with each connection, so the id counts only if there
- * is no group or queue.
+ * The key by which duplicate blind spots are merged. Many clients get a new id with each connection, so the client id
+ * is part of the key only if there is no group or queue.
  * @param {BlindSpot} blindSpot
  */
 export function keyOf({ kind, group, queue, vhost, topic, clientId }) {

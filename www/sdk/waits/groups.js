@@ -1,35 +1,37 @@
-// The Kafka groups of one poll: their members and commits, and which connections may fetch for them.
+// An index of the Kafka consumer groups in one poll: their members, their commits, and the connections that may be
+// fetching for them.
 //
-// A fetch names no group, only a client id. So the groups whose members have the same client id and the same partition
-// are checked together, as *peers*.
+// A Fetch request names a client id, but no group. If members of several groups have the same client id and the same
+// partition, their fetches can't be told apart. Such groups are called *peers*, and are checked together.
 
 /** @import { Logs, Partition } from './logs.js' */
 /** @import { BrokerProgress, Commit, Group, GroupClient, Member, Reader } from './progress.js' */
 
 /**
- * The consumers of one partition that have one client id.
+ * The groups and connections that read one partition under one client id.
  * @typedef {object} Peers
- * @property {Group[]} subscribed the groups with such a member that subscribes to the topic
- * @property {Group[]} owners those of them in which such a member has the partition
- * @property {boolean} isRebalancing true if one of the subscribed groups is
+ * @property {Group[]} subscribed the groups in which a member with this client id subscribes to the topic
+ * @property {Group[]} owners those of them in which the partition is assigned to such a member
+ * @property {boolean} isRebalancing true if one of the subscribed groups is rebalancing
  * @property {number} changedAt when one of the subscribed groups last changed
  * @property {Reader[]} readers the open connections that have fetched the partition since then
  */
 
 const OFFSETS_TOPIC = '__consumer_offsets'
 
+/** The groups that the coordinators have reported, with lookups by name, partition and client id. */
 export class Groups {
   /** @type {Group[]} */
   all
 
   /**
-   * The clients that have used a group's offsets. The one that did so last comes first.
+   * The clients that have used a group's offsets. The most recent comes first.
    * @type {GroupClient[]}
    */
   clients
 
   /**
-   * Why `all` may lack groups.
+   * Why `all` may be incomplete, or undefined if it is complete.
    * @type {string | undefined}
    */
   pendingReason
@@ -37,25 +39,25 @@ export class Groups {
   #byName
 
   /**
-   * By the topic's name and the client id.
+   * The groups that subscribe to a topic, by topic and client id.
    * @type {Map<string, Set<Group>>}
    */
   #subscribers = new Map()
 
   /**
-   * By the partition and the group's name.
+   * The members to which a partition is assigned, by topic, partition and group's name.
    * @type {Map<string, Member[]>}
    */
   #owners = new Map()
 
   /**
-   * By the partition and the group's name.
+   * The committed offsets, by topic, partition and group's name.
    * @type {Map<string, Commit>}
    */
   #commits = new Map()
 
   /**
-   * By the partition and the client id. The one that was used last comes first.
+   * The clients that have used a partition's offset, by topic, partition and client id. The most recent comes first.
    * @type {Map<string, GroupClient[]>}
    */
   #clientsByPartition = new Map()
@@ -67,7 +69,7 @@ export class Groups {
   #commitSums = new Map()
 
   /**
-   * By the partition and the client id.
+   * The results of `peersOf`, by topic, partition and client id.
    * @type {Map<string, Peers>}
    */
   #peers = new Map()
@@ -107,7 +109,7 @@ export class Groups {
       for (const { topic, partition } of member.assigned)
         append(this.#owners, `${topic} ${partition} ${group.name}`, member)
 
-      // Share groups have a request of their own to fetch.
+      // Share groups use ShareFetch, so none of the readers that Fetch shows is theirs.
       if (group.isShare) continue
       for (const topic of topicsOf([member])) {
         const key = `${topic} ${member.clientId}`
@@ -132,7 +134,7 @@ export class Groups {
   }
 
   /**
-   * The members that have a partition. Only a share group has more than one.
+   * The members to which a partition is assigned. Only a share group has more than one.
    * @param {Group} group
    * @param {Partition} partition
    */
@@ -141,7 +143,8 @@ export class Groups {
   }
 
   /**
-   * Undefined also for a commit outside the log, where no consumer can continue.
+   * A group's commit for a partition. Undefined if there is none, or if it is outside the log, where no consumer can
+   * continue.
    * @param {string} group
    * @param {Partition} partition
    */
@@ -151,6 +154,7 @@ export class Groups {
   }
 
   /**
+   * The groups and connections that read a partition under a client id.
    * @param {Partition} partition
    * @param {string} clientId
    * @returns {Peers}
@@ -172,7 +176,7 @@ export class Groups {
     const owners = subscribed.filter((group) => this.ownersOf(group, partition).at(0)?.clientId === clientId)
     const changedAt = Math.max(0, ...subscribed.map((group) => group.dates.changedAt))
 
-    // A reader outside the log is about to look for another start.
+    // A reader whose offset is outside the log is about to reset it, so its position means nothing yet.
     const isInLog = (/** @type {Reader} */ { offset }) => offset >= log.start && offset <= log.end
     const readers = log.readers.filter(
       (reader) => reader.clientId === clientId && reader.isOpen && reader.fetchedAt >= changedAt && isInLog(reader),
@@ -182,7 +186,7 @@ export class Groups {
   }
 
   /**
-   * The groups whose offset of a partition this client id has used, the latest first.
+   * The groups whose committed offset for a partition this client id has used, the most recent first.
    * @param {Partition} partition
    * @param {string} clientId
    */
@@ -200,8 +204,8 @@ export class Groups {
 }
 
 /**
- * The peers have all fetched their partition when as many connections have done so since their last rebalance. Until
- * then, this returns the words of a reason that stand before the partition's name.
+ * Returns undefined once all peers have fetched their partition, which shows in as many connections having fetched it
+ * since their last rebalance. Until then, it returns the part of a reason that stands before the partition's name.
  * @param {Peers} peers
  */
 export function notYetFetched({ subscribed, owners, isRebalancing, readers }) {
@@ -211,7 +215,7 @@ export function notYetFetched({ subscribed, owners, isRebalancing, readers }) {
 }
 
 /**
- * The topics that members subscribe to, or still have.
+ * The topics that members subscribe to, or of which they still have partitions.
  * @param {Member[]} members
  */
 export function topicsOf(members) {
@@ -219,6 +223,7 @@ export function topicsOf(members) {
 }
 
 /**
+ * Adds an item to the list under a key, and creates that list if need be.
  * @template T
  * @param {Map<string, T[]>} lists
  * @param {string} key

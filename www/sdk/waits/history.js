@@ -1,5 +1,5 @@
-// What earlier polls have seen. A broker or a queue server that crashes forgets who its consumers were, and where they
-// began.
+// Remembers what earlier polls have seen. The waits need this because a broker or a queue server that crashes forgets
+// who its consumers were, and where they began.
 import { topicsOf } from './groups.js'
 import { queueName } from './queues.js'
 
@@ -10,34 +10,38 @@ import { queueName } from './queues.js'
 
 /**
  * The last poll at which a group or a queue had consumers.
- * @typedef {object} Sighting
- * @property {number} poll its number
+ * @typedef {object} LastSeen
+ * @property {number} poll the number of that poll
  * @property {string} uptime changes with each failure of the brokers, or of the queue server
  * @property {boolean} [hasStopped] true if a later wait found the consumers gone, although nothing had failed
  */
 
 /**
- * Where a member has begun that has committed nothing.
+ * The offset at which a member without a commit began to read a partition.
  * @typedef {object} Start
  * @property {string} memberId
  * @property {number} offset
  * @property {number} leaderEpoch
  */
 
+/** The consumers and start offsets that any wait of a cluster has seen. */
 export class History {
   /** The number of the last poll. */
   polls = 0
 
-  /** @type {Map<string, Sighting & { group: Group, topicIds: Map<string, string | undefined> }>} */
+  /** @type {Map<string, LastSeen & { group: Group, topicIds: Map<string, string | undefined> }>} */
   #groups = new Map()
 
-  /** @type {Map<string, Sighting>} */
+  /** @type {Map<string, LastSeen>} */
   #queues = new Map()
 
   /** @type {Map<string, Start & { topicId: string }>} */
   #starts = new Map()
 
-  /** @param {Snapshot} snapshot */
+  /**
+   * Records the consumers that a poll has found, and forgets the start offsets of deleted topics.
+   * @param {Snapshot} snapshot
+   */
   note({ number, logs, groups, server, brokersUptime }) {
     this.polls = number
 
@@ -61,23 +65,24 @@ export class History {
   }
 
   /**
-   * The groups that have lost their members and will get them back, as they were last seen.
+   * The groups that have lost their members but are expected to get them back, as they were last seen.
    * @param {Poll} poll
    * @param {(name: string) => boolean} isEmpty
    */
   expectedGroups({ firstOfWait, brokersUptime }, isEmpty) {
     const empty = [...this.#groups.values()].filter(({ group }) => isEmpty(group.name))
-    const expected = empty.filter((sighting) => isExpected(sighting, firstOfWait, brokersUptime))
+    const expected = empty.filter((lastSeen) => isExpected(lastSeen, firstOfWait, brokersUptime))
     return expected.map(({ group }) => group)
   }
 
   /**
+   * True if a queue has lost its consumers but is expected to get them back.
    * @param {Poll} poll
    * @param {Queue} queue
    */
   expectsConsumer({ firstOfWait, server }, queue) {
-    const sighting = this.#queues.get(queueName(queue))
-    return sighting !== undefined && isExpected(sighting, firstOfWait, String(server?.startedAt))
+    const lastSeen = this.#queues.get(queueName(queue))
+    return lastSeen !== undefined && isExpected(lastSeen, firstOfWait, String(server?.startedAt))
   }
 
   /**
@@ -94,7 +99,7 @@ export class History {
   }
 
   /**
-   * The topics of a group. One without members is taken to read what it has read before.
+   * The topics of a group. A group without members is assumed to read the same topics as before.
    * @param {Poll} poll
    * @param {Group} group
    */
@@ -107,6 +112,7 @@ export class History {
   }
 
   /**
+   * Where a partition's owner began to read, if an earlier poll has found that out.
    * @param {Group} group
    * @param {Partition} partition
    * @param {Member | undefined} owner
@@ -127,13 +133,13 @@ export class History {
 }
 
 /**
- * True if the consumers have left during this wait, or after a failure. Clients come back by themselves then.
- * @param {Sighting} sighting
+ * True if the consumers left during this wait, or after a failure. In both cases, clients come back by themselves.
+ * @param {LastSeen} lastSeen
  * @param {number} firstOfWait the number of the wait's first poll
  * @param {string} uptime
  */
-function isExpected(sighting, firstOfWait, uptime) {
-  if (sighting.poll >= firstOfWait) return true
-  sighting.hasStopped ??= sighting.uptime === uptime
-  return !sighting.hasStopped
+function isExpected(lastSeen, firstOfWait, uptime) {
+  if (lastSeen.poll >= firstOfWait) return true
+  lastSeen.hasStopped ??= lastSeen.uptime === uptime
+  return !lastSeen.hasStopped
 }

@@ -1,11 +1,12 @@
 // Client libraries that, by default, commit or acknowledge a message before its handler has finished.
 //
-// Their requests look the same with the right setting. So the waits warn whenever they meet such a library, until a
-// test says with `trust` that it has that setting.
+// A broker can't tell from their requests whether that default was changed. So the waits warn whenever they meet such a
+// library, unless the test says with `trust` that it has the right setting.
 
 /** @import { Consumer, Reader } from './progress.js' */
 
 /**
+ * The two parts of the warning about a library that acknowledges early.
  * @typedef {object} EarlyAck
  * @property {string} habit what the library does by default
  * @property {string} advice the setting that helps

@@ -3,6 +3,7 @@
 /** @import { BrokerProgress, Log, Probe } from './progress.js' */
 
 /**
+ * A partition whose current leader has answered the poll.
  * @typedef {object} Partition
  * @property {string} topic
  * @property {number} index
@@ -12,7 +13,7 @@
 /**
  * A search for the next record that a consumer would get. It may take several polls.
  * @typedef {object} Search
- * @property {Probe} probe its `from` moves on with the search
+ * @property {Probe} probe its `from` advances as the search goes on
  * @property {boolean} hasFoundRecord
  * @property {number} beganAt by the brokers' clock
  */
@@ -20,11 +21,12 @@
 /** Compaction may remove a record that was found, so the search is repeated after so many ms. */
 const REPEAT_MS = 500
 
+/** An index of the logs that the partitions' leaders have reported. It also runs the searches that `lag` needs. */
 export class Logs {
   /** The broker with the newest metadata. Undefined if none knows that its own is current. */
   newest
 
-  /** True if a search has begun or moved on, so the next poll can find out more although nothing happens. */
+  /** True if a search has begun or advanced. The next poll can then find out more, even if the cluster is idle. */
   hasNewProbes = false
 
   /** True if a client other than tabmq's own is fetching. */
@@ -43,7 +45,7 @@ export class Logs {
   #earlierSearches
 
   /**
-   * By the partition and the client id.
+   * The results of `readsCommitted`, by topic id, partition and client id.
    * @type {Map<string, boolean>}
    */
   #readsCommitted = new Map()
@@ -60,20 +62,23 @@ export class Logs {
 
     const logs = current.flatMap((broker) => broker.logs)
     this.#logs = new Map(logs.map((log) => [`${log.topicId} ${log.partition} ${log.epoch}`, log]))
-    this.hasForeignReaders = logs.some(({ readers }) => readers.some((one) => one.isOpen && one.software !== 'tabmq'))
+    this.hasForeignReaders = logs.some(({ readers }) =>
+      readers.some((reader) => reader.isOpen && reader.software !== 'tabmq'),
+    )
 
     if (!last) return
     this.#earlierSearches = last.#searches
-    for (const [at, search] of last.#openSearches().entries()) {
-      const result = current.map((broker) => broker.searchResults[at]).find(Boolean)
+    for (const [index, search] of last.#openSearches().entries()) {
+      const result = current.map((broker) => broker.searchResults[index]).find(Boolean)
       if (!result) continue
       this.hasNewProbes ||= !result.isRecord && result.offset !== search.probe.from
+
       search.probe.from = result.offset
       search.hasFoundRecord = result.isRecord
     }
   }
 
-  /** What the next poll must ask the brokers. */
+  /** The probes that the next poll must send to the brokers. */
   probes() {
     return this.#openSearches().map(({ probe }) => probe)
   }
@@ -88,7 +93,7 @@ export class Logs {
   }
 
   /**
-   * Empty if there is no such topic.
+   * The numbers of a topic's partitions, or an empty list if there is no such topic.
    * @param {string} topic
    */
   indexesOf(topic) {
@@ -96,14 +101,14 @@ export class Logs {
   }
 
   /**
-   * Undefined unless the partition's current leader has answered.
+   * Looks up a partition. Returns undefined unless its current leader has answered.
    * @param {string} topic
    * @param {number} index
    * @returns {Partition | undefined}
    */
   partition(topic, index) {
-    const known = this.#topics.get(topic)
-    const log = this.#logs.get(`${known?.id} ${index} ${known?.leaderEpochs[index]}`)
+    const metadata = this.#topics.get(topic)
+    const log = this.#logs.get(`${metadata?.id} ${index} ${metadata?.leaderEpochs[index]}`)
     return log && { topic, index, log }
   }
 
@@ -128,6 +133,7 @@ export class Logs {
 
     const probe = { topicId: log.topicId, partition: log.partition, from, readCommitted }
     const key = JSON.stringify({ ...probe, epoch: log.epoch })
+
     let search = this.#searches.get(key)
     if (!search) {
       const now = this.newest?.date ?? 0
@@ -137,11 +143,12 @@ export class Logs {
       if (Math.abs(now - search.beganAt) >= REPEAT_MS) Object.assign(search, { hasFoundRecord: false, beganAt: now })
       this.#searches.set(key, search)
     }
+
     return Math.max(log.end - search.probe.from, 0)
   }
 
   /**
-   * The lag of a client id, which skips aborted records if all its readers do.
+   * The lag of a client id. Aborted records don't count if all its readers use `read_committed`.
    * @param {Log} log
    * @param {number} position
    * @param {string | undefined} clientId
@@ -155,6 +162,7 @@ export class Logs {
 }
 
 /**
+ * True if all readers of a client id use `read_committed`. Closed readers count only if none is open.
  * @param {Log} log
  * @param {string | undefined} clientId
  */

@@ -1,4 +1,5 @@
-// Checks a Kafka group by its members and its commits.
+// Checks a Kafka consumer group by its members and their commits: whether it is ready, for `waitFor`, and whether it
+// has finished, for `drained`.
 import { selectorText } from './findings.js'
 import { notYetFetched, topicsOf } from './groups.js'
 import { earlyCommitOf, isLibrdkafka } from './libraries.js'
@@ -14,8 +15,8 @@ import { unfinishedWithoutCommit } from './starts.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * Returns undefined if all is well, and otherwise the words that stand between the names of the group and the
- * partition.
+ * Checks one partition of a group. Returns undefined if there is nothing to wait for. Otherwise it returns the middle
+ * of a reason, such as "has a lag of 3 in", which goes between the names of the group and the partition.
  * @typedef {(poll: Poll, group: Group, partition: Partition) => string | undefined} PartitionCheck
  */
 
@@ -59,7 +60,7 @@ function whyNotReady(poll, group, partition) {
   if (peers.readers.every((reader) => mayHaveOldPosition(reader, group))) {
     doubtStart(poll, group, partition, peers)
   } else {
-    // This notes the member's start, which would be lost with the partition's leader.
+    // The call records the member's start in the history, because it would be lost if the partition's leader failed.
     unfinishedWithoutCommit(poll, group, partition)
   }
   return undefined
@@ -79,7 +80,7 @@ function whyShareNotReady({ groups }, group, partition) {
  * Finds out whether a group has finished all its records.
  * @param {Poll} poll
  * @param {Group} group
- * @param {string} [remark] ends each reason
+ * @param {string} [remark] is appended to each reason
  */
 export function checkGroup(poll, group, remark = '') {
   const { logs, history, findings } = poll
@@ -129,7 +130,7 @@ const lagReason = (lag) => (lag > 0 ? `has a lag of ${lag} in` : undefined)
  */
 const shareOf = ({ name }, { log }) => log.shares.find(({ group }) => group === name)
 
-/** One for each client id among the readers that have got records with a library that may commit early. */
+/** The client ids whose readers have got records with a library that may commit early, each with that library. */
 const earlyCommitters = oncePer((/** @type {Reader[]} */ readers) => {
   const found = readers.flatMap((reader) => {
     const library = reader.lastDelivery && earlyCommitOf(reader)
@@ -166,6 +167,7 @@ export function isReplaying({ lastDelivery, isFetching, offset, fetchedAt }, com
 }
 
 /**
+ * Runs a check on each partition of some topics, and returns a sentence for each one that must be waited for.
  * @param {Poll} poll
  * @param {Group} group
  * @param {string[]} topics
@@ -185,8 +187,9 @@ function reasonsByPartition(poll, group, topics, check) {
 }
 
 /**
- * A consumer that stays up through a reset may fetch at its old position even after it has joined again. It then drops
- * that position, asks for the group's offset and for the partition's end, and skips all that was sent before.
+ * True if a reader may still be at its position from before a `reset`. A consumer that stays up through a reset may
+ * fetch there even after it has joined again. It then drops that position, asks for the group's offset and for the
+ * partition's end, and so skips all that was sent before.
  * @param {Reader} reader
  * @param {Group} group
  */
@@ -195,7 +198,8 @@ function mayHaveOldPosition({ beganAt, lookedUpAt }, { dates }) {
 }
 
 /**
- * A consumer that chooses its own offsets never asks for them.
+ * Reports a member that has joined again but has not asked for its start offset. That is only doubtful, because a
+ * consumer that chooses its own offsets never asks.
  * @param {Poll} poll
  * @param {Group} group
  * @param {Partition} partition
@@ -214,7 +218,7 @@ function doubtStart({ findings }, group, partition, { readers: [{ clientId }] })
   })
 }
 
-/** A reader that has gone back before the commits of all peers. */
+/** Finds a reader that has gone back before the commits of all its peers. */
 const replayingReader = oncePer(
   /**
    * @param {Peers} peers
@@ -222,7 +226,7 @@ const replayingReader = oncePer(
    * @param {Groups} groups
    */
   ({ owners, readers }, partition, groups) => {
-    // A further reader is no member's, and non-members.js reports it.
+    // An extra reader belongs to no member, and non-members.js reports it.
     if (readers.length > owners.length) return undefined
 
     const commits = owners.map((peer) => groups.commitOf(peer.name, partition))
@@ -231,7 +235,8 @@ const replayingReader = oncePer(
 )
 
 /**
- * A replay ends with the next commit. But a consumer need not repeat a commit that it has made before.
+ * Reports a member that is reading committed records again. Its next commit shows that it has finished. But a consumer
+ * need not repeat a commit that it has made before, so this work is only doubtful.
  * @param {Poll} poll
  * @param {Group} group
  * @param {Partition} partition
@@ -255,8 +260,8 @@ function checkReplay({ groups, findings }, group, partition, peers) {
 }
 
 /**
- * librdkafka doesn't tell a classic group of a subscribed topic that does not exist, and asks for it again only after
- * five minutes.
+ * Warns of a librdkafka member that has asked for a topic before it existed. librdkafka leaves such a topic out of its
+ * subscription in a classic group, and asks for it again only after five minutes.
  * @param {Poll} poll
  * @param {Group} group
  * @param {(topic: string) => boolean} matters

@@ -17,7 +17,8 @@ import { beginOf } from './starts.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * The number of standalone consumers of a group that fetch all the partitions whose offsets they have asked for.
+ * Counts a group's standalone consumers. One counts only when it fetches all the partitions whose offsets it has asked
+ * for.
  * @param {Poll} poll
  * @param {string} group
  */
@@ -33,6 +34,7 @@ export function countStandalone(poll, group) {
         return partition && countNonMembers(poll, partition, clientId) > 0
       }),
     )
+
   const clients = groups.clientsOf(group).filter((client) => !client.hasJoined)
   return clients.filter((client) => !isSelected(options.except, client) && fetchesAll(client)).length
 }
@@ -56,8 +58,8 @@ export function checkNonMembers(poll) {
 }
 
 /**
- * Finds the work of a group that has standalone consumers and must finish. Its topics' other partitions count too,
- * because their consumer may have ended.
+ * Finds the work of a named group that has standalone consumers. The partitions that nobody fetches count too, because
+ * their consumer may have ended.
  * @param {Poll} poll
  * @param {string} group
  */
@@ -90,7 +92,7 @@ export function checkStandaloneGroup(poll, group) {
 }
 
 /**
- * Each partition with each client id that has fetched it.
+ * Yields each pair of a partition and a client id that has fetched it, without internal and excepted clients.
  * @param {Poll} poll
  */
 function* readingClients({ logs, options }) {
@@ -102,7 +104,7 @@ function* readingClients({ logs, options }) {
 }
 
 /**
- * tabmq's own readers: the queue server, snapshots, the schema registry and the page of `--ui`.
+ * True for tabmq's own readers: the queue server, snapshots, the schema registry and the page of `--ui`.
  * @param {Reader} reader
  */
 function isInternal({ software, clientId }) {
@@ -110,6 +112,7 @@ function isInternal({ software, clientId }) {
 }
 
 /**
+ * True for a client that has joined a group and is still connected, but was removed from it without asking to leave.
  * @param {Poll} poll
  * @param {GroupClient} client
  */
@@ -154,8 +157,8 @@ function standaloneGroups(poll, partition, clientId) {
 }
 
 /**
- * A test's own consumer may never be polled, and so never commit. The work of a standalone consumer is therefore
- * doubtful.
+ * Finds the work of a standalone consumer in one partition. That work is doubtful, because a test's own consumer may
+ * never be polled, and so never commit.
  * @param {Poll} poll
  * @param {Partition} partition
  * @param {string} clientId
@@ -190,6 +193,7 @@ function checkStandalone(poll, partition, clientId, group) {
 }
 
 /**
+ * Reports the lag of a removed member as doubtful work, because the member may join again.
  * @param {Poll} poll
  * @param {GroupClient} client
  */
@@ -214,8 +218,8 @@ function checkRemovedMember({ logs, groups, findings }, { group, clientId, topic
 }
 
 /**
- * A member that has left with records that it has not committed may come back for them. Later records don't count,
- * because a group that has stopped on purpose would never finish them.
+ * Reports a member that has left without committing all the records that it got, because it may come back for them.
+ * Later records don't count: a group that has stopped on purpose would never finish them.
  * @param {Poll} poll
  * @param {Partition} partition
  * @param {string} clientId
@@ -225,8 +229,9 @@ function checkFormerMember({ logs, groups, findings, options }, partition, clien
   const joined = groups
     .groupsUsedBy(partition, clientId)
     .filter(({ group, hasJoined }) => hasJoined && groups.get(group))
-  // A member with the same client id would be mistaken for it.
+  // If one of these groups has members, one with the same client id could be mistaken for the former member.
   if (joined.length === 0 || joined.some(({ group }) => groups.hasMembers(group))) return
+
   const [{ group, leftAt }] = joined
   if (isSelected(options.except, { group })) return
 
@@ -256,6 +261,7 @@ function checkFormerMember({ logs, groups, findings, options }, partition, clien
 }
 
 /**
+ * Adds a blind spot for a consumer without a group, if it has got records or will get some.
  * @param {Poll} poll
  * @param {Partition} partition
  * @param {string} clientId

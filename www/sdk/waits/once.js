@@ -1,4 +1,5 @@
-// Many groups or waits ask the same about one poll. To answer each of them anew would cost the square of their number.
+// Memoization for one poll. Many groups or waits need the same result, and computing it for each would take quadratic
+// time.
 
 /**
  * Makes a function remember its result for each object that it gets as its first argument.

@@ -4,15 +4,19 @@ import { INT_MAX, TabmqOptionError, abortSignal, by, check, flag, text, whole } 
 /** @import { ConsumerSelector, DrainedOptions } from '../index.js' */
 
 /**
+ * The options that always have a value after the check.
  * @typedef {object} Defaults
  * @property {boolean} strict
  * @property {ConsumerSelector[]} except
  * @property {ConsumerSelector[]} trust
  */
-/** @typedef {DrainedOptions & Defaults} Options */
+/**
+ * The options of a wait after they were checked.
+ * @typedef {DrainedOptions & Defaults} Options
+ */
 
 /**
- * What is known of a consumer.
+ * The fields of a consumer that a selector can match.
  * @typedef {object} Subject
  * @property {string} [group]
  * @property {string} [queue]
@@ -74,7 +78,10 @@ export function isSelected(list, subject) {
   return list.some((selector) => Object.entries(selector).every(([key, value]) => Object(subject)[key] === value))
 }
 
-/** @param {Options} options */
+/**
+ * Throws if options that are valid by themselves contradict each other.
+ * @param {Options} options
+ */
 function checkTogether(options) {
   const { group, queue, topic, exchange, vhost } = options
   if ([group, queue, topic, exchange].filter(Boolean).length > 1)

@@ -1,33 +1,34 @@
-// Decides when a wait wants its next poll, and when `drained` has seen enough clean ones.
+// Limits how often a wait polls, and decides when `drained` has seen enough polls without work.
 
 /** @import { Snapshot } from './shared-polls.js' */
 
 /**
- * @typedef {object} Pace
+ * When a wait wants its next poll.
+ * @typedef {object} PollTiming
  * @property {number} pauseMs the least time until the next poll
  * @property {boolean} needsTurn true if that poll is of no use until a broker or the queue server has done something
- * @property {boolean} [isConfirming] true if it may end a `drained`
+ * @property {boolean} [isConfirming] true if that poll may end a `drained`
  */
 
-/** A wait may poll so many times without a pause. */
+/** The number of polls that a wait may make without a pause. */
 const BURST = 32
-/** In the long run, it may poll once in this many ms. */
+/** After the burst, a wait may poll once in this many ms. */
 const INTERVAL_MS = 25
 /**
- * While the cluster is quiet, the polls that confirm a clean one don't wait for a token. Up to so many of them lengthen
- * the next pause.
+ * While the cluster is quiet, the polls that confirm an end don't wait for a token. They borrow it, which lengthens the
+ * next pause. This is the most tokens that can be owed.
  */
 const DEBT_MAX = 2
 
 /** The time that `drained` gives a message that no broker has seen yet, unless the cluster is quiet, in ms. */
 const GRACE_MS = 10
 /**
- * The cluster is quiet if it has run no turn during so many polls. A worker may answer one before it has read an
- * earlier message.
+ * The cluster is quiet if it has run no turn during this many polls. One is not enough, because a worker may answer a
+ * poll before it has read an earlier message.
  */
 const QUIET_POLLS = 3
 
-/** A token bucket, which keeps a long wait from slowing a busy cluster. Like `Grace`, it follows the brokers' clock. */
+/** A token bucket that keeps a long wait from slowing a busy cluster. It follows the brokers' clock. */
 export class PollBudget {
   #tokens = BURST
 
@@ -48,16 +49,17 @@ export class PollBudget {
 }
 
 /**
- * Begins with the first of a row of polls that find the same finished work. A send that nobody has awaited may still be
- * on its way then, and may need some requests before its message, for example to find a leader.
+ * The time for which `drained` goes on after it has found all work finished. A send that nobody has awaited may still
+ * be on its way, and may need other requests before its message, for example to find a leader. The period begins with
+ * the first of the consecutive polls that find the same state.
  */
-export class Grace {
+export class GracePeriod {
   #beganAt
   #date
   #turns
   #quietPolls = 1
 
-  /** True if the last poll has left after the whole time of grace. */
+  /** True if the last poll was sent after the whole period had passed. */
   isOver = false
 
   /** @param {Snapshot} snapshot */
@@ -85,7 +87,7 @@ export class Grace {
     return this.#quietPolls >= QUIET_POLLS
   }
 
-  /** By the brokers' clock, because a test may fake its own. */
+  /** The rest of the period. It follows the brokers' clock, because a test may fake its own. */
   get leftMs() {
     if (this.#date === undefined || this.#beganAt === undefined) return 0
     return Math.max(GRACE_MS - Math.abs(this.#date - this.#beganAt), 0)

@@ -1,10 +1,10 @@
 // Decides how long a wait goes on for doubtful work (findings.js).
 
-/** @import { Doubt } from './findings.js' */
+/** @import { DoubtfulWork } from './findings.js' */
 
 /** How long a wait goes on without progress, in ms. */
 export const PATIENCE_MS = {
-  /** For a consumer that has probably stopped on purpose. That is still time enough to open the next connection. */
+  /** For a consumer that has probably stopped on purpose. It is still enough time to open the next connection. */
   short: 1000,
   /** For a consumer that has probably failed, or is busy. After 5 s, Jest and Vitest would fail the test. */
   long: 4000,
@@ -14,17 +14,17 @@ export const PATIENCE_MS = {
   shutdown: 20_000,
 }
 
-/** The most doubts that are remembered as given up. */
+/** The most pieces of doubtful work that are remembered as given up. */
 const GIVEN_UP_MAX = 1000
 
-/** The patience of one wait. */
-export class Patience {
+/** Tracks for one wait how long each piece of doubtful work has made no progress, and gives up on it in time. */
+export class StallTimer {
   #givenUp
   #limitMs
   #isFirstPoll = true
 
   /**
-   * When each doubt of the last poll had its last progress.
+   * The doubtful work of the last poll, each with its last progress and the time of that.
    * @type {Map<string, { progress: string, since: number }>}
    */
   #watched = new Map()
@@ -32,7 +32,7 @@ export class Patience {
   /**
    * @param {Map<string, string>} givenUp the episode in which a wait has given up on each doubt. The waits of a cluster
    *   share it, so that only the first one loses time
-   * @param {number | undefined} timeout the caller's own. Without one, the test may have only its runner's default time
+   * @param {number | undefined} timeout the wait's option. Without it, the test may have only its runner's default time
    */
   constructor(givenUp, timeout) {
     this.#givenUp = givenUp
@@ -40,8 +40,8 @@ export class Patience {
   }
 
   /**
-   * The doubts that are still worth waiting for.
-   * @param {Map<string, Doubt>} doubts
+   * Returns the doubtful work that is still worth waiting for.
+   * @param {Map<string, DoubtfulWork>} doubts
    * @param {number} now by the brokers' clock, because a test may fake its own
    */
   stillAwaited(doubts, now) {
@@ -51,7 +51,7 @@ export class Patience {
     for (const [key, doubt] of doubts) {
       const { progress, episode = progress, patienceMs, idleMs } = doubt
       const before = this.#watched.get(key)
-      // A wait that is already watching keeps its own patience, whatever a concurrent one does.
+      // Work that another wait has given up on is skipped, unless this wait is already watching it.
       if (!before && this.#givenUp.get(key) === episode) continue
 
       // A doubt that appears in a later poll is itself a sign of life.

@@ -1,32 +1,36 @@
 // What the brokers and the queue server report about their progress. It is plain JSON, so that a joined page can get
 // it. Times are dates by the brokers' clock, in ms.
 
-export interface Question {
+/** What one poll asks of the brokers and the queue server. */
+export interface ProgressRequest {
   probes: Probe[]
   /** A JMS topic whose subscriptions are to be marked as `isBound`. */
   topic?: string | undefined
   /** An exchange whose queues are to be marked as `isBound`. */
   exchange?: string | undefined
-  /** The ports first pass on what their sockets have received. */
+  /** If true, the TCP ports first pass on what their sockets have received, so that the poll sees it. */
   readsSockets?: boolean
 }
 
-/** Numbers that change with each turn of a broker or the queue server, except those that only answer a poll. */
+/**
+ * How many turns of its event loop each broker and the queue server has run. A turn that only answers a poll is not
+ * counted, so unchanged numbers mean that nothing has happened.
+ */
 export interface Turns {
-  /** By id. */
+  /** By broker id. */
   brokers: Record<number, number | undefined>
   queues?: number | undefined
 }
 
 /** Asks a worker to respond after a pause, as soon as its number of turns differs from `count`. */
-export interface TurnQuestion {
+export interface TurnRequest {
   count: number | undefined
   pauseMs: number
-  /** It responds anyway if the count has stayed the same for so long after the pause. */
+  /** The worker responds anyway if the count has not changed for this long after the pause. */
   idleMs: number
 }
 
-/** Asks for the first record that a consumer gets from an offset on. */
+/** Asks a partition's leader for the first record that a consumer would get from the offset `from` on. */
 export interface Probe {
   topicId: string
   partition: number
@@ -34,7 +38,8 @@ export interface Probe {
   readCommitted: boolean
 }
 
-export interface Answer {
+/** The result of one poll. */
+export interface ProgressResponse {
   /** The brokers that have answered. */
   brokers: BrokerProgress[]
   /** Absent unless the app has opened the queues. With status 200, its body is a ServerProgress. */
@@ -43,6 +48,7 @@ export interface Answer {
 
 // Kafka: see src/kafka/broker/progress/.
 
+/** What one broker knows of the topics, the groups and their consumers. */
 export interface BrokerProgress {
   id: number
   /** See `Turns`. */
@@ -64,6 +70,7 @@ export interface BrokerProgress {
   searchResults: ({ offset: number; isRecord: boolean } | null)[]
 }
 
+/** A partition's log, as its leader reports it. */
 export interface Log {
   topicId: string
   partition: number
@@ -71,7 +78,7 @@ export interface Log {
   start: number
   end: number
   readers: Reader[]
-  /** See src/kafka/share/progress.rs. */
+  /** The state of each share group that reads the partition. See src/kafka/share/progress.rs. */
   shares: { group: string; start: number; hasBegun: boolean; readCommitted: boolean; members: string[] }[]
 }
 
@@ -90,7 +97,7 @@ export interface Reader {
   beganAt: number
   firstFetchedAt: number
   fetchedAt: number
-  /** True if its client id had asked this leader for an offset, as a consumer does that has no position yet. */
+  /** True if its client id has asked this leader for an offset, as a consumer does that has no position yet. */
   hasLookedUp: boolean
   /** When its client id last did that, or 0. */
   lookedUpAt: number
@@ -98,23 +105,25 @@ export interface Reader {
   lastDelivery: Delivery | null
 }
 
-/** A response that had records. */
+/** A fetch response that contained records. */
 export interface Delivery {
   from: number
   highWatermark: number
   at: number
 }
 
+/** A consumer group or a share group, as its coordinator reports it. */
 export interface Group {
   name: string
   isShare: boolean
   isRebalancing: boolean
-  /** What has happened since it was last empty. An empty group has 0 and null. */
+  /** The times of events since the group was last empty. They are 0 or null while it is empty. */
   dates: { firstJoinAt: number; changedAt: number; firstOffsetFetchAt: number | null }
   members: Member[]
   commits: Commit[]
 }
 
+/** A member of a group, with its subscribed topics and its assigned partitions. */
 export interface Member {
   id: string
   clientId: string
@@ -122,6 +131,7 @@ export interface Member {
   assigned: { topic: string; partition: number }[]
 }
 
+/** A committed offset, and the time of its commit. */
 export interface Commit {
   topic: string
   partition: number
@@ -135,7 +145,7 @@ export interface GroupClient {
   clientId: string
   /** False for a consumer that assigns itself partitions, and for an admin client. */
   hasJoined: boolean
-  /** When it said that it leaves. Null for a member that was removed, or has crashed. */
+  /** When the client asked to leave the group. Null for a member that was removed, or has crashed. */
   leftAt: number | null
   isConnected: boolean
   usedAt: number
@@ -144,6 +154,7 @@ export interface GroupClient {
 
 // The queues: see src/queues/server/progress.rs and src/queues/core/calls/progress.rs.
 
+/** What the queue server knows of its queues and their consumers. */
 export interface ServerProgress {
   startedAt: number
   isBlocked: boolean
@@ -155,7 +166,7 @@ export interface ServerProgress {
     jmsVhost: string
     /** The JMS topics that were used. */
     topics: string[]
-    /** Empty unless the question names an exchange. */
+    /** Empty unless the request names an exchange. */
     exchanges: string[]
     queues: Queue[]
   }
@@ -173,6 +184,7 @@ export interface TopicReader {
   positions: { partition: number; offset: number }[]
 }
 
+/** A queue or a stream, with its consumers and its message counts. */
 export interface Queue {
   id: number
   vhost: string
@@ -181,7 +193,7 @@ export interface Queue {
   isPaused: boolean
   /** True for a queue of direct reply-to. */
   isForReplies: boolean
-  /** True if it gets the messages of the question's topic or exchange. */
+  /** True if it gets the messages of the request's topic or exchange. */
   isBound: boolean
   /** True if an injected fault has cut a consumer off, and none has come since. */
   expectsConsumer: boolean
@@ -195,6 +207,7 @@ export interface Queue {
   delivered: number
 }
 
+/** A consumer of a queue, and how it has acknowledged its messages. */
 export interface Consumer {
   client: Client
   /** True while it can't get messages yet. */
@@ -218,6 +231,7 @@ export interface LastReader {
   hasAutoAcked: boolean
 }
 
+/** The connection to which a consumer belongs. */
 export interface Client {
   /** The connection's name, the container id or the JMS client id. It may be empty. */
   id: string

@@ -1,4 +1,5 @@
-// Checks the queues of RabbitMQ's and ActiveMQ's clients, and those of jobs.
+// Checks whether the messages of a queue are finished. This covers the queues of RabbitMQ's and ActiveMQ's clients, and
+// those of jobs.
 import { MAY_COME_BACK, selectorText } from './findings.js'
 import { earlyAckOf, isCeleryControlQueue, manualAckAdvice } from './libraries.js'
 import { partitionName } from './logs.js'
@@ -18,7 +19,8 @@ function clientName({ id, product, protocol, address }) {
 }
 
 /**
- * The option that leaves out a queue. A generated name would differ in the next run.
+ * The option that leaves out a queue, for a warning. A generated queue name would differ in the next run, so the text
+ * then suggests the client id.
  * @param {Queue} queue
  */
 function exceptText({ name }) {
@@ -28,6 +30,7 @@ function exceptText({ name }) {
 }
 
 /**
+ * The fields by which `except` and `trust` can select a queue's consumer.
  * @param {Queue} queue
  * @param {Client} client
  */
@@ -48,7 +51,7 @@ export function isExcepted({ except }, queue) {
  * Checks a queue whose messages must all be finished.
  * @param {Poll} poll
  * @param {Queue} queue
- * @param {string} [remark] ends each reason
+ * @param {string} [remark] is appended to each reason
  */
 export function checkQueue(poll, queue, remark = '') {
   noteCounters(poll, queue)
@@ -60,8 +63,8 @@ export function checkQueue(poll, queue, remark = '') {
 }
 
 /**
- * Checks a queue that has no consumer now. Its last one may be shutting down or reconnecting, or may come for each
- * message anew. It may also have stopped for good.
+ * Checks a queue that has no consumer at present. Its last one may be shutting down or reconnecting, or may subscribe
+ * anew for each message. It may also have stopped for good, so the work is doubtful.
  * @param {Poll} poll
  * @param {Queue} queue
  */
@@ -84,7 +87,7 @@ export function checkQueueWithoutConsumer(poll, queue) {
     blindSpot: { kind: 'unfinished', message, ...subjectOf(queue, client) },
     reasons: reasons.map((reason) => reason + MAY_COME_BACK),
     progress: `${queue.delivered} ${queue.unacked} ${at}`,
-    // A test that reads the app's output between its waits would otherwise lose this time at each of them.
+    // The episode ignores progress. Otherwise a test that reads the app's output would lose this time in every wait.
     episode: `${queue.id} ${client.id} ${patienceMs} ${history.lastSeen(queue)}`,
     patienceMs,
     // `advanceTime` moves the server's clock, but gives a handler no time.
@@ -93,6 +96,7 @@ export function checkQueueWithoutConsumer(poll, queue) {
 }
 
 /**
+ * How long to wait for a queue's last reader to come back, in ms.
  * @param {Queue} queue
  * @param {LastReader} lastReader
  */
@@ -137,6 +141,7 @@ function messagesLeft({ server, logs, findings }, queue) {
     const { topic } = reader
     const positions = reader.topicId === logs.idOf(topic) ? reader.positions : []
     const offsets = new Map(positions.map(({ partition, offset }) => [partition, offset]))
+
     for (const index of logs.indexesOf(topic)) {
       const log = logs.partition(topic, index)?.log
       const lag = log && logs.lag(log, offsets.get(index) ?? 0, true)

@@ -1,14 +1,14 @@
-// Polls the cluster for all waits that have the same question, one poll at a time.
+// Polls the cluster on behalf of all waits that need the same request, one poll at a time.
 //
-// Each answer has the number of turns that the brokers and the queue server have run. While all waits have pending
-// work, the next poll leaves when one of these numbers has changed (base/turn-counter.js).
+// Each response has the number of turns that the brokers and the queue server have run. While all waits have pending
+// work, the next poll is sent only when one of these numbers has changed (base/turn-counter.js).
 import { nextTask, sleep } from '../platform/index.js'
 import { Groups } from './groups.js'
 import { Logs } from './logs.js'
 
 /** @import { History } from './history.js' */
-/** @import { Pace } from './pace.js' */
-/** @import { Answer, BrokerProgress, Question, ServerProgress, Turns } from './progress.js' */
+/** @import { PollTiming } from './pace.js' */
+/** @import { ProgressResponse, BrokerProgress, ProgressRequest, ServerProgress, Turns } from './progress.js' */
 
 /**
  * The cluster's state at one poll.
@@ -26,13 +26,14 @@ import { Logs } from './logs.js'
 /**
  * The tab or process that runs the cluster.
  * @typedef {object} Owner
- * @property {(question: Question) => Promise<Answer>} progress
+ * @property {(question: ProgressRequest) => Promise<ProgressResponse>} progress
  * @property {(turns: Turns | null, pauseMs: number) => Promise<unknown>} nextTurn
  */
 
 /**
+ * One wait's request for the next snapshot.
  * @typedef {object} Request
- * @property {Pace} pace
+ * @property {PollTiming} pace
  * @property {AbortSignal} ended
  * @property {(snapshot: Promise<Snapshot>) => void} resolve
  */
@@ -40,11 +41,12 @@ import { Logs } from './logs.js'
 /** The time between two polls if no turn can be awaited, in ms. */
 const RETRY_MS = 10
 /**
- * A worker that is killed or paused never reports its next turn, so the next poll leaves after this many ms at the
+ * A worker that is killed or paused never reports its next turn, so the next poll is sent after this many ms at the
  * latest.
  */
 const SILENCE_MS = 250
 
+/** A poll loop whose snapshots go to all the waits that have asked for one. It ends when no wait asks. */
 export class SharedPolls {
   #owner
   #history
@@ -74,7 +76,7 @@ export class SharedPolls {
 
   /**
    * @param {{ owner: Owner, history: History, closed: AbortSignal }} cluster
-   * @param {Pick<Question, 'topic' | 'exchange'>} target
+   * @param {Pick<ProgressRequest, 'topic' | 'exchange'>} target
    * @param {() => void} onIdle is called when no wait is left
    */
   constructor({ owner, history, closed }, target, onIdle) {
@@ -86,9 +88,9 @@ export class SharedPolls {
   }
 
   /**
-   * The answer to a poll that leaves after this call.
-   * @param {Pace} pace
-   * @param {AbortSignal} ended the wait's end. The promise may never settle then
+   * Resolves with the snapshot of a poll that is sent after this call.
+   * @param {PollTiming} pace
+   * @param {AbortSignal} ended is aborted when the wait ends. The promise may then never settle
    * @returns {Promise<Snapshot>}
    */
   next(pace, ended) {
@@ -100,7 +102,7 @@ export class SharedPolls {
   async #run() {
     this.#isRunning = true
     for (;;) {
-      // Meanwhile, the waits check the last answer, and ask for the next one.
+      // Yielding for a task lets the waits check the last snapshot and ask for the next one.
       await new Promise((resolve) => nextTask(() => resolve(undefined)))
       if (this.#requests.length > 0) await this.#untilDue()
 
@@ -143,8 +145,8 @@ export class SharedPolls {
    */
   async #poll(isConfirming) {
     const probes = this.#lastLogs?.probes() ?? []
-    const answer = await this.#owner.progress({ ...this.#target, probes, readsSockets: isConfirming })
-    const { brokers, queues } = answer
+    const response = await this.#owner.progress({ ...this.#target, probes, readsSockets: isConfirming })
+    const { brokers, queues } = response
 
     const logs = new Logs(brokers, this.#lastLogs)
     const body = queues && JSON.parse(queues.body)
@@ -156,7 +158,7 @@ export class SharedPolls {
       brokersUptime: JSON.stringify([logs.newest?.registrations, brokers.map(({ id }) => id).sort()]),
       server: queues?.status === 200 ? body : undefined,
       serverPendingReason: queues?.status === 200 ? undefined : body?.reason,
-      turns: turnsOf(answer),
+      turns: turnsOf(response),
     }
 
     this.#lastLogs = logs
@@ -168,7 +170,7 @@ export class SharedPolls {
 }
 
 /**
- * @param {Answer} answer
+ * @param {ProgressResponse} response
  * @returns {Turns | undefined}
  */
 function turnsOf({ brokers, queues }) {

@@ -3,7 +3,7 @@
 const SHOWN_MAX = 5
 
 /**
- * The end of a sentence, or nothing.
+ * Lists the known names that share many letter pairs with `wanted`, as the end of a sentence. Empty if there are none.
  * @param {string} wanted
  * @param {{ name: string, shown: string }[]} known
  */

@@ -1,5 +1,5 @@
-// Finds out where a member has begun that has committed nothing. Only its fetches show that, and they name no group
-// (groups.js).
+// Finds the offset at which a group's member began to read, if it has committed nothing. Only its fetches show that,
+// and they name no group (see groups.js).
 import { notYetFetched } from './groups.js'
 import { oncePer } from './once.js'
 
@@ -9,8 +9,8 @@ import { oncePer } from './once.js'
 /** @import { Poll } from './waits.js' */
 
 /**
- * Why a group without a commit has not finished a partition, as words that stand before the partition's name. It has
- * finished only if no record follows the offset at which its member has begun.
+ * Checks a partition for which a group has no commit, with the result of a `PartitionCheck`. The group has finished
+ * only if no record follows the offset at which its member began.
  * @param {Poll} poll
  * @param {Group} group
  * @param {Partition} partition
@@ -21,11 +21,12 @@ export function unfinishedWithoutCommit(poll, group, partition) {
   const owner = groups.ownersOf(group, partition).at(0)
   const lagFrom = (/** @type {number} */ offset) => logs.lagOf(log, offset, owner?.clientId)
 
-  const known = history.startOf(group, partition, owner)
-  if (lagFrom(known?.offset ?? 0) === 0) return undefined
+  const knownStart = history.startOf(group, partition, owner)
+  if (lagFrom(knownStart?.offset ?? 0) === 0) return undefined
   if (!owner) return 'has no consumer for'
   // A new leader doesn't know which records the old one has sent.
-  if (known && known.leaderEpoch !== log.epoch) return `has no commit and a lag of ${lagFrom(known.offset)} in`
+  if (knownStart && knownStart.leaderEpoch !== log.epoch)
+    return `has no commit and a lag of ${lagFrom(knownStart.offset)} in`
 
   const peers = groups.peersOf(partition, owner.clientId)
   const reason = notYetFetched(peers)
@@ -38,13 +39,14 @@ export function unfinishedWithoutCommit(poll, group, partition) {
   }
 
   const { readers } = peers
-  const start = known?.offset ?? (readers.length === 1 ? startOfConsumer(readers[0], partition, peers) : undefined)
+  const start = knownStart?.offset ?? (readers.length === 1 ? startOfConsumer(readers[0], partition, peers) : undefined)
   return `has no commit and a lag of ${start === undefined ? `up to ${lagFrom(0)}` : lagFrom(start)} in`
 }
 
 /**
- * Any of the readers may belong to a peer without a commit. So those peers have finished only if each reader with work
- * belongs to a peer that has a commit. Returns the earliest start of the other readers then.
+ * If all peers without a commit have finished, returns the earliest start of the readers that have no work. Any reader
+ * may belong to such a peer, so they have finished only if each reader with work can be matched to a peer that has a
+ * commit.
  */
 const startOfIdlePeers = oncePer(
   /**
@@ -85,8 +87,8 @@ export const beginOf = (reader) => reader.firstDelivery?.from ?? reader.offset
  * @param {Peers} peers
  */
 function startOfConsumer(reader, { log }, { subscribed, changedAt }) {
-  // A consumer without a commit begins anew after a rebalance. With a peer, the rebalance and the lookup could be the
-  // peer's.
+  // A consumer without a commit looks its start up again after a rebalance. That shows only if its group has no peer,
+  // because the rebalance and the lookup could otherwise be the peer's.
   const { lastDelivery, lookedUpAt, fetchedAt } = reader
   const hasBegunAnew = lastDelivery && lastDelivery.at < Math.min(changedAt, lookedUpAt) && lookedUpAt <= fetchedAt
   if (hasBegunAnew && subscribed.length === 1) return reader.offset
@@ -100,7 +102,8 @@ function startOfConsumer(reader, { log }, { subscribed, changedAt }) {
 }
 
 /**
- * A group's reader has either begun at the group's commit, or has got records before that commit.
+ * True if a reader could belong to the group that made a commit: it began at that offset, or got records before the
+ * commit.
  * @param {Commit} commit
  * @param {Reader} reader
  */

@@ -1,9 +1,9 @@
-// Polls the cluster until a check finds nothing to wait for.
+// The loop of `waitFor` and `drained`, which polls the cluster until a check finds nothing to wait for.
 //
 // The brokers and the queue server answer at different moments, so one poll can miss a message that moves between them.
-// A wait therefore ends after two polls in a row that find no work, and the same ends of logs and counters of queues.
-// Those only grow, so everything was finished at the same moment between the two polls. `drained` then also looks out
-// for messages that have yet to reach a broker (`Grace`).
+// A wait therefore ends only after two polls in a row that find no work, and that report the same log end offsets and
+// queue counters. Those numbers only grow, so there was a moment between the two polls at which everything was
+// finished. `drained` then also allows for messages that have yet to reach a broker (`GracePeriod`).
 import { KafkaJSNonRetriableError, KafkaJSTimeout } from '../base/index.js'
 import { mayLinger, withPromptCommits } from '../kafka/index.js'
 import { asking, within } from '../platform/index.js'
@@ -11,18 +11,19 @@ import { checkDrained } from './drained.js'
 import { Findings, keyOf } from './findings.js'
 import { History } from './history.js'
 import { drainedOptions, waitForOptions } from './options.js'
-import { Grace, PollBudget } from './pace.js'
-import { Patience } from './patience.js'
+import { GracePeriod, PollBudget } from './pace.js'
+import { StallTimer } from './patience.js'
 import { checkReady } from './ready.js'
 import { SharedPolls } from './shared-polls.js'
 
 /** @import { BlindSpot } from '../index.js' */
 /** @import { Reason } from './findings.js' */
 /** @import { Options } from './options.js' */
-/** @import { Pace } from './pace.js' */
+/** @import { PollTiming } from './pace.js' */
 /** @import { Owner, Snapshot } from './shared-polls.js' */
 
 /**
+ * What a wait adds to a snapshot of the cluster before it checks it.
  * @typedef {object} WaitState
  * @property {number} firstOfWait the number of this wait's first poll
  * @property {Options} options
@@ -37,17 +38,17 @@ import { SharedPolls } from './shared-polls.js'
 
 /**
  * What sets `waitFor` and `drained` apart.
- * @typedef {object} Goal
- * @property {string} failure begins the message of a timeout
+ * @typedef {object} WaitKind
+ * @property {string} failure the start of the error message after a timeout
  * @property {(poll: Poll) => void} check
- * @property {boolean} hasGrace
+ * @property {boolean} hasGrace true if the wait ends with a `GracePeriod`
  */
 
 /**
- * What a wait knows so far.
+ * What a wait has found so far, from which a timeout builds its result or its error.
  * @typedef {object} Status
- * @property {Reason[]} reasons why it goes on
- * @property {string[]} advice
+ * @property {Reason[]} reasons why the wait goes on
+ * @property {string[]} advice what the user can do about it
  * @property {BlindSpot[]} [blindSpots] its result if it ended now. Absent while work is pending
  */
 
@@ -60,6 +61,7 @@ const WARNINGS_MAX = 1000
 const DOUBT_ADVICE =
   "If that consumer has stopped on purpose, or is the test's own, leave it out with the option except."
 
+/** The waits of one cluster in one tab or process, and what they share. */
 export class Waits {
   #owner
   #closed
@@ -67,13 +69,13 @@ export class Waits {
   #history = new History()
 
   /**
-   * By the JMS topic or the exchange that their question names.
+   * One poll loop for each JMS topic or exchange that a wait names, and one for the waits that name neither.
    * @type {Map<string, SharedPolls>}
    */
   #polls = new Map()
 
   /**
-   * See `Patience`.
+   * The doubtful work that a wait has given up on. See `StallTimer`.
    * @type {Map<string, string>}
    */
   #givenUp = new Map()
@@ -116,13 +118,13 @@ export class Waits {
     this.#history.forgetQueues()
   }
 
-  /** Call it after a reset, so that the next test's waits are as patient as the first one's. */
+  /** Call it after a reset, so that the next test's waits don't skip doubtful work that earlier waits gave up on. */
   renewPatience() {
     this.#givenUp.clear()
   }
 
   /**
-   * @param {Goal} goal
+   * @param {WaitKind} goal
    * @param {Options} options
    */
   async #wait(goal, options) {
@@ -132,9 +134,9 @@ export class Waits {
     const status = { reasons: ['the cluster has not answered'], advice: [] }
 
     const polling = () => this.#pollUntilDone(goal, options, status, ended.signal)
-    const late = () => new KafkaJSTimeout(`${goal.failure} within ${timeout} ms: ${explain(status)}`)
+    const timeoutError = () => new KafkaJSTimeout(`${goal.failure} within ${timeout} ms: ${explain(status)}`)
     try {
-      await asking(() => within(timeout, polling(), late), signal)
+      await asking(() => within(timeout, polling(), timeoutError), signal)
     } catch (error) {
       // Doubtful work alone fails only a strict wait, however short the timeout is.
       const isOnlyDoubtful = error instanceof KafkaJSTimeout && status.blindSpots && !strict
@@ -150,29 +152,30 @@ export class Waits {
         blindSpots,
       })
     }
+
     for (const blindSpot of blindSpots) this.#warnOnce(blindSpot)
     return { blindSpots }
   }
 
   /**
-   * @param {Goal} goal
+   * @param {WaitKind} goal
    * @param {Options} options
-   * @param {Status} status is kept up to date, for the case of a timeout
+   * @param {Status} status is updated after each poll, so that a timeout can report it
    * @param {AbortSignal} ended
    */
   async #pollUntilDone({ check, hasGrace }, options, status, ended) {
     const history = this.#history
     const firstOfWait = history.polls + 1
-    const patience = new Patience(this.#givenUp, options.timeout)
+    const stallTimer = new StallTimer(this.#givenUp, options.timeout)
     const budget = new PollBudget()
 
     /**
-     * What the last polls have found, if they had no pending work.
-     * @type {{ state: string, grace: Grace } | undefined}
+     * The state that the latest polls have found, if they found no pending work.
+     * @type {{ state: string, grace: GracePeriod } | undefined}
      */
-    let clean
+    let lastClean
 
-    /** @type {Pace} */
+    /** @type {PollTiming} */
     let pace = { pauseMs: 0, needsTurn: false }
 
     for (;;) {
@@ -187,31 +190,33 @@ export class Waits {
       check(poll)
       const { pending, doubts, blindSpots, advice, counters } = poll.findings
       const now = poll.logs.newest?.date ?? 0
-      const awaited = options.strict ? [...doubts.values()] : patience.stillAwaited(doubts, now)
+      const awaited = options.strict ? [...doubts.values()] : stallTimer.stillAwaited(doubts, now)
 
       const reasons = [...pending, ...awaited.flatMap(({ reasons }) => reasons)]
       status.reasons = reasons.length > 0 ? reasons : ['messages are still being sent']
       status.advice = advice.size === 0 && awaited.length > 0 ? [DOUBT_ADVICE] : [...advice]
       delete status.blindSpots
       if (pending.length > 0) {
-        clean = undefined
+        lastClean = undefined
         continue
       }
 
+      // No work is pending, but that counts only if the next poll finds the same state.
       const state = JSON.stringify([poll.brokersUptime, poll.server?.startedAt, counters, ...doubts.keys()])
-      if (state !== clean?.state) {
-        pace = { pauseMs: clean ? pauseMs : 0, needsTurn: false, isConfirming: hasGrace }
-        clean = { state, grace: new Grace(snapshot) }
+      if (state !== lastClean?.state) {
+        pace = { pauseMs: lastClean ? pauseMs : 0, needsTurn: false, isConfirming: hasGrace }
+        lastClean = { state, grace: new GracePeriod(snapshot) }
         continue
       }
 
-      const { grace } = clean
+      const { grace } = lastClean
       grace.note(snapshot)
       status.blindSpots = [...blindSpots.values(), ...[...doubts.values()].map(({ blindSpot }) => blindSpot)]
       if (awaited.length > 0) continue
 
-      // A quiet cluster says nothing about the handlers of a blind spot or of a consumer that is left out, and nothing
-      // about records that linger in a producer. Java's and librdkafka's do that by default.
+      // A cluster without activity usually ends the grace period early. But that proves nothing about the handlers of a
+      // blind spot or of an excepted consumer, nor about records that linger in a producer, as they do by default in
+      // the Java client and librdkafka.
       const hasUnseenHandlers = status.blindSpots.length > 0 || options.except.length > 0
       const trustsQuiet = !hasUnseenHandlers && !mayLinger() && !poll.logs.hasForeignReaders
       if (!hasGrace || grace.isOver || (trustsQuiet && grace.isQuiet)) return
@@ -222,9 +227,9 @@ export class Waits {
   }
 
   /**
-   * Undefined if the poll has failed, as it does while another tab takes the cluster over.
+   * Waits for the next poll. Returns undefined if it has failed, as it does while another tab takes the cluster over.
    * @param {Options} options
-   * @param {Pace} pace
+   * @param {PollTiming} pace
    * @param {Status} status
    * @param {AbortSignal} ended
    */
@@ -260,7 +265,10 @@ export class Waits {
   }
 }
 
-/** @param {Status} status */
+/**
+ * The reasons and the advice, as the text of an error.
+ * @param {Status} status
+ */
 function explain({ reasons, advice }) {
   const more = reasons.length > SHOWN_MAX ? [`and ${reasons.length - SHOWN_MAX} more`] : []
   const shown = reasons.slice(0, SHOWN_MAX).map((reason) => (typeof reason === 'string' ? reason : reason()))

@@ -1,7 +1,7 @@
 // Inflates DEFLATE data up to a limit. fflate alone works through all of it, however little room it gets.
 import { Inflate, inflateSync } from 'fflate'
 
-/** The bytes that are inflated between two looks at the limit. They give at most 17 MB. */
+/** The bytes that are inflated between two checks of the limit. They give at most 17 MB. */
 const STEP_BYTES = 16 << 10
 /** Data up to this size is inflated in one go, which spares the buffers of a stream. */
 const SMALL_BYTES = 2 << 10

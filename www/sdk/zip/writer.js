@@ -1,6 +1,7 @@
 // Writes a .zip file by file, so that only its directory is in memory.
 import { ZipLayout } from './format.js'
 
+/** Adds files to an archive, and writes its central directory at the end. */
 export class ZipWriter {
   #layout = new ZipLayout()
   #write

@@ -5,7 +5,10 @@ import { inNextTask } from '../next-task.js'
 import { PortStream } from '../port-stream.js'
 
 /** @typedef {{ connect(): MessagePort }} Queues */
-/** @typedef {(error?: Error | null) => void} Done */
+/**
+ * The callback of a stream's write, end or destruction.
+ * @typedef {(error?: Error | null) => void} Done
+ */
 
 /** On the global object, since Vite's dev server gives amqplib and the app a copy of this file each. */
 const USED = Symbol.for('tabmq.amqp.queues')
@@ -29,6 +32,7 @@ export const net = {
   isIP: () => 0,
 }
 
+/** A stand-in for Node's `net.Socket`, over a MessagePort to the queue server. */
 class Socket extends Duplex {
   /** @type {PortStream | undefined} */
   #stream

@@ -6,7 +6,7 @@ const TOPIC = 2
 
 /** What brokers answer while one of them knows less than the controller. */
 const BEHIND = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_PARTITIONS']
-/** The pause before the next look, in ms. */
+/** The pause before the next poll, in ms. */
 const PAUSE_MS = 10
 
 /**

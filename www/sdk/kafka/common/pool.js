@@ -6,7 +6,7 @@ import { coded, typed } from '../../base/index.js'
 import { endWith } from '../../platform/index.js'
 
 /** The most engines with the same options. */
-const ALIKE_MAX = 16
+const SAME_OPTIONS_MAX = 16
 /** The most idle engines of a cluster: at first, and when a program has shown that it uses more. */
 const IDLE_MAX = 64
 const IDLE_CEILING = 1024
@@ -17,7 +17,10 @@ const IDLE_CEILING = 1024
  * @property {() => void} addUser prepares it for another producer or admin
  * @property {(reason: string) => void} end closes its connections, and rejects its pending calls
  * @property {() => void} free releases its wasm memory
- *
+ */
+
+/**
+ * An engine in the pool, with what is known of its use.
  * @typedef {Object} Slot
  * @property {Engine} engine
  * @property {string} key its options
@@ -32,12 +35,13 @@ const IDLE_CEILING = 1024
  */
 const pools = new WeakMap()
 
+/** Chooses an engine for each client, and closes the engines that are no longer needed. */
 class Pool {
   /** @type {Map<string, Slot[]>} */
   #slots = new Map()
 
   /**
-   * The one that has been idle longest comes first.
+   * The engines without pending calls. The one that has been idle longest comes first.
    * @type {Set<Slot>}
    */
   #idle = new Set()
@@ -51,6 +55,7 @@ class Pool {
   }
 
   /**
+   * Opens a new engine, or shares the least busy one if these options have too many already.
    * @param {string} key
    * @param {unknown} route
    * @param {() => Engine} open
@@ -58,20 +63,24 @@ class Pool {
    */
   choose(key, route, open) {
     const all = this.#slots.get(key) ?? []
-    const alike = all.filter((slot) => slot.route === route)
-    if (alike.length < ALIKE_MAX) {
+    const candidates = all.filter((slot) => slot.route === route)
+    if (candidates.length < SAME_OPTIONS_MAX) {
       /** @type {Slot} */
       const slot = { engine: open(), key, route, calls: 0, state: 'open' }
       this.#slots.set(key, [...all, slot])
       return slot
     }
-    // Of equally busy ones the newest, which leaves the engines of long-lived clients alone.
-    const slot = alike.reduce((best, other) => (other.calls <= best.calls ? other : best))
+
+    // Among equally busy engines the newest is chosen, which leaves those of long-lived clients alone.
+    const slot = candidates.reduce((best, other) => (other.calls <= best.calls ? other : best))
     slot.engine.addUser()
     return slot
   }
 
-  /** A client has come back after its engine was evicted. Without more room, it would reconnect for every call. */
+  /**
+   * Allows one more idle engine. Call it when a client comes back after its engine was evicted, because it would
+   * otherwise reconnect for every call.
+   */
   grow() {
     this.#idleMax = Math.min(this.#idleMax + 1, IDLE_CEILING)
   }
@@ -85,6 +94,7 @@ class Pool {
   endCall(slot) {
     if (--slot.calls > 0) return
     if (slot.state !== 'open') return slot.engine.free()
+
     if (this.#idle.add(slot).size <= this.#idleMax) return
     const [oldest] = this.#idle
     this.close(oldest, 'The client was idle')
@@ -98,10 +108,12 @@ class Pool {
   close(slot, reason) {
     if (slot.state !== 'open') return
     slot.state = 'closed'
+
     const others = this.#slots.get(slot.key)?.filter((other) => other !== slot) ?? []
     if (others.length > 0) this.#slots.set(slot.key, others)
     else this.#slots.delete(slot.key)
     this.#idle.delete(slot)
+
     slot.engine.end(reason)
     if (slot.calls === 0) slot.engine.free()
   }
@@ -154,13 +166,15 @@ export class Lease {
     return this.#pending.size > 0 ? /** @type {E} */ (this.#slot?.engine) : null
   }
 
-  /** Calls that overlap get the same engine, which keeps their order. */
+  /** Picks the engine for the next call. Calls that overlap get the same one, which keeps them in order. */
   #choose() {
     const { client, route, closed } = this.#shared
     if (closed.aborted) throw typed({ kind: 'closed', message: closed.reason.message })
+
     const last = this.#slot
     const isUsable = last?.state === 'open' && last.route === route
     if (last && (this.#pending.size > 0 || (isUsable && (last.calls === 0 || this.isPinned)))) return last
+
     if (last?.state === 'evicted') this.#pool.grow()
     return (this.#slot = this.#pool.choose(JSON.stringify([client, this.#options]), route, this.#open))
   }
@@ -175,6 +189,7 @@ export class Lease {
       const slot = this.#choose()
       this.#pool.beginCall(slot)
       this.#pending.add(reject)
+
       const ended = () => {
         this.#pending.delete(reject)
         this.#pool.endCall(slot)
@@ -204,6 +219,7 @@ export class Lease {
    */
   async drain(finish) {
     if (this.#pending.size === 0) return
+
     const drained = new Promise((resolve) => (this.#drained = () => resolve(undefined)))
     const slot = this.#unshared
     if (slot) {

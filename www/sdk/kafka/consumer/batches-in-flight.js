@@ -1,22 +1,26 @@
-// The batches that the handlers of one run have, at most one for each partition.
+// Tracks the batches that a consumer's handlers are processing. There is at most one for each partition.
 import { unpack } from '../common/index.js'
 import { InHand } from './in-flight-batch.js'
 
 /**
- * @typedef {Object} Place
+ * One partition of a topic.
+ * @typedef {Object} TopicPartition
  * @property {string} topic
  * @property {number} partition
- *
- * @typedef {Place & { highWatermark: string, bytes: Uint8Array, numbers: Float64Array }} PackedBatch
- *   as the Rust consumer's poll returns it
+ */
+
+/**
+ * A batch as the Rust consumer's poll returns it.
+ * @typedef {TopicPartition & { highWatermark: string, bytes: Uint8Array, numbers: Float64Array }} PackedBatch
  */
 
 /**
  * A partition's name, for messages and as a key.
- * @param {Place} place
+ * @param {TopicPartition} place
  */
-export const placeOf = ({ topic, partition }) => `${topic}-${partition}`
+export const partitionKey = ({ topic, partition }) => `${topic}-${partition}`
 
+/** The batches of one `run` that have been polled and not yet released. */
 export class BatchesInFlight {
   #host
   #reached
@@ -41,7 +45,7 @@ export class BatchesInFlight {
   }
 
   /**
-   * Ends a batch. Its unfinished records come again in the partition's next turn.
+   * Ends a batch. Its unfinished records are delivered again in the partition's next turn.
    * @param {InHand} batch
    */
   release(batch) {
@@ -61,7 +65,7 @@ export class BatchesInFlight {
 
   /**
    * Marks the batches of some partitions as stale.
-   * @param {(place: Place) => boolean} isAffected
+   * @param {(place: TopicPartition) => boolean} isAffected
    * @param {{ isRevoked: boolean }} cause false for a seek
    */
   markStale(isAffected, { isRevoked }) {

@@ -4,20 +4,24 @@ import { listOf, offsetOf } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 
 /**
+ * An offset to commit, as the array that the Rust consumer reads. `next` is the next offset to read.
  * @typedef {[topic: string, partition: number, next: number, metadata?: string | undefined]} Offset
- *   `next` is the next offset to read
- *
+ */
+
+/**
+ * The offsets of one topic, in kafkajs's shape.
  * @typedef {Object} TopicOffsets
  * @property {string} topic
  * @property {{ partition: number, offset: string, metadata?: string }[]} partitions
  */
 
+/** Counts the records that one `run` has finished, and commits their offsets when that is due. */
 export class Commits {
   #parts
   #host
   #inFlight
 
-  /** The offsets that were resolved since the last commit. */
+  /** The number of records that were resolved since the last commit. */
   #resolved = 0
   #committedAt = performance.now()
 
@@ -64,7 +68,7 @@ export class Commits {
 
   /** @param {Offset[]} offsets */
   async commit(offsets) {
-    // The Rust consumer needs all four places.
+    // The Rust consumer needs arrays of four elements, even where there is no metadata.
     const rows = offsets.map(([topic, partition, next, metadata]) => [topic, partition, next, metadata])
     await asking(() => this.#host.commit(rows))
   }

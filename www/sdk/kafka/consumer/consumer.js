@@ -30,7 +30,7 @@ import { Assigners } from './assigners.js'
 import { decoder } from './decoding.js'
 import { EVENTS } from './events.js'
 import { Handlers } from './handlers.js'
-import { Runs } from './lifecycle.js'
+import { RunLifecycle } from './lifecycle.js'
 import { Failures } from './on-failure.js'
 import { ConsumerRun } from './run.js'
 import { beginnings, checkFrom, isFromStart } from './start-offsets.js'
@@ -104,10 +104,10 @@ export class Consumer {
   #topics = new Map()
   /**
    * Without a group: where to continue after a crash, by partition.
-   * @type {Map<number, import('./start-offsets.js').Place>}
+   * @type {Map<number, import('./start-offsets.js').StartOffset>}
    */
   #reached = new Map()
-  /** @type {Runs<ConsumerRun, RunOptions>} */ #runs
+  /** @type {RunLifecycle<ConsumerRun, RunOptions>} */ #runs
   #hasRun = false
   /**
    * The run whose start positions the next one keeps.
@@ -149,7 +149,7 @@ export class Consumer {
     this.#log = shared.log.namespace('Consumer')
     this.#assigners = new Assigners(options.partitionAssigners, { groupId: options.groupId, logger: this.#log })
     this.#events = new ClientEvents(EVENTS, this.#log)
-    this.#runs = new Runs({
+    this.#runs = new RunLifecycle({
       make: (options, crashed, isRestart) => this.#make(options, crashed, isRestart),
       groupId,
       retry: options.retry,

@@ -21,10 +21,15 @@ export const letterTopicOf = (topic) => `dlq.${topic}`
 
 /**
  * Which record it was, and why it is a dead letter.
- * @typedef {{ topic: string, partition: number, group: string | undefined, tries: number, error: Error }} Facts tries:
- *   how often it was processed without success
+ * @typedef {object} DeadLetterInfo
+ * @property {string} topic
+ * @property {number} partition
+ * @property {string | undefined} group
+ * @property {number} tries how often it was processed without success
+ * @property {Error} error
  */
 
+/** Writes one consumer's dead letters. */
 export class DeadLetters {
   #admin
   #producer
@@ -71,7 +76,7 @@ export class DeadLetters {
    * Resolves when the letter is stored.
    * @param {string} letterTopic
    * @param {import('../../index.js').KafkaMessage} record
-   * @param {Facts} facts
+   * @param {DeadLetterInfo} facts
    */
   async write(letterTopic, { key, value, headers, offset, timestamp }, { topic, partition, group, tries, error }) {
     await this.#prepare(letterTopic, topic)

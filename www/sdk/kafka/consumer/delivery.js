@@ -24,9 +24,14 @@ const DECODE_MS = 50
 
 /**
  * @typedef {import('./in-flight-batch.js').InHand} InHand
+ */
+
+/**
+ * The program's `eachMessage` or `eachBatch`.
  * @typedef {(payload: object) => Promise<void>} Handler
  */
 
+/** Passes fetched records to the program, and hands its failures to `Retries`. */
 export class Delivery {
   #run
   #retries
@@ -37,7 +42,10 @@ export class Delivery {
     this.#retries = new Retries(run)
   }
 
-  /** The pause that the failed partition owes after a crash, if the others need not share it. */
+  /**
+   * After a crash, the retry pause that the failed partition must still wait, if the other partitions need not wait
+   * too.
+   */
   get owedPause() {
     return this.#retries.owedPause
   }
@@ -48,20 +56,20 @@ export class Delivery {
    */
   async consume() {
     const { parts, stopping } = this.#run
-    let free = parts.options.partitionsConsumedConcurrently
-    let onFree = () => {}
+    let freeSlots = parts.options.partitionsConsumedConcurrently
+    let onSlotFreed = () => {}
 
     while (!stopping.aborted) {
-      if (free === 0) {
-        await new Promise((resolve) => (onFree = () => resolve(undefined)))
+      if (freeSlots === 0) {
+        await new Promise((resolve) => (onSlotFreed = () => resolve(undefined)))
         continue
       }
 
-      for (const batch of await this.#poll(Math.min(free, POLL_BATCHES_MAX))) {
-        free--
+      for (const batch of await this.#poll(Math.min(freeSlots, POLL_BATCHES_MAX))) {
+        freeSlots--
         this.#process(batch).finally(() => {
-          free++
-          onFree()
+          freeSlots++
+          onSlotFreed()
         })
       }
     }
@@ -113,6 +121,7 @@ export class Delivery {
   }
 
   /**
+   * Takes the next batches from the Rust consumer. If that fails, the run fails, and the result is empty.
    * @param {number} batchesMax
    * @returns {Promise<InHand[]>}
    */
@@ -125,8 +134,8 @@ export class Delivery {
     const began = performance.now()
     parts.events.emit(EVENTS.FETCH_START, { nodeId: -1 })
     try {
-      const found = await asking(() => host.poll(batchesMax, POLL_MS))
-      const batches = found.map((packed) => inFlight.add(packed))
+      const polled = await asking(() => host.poll(batchesMax, POLL_MS))
+      const batches = polled.map((packed) => inFlight.add(packed))
       for (const batch of batches) member.reads(batch)
 
       warnings.flush()
@@ -140,7 +149,7 @@ export class Delivery {
   }
 
   /**
-   * Gives a partition its turn.
+   * Gives a partition its turn, and calls the handler again after a failure for as long as `Retries` says so.
    * @param {InHand} batch
    */
   async #process(batch) {
@@ -198,7 +207,7 @@ export class Delivery {
   }
 
   /**
-   * Usually one call has the whole batch. Records that fail or can't be decoded get calls of their own.
+   * Calls `eachBatch`, usually once with the whole batch. Records that fail or can't be decoded get calls of their own.
    * @param {Turn} turn
    * @param {Handler} eachBatch
    */
@@ -228,7 +237,8 @@ export class Delivery {
     const { commits, parts, stopping } = this.#run
     const controls = this.#controls(batch)
 
-    // A handler that was told to stop may have skipped the rest. One that has never asked has finished all records.
+    // A handler that has learned that it should stop may have skipped the rest of the batch, which must then not be
+    // resolved. A handler that never asked has finished all records.
     let wasToldToStop = false
     const toldToStop = (/** @type {boolean} */ answer) => {
       wasToldToStop ||= answer
@@ -255,8 +265,8 @@ export class Delivery {
   }
 
   /**
-   * A record that can't be decoded is left for the next call, in which it is alone and fails. So are the records that a
-   * slow `decode` has no time for.
+   * Decodes the records for one call of `eachBatch`. It stops before a record that can't be decoded, which then fails
+   * alone in the next call. It also stops when a slow `decode` has used up its time.
    * @param {InHand} batch
    */
   #decodeAll(batch) {
@@ -295,9 +305,9 @@ export class Delivery {
         if (batch.isRevoked) throw rebalancing()
       },
       pause: () => {
-        const place = [{ topic: batch.topic, partitions: [batch.partition] }]
-        this.#run.setPaused(place, true)
-        return () => this.#run.setPaused(place, false)
+        const partitions = [{ topic: batch.topic, partitions: [batch.partition] }]
+        this.#run.setPaused(partitions, true)
+        return () => this.#run.setPaused(partitions, false)
       },
     }
   }

@@ -1,13 +1,14 @@
-// Tells whether a call comes from a consumer's handler. `stop` waits for the handlers, so a handler that awaits it
-// would wait for itself.
+// Detects whether a call comes from inside a consumer's handler. `stop` waits for the handlers, so a handler that
+// awaits `stop` would otherwise deadlock.
 //
-// Browsers have no AsyncLocalStorage. But V8's stack of an async function goes on with the functions that await it, so
-// each handler runs below a function whose name is its own. Other engines show only the calls since the last `await`.
-// There a stop counts as one from outside, and resolves in time for a handler that awaits it to finish its record.
+// Browsers have no AsyncLocalStorage. But in V8, the stack of an async function includes the functions that await it,
+// so each handler is called through a function with a unique name. Other engines show only the calls since the last
+// `await`. There a stop is treated as coming from outside, but it resolves early enough for a handler that awaits it to
+// finish its record.
 import { sleep } from '../../platform/index.js'
 
 /** How long a call waits for a handler that has made it, and may be awaiting it, in ms. */
-const DOUBT_MS = 500
+const SELF_WAIT_MS = 500
 
 /**
  * A handler, or the body of a `for await`.
@@ -23,10 +24,10 @@ const DOUBT_MS = 500
  */
 const working = new Set()
 /**
- * Stops whose callers have not waited for them, with their clusters' signals.
+ * The stops that go on after their call has resolved, each with the signal of its cluster.
  * @type {Map<Promise<unknown>, AbortSignal>}
  */
-const unfinished = new Map()
+const backgroundStops = new Map()
 let count = 0
 
 /** The handlers of one consumer. */
@@ -54,7 +55,8 @@ export class Handlers {
   }
 
   /**
-   * The program's handler for the records of one partition, which it gets one at a time.
+   * Wraps the program's handler, so that its calls can be recognized in a stack. The wrapper is for the records of one
+   * partition, which it gets one at a time.
    * @template Payload
    * @param {(payload: Payload) => unknown} handle
    */
@@ -97,17 +99,19 @@ export class Handlers {
    * @param {{ isAwaited?: boolean }} [stops] isAwaited: a stop waits for the program's record, so every caller counts
    */
   loop(iterate, { isAwaited = false } = {}) {
-    const [, , , caller = ''] = frames()
+    const [, , , caller = ''] = stackFrames()
     const handler = { frame: /^.*@.*:\d+:\d+ /.exec(caller)?.[0] ?? '', owner: this, waits: 0 }
+
     let isLoop = false
     const records = iterate(
       (hasRecord) => void (hasRecord && (isLoop || isAwaited) ? working.add(handler) : working.delete(handler)),
     )
+
     return Object.defineProperty(records, 'next', {
       configurable: true,
       get() {
         // `for await` reads `next` at the place where it gets the iterator.
-        isLoop = handler.frame !== '' && frames()[2] === caller
+        isLoop = handler.frame !== '' && stackFrames()[2] === caller
         Reflect.deleteProperty(records, 'next')
         return records.next
       },
@@ -115,28 +119,33 @@ export class Handlers {
   }
 
   /**
-   * Does something that waits for this consumer's handlers. If one of them waits for the result, it resolves at once,
-   * and the work goes on.
+   * Runs work that waits for this consumer's handlers, such as a stop. If one of those handlers awaits the result, this
+   * resolves at once, and the work goes on in the background.
    * @param {() => Promise<void>} work
    */
   async settle(work) {
     const isOwn = (/** @type {Handler} */ { owner }) => owner === this
     const isInside = this.#isCalling || callingHandlers().some(isOwn)
     const done = isInside ? this.#keepingLoop(work) : work()
-    // After these, the stack has only the functions that await this one. The second is for a caller that returns it.
+
+    // After an `await`, the stack has only the functions that await this one. The second `await` is for a caller that
+    // returns this promise instead of awaiting it.
     await null
     await null
     const waiters = callingHandlers()
     for (const waiter of waiters) waiter.waits++
     if (isInside && waiters.length === 0) this.#parts.abandonLoop()
+
     const own = () => [...working].filter(isOwn)
     try {
       // The handlers of two consumers may wait for each other, too.
-      if (waiters.length > 0 && own().some(({ waits }) => waits > 0)) return this.#goOn(done)
-      const isDoubtful = own().length > 0 && !(await hasAsyncStacks())
-      if (isDoubtful) {
+      if (waiters.length > 0 && own().some(({ waits }) => waits > 0)) return this.#continueInBackground(done)
+
+      const isCallerUnknown = own().length > 0 && !(await hasAsyncStacks())
+      if (isCallerUnknown) {
         const isInTime = this.#endsInTime(done)
-        if (!(await (isInside ? isSoon(done) : isInTime)) && own().length > 0) return this.#goOn(done)
+        if (!(await (isInside ? endsWithin(done) : isInTime)) && own().length > 0)
+          return this.#continueInBackground(done)
       }
       await done
     } finally {
@@ -145,14 +154,15 @@ export class Handlers {
   }
 
   /**
-   * All calls during one stop share a deadline, so a handler can await several.
+   * Resolves with true if a stop ends within `patienceMs`. All calls during one stop share that deadline, so that a
+   * handler can await several of them.
    * @param {Promise<void>} done
    */
   #endsInTime(done) {
     if (!this.#isInTime) {
       const forget = () => (this.#isInTime = null)
       done.then(forget, forget)
-      this.#isInTime = isSoon(done, this.#parts.patienceMs)
+      this.#isInTime = endsWithin(done, this.#parts.patienceMs)
     }
     return this.#isInTime
   }
@@ -166,9 +176,9 @@ export class Handlers {
   }
 
   /** @param {Promise<void>} work its failures are reported by CRASH */
-  #goOn(work) {
-    const done = work.catch(() => {}).finally(() => unfinished.delete(done))
-    unfinished.set(done, this.#parts.closed)
+  #continueInBackground(work) {
+    const done = work.catch(() => {}).finally(() => backgroundStops.delete(done))
+    backgroundStops.set(done, this.#parts.closed)
   }
 
   /**
@@ -178,23 +188,25 @@ export class Handlers {
    * @param {() => void | Promise<void>} close
    */
   static async close(closed, close) {
-    const stops = () => [...unfinished].flatMap(([done, signal]) => (signal === closed ? [done] : []))
+    const stops = () => [...backgroundStops].flatMap(([done, signal]) => (signal === closed ? [done] : []))
     if (callingHandlers().length === 0 && stops().length === 0) return close()
-    // As in `settle`.
+
+    // As in `settle`, these leave only the awaiting functions in the stack.
     await null
     await null
     const waiters = callingHandlers()
     for (const { owner } of waiters)
-      if (owner.#parts.closed === closed) owner.#goOn(owner.#keepingLoop(owner.#parts.stop))
+      if (owner.#parts.closed === closed) owner.#continueInBackground(owner.#keepingLoop(owner.#parts.stop))
     if (stops().length === 0) return close()
+
     const done = Promise.all(stops())
-    if (waiters.length === 0 && ((await isSoon(done)) || (await hasAsyncStacks()))) return close()
+    if (waiters.length === 0 && ((await endsWithin(done)) || (await hasAsyncStacks()))) return close()
     void done.then(close)
   }
 }
 
-/** The stack, which begins with this function. */
-function frames() {
+/** The lines of the current stack, beginning with this function. */
+function stackFrames() {
   const { prepareStackTrace, stackTraceLimit } = /** @type {Record<string, unknown>} */ (/** @type {unknown} */ (Error))
   // Where Error is frozen, `Reflect.set` does nothing.
   Reflect.set(Error, 'stackTraceLimit', 1000)
@@ -210,7 +222,7 @@ function frames() {
 }
 
 /**
- * The function, and after a space the place in it.
+ * One line of a stack: the function, a space, and the position in that function.
  * @param {NodeJS.CallSite} site
  */
 function frameOf(site) {
@@ -221,15 +233,15 @@ function frameOf(site) {
 /** The handlers in the stack. Loops in the same function can't be told apart, so there may be several. */
 function callingHandlers() {
   if (working.size === 0) return []
-  const stack = frames().join('\n')
+  const stack = stackFrames().join('\n')
   return [...working].filter(({ frame }) => frame !== '' && stack.includes(frame))
 }
 
-/** True if stacks go on with the functions that await. */
+/** True if the engine's stacks include the functions that await the current one. */
 async function hasAsyncStacks() {
   const stack = async () => {
     await null
-    return frames().join()
+    return stackFrames().join()
   }
   const name = 'tabmqProbe'
   const probe = { [name]: async () => (await stack()).includes(name) }
@@ -240,7 +252,7 @@ async function hasAsyncStacks() {
  * True if the work ends within `ms`.
  * @param {Promise<unknown>} work
  */
-async function isSoon(work, ms = DOUBT_MS) {
+async function endsWithin(work, ms = SELF_WAIT_MS) {
   const ended = new AbortController()
   const end = () => ended.abort()
   work.then(end, end)

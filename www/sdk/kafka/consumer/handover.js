@@ -7,13 +7,14 @@
  */
 const clusters = new WeakMap()
 
+/** Makes the other local members of a group send a heartbeat as soon as this member has given up partitions. */
 export class Handover {
   #members
   #groupId
   #heartbeat
 
   /**
-   * `revoking`: the handlers finish their batches. `reporting`: a heartbeat tells the coordinator.
+   * In `revoking` the handlers finish their batches, and in `reporting` a heartbeat tells the coordinator of that.
    * @type {'stable' | 'revoking' | 'reporting'}
    */
   #state = 'stable'
@@ -35,7 +36,7 @@ export class Handover {
    * Follows the events of this member's Rust consumer.
    * @param {string} type
    */
-  heard(type) {
+  handleEvent(type) {
     if (type === 'revoked') {
       this.#state = 'revoking'
     } else if (type === 'assigned' && this.#state === 'revoking') {

@@ -1,4 +1,5 @@
-// The runs of a consumer or share consumer, one at a time, and its restart after a crash.
+// Starts and stops the runs of a consumer or share consumer, and restarts it after a crash. A *run* lasts from a call
+// of `consumer.run`, or the start of a `for await` loop, until the consumer stops. There is only one at a time.
 import {
   KafkaJSNonRetriableError,
   KafkaJSSASLAuthenticationError,
@@ -18,13 +19,16 @@ export const stoppedEarly = () =>
 
 /**
  * The error of a run that has not begun in time.
- * @param {import('../../base/coded.js').Coded} said
- * @param {string | undefined} lastError that the consumer has retried
+ * @param {import('../../base/coded.js').Coded} timeoutText
+ * @param {string | undefined} lastError the last error after which the consumer has tried again
  */
-export const startedLate = (said, lastError) =>
-  new KafkaJSTimeout(lastError ? { ...said, text: `${said.text}. The last error was ${lastError}` } : said)
+export const startedLate = (timeoutText, lastError) =>
+  new KafkaJSTimeout(
+    lastError ? { ...timeoutText, text: `${timeoutText.text}. The last error was ${lastError}` } : timeoutText,
+  )
 
 /**
+ * What `RunLifecycle` needs of its consumer.
  * @template Run
  * @template Options
  * @typedef {Object} Parts
@@ -32,7 +36,7 @@ export const startedLate = (said, lastError) =>
  *   `crashed` when it can't continue
  * @property {string | undefined} groupId
  * @property {ReturnType<typeof import('../common/retry.js').retryOptions>} retry
- * @property {number} patience the time until a run has its first assignment, in ms
+ * @property {number} patience how long a run may take to get its first assignment, in ms
  * @property {AbortSignal} closed aborts when the cluster is closed
  * @property {AbortSignal | undefined} signal the program's: it disconnects the consumer
  * @property {import('../common/logger.js').Logger} log
@@ -40,23 +44,24 @@ export const startedLate = (said, lastError) =>
  */
 
 /**
+ * A consumer's current run, and the stop or restart that may be in progress.
  * @template {{ start: (patience: number) => Promise<void>, stop: () => Promise<void>, iterate: () => AsyncGenerator,
  *   owedPause?: object }} Run
  * @template {{ eachMessage?: unknown, eachBatch?: unknown }} Options
  */
-export class Runs {
+export class RunLifecycle {
   #parts
   /** @type {Run | null} */
   current = null
   /** @type {Promise<void> | null} */
   #stopping = null
-  /** @type {ReturnType<typeof setTimeout> | undefined} The next start after a crash. */
-  #restart
-  /** The number of calls of `stop`. Each cancels the starts that wait. */
-  #stops = 0
-  /** True while listeners hear of a disconnect. */
-  #isTelling = false
-  #aborted = () => {
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #restartTimer
+  /** The number of calls of `stop`. A start that finds it changed after an `await` has been cancelled. */
+  #stopCount = 0
+  /** True while the listeners of DISCONNECT run. */
+  #isEmittingDisconnect = false
+  #onAbort = () => {
     this.disconnect().catch((error) => this.#parts.log.debug(error.message, { error }))
   }
 
@@ -76,10 +81,10 @@ export class Runs {
    * @param {Promise<void> | void} step
    */
   unlessStopped(step) {
-    const stops = this.#stops
+    const stops = this.#stopCount
     const finish = async () => {
       await step
-      if (this.#stops === stops) return
+      if (this.#stopCount === stops) return
       // A caller that does not await the step has nothing to cancel.
       finished.catch(() => {})
       throw stoppedEarly()
@@ -93,30 +98,32 @@ export class Runs {
    * @param {() => Promise<void>} begin
    */
   async afterStop(begin) {
-    const stops = this.#stops
+    const stops = this.#stopCount
     await this.#stopping
-    if (this.#stops === stops) await begin()
+    if (this.#stopCount === stops) await begin()
   }
 
   /**
-   * Resolves with the run when it has its first assignment.
+   * Starts a run, and resolves with it when it has its first assignment.
    * @param {Options} options
    * @param {boolean} [isRestart]
    */
   async begin(options, isRestart = false) {
     const { signal } = this.#parts
     signal?.throwIfAborted()
-    clearTimeout(this.#restart)
+    clearTimeout(this.#restartTimer)
+
     const crashed = (/** @type {unknown} */ error) => void this.#crashed(run, options, error)
     const run = this.#parts.make(options, crashed, isRestart)
     this.current = run
-    // Only while it runs: a program may have one signal for many consumers, one after the other.
-    signal?.addEventListener('abort', this.#aborted)
+
+    // The listener is there only during a run, because a program may use one signal for many consumers in turn.
+    signal?.addEventListener('abort', this.#onAbort)
     try {
       await run.start(this.#parts.patience)
       return run
     } catch (error) {
-      // After a crash it is stopping already.
+      // If the run has crashed, it is already being stopped.
       if (this.current === run && !this.#stopping) await (isRestart ? this.#crashed(run, options, error) : this.stop())
       signal?.throwIfAborted()
       throw error
@@ -124,21 +131,22 @@ export class Runs {
   }
 
   /**
-   * For `for await`: a run that is as long as the loop.
+   * The records for a `for await`, from a run that lasts as long as the loop.
    * @param {Options} options
    * @returns {AsyncGenerator<any, void, void>}
    */
   async *iterate(options) {
-    const stops = this.#stops
+    const stops = this.#stopCount
     if (this.#stopping) await this.#stopping
-    if (this.#stops !== stops) return
+    if (this.#stopCount !== stops) return
     if (this.current) throw new KafkaJSNonRetriableError('The consumer is running already')
+
     try {
       const run = await this.begin(options)
       yield* run.iterate()
     } finally {
       // If this run was stopped, another stop would end its successor.
-      await (this.#stops === stops ? this.stop() : this.#stopping)
+      await (this.#stopCount === stops ? this.stop() : this.#stopping)
     }
     this.#parts.signal?.throwIfAborted()
   }
@@ -152,6 +160,7 @@ export class Runs {
   async #crashed(run, options, error) {
     if (this.current !== run) return
     const { groupId, retry, closed, log, events } = this.#parts
+
     // The app's own `cluster.close()` is no fault.
     const isExpected = closed.aborted && !FAULTS.some((fault) => closed.reason instanceof fault)
     log[isExpected ? 'info' : 'error'](`Crash: ${error.name}: ${error.message}`, {
@@ -160,29 +169,33 @@ export class Runs {
       stack: error.stack,
       error,
     })
-    const forLoop = !options.eachMessage && !options.eachBatch
+
+    const isForLoop = !options.eachMessage && !options.eachBatch
     const recoverable =
       error.name === 'KafkaJSNumberOfRetriesExceeded' || (error.retriable === true && isRecoverable(error))
+
     const disconnected = this.disconnect()
-    const stops = this.#stops
+    const stops = this.#stopCount
     await disconnected
-    const wanted = !forLoop && recoverable && (await mayRestart(retry.restartOnFailure, error, log))
+
+    const wanted = !isForLoop && recoverable && (await mayRestart(retry.restartOnFailure, error, log))
     // The program may stop the consumer meanwhile, and so may a listener of the crash.
-    const restarts = () => wanted && this.#stops === stops
+    const restarts = () => wanted && this.#stopCount === stops
     events.emit(EVENTS.CRASH, { error, groupId, restart: restarts() })
     if (!restarts()) return
+
     const pause = run.owedPause ? retry.initialRetryTime : (error.retryTime ?? retry.initialRetryTime)
     log.warn(`The consumer starts again in ${pause} ms`, { groupId })
-    this.#restart = setTimeout(() => {
-      // A failure is reported to `crashed`.
+    this.#restartTimer = setTimeout(() => {
+      // `begin` passes a failure to `#crashed`, so here it is only logged.
       if (!this.current) this.begin(options, true).catch((failure) => log.debug(failure.message, { error: failure }))
     }, pause)
   }
 
   async stop() {
-    this.#stops++
-    clearTimeout(this.#restart)
-    this.#parts.signal?.removeEventListener('abort', this.#aborted)
+    this.#stopCount++
+    clearTimeout(this.#restartTimer)
+    this.#parts.signal?.removeEventListener('abort', this.#onAbort)
     if (this.current) this.#stopping ??= this.#stop(this.current)
     await this.#stopping
   }
@@ -200,12 +213,13 @@ export class Runs {
 
   async disconnect() {
     // A listener of DISCONNECT that disconnects would be called for ever.
-    const isEcho = this.#isTelling
+    const isReentrant = this.#isEmittingDisconnect
     await this.stop()
-    if (isEcho) return
-    this.#isTelling = true
+    if (isReentrant) return
+
+    this.#isEmittingDisconnect = true
     this.#parts.events.emit(EVENTS.DISCONNECT)
-    this.#isTelling = false
+    this.#isEmittingDisconnect = false
   }
 }
 

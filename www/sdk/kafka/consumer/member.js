@@ -1,15 +1,19 @@
-// What one run knows of its membership in the group: who it is, and which partitions it reads.
+// What one run of a consumer knows of its membership in the group: its member id, its generation and its partitions.
 import { TabmqOptionError } from '../../base/index.js'
-import { placeOf } from './batches-in-flight.js'
+import { partitionKey } from './batches-in-flight.js'
 
 /**
  * @typedef {Record<string, number[]>} Assignment the partitions of each topic
- *
+ */
+
+/**
+ * The id and the generation by which the coordinator knows a member.
  * @typedef {Object} Identity
  * @property {string} memberId
  * @property {number} groupGenerationId
  */
 
+/** Follows the assignments and revocations of one run. */
 export class Member {
   #groupId
 
@@ -43,26 +47,27 @@ export class Member {
     this.partitionCount = Object.values(assignment).flat().length
   }
 
-  /** @param {Assignment} gone */
-  revoked(gone) {
+  /** @param {Assignment} revokedPartitions */
+  revoked(revokedPartitions) {
     const kept = Object.entries(this.assignment).map(([topic, partitions]) => [
       topic,
-      partitions.filter((partition) => !includes(gone, { topic, partition })),
+      partitions.filter((partition) => !includes(revokedPartitions, { topic, partition })),
     ])
     this.assignment = Object.fromEntries(kept)
   }
 
   /**
    * Notes that the program gets a batch of this partition.
-   * @param {import('./batches-in-flight.js').Place} place
+   * @param {import('./batches-in-flight.js').TopicPartition} place
    */
   reads(place) {
-    this.#readAs.set(placeOf(place), this.identity)
+    this.#readAs.set(partitionKey(place), this.identity)
   }
 
   /**
-   * The member that has read these partitions (KIP-447). That may not be the current one: the consumer joins again
-   * while a handler still works on a record that another member has got since.
+   * The member id and generation under which these partitions were read, for a transaction's offsets (KIP-447). They
+   * may not be the current ones: the consumer can join again while a handler still works on a record that another
+   * member has got since.
    * @param {[topic: string, partition: number, ...rest: unknown[]][]} places
    * @returns {{ groupId: string, member: [id: string, generation: number] }}
    */
@@ -70,7 +75,7 @@ export class Member {
     if (!this.#groupId) throw new TabmqOptionError('consumer', 'must have a groupId')
 
     const [oldest = this.identity] = places
-      .flatMap(([topic, partition]) => this.#readAs.get(placeOf({ topic, partition })) ?? [])
+      .flatMap(([topic, partition]) => this.#readAs.get(partitionKey({ topic, partition })) ?? [])
       .sort((a, b) => a.groupGenerationId - b.groupGenerationId)
     return { groupId: this.#groupId, member: [oldest.memberId, oldest.groupGenerationId] }
   }
@@ -78,7 +83,7 @@ export class Member {
 
 /**
  * @param {Assignment} assignment
- * @param {import('./batches-in-flight.js').Place} place
+ * @param {import('./batches-in-flight.js').TopicPartition} place
  */
 export function includes(assignment, { topic, partition }) {
   return Object.hasOwn(assignment, topic) && assignment[topic].includes(partition)

@@ -5,6 +5,7 @@ import { Producer } from '../producer/index.js'
 import { DeadLetters, letterTopicOf } from './dead-letters.js'
 import { EVENTS } from './events.js'
 
+/** Applies `onFailure` to the records that a consumer gives up. */
 export class Failures {
   #shared
   #options

@@ -1,6 +1,7 @@
-// What follows when a handler throws: a retry after a pause, giving the record up, or a crash.
+// Decides what follows when a handler throws: a retry after a pause, giving the record up, or a crash of the consumer.
 //
-// The Rust consumer keeps the pause. The batch is given back first, so other partitions go on and no rebalance waits.
+// The Rust consumer times the pause. The batch is given back to it first, so that other partitions go on and no
+// rebalance has to wait.
 import {
   KafkaJSError,
   KafkaJSNonRetriableError,
@@ -10,11 +11,11 @@ import {
 } from '../../base/index.js'
 import { postponePartition } from '../../tabmq.js'
 import { Backoff, isRecoverable } from '../common/index.js'
-import { placeOf } from './batches-in-flight.js'
+import { partitionKey } from './batches-in-flight.js'
 import { EVENTS } from './events.js'
 
 /** The errors with which a group refuses a member's offsets, and their causes. */
-const REFUSALS = new Map([
+const COMMIT_REFUSALS = new Map([
   ['ILLEGAL_GENERATION', 'this consumer has lost their partition'],
   ['UNKNOWN_MEMBER_ID', 'this consumer has lost their partition'],
   ['REBALANCE_IN_PROGRESS', 'it is rebalancing'],
@@ -27,12 +28,14 @@ const DEAD_LETTER_PAUSE_MS = 1000
  * @typedef {(Error & { type?: string }) | undefined} Thrown a handler may throw anything
  */
 /**
+ * A retry pause that a partition must still wait after the consumer has restarted.
  * @typedef {Object} OwedPause
  * @property {string} place
  * @property {number} offset of the failed record
  * @property {number} ms
  */
 
+/** Counts the failed attempts in each partition, and decides what follows each. */
 export class Retries {
   #run
 
@@ -43,8 +46,8 @@ export class Retries {
   #failing = new Map()
 
   /**
-   * The partitions whose eachBatch has failed with records up to this offset. With `onFailure` it gets these one by
-   * one.
+   * For each partition whose `eachBatch` has failed, the last offset of that batch. With `onFailure`, the handler gets
+   * the records up to there one by one.
    * @type {Map<string, number>}
    */
   #oneByOne = new Map()
@@ -65,12 +68,13 @@ export class Retries {
   }
 
   /**
-   * Begins the pause that this batch's partition owes from the last run. If so, the caller gives the batch back.
+   * Begins the pause that this batch's partition owes from the last run. Returns true if there is one, and the caller
+   * then gives the batch back.
    * @param {InHand} batch
    */
   takeOwedPause(batch) {
     const owed = this.#inheritedPause
-    if (owed?.place !== placeOf(batch)) return false
+    if (owed?.place !== partitionKey(batch)) return false
 
     this.#inheritedPause = undefined
     if (owed.offset === batch.next) this.#postpone(batch, owed.ms)
@@ -82,7 +86,7 @@ export class Retries {
    * @param {InHand} batch
    */
   isOneByOne(batch) {
-    return batch.next <= (this.#oneByOne.get(placeOf(batch)) ?? -1)
+    return batch.next <= (this.#oneByOne.get(partitionKey(batch)) ?? -1)
   }
 
   /**
@@ -90,13 +94,13 @@ export class Retries {
    * @param {InHand} batch
    */
   succeeded(batch) {
-    const place = placeOf(batch)
+    const place = partitionKey(batch)
     if (batch.next !== this.#failing.get(place)?.offset) this.#failing.delete(place)
   }
 
   /**
-   * Decides about the first record that is not finished. Resolves with true if the handler is to get the rest of the
-   * batch at once. Otherwise the caller gives the batch back.
+   * Handles a failure of the batch's first unfinished record. Resolves with true if the handler is to get the rest of
+   * the batch at once. Otherwise the caller gives the batch back.
    * @param {InHand} batch
    * @param {Thrown} error
    */
@@ -107,7 +111,7 @@ export class Retries {
     // `heartbeat` threw this error: another member has the partition now.
     if (batch.isRevoked && error?.type === 'REBALANCE_IN_PROGRESS') return false
 
-    const refusal = REFUSALS.get(error?.type ?? '')
+    const refusal = COMMIT_REFUSALS.get(error?.type ?? '')
     if (refusal) {
       // The record is not at fault. After a heartbeat the consumer joins again.
       const { topic, partition } = batch
@@ -119,7 +123,7 @@ export class Retries {
 
     this.#log(batch, error)
     if (parts.failures.givesUp && parts.options.eachBatch && batch.count > 1) {
-      this.#oneByOne.set(placeOf(batch), batch.last)
+      this.#oneByOne.set(partitionKey(batch), batch.last)
       return true
     }
     return this.#retryOrEnd(batch, error)
@@ -135,13 +139,14 @@ export class Retries {
     const { commits, parts, stopping } = this.#run
     const { topic, partition } = batch
     const [message] = batch.records()
-    // Another member may get it now.
+    // After a stop or a revocation, another member may get the record, so this one must not skip it.
     if (!message || stopping.aborted || batch.isStale) return false
 
     if (!(await parts.failures.giveUp({ topic, partition, message, error, tries }))) {
       this.#postpone(batch, DEAD_LETTER_PAUSE_MS)
       return false
     }
+
     commits.resolve(batch, message.offset)
     await commits.commitAtThreshold()
     return true
@@ -161,9 +166,9 @@ export class Retries {
     // `fetch` without a network throws a TypeError, and a send that times out an error with `retriable: false`. Neither
     // is a reason to give a record up at once.
     const isTypeError = error?.name === 'TypeError'
-    const isHopeless = givesUp ? error instanceof RejectError : !isRecoverable(error) && !isTypeError
-    if (!isHopeless && !isExhausted) {
-      // It may be a bug of the program just as well.
+    const isPermanent = givesUp ? error instanceof RejectError : !isRecoverable(error) && !isTypeError
+    if (!isPermanent && !isExhausted) {
+      // A TypeError may also be a bug in the program, so CRASH reports it although the record is retried.
       if (isTypeError && !givesUp && !stopping.aborted)
         parts.events.emit(EVENTS.CRASH, { error, groupId: parts.consumer.groupId, restart: true })
       this.#postpone(batch, pause)
@@ -171,11 +176,13 @@ export class Retries {
     }
 
     if (givesUp) return this.giveUp(batch, error, count + 1)
+
     const ms = pause - parts.consumer.retry.initialRetryTime
-    if (!isHopeless && ms > 0 && member.partitionCount > 1)
-      this.owedPause = { place: placeOf(batch), offset: batch.next, ms }
+    if (!isPermanent && ms > 0 && member.partitionCount > 1)
+      this.owedPause = { place: partitionKey(batch), offset: batch.next, ms }
+
     fail(
-      isHopeless
+      isPermanent
         ? new KafkaJSNonRetriableError(messageOf(error), { cause: error })
         : new KafkaJSNumberOfRetriesExceeded(error, { retryCount: count, retryTime: pause }),
     )
@@ -183,15 +190,15 @@ export class Retries {
   }
 
   /**
-   * Each record has its own retries.
+   * The backoff of the batch's first unfinished record. Each record has a full set of retries.
    * @param {InHand} batch
    */
   #backoffOf(batch) {
-    const known = this.#failing.get(placeOf(batch))
-    if (known?.offset === batch.next) return known.backoff
+    const failing = this.#failing.get(partitionKey(batch))
+    if (failing?.offset === batch.next) return failing.backoff
 
     const backoff = new Backoff(this.#run.parts.consumer.retry)
-    this.#failing.set(placeOf(batch), { offset: batch.next, backoff })
+    this.#failing.set(partitionKey(batch), { offset: batch.next, backoff })
     return backoff
   }
 
@@ -211,7 +218,7 @@ export class Retries {
     if (error instanceof KafkaJSError) return
     const { log, options } = this.#run.parts
     const handler = options.eachMessage ? 'eachMessage' : 'eachBatch'
-    const facts = { topic, partition, offset: String(next), stack: error?.stack, error }
-    log.error(`${handler} failed: ${messageOf(error)}`, facts)
+    const details = { topic, partition, offset: String(next), stack: error?.stack, error }
+    log.error(`${handler} failed: ${messageOf(error)}`, details)
   }
 }

@@ -250,7 +250,7 @@ export class ConsumerRun {
   #heard(type, payload) {
     const { events, log } = this.#parts
     const group = { groupId: this.#groupId, ...this.#member.identity }
-    this.#handover?.heard(type)
+    this.#handover?.handleEvent(type)
     switch (type) {
       case 'assigned':
         this.#member.assigned(

@@ -6,7 +6,10 @@ import { Admin } from '../admin/index.js'
 const WORDS = ['earliest', 'latest', 'beginning', 'end']
 
 /** @typedef {import('../../index.js').ConsumerOptions['from']} From */
-/** @typedef {[topic: string, partition: number, offset: number]} Place */
+/**
+ * The offset at which to begin in one partition.
+ * @typedef {[topic: string, partition: number, offset: number]} StartOffset
+ */
 
 /**
  * True if partitions for which `from` names no offset are read from their first record.
@@ -37,7 +40,7 @@ export function checkFrom(from) {
  * @param {string} topic
  * @param {From} from
  * @param {AbortSignal} signal
- * @returns {Promise<Place[]>}
+ * @returns {Promise<StartOffset[]>}
  */
 export async function beginnings(shared, topic, from, signal) {
   if (from === undefined || WORDS.includes(/** @type {string} */ (from))) return []
@@ -46,7 +49,7 @@ export async function beginnings(shared, topic, from, signal) {
     const found = isDate(from)
       ? await admin.fetchTopicOffsetsByTimestamp(topic, from.getTime())
       : named(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
-    return found.map(({ partition, offset }) => /** @type {Place} */ ([topic, partition, offsetOf(offset)]))
+    return found.map(({ partition, offset }) => /** @type {StartOffset} */ ([topic, partition, offsetOf(offset)]))
   } catch (error) {
     if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return []
     throw error

@@ -1,4 +1,4 @@
-// One turn of a partition: the time in which the handler gets the records of one batch.
+// Partitions take turns at a consumer's handler, so that a long batch of one does not starve the others.
 import { breakIfDue } from '../common/index.js'
 
 /** How long a turn lasts, in ms. Then the rest of its batch is given back, so that no other partition waits long. */
@@ -8,17 +8,23 @@ const TURN_MS = 100
  */
 const ROUND_MS = 400
 /**
- * A handler is slow until it has finished so many records. A fast one would spend its short turns on copying batches.
+ * A handler counts as slow until it has finished this many records in a turn. A fast handler gets the full time,
+ * because short turns would be spent on copying batches.
  */
 const SLOW_RECORDS_MAX = 100
 
+/** One turn of a partition: the time in which the handler gets the records of one batch. */
 export class Turn {
   #run
-  #began = performance.now()
-  /** The clock is read once for each record: in a browser that costs as much as the rest of a small record. */
-  #now = this.#began
-  #first
-  #shortMs
+  #beganAt = performance.now()
+
+  /**
+   * The last reading of the clock. It is read only once for each record, because in a browser that costs as much as all
+   * the other work for a small record.
+   */
+  #now = this.#beganAt
+  #firstOffset
+  #slowLimitMs
 
   /**
    * @param {import('./run.js').RunContext} run
@@ -27,24 +33,24 @@ export class Turn {
   constructor(run, batch) {
     this.#run = run
     this.batch = batch
-    this.#first = batch.next
-    this.#shortMs = Math.min(TURN_MS, ROUND_MS / run.member.partitionCount)
+    this.#firstOffset = batch.next
+    this.#slowLimitMs = Math.min(TURN_MS, ROUND_MS / run.member.partitionCount)
   }
 
   /** The time since it began, in ms. */
   get duration() {
-    return performance.now() - this.#began
+    return performance.now() - this.#beganAt
   }
 
   /** True once a record is finished. */
   get hasProgress() {
-    return this.batch.next > this.#first
+    return this.batch.next > this.#firstOffset
   }
 
   /** True if its time is used up. Each turn finishes a record, however long it has waited for the thread. */
   get isOutOfTime() {
-    const isSlow = this.batch.next - this.#first < SLOW_RECORDS_MAX
-    return this.#now - this.#began >= (isSlow ? this.#shortMs : TURN_MS) && this.hasProgress
+    const isSlow = this.batch.next - this.#firstOffset < SLOW_RECORDS_MAX
+    return this.#now - this.#beganAt >= (isSlow ? this.#slowLimitMs : TURN_MS) && this.hasProgress
   }
 
   /** True if the handler must get no further record of the batch. */

@@ -1,6 +1,6 @@
 // Logs what a consumer copes with, but its program would not notice: skipped or repeated records, and long waits.
 import { takeNotices } from '../../tabmq.js'
-import { placeOf } from './batches-in-flight.js'
+import { partitionKey } from './batches-in-flight.js'
 
 /** How long eachBatch may get the same records without resolving one until the log says so, in ms. */
 const UNRESOLVED_QUIET_MS = 10_000
@@ -20,11 +20,11 @@ const UNRESOLVED_QUIET_MS = 10_000
 const WORDS = {
   offsetReset: (notice) => {
     const count = Number(notice.to) - Number(notice.offset)
-    const words = `Offset ${notice.offset} of ${placeOf(notice)} is out of range, so the consumer goes on at offset ${notice.to}`
+    const words = `Offset ${notice.offset} of ${partitionKey(notice)} is out of range, so the consumer goes on at offset ${notice.to}`
     return count > 0 ? `${words} and skips ${count}. Retention may have deleted the record` : words
   },
   overdue: (notice, { maxPollInterval, rebalanceTimeout }) =>
-    `The handler of ${placeOf(notice)} has taken longer than maxPollInterval (${maxPollInterval ?? rebalanceTimeout} ms), so the consumer has lost the partition, and its unfinished records are delivered again. Raise maxPollInterval if the handler needs that long`,
+    `The handler of ${partitionKey(notice)} has taken longer than maxPollInterval (${maxPollInterval ?? rebalanceTimeout} ms), so the consumer has lost the partition, and its unfinished records are delivered again. Raise maxPollInterval if the handler needs that long`,
   removed: ({ error }, { groupId }) =>
     `Group '${groupId}' has removed this consumer (${error}), so records that it has not committed are delivered again. Its session ends if it can't reach the coordinator, or if its thread is blocked`,
   noCoordinator: (_, { groupId }) =>
@@ -34,14 +34,15 @@ const WORDS = {
   pendingOffsets: (_, { groupId }) =>
     `The consumer waits for an open transaction that has sent offsets for group '${groupId}'. It ends at its transactionTimeout, or when a producer with the same transactionalId begins the next one`,
   noTopic: ({ topic }) => `The consumer waits for topic '${topic}', which does not exist`,
-  noLeader: (notice) => `The consumer waits for a leader of ${placeOf(notice)}. A broker may be down`,
-  fetchFails: (notice) => `The consumer can't read ${placeOf(notice)} (${notice.error}), and keeps trying`,
+  noLeader: (notice) => `The consumer waits for a leader of ${partitionKey(notice)}. A broker may be down`,
+  fetchFails: (notice) => `The consumer can't read ${partitionKey(notice)} (${notice.error}), and keeps trying`,
   commitFails: ({ error }, { groupId }) =>
     `The consumer can't commit the offsets of group '${groupId}' (${error}), and keeps trying`,
   openTransaction: (notice) =>
-    `The consumer waits at offset ${notice.offset} of ${placeOf(notice)} for an open transaction to commit or abort`,
+    `The consumer waits at offset ${notice.offset} of ${partitionKey(notice)} for an open transaction to commit or abort`,
 }
 
+/** The warnings of one run. */
 export class Warnings {
   #parts
   #host
@@ -78,7 +79,7 @@ export class Warnings {
    * @param {import('./in-flight-batch.js').InHand} batch
    */
   resolvedNothing({ topic, partition, next: offset }) {
-    const place = placeOf({ topic, partition })
+    const place = partitionKey({ topic, partition })
     const now = performance.now()
     const known = this.#unresolved.get(place)
 

@@ -1,5 +1,6 @@
-// The sends that wait outside the wasm: for room in `bufferMemory`, or for the metadata that their partitioner needs.
-// They stay in order for each topic, and a topic that has to wait holds up no other.
+// The queue of sends that can't be passed to the Rust producer yet, because `bufferMemory` is full or because a custom
+// partitioner needs the topic's metadata. A send waits here in slices (held-send.js). They stay in order within each
+// topic, and a topic that has to wait holds up no other.
 import { coded } from '../../base/index.js'
 import { choosePartitions } from '../common/index.js'
 
@@ -9,9 +10,10 @@ import { choosePartitions } from '../common/index.js'
 
 const NOT_SENT = coded('notSent', 'Not sent in time.')
 
+/** The waiting slices of one producer, by topic. */
 export class Backlog {
   /**
-   * The slices that only lack room, oldest first. Only topics that have some are here.
+   * The slices that wait only for room in the buffer, by topic, oldest first. A topic without any has no entry.
    * @type {Map<string, Map<Slice, HeldSend>>}
    */
   ready = new Map()
@@ -39,6 +41,7 @@ export class Backlog {
   }
 
   /**
+   * Queues the slices of a send. Those that are still here after the timeout fail.
    * @param {HeldSend} send
    * @param {number} timeout in ms
    */
@@ -75,7 +78,7 @@ export class Backlog {
   }
 
   /**
-   * Removes a slice that is ready. False if it is not.
+   * Removes a slice from `ready`. Returns false if it was not there.
    * @param {Slice} slice
    */
   take(slice) {
@@ -87,10 +90,10 @@ export class Backlog {
 
   /** The slice that has waited longest for metadata, in the form of `Producer.waiting`. */
   delay() {
-    const firsts = [...this.#unpartitioned].flatMap(([topic, [first]]) =>
+    const oldestByTopic = [...this.#unpartitioned].flatMap(([topic, [first]]) =>
       first ? [{ topic, partition: null, ms: Math.floor(performance.now() - first[1].calledAt), error: null }] : [],
     )
-    return firsts.sort((a, b) => b.ms - a.ms)[0] ?? null
+    return oldestByTopic.sort((a, b) => b.ms - a.ms)[0] ?? null
   }
 
   #all() {
@@ -117,7 +120,7 @@ export class Backlog {
   }
 
   /**
-   * The slices that share the running lookup of a topic, or a new one.
+   * The slices that wait for the lookup of a topic's partitions. Starts that lookup unless it is running.
    * @param {string} topic
    */
   #awaitingLookUp(topic) {
@@ -140,7 +143,7 @@ export class Backlog {
       try {
         this.#partition(slices, await this.#partitionsOf(topic))
       } catch (failure) {
-        // Each send has a timeout of its own.
+        // The lookup is repeated, because each send has a timeout of its own that removes its slices.
         if (Object(failure).kind === 'timeout') continue
         for (const [slice, send] of slices) send.fail(slice, failure)
         slices.clear()
@@ -152,6 +155,7 @@ export class Backlog {
   }
 
   /**
+   * Calls the program's partitioner for each record. If it throws, the waiting slices of that send fail.
    * @param {Map<Slice, HeldSend>} slices
    * @param {PartitionMetadata[]} partitionMetadata
    */

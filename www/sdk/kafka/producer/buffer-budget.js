@@ -3,6 +3,7 @@
 /** A topic that uses less than this share of the buffer may exceed it. */
 const RESERVED_SHARE = 1 / 32
 
+/** The bytes that each topic uses, which decide whether another send may enter the Rust producer. */
 export class BufferBudget {
   #bufferBytes
   #stepBytes
@@ -28,7 +29,8 @@ export class BufferBudget {
   }
 
   /**
-   * Sends that wait for a leader can fill the buffer, so other topics may take a little more.
+   * True if a send to this topic may enter. Sends that wait for a leader can fill the whole buffer, so a topic that
+   * uses little of it may exceed the limit slightly.
    * @param {string} topic
    */
   hasRoomFor(topic) {

@@ -1,11 +1,15 @@
-// While records wait for long, the log says once what they wait for. Otherwise a program whose partition has no leader
-// seems to hang.
+// Logs once what a producer's records are waiting for, if they wait long. Otherwise a program whose partition has no
+// leader would seem to hang.
 
 /** How long records may wait for their acknowledgement until the log says so, in ms. Many tests give up after 5 s. */
 const QUIET_MS = 3000
 
-/** @typedef {NonNullable<ReturnType<import('../../index.js').Producer['waiting']>>} Delay */
+/**
+ * What the oldest record is waiting for, as `Producer.waiting` reports it.
+ * @typedef {NonNullable<ReturnType<import('../../index.js').Producer['waiting']>>} Delay
+ */
 
+/** Watches the pending sends of one producer. */
 export class DelayWarning {
   #delay
   #deliveryTimeoutMs

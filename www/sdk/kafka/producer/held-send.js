@@ -1,16 +1,17 @@
-// A send that waits outside the wasm. It enters the wasm in slices, so that a send larger than `bufferMemory` fits,
-// too.
+// A send that waits in the backlog before it is passed to the Rust producer. It is passed in slices, so that even a
+// send that is larger than `bufferMemory` fits.
 import { asBytes, tagOf, typed } from '../../base/index.js'
 
 /** @import { Message, RecordMetadata, SendOutcome } from '../../index.js' */
 /** @import { Call, Slice } from '../common/packed.js' */
 
+/** Collects the results of a send's slices, and settles the send's promise when it has them all. */
 export class HeldSend {
-  /** On the clock of `performance.now`. */
+  /** When the program called `send`, by `performance.now()`. */
   calledAt = performance.now()
 
   /**
-   * The numbers of the slices that have entered the wasm.
+   * The ids of the slices that have been passed to the Rust producer.
    * @type {number[]}
    */
   ids = []
@@ -75,7 +76,7 @@ export class HeldSend {
     const outcomes = this.slices.flatMap(
       (slice) => this.#results.get(slice)?.outcomes ?? Array(slice.count).fill(success),
     )
-    // A partitioner may throw a frozen error.
+    // A partitioner may throw a frozen error, on which an assignment would throw.
     Reflect.set(this.#error, 'outcomes', outcomes)
     this.#reject(this.#error)
   }
@@ -107,7 +108,7 @@ function byPartition(a, b) {
  * @returns {Message}
  */
 function snapshotOf(message) {
-  // A copy of an instance would lack its private fields.
+  // An instance of a class is not copied, because the copy would lack its private fields.
   if (Object.getPrototypeOf(Object.getPrototypeOf(message) ?? {}) !== null) return message
 
   const { key, value, headers } = message
@@ -121,8 +122,8 @@ function snapshotOf(message) {
 }
 
 /**
- * A partitioner gets bytes as a Uint8Array, whatever held them. A Buffer stays a Buffer, whose own `slice` would not
- * copy.
+ * Copies a key or value that holds bytes into a Uint8Array, which is what a partitioner gets. A Buffer stays a Buffer,
+ * but its own `slice` can't be used, because that does not copy.
  * @param {Message['value']} value
  */
 function copyOf(value) {

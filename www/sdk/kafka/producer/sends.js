@@ -8,7 +8,7 @@ import { Backlog } from './backlog.js'
 import { BufferBudget } from './buffer-budget.js'
 import { DelayWarning } from './delay-warning.js'
 import { HeldSend } from './held-send.js'
-import { Creations } from './topic-creation.js'
+import { TopicCreationWatch } from './topic-creation.js'
 
 /** @import { RecordMetadata, SendOutcome } from '../../index.js' */
 
@@ -78,7 +78,7 @@ export class Sends {
     this.#options = options
     this.#stepBytes = Math.min(options.bufferBytes, Math.max(STEP_BYTES, 2 * options.batchBytes))
     this.#budget = new BufferBudget(options.bufferBytes, this.#stepBytes)
-    this.#creations = new Creations(shared, options.createTopics, this)
+    this.#creations = new TopicCreationWatch(shared, options.createTopics, this)
     this.#warning = new DelayWarning(() => this.delay(), options.deliveryTimeoutMs)
     this.#host = new ProducerHost(
       client,

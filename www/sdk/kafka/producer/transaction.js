@@ -34,6 +34,7 @@ const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE'
 /** @typedef {import('./sends.js').Sends} Sends */
 /** @typedef {(open: () => Sends, given: any) => ReturnType<Api['send']>} Send */
 
+/** The object that `producer.transaction()` returns. */
 export class Transaction {
   #sends
   #producer

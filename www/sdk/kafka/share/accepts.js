@@ -1,7 +1,8 @@
 // Passes the records that handlers have accepted to the Rust client. A call into wasm costs more than a fast handler,
 // so consecutive deliveries of the same millisecond share one.
 
-export class Accepts {
+/** Collects consecutive accepted deliveries, and passes them on in one call. */
+export class AcceptBatcher {
   #host
   #first = 0
   #count = 0

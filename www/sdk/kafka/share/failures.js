@@ -23,6 +23,7 @@ const ASK_MS = 5000
  * @property {unknown} error
  */
 
+/** Reports the records that one share consumer gives up. */
 export class ShareFailures {
   #parts
   /** @type {Promise<Map<string, string | null>> | null} */

@@ -6,6 +6,7 @@ const MOMENT_MS = 50
 /** Kafka's default of `share.partition.max.record.locks`: a partition gives no more at once. */
 const RECORDS_MAX = 2000
 
+/** Measures how fast the program handles records, and derives the size of the next fetch from that. */
 export class Pace {
   /** The records that were handled in the program's last moment, and their time. */
   #records = 0

@@ -14,7 +14,7 @@ import {
 import { asking, endWith, whileOpen, within } from '../../platform/index.js'
 import { breakIfDue, unpack } from '../common/index.js'
 import { SHARE_EVENTS as EVENTS, decoded, startedLate, stoppedEarly } from '../consumer/index.js'
-import { Accepts } from './accepts.js'
+import { AcceptBatcher } from './accepts.js'
 import { ShareFailures } from './failures.js'
 import { Pace } from './fetch-size.js'
 import { beginAtEarliest, startOffsetsKnown } from './start-offsets.js'
@@ -38,6 +38,7 @@ const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
 const RECEIPT = Symbol('receipt')
 
 /**
+ * What a run needs of its share consumer.
  * @typedef {Object} ShareRunParts
  * @property {import('../kafka.js').Shared} shared
  * @property {import('./share-consumer.js').ShareOptions} consumer
@@ -55,6 +56,7 @@ const RECEIPT = Symbol('receipt')
  * `delivery`: its number in the Rust client
  */
 
+/** Polls the Rust share consumer, and passes each record to the program. */
 export class ShareRun {
   #parts
   #host
@@ -101,9 +103,9 @@ export class ShareRun {
         extendsLocks: Boolean(parts.options.eachMessage),
       },
       shared.connect,
-      (/** @type {string} */ type, /** @type {any} */ payload) => this.#heard(type, payload),
+      (/** @type {string} */ type, /** @type {any} */ payload) => this.#handleEvent(type, payload),
     )
-    this.#accepts = new Accepts(this.#host)
+    this.#accepts = new AcceptBatcher(this.#host)
     this.#unhide = whileOpen(this.#onPageHide)
     this.#unlisten = endWith(shared.closed, {
       end: (reason) => {
@@ -382,7 +384,7 @@ export class ShareRun {
    * @param {string} type
    * @param {any} payload
    */
-  #heard(type, payload) {
+  #handleEvent(type, payload) {
     const { events, log, consumer } = this.#parts
     const group = { groupId: consumer.groupId, memberId: this.#memberId }
     switch (type) {

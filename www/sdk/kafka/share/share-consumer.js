@@ -15,7 +15,7 @@ import {
   whole,
 } from '../../base/index.js'
 import { ClientEvents, retryOptions } from '../common/index.js'
-import { Handlers, Runs, SHARE_EVENTS as EVENTS, decoder } from '../consumer/index.js'
+import { Handlers, RunLifecycle, SHARE_EVENTS as EVENTS, decoder } from '../consumer/index.js'
 import { ShareRun } from './run.js'
 
 const OPTIONS = {
@@ -48,12 +48,13 @@ const RUN = {
  * @typedef {import('../../base/options.js').OptionsOf<typeof OPTIONS>} ShareOptions checked
  */
 
+/** The object that `kafka.shareConsumer()` returns. */
 export class ShareConsumer {
   /** @type {Set<string>} */
   #topics = new Set()
   /** @type {AbortSignal | undefined} */
   #signal
-  /** @type {Runs<ShareRun, ShareRunOptions>} */
+  /** @type {RunLifecycle<ShareRun, ShareRunOptions>} */
   #runs
   #fromBeginning = false
   #handlers
@@ -85,7 +86,7 @@ export class ShareConsumer {
       patienceMs,
     })
     const common = { log: this.#log, events: this.#events }
-    this.#runs = new Runs({
+    this.#runs = new RunLifecycle({
       ...common,
       make: (run, crashed) => {
         checkGroupId(options.groupId)
