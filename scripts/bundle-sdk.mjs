@@ -368,7 +368,7 @@ async function bundleQueues() {
   const withoutWasm = exporting({ workerText: threadText }) + 'export const wasmText = undefined, hubText = undefined\n'
   const nodeParts = {
     source: 'index.js',
-    texts: { 'embedded.js': withoutWasm, ...(await portsThread('kafka', 'gates')) },
+    texts: { 'embedded.js': withoutWasm, ...(await portsThread('kafka', 'broker-ports')) },
     node: true,
   }
   await bundle('node.js', { format: 'esm', ...nodeParts })

@@ -9,6 +9,7 @@ const TLS_ALERT = 21
 export const USE_TLS = 'set ssl: true, or start npx tabmq pipe with --tls'
 export const USE_SASL = 'set sasl, or start npx tabmq pipe with --user'
 
+/** Observes the first connections to a cluster, to explain why it can't be used. */
 export class ConnectionProbe {
   /**
    * The first byte of the last connection that has got any.

@@ -12,7 +12,7 @@ import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSTimeout, fieldsOf } from
 import { asking, sleep, within } from '../platform/index.js'
 import { Kafka, askAllUntil, topicIdOf } from '../kafka/index.js'
 import {
-  PATIENCE_MS,
+  STALL_TIMEOUT_MS,
   appendChunk,
   configsOf,
   hasRecords,
@@ -55,6 +55,7 @@ const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
  * @property {AbortSignal} signal
  */
 
+/** One topic of a `mirror`, and its copy. */
 export class MirroredTopic {
   #parts
   #source
@@ -91,8 +92,8 @@ export class MirroredTopic {
     this.#parts = parts
     this.#source = source.admin({ signal })
     this.#target = target.admin({ signal })
-    this.#reader = Kafka.openCopier(source, PATIENCE_MS)
-    this.#writer = Kafka.openCopier(target, PATIENCE_MS, id)
+    this.#reader = Kafka.openCopier(source, STALL_TIMEOUT_MS)
+    this.#writer = Kafka.openCopier(target, STALL_TIMEOUT_MS, id)
     this.#log = source.logger().namespace('Mirror')
   }
 

@@ -8,6 +8,7 @@ const RETRY_MS = 1000
 
 /** @typedef {Awaited<ReturnType<typeof dial>>} PipeConnection */
 
+/** The page's end of the WebSocket to `npx tabmq pipe`. */
 export class Pipe {
   #url
   #login

@@ -13,6 +13,7 @@ const UNKNOWN =
   'and stay behind. Pass --source-management-url to check that there are none, or --no-queues to move the queues later'
 
 /**
+ * A queue as the management API lists it.
  * @typedef {object} ListedQueue
  * @property {string} vhost
  * @property {string} name
@@ -23,7 +24,8 @@ const UNKNOWN =
  */
 
 /**
- * Also reads what the journal has gained.
+ * Compares the queue server's lengths with the journal's, and returns an omission for what would stay behind. It also
+ * reads the journal's new records.
  * @param {import('./queues.js').Context} context
  * @param {import('./reader.js').JournalReader} journal
  * @returns {Promise<import('../step.js').Omission[]>}
@@ -34,6 +36,7 @@ export async function onlyInMemory(context, journal) {
   const stored = lengthsOf(journal)
   const queues = await servedQueues(context)
   if (!queues) return [{ kind: 'journal', name: JOURNAL_TOPIC, text: UNKNOWN, losesMessages: true }]
+
   await journal.read()
   if (context.options.sourceManagementUrl) {
     const names = new Set(queues.map(nameOf))
@@ -43,7 +46,8 @@ export async function onlyInMemory(context, journal) {
         'has other queues than the source. Is it that of another server?',
       )
   }
-  // Each of these records may be a persistent message that the server has counted.
+
+  // Each record that was added meanwhile may be a persistent message that the server has counted, and so is no loss.
   const gained = journal.end - end
   return queues.flatMap((queue) => {
     const name = nameOf(queue)
@@ -54,6 +58,7 @@ export async function onlyInMemory(context, journal) {
       context.needsAnotherRun(QUEUES_CHANGED)
       return []
     }
+
     const text = isDurable
       ? `${counted(lost, 'transient message')} would stay behind`
       : `is not durable, and stays behind with ${counted(lost, 'message')}`
@@ -62,7 +67,7 @@ export async function onlyInMemory(context, journal) {
 }
 
 /**
- * Undefined if a server may be running that can't be asked.
+ * Lists the queues of the source's queue server. Resolves with undefined if one may be running that can't be asked.
  * @param {import('./queues.js').Context} context
  */
 async function servedQueues({ source, options: { sourceManagementUrl: url, ca }, signal }) {

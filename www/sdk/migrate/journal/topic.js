@@ -14,6 +14,10 @@ const OUTSIDER_TIMEOUT_MS = 1000
 /**
  * @typedef {import('../admins.js').Admin} Admin
  * @typedef {import('../../index.js').TopicSpec} TopicSpec
+ */
+
+/**
+ * Why a queue server would refuse the topic's configs, and what it would warn of.
  * @typedef {object} ConfigCheck
  * @property {string} [error]
  * @property {string[]} [warnings]

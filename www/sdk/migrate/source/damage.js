@@ -1,6 +1,6 @@
-// Decides what the damage that brokers report means for the migration of their data folder. Where records may be lost,
-// it fails. Brokers would go on without them, and `salvage` can save more and tells what is missing. The user may
-// accept holes in a partition.
+// Decides whether a data folder can be migrated despite the damage that its brokers report. If records may be lost, the
+// migration fails: the brokers would go on without them, whereas `salvage` can save more and reports what is missing.
+// The user may accept holes in a partition with --allow-loss.
 import { TabmqStartError, pointToSalvage } from '../../base/index.js'
 
 /** The codes of `logRecovered` that a crash can't explain. */
@@ -9,14 +9,16 @@ const LOSSES = ['onlyReplicaLost', 'storageEmpty', 'metadataDamaged', 'gap', 'ep
 const WARNINGS_MAX = 20
 
 /**
- * @typedef {object} Hole
+ * The offsets of a partition that some replicas can't read.
+ * @typedef {object} DamagedRange
  * @property {string} topic
  * @property {number} partition
  * @property {number} from
  * @property {number} to
- * @property {Set<number | null>} brokers
+ * @property {Set<number | null>} brokers those whose replica is damaged
  */
 
+/** Collects the brokers' reports of damage, and turns them into warnings, accepted holes or an error. */
 export class FolderDamage {
   /**
    * Set when the migration must fail.
@@ -25,7 +27,7 @@ export class FolderDamage {
   error
 
   /**
-   * Those that the user has accepted.
+   * The holes that the user has accepted.
    * @type {import('../step.js').Hole[]}
    */
   allowedHoles = []
@@ -33,24 +35,24 @@ export class FolderDamage {
   #path
   #allowsHoles
   #warnings
-  #warned = 0
+  #warningCount = 0
 
   /**
-   * By `topic-partition`. `brokers`: those whose replica is damaged.
-   * @type {Map<string, Hole>}
+   * The damaged ranges, by `topic-partition`.
+   * @type {Map<string, DamagedRange>}
    */
   #holes = new Map()
 
   /** @type {import('../../events/model.js').ClusterModel | undefined} */
   #model
-  /** Until then, it is not known which replicas are in sync. */
+  /** Which replicas are in sync is known only once the partitions have leaders. */
   #hasLeaders = false
   /** @type {((error: Error) => void) | undefined} */
   #fail
 
   /**
    * @param {string} path of the folder
-   * @param {string[]} warnings gets those of the damage
+   * @param {string[]} warnings the list to which warnings about the damage are added
    * @param {boolean} allowsHoles
    */
   constructor(path, warnings, allowsHoles) {
@@ -75,12 +77,12 @@ export class FolderDamage {
       this.#holes.set(`${topic}-${partition}`, hole)
       hole.to = Math.max(hole.to, to)
       hole.brokers.add(event.broker)
-      this.#judge(hole)
+      this.#checkHole(hole)
     }
   }
 
   /**
-   * Call it when the cluster has opened.
+   * Starts to report errors to `fail`, and throws one that is already known. Call it when the cluster has opened.
    * @param {import('../../events/model.js').ClusterModel} model
    * @param {(error: Error) => void} fail
    */
@@ -88,26 +90,28 @@ export class FolderDamage {
     this.#model = model
     this.#fail = fail
     if (this.error) throw this.error
-    for (const hole of this.#holes.values()) this.#judge(hole)
+    for (const hole of this.#holes.values()) this.#checkHole(hole)
   }
 
   /**
-   * Call it when all partitions have leaders.
+   * Checks the holes again, with only the in-sync replicas. Call it when all partitions have leaders.
    * @param {Map<string, number[]>} ends the high watermarks, by topic
    */
   checkEnds(ends) {
     this.#hasLeaders = true
-    for (const hole of this.#holes.values()) this.#judge(hole, ends.get(hole.topic)?.[hole.partition])
+    for (const hole of this.#holes.values()) this.#checkHole(hole, ends.get(hole.topic)?.[hole.partition])
   }
 
   /**
-   * @param {Hole} hole
+   * A hole loses records if the partition ends before the hole does, or if every usable replica is damaged.
+   * @param {DamagedRange} hole
    * @param {number} [end] the partition's high watermark
    */
-  #judge({ topic, partition, from, to, brokers }, end = Infinity) {
+  #checkHole({ topic, partition, from, to, brokers }, end = Infinity) {
     const { isr = [], replicas = [] } = this.#model?.topics.get(topic)?.[partition] ?? {}
     const sources = this.#hasLeaders && isr.length > 0 ? isr : replicas
     if (sources.length === 0) return
+
     const what = `${topic}-${partition} can't be read at offset ${from}`
     const isLost = end < to || sources.every((id) => brokers.has(id))
     if (isLost && this.#allowsHoles) this.allowedHoles.push({ topic, partition, from })
@@ -118,7 +122,7 @@ export class FolderDamage {
 
   /** @param {string} text */
   #warn(text) {
-    if (!this.#warnings.includes(text) && this.#warned++ < WARNINGS_MAX) this.#warnings.push(text)
+    if (!this.#warnings.includes(text) && this.#warningCount++ < WARNINGS_MAX) this.#warnings.push(text)
   }
 
   /** @param {string} what */

@@ -12,38 +12,45 @@ const WATCH_MS = 500
  * @param {import('./open.js').OpenOptions} opening
  * @returns {Promise<import('./open.js').StoredSource>}
  */
-export async function openFolderSource(source, { signal, tell, allowLoss = false }) {
+export async function openFolderSource(source, { signal, reportProgress, allowLoss = false }) {
   /** @type {string[]} */
   const warnings = []
   const damage = new FolderDamage(source.path, warnings, allowLoss)
-  tell('opening the data folder')
+  reportProgress('opening the data folder')
   const temporary = await openTemporaryCluster({ signal, source, onEvent: (event) => damage.note(event) }).catch(
-    // A cluster that has opened the folder can make it look damaged.
+    // Another cluster that has opened the folder can make it look damaged, so that cause is checked first.
     (error) => source.checkUnchanged().then(() => Promise.reject(error)),
   )
   const { cluster, failed, close } = temporary
+
   /** @param {Error} error */
   const fail = (error) => source.checkUnchanged().then(() => temporary.fail(error), temporary.fail)
+
   async function check() {
-    // A reader meets a hole before its broker's report arrives. A failed step has aborted the signal by now.
-    await new Recovery(cluster, { tell }).eventsReceived().catch(fail)
+    // A reader meets a hole before its broker's report arrives, so this waits for the events. It does so without the
+    // signal, which a failed step has already aborted.
+    await new Recovery(cluster, { reportProgress }).eventsReceived().catch(fail)
     await source.checkUnchanged().catch(temporary.fail)
     if (damage.error) temporary.fail(damage.error)
     failed.throwIfAborted()
   }
+
   async function watch() {
     while (!cluster.closed.aborted) {
       await source.checkUnchanged().catch(temporary.fail)
       await sleep(WATCH_MS, cluster.closed)
     }
   }
+
   try {
     void watch()
     damage.watch(cluster.model, fail)
-    const recovery = new Recovery(cluster, { signal, tell })
+
+    const recovery = new Recovery(cluster, { signal, reportProgress })
     await recovery.removeQuotas()
     damage.checkEnds(await recovery.highWatermarks())
     await check()
+
     warnings.push(...(await recovery.endTransactions()))
     await recovery.loadGroups()
     await check()

@@ -18,7 +18,7 @@ import { openSnapshotSource } from './snapshot.js'
  * The options for opening a data folder or a snapshot.
  * @typedef {object} OpenOptions
  * @property {AbortSignal | undefined} [signal]
- * @property {(text: string) => void} tell reports the progress
+ * @property {(text: string) => void} reportProgress gets a text that says what is being done
  * @property {boolean} [allowLoss]
  */
 
@@ -39,7 +39,11 @@ const CLIENT = { clientId: 'tabmq-migrate' }
  */
 export async function openSource(from, { signal, allowLoss = false, onProgress } = {}) {
   signal?.throwIfAborted()
-  const stored = await openStored(from, { signal, allowLoss, tell: (text) => onProgress?.({ phase: 'opening', text }) })
+  const stored = await openStored(from, {
+    signal,
+    allowLoss,
+    reportProgress: (text) => onProgress?.({ phase: 'opening', text }),
+  })
 
   try {
     const kafka = kafkaOf(stored?.cluster ?? from)

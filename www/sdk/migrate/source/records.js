@@ -1,24 +1,26 @@
-// What a topic's records demand of the configs of its copy, and where some are lost.
+// Inspects the records of a source's topic: their timestamps, keys and sizes, which the configs of the copy must allow,
+// and the holes that damage has left.
 import { fillerProducer } from '../../tabmq.js'
 import { decodeBatches } from '../../kafka/index.js'
 
 /** @typedef {ReturnType<typeof decodeBatches>[number]} Batch */
 
+/** Reads the records of one topic of the source, between the offsets that it is given. */
 export class SourceRecords {
-  #parts
+  #options
   /** @type {Promise<number> | undefined} */
   #oldest
 
   /**
    * @param {{ admin: import('../admins.js').Admin, reader: import('../../kafka/batches.js').BatchReader, topic: string,
-   *   offsets: { partition: number, low: string, high: string }[], signal: AbortSignal }} parts
+   *   offsets: { partition: number, low: string, high: string }[], signal: AbortSignal }} options
    */
-  constructor(parts) {
-    this.#parts = parts
+  constructor(options) {
+    this.#options = options
   }
 
-  get #filled() {
-    return this.#parts.offsets.filter(({ low, high }) => low !== high)
+  get #nonEmptyPartitions() {
+    return this.#options.offsets.filter(({ low, high }) => low !== high)
   }
 
   /** The oldest timestamp in the partitions' first batches, because Kafka can't look up the oldest of all. */
@@ -28,7 +30,7 @@ export class SourceRecords {
 
   async #findOldest() {
     let oldest = Infinity
-    for (const { partition, low, high } of this.#filled)
+    for (const { partition, low, high } of this.#nonEmptyPartitions)
       for await (const { control, messages } of this.#batches(partition, Number(low), Number(high), 1)) {
         if (control) continue
         for (const { timestamp } of messages) if (Number(timestamp) >= 0) oldest = Math.min(oldest, Number(timestamp))
@@ -38,28 +40,31 @@ export class SourceRecords {
   }
 
   /**
-   * Reads the whole topic.
+   * Finds the filler batches that stand for destroyed records. It reads the whole topic.
    * @returns {Promise<import('../step.js').Hole[]>}
    */
   async holes() {
     const holes = []
-    for (const { partition, low, high } of this.#filled)
+    for (const { partition, low, high } of this.#nonEmptyPartitions)
       for await (const { control, producerId } of this.#batches(partition, Number(low), Number(high)))
-        if (control && producerId === fillerProducer()) holes.push({ topic: this.#parts.topic, partition })
+        if (control && producerId === fillerProducer()) holes.push({ topic: this.#options.topic, partition })
     return holes
   }
 
-  /** @param {number} time */
+  /**
+   * True if a record has a later timestamp than this one.
+   * @param {number} time
+   */
   async hasAfter(time) {
-    const { admin, topic } = this.#parts
-    if (this.#filled.length === 0) return false
-    const ends = new Map(this.#filled.map(({ partition, high }) => [partition, Number(high)]))
+    const { admin, topic } = this.#options
+    if (this.#nonEmptyPartitions.length === 0) return false
+    const ends = new Map(this.#nonEmptyPartitions.map(({ partition, high }) => [partition, Number(high)]))
     const found = await admin.fetchTopicOffsetsByTimestamp(topic, time + 1)
     return found.some(({ partition, offset }) => Number(offset) < (ends.get(partition) ?? 0))
   }
 
   /**
-   * Reads the rest of the topic, unless it finds one.
+   * True if a record has no key. It reads until it finds one, or to the end of the topic.
    * @param {(partition: number) => number} firstOf the offset to begin at
    */
   hasKeyless(firstOf) {
@@ -88,7 +93,7 @@ export class SourceRecords {
    * @param {(partition: number) => number} [firstOf]
    */
   async #some(isWanted, firstOf = () => 0) {
-    for (const { partition, low, high } of this.#filled)
+    for (const { partition, low, high } of this.#nonEmptyPartitions)
       for await (const batch of this.#batches(partition, Math.max(Number(low), firstOf(partition)), Number(high)))
         if (!batch.control && isWanted(batch)) return true
     return false
@@ -101,7 +106,7 @@ export class SourceRecords {
    * @param {number} [firstBytes] limits the first fetch
    */
   async *#batches(partition, from, end, firstBytes) {
-    const { reader, topic, signal } = this.#parts
+    const { reader, topic, signal } = this.#options
     for (let offset = from; offset < end;) {
       const maxBytes = offset === from ? firstBytes : undefined
       const { bytes } = await reader.fetch({ topic, partition, offset, maxBytes, signal }).catch((error) => {

@@ -7,33 +7,34 @@ import { removeQuotas } from '../../cluster/index.js'
 /** @typedef {import('../../index.js').Admin} Admin */
 
 const TRANSACTIONS = '__transaction_state'
-/** The calls that share an admin, which keeps asking for the metadata of all topics that it has used. */
+/** How many calls share an admin client, which keeps asking for the metadata of all topics that it has used. */
 const CALLS_AT_ONCE = 64
-/** The time after which the recovery fails if no log has grown, and the pause between two looks, in ms. */
-const PATIENCE_MS = 60000
-const LOOK_MS = 5
+/** The recovery fails if no log has grown for this long. */
+const TIMEOUT_MS = 60000
+const POLL_MS = 5
 
+/** The steps that make a data folder's cluster readable. folder.js calls them in order. */
 export class Recovery {
   #cluster
-  #opening
+  #options
   /** @type {string[]} */
   #topics = []
 
   /**
    * @param {import('./temporary-cluster.js').TemporaryCluster['cluster']} cluster
-   * @param {import('./open.js').OpenOptions} opening
+   * @param {import('./open.js').OpenOptions} options
    */
-  constructor(cluster, opening) {
+  constructor(cluster, options) {
     this.#cluster = cluster
-    this.#opening = opening
+    this.#options = options
   }
 
   /**
-   * Resolves with the high watermarks, by topic. A new leader names its own only when that has reached the end of its
-   * log. For that, a broker that was stopped may have to catch up.
+   * Resolves with the high watermarks, by topic. A new leader reports its high watermark only when that has reached the
+   * end of its log, for which a broker that was stopped may have to catch up.
    */
   async highWatermarks() {
-    const { topics } = await this.#ask((admin) => admin.describeTopics())
+    const { topics } = await this.#withAdmin((admin) => admin.describeTopics())
     this.#topics = topics.map(({ name }) => name)
     const ends = await this.#offsets('highWatermark')
     await this.eventsReceived()
@@ -45,15 +46,17 @@ export class Recovery {
     if (!this.#topics.includes(TRANSACTIONS)) return []
     /** @type {Set<string>} */
     const aborted = new Set()
-    await this.#until('its transactions do not end', async () => {
+    await this.#pollUntil('its transactions do not end', async () => {
       const states = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
-      const { transactions } = await this.#ask((admin) => admin.listTransactions({ states }))
+      const { transactions } = await this.#withAdmin((admin) => admin.listTransactions({ states }))
       const open = transactions.filter(({ state }) => state === 'Ongoing').map(({ transactionalId }) => transactionalId)
-      await this.#each(open, (admin, id) => admin.forceTerminateTransaction(id))
+      await this.#mapInBatches(open, (admin, id) => admin.forceTerminateTransaction(id))
       for (const id of open) aborted.add(id)
       return transactions.length === 0
     })
-    const warnings = aborted.size > 0 ? [leftOut([...aborted])] : []
+
+    // A last stable offset that is still below the high watermark reveals a hanging transaction.
+    const warnings = aborted.size > 0 ? [abortedWarning([...aborted])] : []
     const [ends, stable] = await Promise.all([this.#offsets('highWatermark'), this.#offsets('lastStable')])
     for (const [topic, offsets] of stable)
       for (const [partition, offset] of offsets.entries())
@@ -62,20 +65,20 @@ export class Recovery {
     return warnings
   }
 
-  /** The coordinators report damage in their logs while they load them. */
+  /** Makes the coordinators load the groups, because they report damage in their logs while they load them. */
   async loadGroups() {
-    await this.#ask((admin) => admin.listGroups())
+    await this.#withAdmin((admin) => admin.listGroups())
   }
 
-  /** They were meant for the cluster's applications, and would slow the copy down. */
+  /** The quotas were meant for the cluster's applications, and would slow the copy down. */
   async removeQuotas() {
     for (const [host, port] of this.#addresses())
-      await this.#until('its quotas stay', () => removeQuotas(() => this.#cluster.connect(host, port)))
+      await this.#pollUntil('its quotas stay', () => removeQuotas(() => this.#cluster.connect(host, port)))
   }
 
   /**
-   * Waits for the events of all that has happened, which come later than the responses. A broker reports in order, and
-   * an invalid request makes it report without changing anything.
+   * Waits until all events so far have arrived, which is later than the responses. It sends each broker an invalid
+   * request, which causes an event and changes nothing. A broker's events arrive in order, so that one is the last.
    */
   async eventsReceived() {
     /** @type {Set<number | null>} */
@@ -84,10 +87,11 @@ export class Recovery {
       'event',
       ({ type, broker }) => type === 'connectionRefused' && reported.add(broker),
     )
+
     const ports = this.#addresses().map(([host, port]) => this.#cluster.connect(host, port))
     try {
       for (const port of ports) port.postMessage(Int32Array.of(-1).buffer)
-      await this.#until('a broker does not answer', async () => reported.size === ports.length)
+      await this.#pollUntil('a broker does not answer', async () => reported.size === ports.length)
     } finally {
       unlisten()
       for (const port of ports) port.close()
@@ -99,14 +103,14 @@ export class Recovery {
   }
 
   /**
-   * No coordinator would end them, and they hide all later records.
+   * Aborts a partition's hanging transactions. No coordinator would end them, and they hide all later records.
    * @param {string} topic
    * @param {number} partition
    */
   async #abortHanging(topic, partition) {
-    const { partitions } = await this.#ask((admin) => admin.describeProducers({ topic, partitions: [partition] }))
+    const { partitions } = await this.#withAdmin((admin) => admin.describeProducers({ topic, partitions: [partition] }))
     const starts = partitions[0].activeProducers.flatMap((producer) => producer.currentTransactionStartOffset ?? [])
-    await this.#each(starts, (admin, startOffset) => admin.abortTransaction({ topic, partition, startOffset }))
+    await this.#mapInBatches(starts, (admin, startOffset) => admin.abortTransaction({ topic, partition, startOffset }))
     return starts.map(
       (start) =>
         `The transaction at offset ${start} of ${topic}-${partition} never ended, so its records are left out.`,
@@ -114,11 +118,11 @@ export class Recovery {
   }
 
   /**
-   * By topic and partition.
+   * Lists an offset of each partition, by topic.
    * @param {'highWatermark' | 'lastStable'} at
    */
   async #offsets(at) {
-    const found = await this.#each(this.#topics, (admin, topic) => admin.listOffsets({ topic, at }))
+    const found = await this.#mapInBatches(this.#topics, (admin, topic) => admin.listOffsets({ topic, at }))
     return new Map(found.map((offsets, index) => [this.#topics[index], offsets.map(({ offset }) => Number(offset))]))
   }
 
@@ -127,12 +131,12 @@ export class Recovery {
    * @param {T[]} items
    * @param {(admin: Admin, item: T) => Promise<R>} call
    */
-  async #each(items, call) {
+  async #mapInBatches(items, call) {
     /** @type {R[]} */
     const results = []
     for (let first = 0; first < items.length; first += CALLS_AT_ONCE) {
       const some = items.slice(first, first + CALLS_AT_ONCE)
-      results.push(...(await this.#ask((admin) => Promise.all(some.map((item) => call(admin, item))))))
+      results.push(...(await this.#withAdmin((admin) => Promise.all(some.map((item) => call(admin, item))))))
     }
     return results
   }
@@ -142,18 +146,18 @@ export class Recovery {
    * @template R
    * @param {(admin: Admin) => Promise<R>} call
    */
-  async #ask(call) {
-    const { signal, tell } = this.#opening
+  async #withAdmin(call) {
+    const { signal, reportProgress } = this.#options
     for (;;) {
       const before = this.#logEnds()
-      const admin = this.#cluster.kafka({ clientId: 'tabmq-migrate' }).admin({ timeout: PATIENCE_MS, signal })
+      const admin = this.#cluster.kafka({ clientId: 'tabmq-migrate' }).admin({ timeout: TIMEOUT_MS, signal })
       try {
         return await call(admin)
       } catch (error) {
         signal?.throwIfAborted()
         if (this.#cluster.closed.aborted || !error.retriable) throw error
         if (this.#logEnds() === before) throw notRecovered(error.message, error)
-        tell('waiting for a broker of the data folder to catch up')
+        reportProgress('waiting for a broker of the data folder to catch up')
       } finally {
         await admin.disconnect()
       }
@@ -164,12 +168,12 @@ export class Recovery {
    * @param {string} problem if it takes too long
    * @param {() => Promise<boolean>} condition
    */
-  async #until(problem, condition) {
+  async #pollUntil(problem, condition) {
     const { closed } = this.#cluster
-    const deadline = performance.now() + PATIENCE_MS
+    const deadline = performance.now() + TIMEOUT_MS
     while (!(await condition())) {
       if (performance.now() > deadline) throw notRecovered(problem)
-      await asking(() => sleep(LOOK_MS, closed), this.#opening.signal)
+      await asking(() => sleep(POLL_MS, closed), this.#options.signal)
       closed.throwIfAborted()
     }
   }
@@ -182,7 +186,7 @@ export class Recovery {
 }
 
 /** @param {string[]} ids of the transactions */
-function leftOut(ids) {
+function abortedWarning(ids) {
   const names =
     ids
       .sort()

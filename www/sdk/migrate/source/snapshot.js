@@ -6,7 +6,7 @@ import { openTemporaryCluster } from './temporary-cluster.js'
 
 const NO_DEFAULTS =
   'A snapshot has no broker configs. Its topics have the configs that it has saved for them, and retention.ms=-1 if it lacks their retention or is older than that.'
-/** Of FNV-1a with 128 bits. */
+/** The offset basis and the prime of FNV-1a with 128 bits. */
 const BASIS = 0x6c62272e07bb014262b821756295c58dn
 const PRIME = (1n << 88n) + 0x13bn
 
@@ -15,25 +15,28 @@ const PRIME = (1n << 88n) + 0x13bn
  * @param {import('./open.js').OpenOptions} opening
  * @returns {Promise<import('./open.js').StoredSource>}
  */
-export async function openSnapshotSource(snapshot, { signal, tell }) {
+export async function openSnapshotSource(snapshot, { signal, reportProgress }) {
   const [file, bytes] = 'unpack' in snapshot ? [snapshot] : [undefined, snapshot]
   /** @type {import('./temporary-cluster.js').TemporaryCluster | undefined} */
   let temporary
   try {
     const ids = idsOf(file?.entries ?? entriesOf(/** @type {Uint8Array} */ (bytes)))
-    tell('checking the snapshot')
+    reportProgress('checking the snapshot')
     temporary = await openTemporaryCluster({ signal })
     const { cluster, folder, failed, close } = temporary
     if (bytes) folder?.checkRoom(bytes.length)
     const files = file && folder && new UnpackedSnapshot(await file.unpack(folder, signal))
-    // Salvage has reported its holes, and is the way to migrate a damaged folder. So they need no --allow-loss.
+
+    // The holes of a salvaged snapshot need no --allow-loss: salvage has already reported them, and it is the way to
+    // migrate a damaged folder.
     let isSalvaged = false
     const { missing = [] } = await cluster.restore(/** @type {Uint8Array} */ (files ?? bytes), {
       signal,
       ...{ [SALVAGED]: () => (isSalvaged = true) },
       onProgress: ({ phase, topic }) =>
-        tell(`${phase === 'checking' ? 'checking' : 'unpacking'} topic ${topic} of the snapshot`),
+        reportProgress(`${phase === 'checking' ? 'checking' : 'unpacking'} topic ${topic} of the snapshot`),
     })
+
     const description = file ? `the snapshot ${file.path}` : 'a snapshot'
     return {
       ...ids,
@@ -63,8 +66,8 @@ function entriesOf(bytes) {
 }
 
 /**
- * A snapshot has no ids, and its temporary cluster gets new ones in each run. These are digests of the files' sizes and
- * checksums, so they stay the same if the .zip is renamed or packed again.
+ * Derives the ids of the source and its topics. A snapshot has none, and its temporary cluster gets new ones in each
+ * run. They are digests of the files' sizes and checksums, so they stay the same if the .zip is renamed or repacked.
  * @param {Map<string, import('../../zip/format.js').Entry>} entries by path
  */
 function idsOf(entries) {

@@ -5,7 +5,10 @@ import { createCluster } from '../../tabs/index.js'
 
 /** 24 days, which is the longest timer. */
 const NEVER_MS = INT_MAX
-/** Every run must see the same records and offsets. None of these is the default of a topic's config. */
+/**
+ * Turns off the cleaning of logs and offsets, because every run must see the same records and offsets. None of these
+ * configs is the default of a topic's config, so the topics move with the configs that they had.
+ */
 const CONFIG = {
   'log.cleaner.enable': false,
   'log.retention.check.interval.ms': NEVER_MS,
@@ -31,6 +34,7 @@ const LENIENT = {
 }
 
 /**
+ * A running cluster that only this migration uses, and the means to end it.
  * @typedef {Object} TemporaryCluster
  * @property {import('../../index.js').Cluster & Pick<import('../../tabs/cluster-tab.js').ClusterTab, 'model'>} cluster
  * @property {import('../../node/migrate/temporary-folder.js').TemporaryFolder | undefined} folder in Node
@@ -60,6 +64,7 @@ export async function openTemporaryCluster({ signal, source, onEvent } = {}) {
       fail(folder?.failure(new Error('its disk is full')) ?? new KafkaJSNonRetriableError(inPage))
     },
   }
+
   signal?.addEventListener('abort', cancel)
   try {
     signal?.throwIfAborted()
@@ -73,6 +78,7 @@ export async function openTemporaryCluster({ signal, source, onEvent } = {}) {
       signal: failing.signal,
       [TEMPORARY]: temporary,
     }
+
     const cluster = /** @type {TemporaryCluster['cluster']} */ (/** @type {unknown} */ (await createCluster(options)))
     const close = () => cluster.close().finally(() => folder?.remove())
     return { cluster, folder, failed: failing.signal, fail, close }

@@ -10,6 +10,7 @@ import { alterTopic, mayAlterTopic } from './target.js'
  * @typedef {import('../admins.js').Admin} Admin
  */
 
+/** The changes to one topic's configs: `plan` decides them, and `begin` and `finish` enclose the copy. */
 export class ConfigChange {
   #topic
 
@@ -20,13 +21,13 @@ export class ConfigChange {
   #wanted = {}
 
   /**
-   * The names of those to which an administrator has given another value.
+   * The names of the configs to which an administrator has given another value. The migration leaves them alone.
    * @type {string[]}
    */
   #foreign = []
 
   /**
-   * What the topic has now.
+   * The configs that the target's topic has when the plan is made.
    * @type {Configs}
    */
   actual = {}
@@ -38,13 +39,13 @@ export class ConfigChange {
   own = []
 
   /**
-   * What the topic has at the end.
+   * The configs that the topic has after the migration.
    * @type {Configs}
    */
   final = {}
 
   /**
-   * The other values that the copy needs.
+   * The values that differ from the final ones while the records are copied.
    * @type {Configs}
    */
   temporary = {}
@@ -65,7 +66,7 @@ export class ConfigChange {
   }
 
   /**
-   * Only reads.
+   * Decides which configs get the source's value. It writes nothing.
    * @param {Admin} admin
    * @param {import('../../remote/mirrored-configs.js').EffectiveConfigs} source
    * @param {{ canReadProgress: boolean, canAlter: boolean }} access
@@ -75,9 +76,10 @@ export class ConfigChange {
     const { all: actual, own } = await effectiveConfigs(admin, topic)
     const replaceable = canReadProgress ? await readReplaceable(admin, this.#topic, actual) : undefined
     Object.assign(this, { actual, own, final: { ...actual } })
+
     this.#wanted = { ...picked(source.all, Object.keys(replaceable ?? {})), ...source.copied }
     for (const name of differing(actual, this.#wanted)) {
-      // The last run has not compared a config that the source has got since.
+      // A config that the source has got since the last run has no list. It is replaced unless it is set on the topic.
       const isReplaceable = replaceable && (replaceable[name]?.includes(actual[name]) ?? !own.includes(name))
       if (!isReplaceable) this.#foreign.push(name)
       else if (canAlter && (await mayAlterTopic(admin, topic, picked(this.#wanted, [name]))))
@@ -85,7 +87,10 @@ export class ConfigChange {
     }
   }
 
-  /** @param {Admin} admin */
+  /**
+   * Sets the configs for the copy.
+   * @param {Admin} admin
+   */
   async begin(admin) {
     const during = { ...this.final, ...this.temporary }
     const changes = picked(during, differing(this.actual, during))
@@ -95,11 +100,12 @@ export class ConfigChange {
   }
 
   /**
-   * Rejects unless the topic ends with the planned configs.
+   * Replaces the temporary configs. Rejects unless the topic then has the planned ones.
    * @param {Admin} admin
    */
   async finish(admin) {
-    const [changes, expected] = [this.temporary, this.#wanted].map((some) => picked(this.final, Object.keys(some)))
+    const changes = picked(this.final, Object.keys(this.temporary))
+    const expected = picked(this.final, Object.keys(this.#wanted))
     await this.#remember(admin, [await this.#apply(admin, changes, expected)])
   }
 
@@ -117,6 +123,7 @@ export class ConfigChange {
         if (error.retriable !== false) throw error
         reason = ` (${error.message})`
       })
+
     const { all } = await effectiveConfigs(admin, topic)
     const wrong = differing(all, expected)
     if (wrong.length === 0) return all
@@ -127,6 +134,7 @@ export class ConfigChange {
   }
 
   /**
+   * Saves the values that a later run may replace.
    * @param {Admin} admin
    * @param {Configs[]} states in which the next run may find the topic
    */

@@ -3,9 +3,9 @@ import { withAdmin } from '../admins.js'
 import { CONFIGS_GROUP } from './replaceable.js'
 
 /**
- * Lists the progress groups with their topics that still exist. Each snapshot of a cluster has another group. So a
- * group also counts as this source's own if it has copied records of one of its topics, which is a conflict for any
- * other source.
+ * Lists the target's progress groups, each with those of its topics that still exist. Every snapshot of a cluster has
+ * another group. So a group also counts as this source's own if it has copied records of a topic that moves: if they
+ * were from another source, that topic would have a conflict.
  * @param {{ target: import('../step.js').Kafka, signal: AbortSignal }} context
  * @param {string} ownId this run's group
  * @param {Set<string>} names the topics that move
@@ -15,13 +15,14 @@ export function earlierRuns({ target, signal }, ownId, names) {
   return withAdmin(target, signal, async (admin) => {
     const listed = (await admin.listGroups()).groups.map(({ groupId }) => groupId).sort()
     const ids = [CONFIGS_GROUP, ownId]
-    // The progress of a moved group has the name of its source's as a prefix.
+    // A name that extends a run's group holds the progress of a moved consumer group, and is not a run.
     for (const id of listed)
       if (id.startsWith('tabmq-migrate.') && !ids.some((known) => `${id}.`.startsWith(`${known}.`))) ids.push(id)
+
     const existing = new Set((await admin.describeTopics()).topics.map(({ name }) => name))
     const runs = []
     for (const id of ids.slice(1)) {
-      // The plan lists this permission if it is needed.
+      // A group that may not be read is skipped. The plan lists the permission if it is needed.
       const all = await admin
         .fetchOffsets({ groupId: id })
         .catch((error) => (error.type === 'GROUP_AUTHORIZATION_FAILED' ? [] : Promise.reject(error)))
@@ -35,7 +36,8 @@ export function earlierRuns({ target, signal }, ownId, names) {
 }
 
 /**
- * They may also be from a snapshot that shares no records with this one.
+ * Warns of topics or groups that another source has left on the target. That source may also be a snapshot of this
+ * cluster that shares no records with this one.
  * @param {string} kind
  * @param {string[]} names
  */

@@ -252,7 +252,7 @@ export class TopicMove {
       needsAnotherRun(`Topic '${topic}' has changed in the source during the migration`)
   }
 
-  /** Describes the records that the source has deleted and the target still has. The text is empty if there are none. */
+  /** Describes the records that the source has deleted and the target still has, or resolves with ''. */
   async #deletions() {
     const places = (await this.#copy?.deletions()) ?? []
     return places.map(({ partition, offset }) => `below offset ${offset} of partition ${partition}`).join(', ')

@@ -9,19 +9,25 @@
 import { fieldsOf } from '../../base/index.js'
 import { BEFORE, MARKED } from './configs.js'
 
-/** All sources share it, because each snapshot of a cluster is another source. */
+/** All sources share this group, because each snapshot of a cluster is another source. */
 export const CONFIGS_GROUP = 'tabmq-migrate.configs'
 const VERSION = 1
 
 /**
+ * For each config, the values that a migration may replace.
  * @typedef {Record<string, string[] | undefined>} ReplaceableValues
+ */
+
+/**
+ * A topic of the target.
  * @typedef {object} Topic
  * @property {string} topic
  * @property {string | undefined} topicId
  */
 
 /**
- * Undefined if no run is known to have used the topic. Rejects if a newer tabmq has.
+ * Reads a topic's replaceable values. Resolves with undefined if no run is known to have used the topic, and rejects if
+ * a newer tabmq has written them.
  * @param {import('../admins.js').Admin} admin
  * @param {Topic} topic
  * @param {import('./configs.js').Configs} actual

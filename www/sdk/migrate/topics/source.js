@@ -4,7 +4,7 @@ import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
 import { withAdmin } from '../admins.js'
 
-/** The time between two looks at the source, in ms. */
+/** The time between two polls of the source's topics, in ms. */
 const PAUSE_MS = 3000
 
 /**
@@ -16,6 +16,7 @@ const PAUSE_MS = 3000
  */
 export async function watchTopics({ kafka, isLive }, names, signal) {
   if (!isLive || names.length === 0) return (phase) => phase
+
   const readIds = async () => {
     const { topics } = await withAdmin(kafka, signal, (admin) => admin.describeTopics())
     return new Map(topics.map(({ name, topicId }) => [name, topicId]))
@@ -27,23 +28,25 @@ export async function watchTopics({ kafka, isLive }, names, signal) {
     if (gone) throw new KafkaJSNonRetriableError(`The source's topic '${gone}' has been deleted during the migration`)
   }
   /**
-   * The phase itself reports a source that does not answer.
+   * Polls until the phase ends. It ignores errors, because the phase itself reports a source that does not answer.
    * @param {AbortSignal} ended
    */
   const watch = async (ended) => {
     for (await sleep(PAUSE_MS, ended); !ended.aborted; await sleep(PAUSE_MS, ended))
       check(await readIds().catch(() => planned))
   }
-  return (phase) => async (watching) => {
+
+  return (phase) => async (hooks) => {
     check(await readIds())
     const ending = new AbortController()
-    const running = phase(watching).finally(() => ending.abort())
+    const running = phase(hooks).finally(() => ending.abort())
     await Promise.race([running, watch(ending.signal)])
     return running
   }
 }
 
 /**
+ * The `run` or the `verify` of a step.
  * @template T
- * @typedef {(watching: import('../step.js').StepHooks) => Promise<T>} Phase
+ * @typedef {(hooks: import('../step.js').StepHooks) => Promise<T>} Phase
  */

@@ -17,15 +17,16 @@ const PARTITIONS_AT_ONCE = 2000
  * @typedef {import('../../remote/topic-policy.js').AcceptedTopic} AcceptedTopic
  */
 
+/** Previews and creates the target's topics, and remembers what its policy has accepted. */
 export class TargetTopics {
   #kafka
   #signal
   #isFactorGiven
-  /** For new topics. A policy may replace the first choice. */
+  /** The replication factor of new topics. It changes if the target's policy demands another one. */
   replicationFactor
 
   /**
-   * What the policy has made of each set of configs.
+   * The form of a topic that the target's policy has accepted, by the wanted configs.
    * @type {Map<string, Promise<AcceptedTopic>>}
    */
   #accepted = new Map()
@@ -67,7 +68,8 @@ export class TargetTopics {
     } catch (error) {
       if (!REFUSALS.includes(error.type)) throw error
     }
-    // Exploring the policy takes many requests, and most topics have the same configs.
+
+    // Exploring the policy takes many requests, so the result for another topic with the same configs is tried first.
     const key = JSON.stringify(wanted.configs)
     const known = this.#accepted.has(key) ? await this.#accepted.get(key)?.catch(() => undefined) : undefined
     const spec = known && { ...known.spec, topic: wanted.topic, numPartitions: wanted.numPartitions }
@@ -75,6 +77,7 @@ export class TargetTopics {
       const named = (/** @type {string} */ reason) => reason.replaceAll(`'${known.spec.topic}'`, `'${wanted.topic}'`)
       return { spec, refused: known.refused.map((one) => ({ ...one, reason: named(one.reason) })) }
     }
+
     const accepted = acceptedForm(admin, wanted, { keepsReplicas: this.#isFactorGiven })
     this.#accepted.set(key, accepted)
     const { replicationFactor } = (await accepted).spec
@@ -120,7 +123,7 @@ export async function alterTopic(admin, topic, configs) {
 }
 
 /**
- * Only validates.
+ * Resolves with whether the target would accept these configs. It changes nothing.
  * @param {Admin} admin
  * @param {string} topic
  * @param {import('./configs.js').Configs} configs

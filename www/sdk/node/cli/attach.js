@@ -12,14 +12,14 @@ import { helpOf } from './help.js'
 import { printQueueUrls, queueHint, roundTripHint } from './hints.js'
 import { PageEndpoint, whyClosed } from '../ports/page/endpoint.js'
 import { frames } from './frames.js'
-import { Gate } from '../ports/kafka/gate.js'
+import { BrokerPort } from '../ports/kafka/broker-port.js'
 import { isLoopback } from '../ports/hosts.js'
 import { openQueuePorts } from '../ports/queues/queue-ports.js'
 
 /** The most connections of clients at the same time. Each may have a quarter of a megabyte waiting. */
 const CONNECTIONS_MAX = 1000
 /** The most brokers of one page: those of a cluster, and as many that were replaced. */
-const GATES_MAX = 18
+const PORTS_MAX = 18
 
 /**
  * The ports for queues. `urls`: null without such ports; `server`: null while no page offers its queues.
@@ -66,7 +66,7 @@ export async function run(args) {
   })
   try {
     // Finds out now whether the port is free, although it opens with the page.
-    const probe = new Gate(host, () => {
+    const probe = new BrokerPort(host, () => {
       throw new Error('no page yet')
     })
     await probe.open(port)
@@ -117,9 +117,9 @@ The address works once. Ctrl-C ends the command.`)
 function serve(socket, host, first, queues) {
   /**
    * By broker.
-   * @type {Map<number, Gate>}
+   * @type {Map<number, BrokerPort>}
    */
-  const gates = new Map()
+  const brokerPorts = new Map()
   let isFull = false
   /**
    * Set when the page offers its queues.
@@ -128,7 +128,7 @@ function serve(socket, host, first, queues) {
   let server = null
   const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
     if (message.type === 'open') open(message)
-    else if (message.type === 'shut') gates.get(message.broker)?.shut()
+    else if (message.type === 'shut') brokerPorts.get(message.broker)?.shut()
     else if (message.type === 'queues') offered(message.call)
     else if (message.type === 'ready') ready()
   })
@@ -160,21 +160,21 @@ function serve(socket, host, first, queues) {
   /** @param {{ call: number, broker: number, port: number, patience: number }} message */
   async function open({ call, broker, port, patience }) {
     try {
-      const gate = gates.get(broker) ?? newGate(broker)
-      if (gate.isOpen) throw new Error(`the port of broker ${broker} is open already`)
-      await gate.open(port, patience)
-      tunnel.say({ type: 'opened', call, port: gate.port })
+      const brokerPort = brokerPorts.get(broker) ?? newBrokerPort(broker)
+      if (brokerPort.isOpen) throw new Error(`the port of broker ${broker} is open already`)
+      await brokerPort.open(port, patience)
+      tunnel.say({ type: 'opened', call, port: brokerPort.port })
     } catch (error) {
       tunnel.say({ type: 'refused', call, error: { code: error.code, message: error.cause?.message ?? error.message } })
     }
   }
 
   /** @param {number} broker */
-  function newGate(broker) {
+  function newBrokerPort(broker) {
     // Brokers that were removed leave closed ports behind.
-    if (gates.size >= GATES_MAX) for (const [id, { isOpen }] of gates) if (!isOpen) gates.delete(id)
-    if (gates.size >= GATES_MAX) throw new Error(`a page can have ${GATES_MAX} ports at most`)
-    const gate = new Gate(
+    if (brokerPorts.size >= PORTS_MAX) for (const [id, { isOpen }] of brokerPorts) if (!isOpen) brokerPorts.delete(id)
+    if (brokerPorts.size >= PORTS_MAX) throw new Error(`a page can have ${PORTS_MAX} ports at most`)
+    const brokerPort = new BrokerPort(
       host,
       (client, reached) => {
         admit()
@@ -184,13 +184,13 @@ function serve(socket, host, first, queues) {
       },
       { accepts: frames },
     )
-    gates.set(broker, gate)
-    return gate
+    brokerPorts.set(broker, brokerPort)
+    return brokerPort
   }
 
   function ready() {
     console.log('\na page has joined')
-    const addresses = [...gates].map(([broker, { port }]) => ({ broker, address: addressOf(host, port) }))
+    const addresses = [...brokerPorts].map(([broker, { port }]) => ({ broker, address: addressOf(host, port) }))
     for (const { broker, address } of addresses) console.log(`broker ${broker} is at ${address}`)
     if (queues.urls && server) printQueueUrls(queues.urls)
     else if (queues.urls)
@@ -203,7 +203,7 @@ ${queues.urls && server ? queueHint(queues.urls) : ''}${roundTripHint(addresses[
   socket.on('close', () => {
     if (queues.server === server) queues.server = null
     tunnel.ended()
-    for (const gate of gates.values()) gate.shut()
+    for (const brokerPort of brokerPorts.values()) brokerPort.shut()
   })
   tunnel.say({ type: 'hello', version: VERSION, host, port: first, ...(queues.urls && { queues: queues.urls }) })
 }

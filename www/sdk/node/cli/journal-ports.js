@@ -27,6 +27,7 @@ const NO_SERVER = {
   request: () => Promise.reject(new Error('The queue server is starting.')),
 }
 
+/** The ports of one `--journal` command, which open and close as its server becomes active or a standby. */
 export class JournalPorts {
   #options
   /** @type {import('../ports/queues/queue-ports.js').QueuePorts | undefined} */

@@ -30,6 +30,7 @@ const FOLLOWS = /^(another|the) queue server .*is active$/s
  * @property {(urls: JournalPorts['urls']) => string} hint what to try, as whole lines
  */
 
+/** One run of `npx tabmq --journal`. */
 export class JournalCommand {
   #settings
   #ports

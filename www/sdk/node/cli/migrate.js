@@ -37,6 +37,7 @@ export async function run(args) {
  */
 const flushed = (stream) => new Promise((done) => stream.write('', () => setImmediate(done)))
 
+/** One run of `npx tabmq migrate`. */
 class Command {
   #flags
   #progress = new ProgressLine(process.stderr)

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { isRunning } from '../folder/lock.js'
 
-/** The time between two looks, in ms. */
-const LOOK_MS = 500
+/** The time between two polls, in ms. */
+const POLL_MS = 500
 
 /**
  * The name and the parent of a process; null if the system does not tell.
@@ -39,10 +39,10 @@ export function watchNpx(end) {
 export function watchNpm(end) {
   const parent = process.ppid
   // Windows ends the shell together with npx, but gives an orphan no new parent.
-  if (process.platform === 'win32') return void setInterval(() => isRunning(parent) || end(), LOOK_MS).unref()
+  if (process.platform === 'win32') return void setInterval(() => isRunning(parent) || end(), POLL_MS).unref()
   const first = describe(parent)
   // Some shells replace themselves by the command. Then the parent is npx, whose own parent may end.
   const isShell = /(^|\/)[a-z]{0,2}sh$/.test(first?.name ?? '')
   const isOrphan = () => isShell && (describe(parent) ?? first)?.parent !== first?.parent
-  setInterval(() => (process.ppid !== parent || isOrphan()) && end(), LOOK_MS).unref()
+  setInterval(() => (process.ppid !== parent || isOrphan()) && end(), POLL_MS).unref()
 }

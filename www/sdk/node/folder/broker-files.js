@@ -21,6 +21,7 @@ export const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')
  */
 export const fileOf = (name) => (/^\d{10}\.log$/.test(name) ? Number.parseInt(name) : NAMES.indexOf(name))
 
+/** The synchronous file operations that one broker's storage calls. */
 export class BrokerFiles {
   #lease
 

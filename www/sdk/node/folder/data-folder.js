@@ -74,6 +74,7 @@ export async function openFolder(given, closed, waits) {
   }
 }
 
+/** An open data folder. */
 export class DataFolder {
   #path
   #closed
@@ -224,7 +225,7 @@ export class DataFolder {
   watch(end, emit) {
     if (this.#closed.aborted) return
     const timer = setInterval(() => {
-      this.#stalls.look(this.#leases, emit)
+      this.#stalls.poll(this.#leases, emit)
       if (this.#stalls.isDiskSlow) return
       const isGone = this.#isGone
       if (isGone) this.warnOfDeletion()

@@ -10,8 +10,8 @@ export const FILE = 'generation'
 const FILE_BYTES = 128
 
 /**
- * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} StoredManifest
- *   tabmq.json
+ * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }}
+ *   StoredManifest the contents of tabmq.json
  */
 
 /** @param {unknown} value */

@@ -40,6 +40,7 @@ export function baseAt(path) {
   return { path, files: names.map(fileOf), lengths }
 }
 
+/** One broker's file operations, which leave the base folder unchanged. */
 export class OverlayFiles extends BrokerFiles {
   #base
   /** The index of each file in the base's lists. */

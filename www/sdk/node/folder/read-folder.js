@@ -71,6 +71,7 @@ export function storedIn(path) {
   }
 }
 
+/** Read-only access to a data folder that no cluster runs on. */
 class FolderReader {
   /** @type {StoredManifest['brokers']} */
   brokers = []

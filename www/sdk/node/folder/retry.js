@@ -1,4 +1,6 @@
-/** Less than the wait for a lease, in ms. */
+// Retries a change to files that another program or thread briefly keeps busy.
+
+/** How long it retries, in ms. This is less than the wait for a lease. */
 const RETRY_MS = 5000
 const PAUSE_MS = 20
 

@@ -1,11 +1,12 @@
-// A call of the file system blocks its broker's thread, so the cluster's thread looks for one that does not end. It
-// counts its own looks, so that the time in which the process is stopped or the computer sleeps does not count.
+// A call of the file system blocks its broker's thread, so the cluster's thread polls for one that does not end. It
+// counts its own polls, so that the time in which the process is stopped or the computer sleeps does not count.
 import { because, coded } from '../../base/index.js'
 import { pendingCall } from './lease.js'
 
 /** As in src/hosts/web/host/failures.rs. */
 const STALL_SECONDS = 5
 
+/** Finds the brokers whose call of the file system does not return. */
 export class StallDetector {
   /**
    * Each broker's pending call, and the seconds since it was first seen.
@@ -23,7 +24,7 @@ export class StallDetector {
    * @param {Map<number, import('./lease.js').Lease>} leases
    * @param {(event: object) => void} emit
    */
-  look(leases, emit) {
+  poll(leases, emit) {
     const before = this.#calls
     this.#calls = new Map()
     for (const [broker, lease] of leases) {

@@ -12,14 +12,15 @@ export const MEMORY_BYTES = 16 << 20
 /** More than the largest batch and the largest manifest. Only a wrong file needs a longer read. */
 const READ_BYTES_MAX = 128 << 20
 
+/** An open file that is read in parts, so that it need not fit into memory. */
 export class OpenFile {
   size = 0
   #name
   /** @type {number | undefined} */
   #descriptor
-  /** The bytes before those on the disk. */
+  /** The first bytes of a temporary file, which stay in memory. The disk has the rest. */
   #head
-  /** For all reads, because the garbage collector frees large buffers late. */
+  /** All reads share this buffer, because the garbage collector frees large buffers late. */
   #buffer = new Uint8Array()
 
   /**
@@ -42,13 +43,14 @@ export class OpenFile {
   }
 
   /**
-   * After an error, the file is as it was.
+   * Adds bytes at the end. After an error, the file is as it was.
    * @param {Uint8Array} bytes
    */
   append(bytes) {
     const first = bytes.subarray(0, Math.max(0, this.#head.length - this.size))
     if (first.length > 0) this.#head.set(first, this.size)
-    // A data folder may be on the same disk.
+
+    // The disk must not fill up, because a data folder may be on it too.
     this.checkRoom(bytes.length)
     try {
       for (let done = first.length; done < bytes.length;) {
@@ -74,6 +76,7 @@ export class OpenFile {
     if (length > READ_BYTES_MAX)
       throw new TabmqSnapshotError('zip', { detail: `${this.#name} has ${length} bytes in a row that are no batches` })
     if (length > this.#buffer.length) this.#buffer = new Uint8Array(Math.ceil(length / PIECE_BYTES) * PIECE_BYTES)
+
     const first = this.#head.subarray(at, at + length)
     this.#buffer.set(first)
     for (let done = first.length; done < length;) {
@@ -98,14 +101,14 @@ export class OpenFile {
 }
 
 /**
- * Each piece lasts until the next read of its file.
+ * Reads a part piece by piece. Each piece is valid only until the next read of its file.
  * @param {import('../../zip/format.js').Readable} part
  */
 export function* piecesIn(part) {
   for (let at = 0; at < part.length; at += PIECE_BYTES) yield part.subarray(at, at + PIECE_BYTES)
 }
 
-/** The system frees such a file, however the process ends. */
+/** Opens a temporary file and unlinks it at once, so that the system frees it however the process ends. */
 function openUnnamed() {
   const path = join(tmpdir(), `tabmq-${randomUUID()}`)
   const descriptor = fs.openSync(path, 'wx+', 0o600)

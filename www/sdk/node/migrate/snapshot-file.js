@@ -9,17 +9,18 @@ import { OpenFile, piecesIn } from './open-file.js'
 /** @typedef {import('../../zip/format.js').Entry} Entry */
 /** @typedef {import('./temporary-folder.js').TemporaryFolder} TemporaryFolder */
 
-/** Of one file in the .zip. A segment has at most 2 GiB, and the wasm's positions have 32 bits. */
+/** The largest file in the .zip. A segment has at most 2 GiB, and the wasm's positions have 32 bits. */
 const FILE_BYTES_MAX = 2 ** 32 - 1
-/** Node has its own, faster one since 20.15. */
+/** Node has its own, faster CRC-32 since 20.15. */
 const checksum = zlib.crc32 ?? crc32
 
+/** An open .zip of a snapshot, with the list of its entries. */
 export class SnapshotFile {
   kind = /** @type {const} */ ('snapshot')
   #zip
 
   /**
-   * Has the contents of all deflated files.
+   * A temporary file with the inflated contents of all deflated entries.
    * @type {OpenFile | undefined}
    */
   #inflated
@@ -52,6 +53,7 @@ export class SnapshotFile {
     const inflated = (this.#inflated = new OpenFile(this.path))
     inflated.checkRoom(entries.reduce((sum, [, { size, method }]) => sum + (method === STORED ? 0 : size), 0))
     folder?.checkRoom(entries.reduce((sum, [, { size, method }]) => sum + size * (method === STORED ? 1 : 2), 0))
+
     const pause = breaks(signal)
     /** @type {[string, import('../../zip/format.js').Readable][]} */
     const files = []
@@ -62,6 +64,7 @@ export class SnapshotFile {
       })
       const data = this.#zip.part(entry.from, entry.to - entry.from)
       const file = entry.method === STORED ? data : await this.#inflate(entry, data, inflated, pause)
+
       let crc = 0
       for (const piece of piecesIn(file)) {
         crc = checksum(piece, crc)
@@ -74,7 +77,8 @@ export class SnapshotFile {
   }
 
   /**
-   * Stops soon after the size that the directory gives.
+   * Appends an entry's contents to `file`. It stops soon after the size that the directory gives, so that a wrong .zip
+   * can't fill the disk.
    * @param {Entry} entry
    * @param {import('../../zip/format.js').Readable} data
    * @param {OpenFile} file
@@ -87,6 +91,7 @@ export class SnapshotFile {
     const input = Readable.from(pieces(), { objectMode: false })
     const output = zlib.createInflateRaw()
     input.on('error', (error) => output.destroy(error)).pipe(output)
+
     const start = file.size
     try {
       for await (const piece of output) {

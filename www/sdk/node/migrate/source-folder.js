@@ -8,11 +8,12 @@ import { FILE as GENERATION } from '../folder/generations.js'
 import { holderOf } from '../folder/lock.js'
 import { NO_BASE, baseAt } from '../folder/overlay-files.js'
 
+/** A data folder that a migration reads, and checks for changes by other processes. */
 export class SourceFolder {
   kind = /** @type {const} */ ('folder')
 
   /**
-   * By the name of a broker's folder.
+   * The base of each broker's overlay, by the name of the broker's folder.
    * @type {Map<string, import('../folder/overlay-files.js').Base>}
    */
   #bases = new Map()
@@ -23,6 +24,7 @@ export class SourceFolder {
    */
   #copies = new Map()
 
+  /** The sizes and modification times of the files that every change touches, from when the folder was opened. */
   #stamp = ''
 
   /** @param {string} path */
@@ -40,7 +42,7 @@ export class SourceFolder {
       await folder.#checkClosed('is in use by')
       folder.#read()
     } catch (error) {
-      if (!(error instanceof KafkaJSNonRetriableError)) throw folder.#refusal(`can't be read: ${error.message}.`, error)
+      if (!(error instanceof KafkaJSNonRetriableError)) throw folder.#error(`can't be read: ${error.message}.`, error)
       pointToSalvage(error, { name: '', dataDir: path })
       throw error
     }
@@ -54,7 +56,8 @@ export class SourceFolder {
     if (!names.includes(FILE) && brokers.length === 0)
       throw new KafkaJSNonRetriableError(`${path} is not a data folder of tabmq: it has no ${FILE}.`)
     readStored(path)
-    // Before the files are read, so that any change since shows.
+
+    // The stamp is taken before the files are read, so that any later change shows.
     this.#stamp = this.#stampOf(brokers)
     this.#copies.set(FILE, fs.readFileSync(join(path, FILE)))
     for (const broker of brokers) {
@@ -81,24 +84,24 @@ export class SourceFolder {
   /** Rejects if a cluster has opened the folder since, even if it is closed again. */
   async checkUnchanged() {
     await this.#checkClosed('was opened during the migration by').catch((error) => {
-      // The stamp shows a folder that is gone.
+      // If the folder is gone, the comparison of the stamp reports that.
       if (!error.syscall) throw error
     })
     if (this.#stampOf([...this.#bases.keys()]) !== this.#stamp)
-      throw this.#refusal('has changed during the migration. Make sure that nothing uses it, and migrate again.')
+      throw this.#error('has changed during the migration. Make sure that nothing uses it, and migrate again.')
   }
 
   /** @param {string} verb */
   async #checkClosed(verb) {
     const holder = await holderOf(this.path)
     if (holder)
-      throw this.#refusal(
+      throw this.#error(
         `${verb} ${holder}. Stop that cluster, or migrate it while it runs: give its address, such as localhost:9092, as the source.`,
       )
   }
 
   /**
-   * Every write of a broker changes its index.
+   * Only the catalog and the indexes are checked, because every write of a broker changes its index.
    * @param {string[]} brokers their folders
    */
   #stampOf(brokers) {
@@ -118,7 +121,7 @@ export class SourceFolder {
    * @param {string} why
    * @param {Error} [cause]
    */
-  #refusal(why, cause) {
+  #error(why, cause) {
     return new KafkaJSNonRetriableError(`The data folder ${this.path} ${why}`, { cause })
   }
 }

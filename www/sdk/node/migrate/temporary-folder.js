@@ -9,7 +9,7 @@ import { holderOf, isRunning, tryLock } from '../folder/lock.js'
 import { NO_BASE } from '../folder/overlay-files.js'
 import { removeTree } from '../folder/remove.js'
 
-/** With the id of its process. */
+/** The name of a temporary folder, which includes the id of its process. */
 const NAME = /^tabmq-migrate-(\d+)-\w{6}$/
 /** A folder gets its lock within this time, in ms. */
 const LOCKED_WITHIN_MS = 60000
@@ -26,7 +26,8 @@ const open = new Set()
 const removeAll = () => open.forEach((folder) => folder.remove())
 
 /**
- * A signal that nobody handles ends the process without the event `exit`.
+ * Removes the folders if a signal is about to end the process. A signal that nobody else handles does that without the
+ * event `exit`.
  * @param {NodeJS.Signals} signal
  */
 function onSignal(signal) {
@@ -44,8 +45,9 @@ export async function temporaryFolder(source) {
     const within = (/** @type {string} */ folder) => join(fs.realpathSync(folder), sep)
     if (source && within(parent).startsWith(within(source)))
       throw new Error('it is inside the data folder, which must stay unchanged')
+
     await removeAbandoned(parent)
-    // Only its owner can open it.
+    // `mkdtemp` makes a folder that only its owner can open.
     path = fs.mkdtempSync(join(parent, `tabmq-migrate-${process.pid}-`))
     const lock = await tryLock(path)
     if ('holder' in lock) throw new Error(`${path} is in use by ${lock.holder}`)
@@ -56,6 +58,7 @@ export async function temporaryFolder(source) {
   }
 }
 
+/** A folder that holds the data of one temporary cluster. */
 export class TemporaryFolder {
   #parent
   #release
@@ -69,9 +72,10 @@ export class TemporaryFolder {
     this.#parent = parent
     this.#release = release
     this.path = path
+
     if (open.add(this).size > 1) return
     process.on('exit', removeAll)
-    // First, so that a program's `once` handler is still listed.
+    // This handler must run first, so that it still sees a program's `once` handler among the listeners.
     for (const signal of SIGNALS) process.prependListener(signal, onSignal)
   }
 
@@ -115,6 +119,7 @@ export class TemporaryFolder {
     } catch (error) {
       console.warn(`tabmq: the temporary folder ${this.path} could not be removed: ${error.message}`)
     }
+
     if (open.size > 0) return
     process.off('exit', removeAll)
     for (const signal of SIGNALS) process.off(signal, onSignal)

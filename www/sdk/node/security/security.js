@@ -7,6 +7,7 @@ const TLS_SCHEMES = { amqp: 'amqps', stomp: 'stomp+ssl', ws: 'wss', tcp: 'ssl', 
 
 /** @typedef {import('../ports/splice.js').PortLike} PortLike */
 
+/** The TLS and login settings that the ports of one cluster share. */
 export class Security {
   #tls
   #passwords

@@ -26,6 +26,7 @@ const PARTITIONS_MAX = 500
  * @property {Position[]} pending
  */
 
+/** Reads and commits the checkpoints of a copy. */
 export class Checkpoints {
   #admin
   #groupId

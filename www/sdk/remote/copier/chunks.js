@@ -5,7 +5,7 @@ import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
 
 /** A read or a write fails after this time without progress, in ms. */
-export const PATIENCE_MS = 120_000
+export const STALL_TIMEOUT_MS = 120_000
 const NOTHING_LEFT_OUT = new Float64Array()
 /** For records that are only counted: nothing is split or compressed again. */
 const UNLIMITED = { batchBytesMax: INT_MAX, codec: CompressionTypes.None }

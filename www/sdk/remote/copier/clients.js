@@ -3,7 +3,7 @@ import { initOwnEpoch } from '../../tabmq.js'
 import { asking, closingForMany } from '../../platform/index.js'
 import { Kafka, topicIdOf } from '../../kafka/index.js'
 import { Checkpoints } from './checkpoints.js'
-import { PATIENCE_MS } from './chunks.js'
+import { STALL_TIMEOUT_MS } from './chunks.js'
 
 /** The most partitions that are read at the same time. Each holds a few chunks in memory. */
 const PARTITIONS_MAX = 6
@@ -19,6 +19,7 @@ const BYTES_PER_SHARE = 2 << 20
  * @property {{ warn(text: string): void }} log
  */
 
+/** The Kafka clients of one copier, for the source and the target. */
 export class Clients {
   #parts
   #closing = closingForMany()
@@ -50,7 +51,7 @@ export class Clients {
    * @param {string} [transactionalId]
    */
   #open(kafka, transactionalId) {
-    const { copier, close } = Kafka.openCopier(kafka, PATIENCE_MS, transactionalId)
+    const { copier, close } = Kafka.openCopier(kafka, STALL_TIMEOUT_MS, transactionalId)
     this.#closers.push(close)
     return copier
   }

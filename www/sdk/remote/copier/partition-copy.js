@@ -12,7 +12,8 @@ import { differingKey, expiryOf } from './removals.js'
 import { compacts, expiredBefore, rulesOf } from './topics.js'
 
 /**
- * A leader forgets producers. So after this time without a write, its end offset is checked before the next one, in ms.
+ * A leader forgets idle producers, and then no longer checks their sequence numbers. So after this many ms without a
+ * write, the target's end offset is checked before the next one.
  */
 const IDLE_MS = 1000
 const READ_TIMEOUT_MS = 30_000
@@ -24,19 +25,29 @@ const START_OVER = 'To copy the topic anew, delete it on the target.'
  * @typedef {import('./checkpoints.js').Checkpoint} Checkpoint
  * @typedef {import('./topics.js').Rules} Rules
  * @typedef {Record<'source' | 'target', import('./topics.js').Configs>} BothConfigs
+ */
+
+/**
+ * A partition's log start offset, last stable offset and high watermark.
  * @typedef {object} Offsets
  * @property {number} low
  * @property {number} stable
  * @property {number} high
- *
- * @typedef {object} Outcome
+ */
+
+/**
+ * The result of comparing a range of the source with its copy.
+ * @typedef {object} Comparison
  * @property {number} records
  * @property {number} gone
  * @property {Position} matched
  * @property {number[]} translated
  * @property {Partial<Position>} [difference]
  * @property {number} [lost]
- *
+ */
+
+/**
+ * The arguments of `PartitionCopy.write`.
  * @typedef {Object} WriteOptions
  * @property {number} end the source offset to reach
  * @property {import('./chunks.js').BatchOptions} packing
@@ -45,6 +56,7 @@ const START_OVER = 'To copy the topic anew, delete it on the target.'
  * @property {(chunk: Chunk) => void} onWritten
  */
 
+/** The copy of one partition, which can be resumed. */
 export class PartitionCopy {
   #clients
   #place
@@ -101,7 +113,7 @@ export class PartitionCopy {
 
   /**
    * Finds out how far the partition has been copied. The arguments must have been read in their order here, because
-   * another run may be writing.
+   * another run may be options.
    * @param {Checkpoint | undefined} stored
    * @param {Offsets} target
    * @param {Offsets} source
@@ -112,16 +124,19 @@ export class PartitionCopy {
     this.#stable = source.stable
     this.start = known?.start ?? source.low
     this.position = known ? await this.#lastWritten(known, target.high) : { source: source.low, target: 0 }
-    // The checkpoint has expired, or a slower run has overwritten it.
+
+    // The target may have copied records beyond the checkpoint, if that has expired or a slower run has overwritten it.
     if (this.position.target < target.stable && this.position.source < source.stable) {
       const end = { source: source.stable, target: target.stable }
       this.position = (await this.#compare(this.position, end, { ...rules, findsEnd: true })).matched
     }
     this.hasForeignRecords = this.position.target < target.high
+
     const next = Math.max(this.position.source, source.low)
     const mayHaveMore = target.high === 0 || source.stable < source.high
     const hasMore = mayHaveMore || (await hasRecords(this.#clients.source.batches, this.#place, next, source.stable))
     this.left = hasMore ? Math.max(0, source.high - next) : 0
+
     const conflict = await this.#findConflict(target, source, rules)
     this.conflict = conflict && `${conflict} ${START_OVER}`
   }
@@ -161,6 +176,7 @@ export class PartitionCopy {
      */
     const read = (offset) =>
       asking(() => this.#clients.target.batches.read(topic, partition, offset, 1, READ_TIMEOUT_MS))
+
     let end = position.target
     while (end < Math.min(high, pending.at(-1)?.target ?? 0)) {
       const { bytes, offset } = await read(end).catch((error) => {
@@ -177,28 +193,31 @@ export class PartitionCopy {
 
   /**
    * Resolves with false if the target does not end where it should. After that or a failure, call `locate` again.
-   * @param {WriteOptions} writing
+   * @param {WriteOptions} options
    */
-  async write(writing) {
+  async write(options) {
     const { target } = this.#clients
     const { topic, partition } = this.#place
-    let chunk = await this.#prepare(this.position, [], writing)
+    let chunk = await this.#prepare(this.position, [], options)
     for (let writtenAt = -Infinity; chunk.records > 0;) {
-      writing.failed.throwIfAborted()
+      options.failed.throwIfAborted()
       if (Date.now() - writtenAt > IDLE_MS) {
         const end = await asking(() => target.batches.listOffset(topic, partition, 'highWatermark'))
         if (end !== this.position.target) return false
       }
+
+      // The next chunk is read while this one is written.
       const after = chunk.ends[chunk.ends.length - 1]
       const [appended, prepared] = await Promise.allSettled([
         appendChunk(target.batches, this.#place, chunk).finally(() => (writtenAt = Date.now())),
-        this.#prepare({ source: chunk.next, target: after.target }, chunk.ends, writing),
+        this.#prepare({ source: chunk.next, target: after.target }, chunk.ends, options),
       ])
       if (appended.status === 'rejected') throw appended.reason
       if (!appended.value) return false
+
       this.position = after
-      this.left = Math.max(0, writing.end - chunk.next)
-      writing.onWritten(chunk)
+      this.left = Math.max(0, options.end - chunk.next)
+      options.onWritten(chunk)
       if (prepared.status === 'rejected') throw prepared.reason
       chunk = prepared.value
     }
@@ -210,7 +229,7 @@ export class PartitionCopy {
    * Reads a chunk, and stores its batches as pending.
    * @param {Position} start
    * @param {Position[]} inFlight
-   * @param {WriteOptions} writing
+   * @param {WriteOptions} options
    */
   async #prepare(start, inFlight, { end, packing, checkpoints }) {
     const chunk = await readChunk(this.#clients.source.batches, this.#place, start, end, packing)
@@ -223,7 +242,7 @@ export class PartitionCopy {
   }
 
   /**
-   * The target offset of an offset for which no records need to be read.
+   * Translates an offset of the source to the target's, or returns undefined if that needs records to be read.
    * @param {number} offset of the source
    */
   translateAtOnce(offset) {
@@ -234,7 +253,7 @@ export class PartitionCopy {
   }
 
   /**
-   * Translates the other offsets.
+   * Translates the offsets that `translateAtOnce` can't, by reading records.
    * @param {number[]} offsets ascending
    * @param {Rules} rules
    */
@@ -242,6 +261,7 @@ export class PartitionCopy {
     // Compaction may have removed records since they were copied, so they are found by their content.
     if (rules.sourceCompacts || this.lost !== undefined)
       return (await this.#compareAll({ ...rules, removableBefore: Infinity, translate: offsets })).translated
+
     // Retention removes only the start of a log, so counting from the end is exact.
     const translated = []
     let { source, target } = this.position
@@ -267,7 +287,8 @@ export class PartitionCopy {
       { ...this.position, source: Math.max(this.#stable, this.position.source) },
       rules,
     )
-    // These rules let compaction and `retention.bytes` explain any missing record, so what is left needs a closer look.
+
+    // These rules let compaction and `retention.bytes` explain any missing record, so those cases need stricter checks.
     if (outcome.records === this.position.target || rules.removableBefore < Infinity) return outcome
     if (rules.sourceCompacts) {
       const source = await this.#log('source', configs)
@@ -336,12 +357,12 @@ export class PartitionCopy {
    * @param {Position} end
    * @param {Rules & { findsEnd?: boolean, translate?: number[] }} options
    * @param {(records: number) => void} [onProgress]
-   * @returns {Promise<Outcome>}
+   * @returns {Promise<Comparison>}
    */
   async #compare(start, end, options, onProgress = () => {}) {
     const { source, target } = this.#clients
     const given = { ...this.#place, start, end, findsEnd: false, ...options }
-    /** @type {Outcome} */
+    /** @type {Comparison} */
     const outcome = await asking(() => source.batches.compare(target.batches, given, onProgress))
     this.lost ??= outcome.lost
     // The target may have got the records before the source lost them.

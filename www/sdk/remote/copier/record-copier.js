@@ -10,13 +10,13 @@ import { TopicCopy } from './topic-copy.js'
  * @property {string} sourceTopicId
  */
 
-/** Use one for all topics: it limits the partitions that are read at the same time. */
+/** Makes the copies of topics. Use one for all of them, because it limits the partitions that are read at once. */
 export class RecordCopier {
   #clients
 
-  /** @param {import('./clients.js').CopierOptions} parts */
-  constructor(parts) {
-    this.#clients = new Clients(parts)
+  /** @param {import('./clients.js').CopierOptions} options */
+  constructor(options) {
+    this.#clients = new Clients(options)
   }
 
   /** The name of its group and its transactional id on the target. */

@@ -1,7 +1,7 @@
 // Judges the records that only one of two logs has. Retention may have removed old ones, and compaction outdated ones.
 import { asking } from '../../platform/index.js'
 import { decodeBatches } from '../../kafka/index.js'
-import { PATIENCE_MS, recordsOf } from './chunks.js'
+import { STALL_TIMEOUT_MS, recordsOf } from './chunks.js'
 import { expiredBefore, retentionOf } from './topics.js'
 
 /** The most keys in memory. A partition with more records is read several times. */
@@ -29,9 +29,11 @@ export async function expiryOf(client, { topic, partition }, configs) {
     if (left === Infinity) return expiredBefore(configs)
     /** @type {number | undefined} */
     const from = offset
-    const read = await asking(() => client.read(topic, partition, from, FETCH_BYTES, PATIENCE_MS)).catch((error) => {
-      if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
-    })
+    const read = await asking(() => client.read(topic, partition, from, FETCH_BYTES, STALL_TIMEOUT_MS)).catch(
+      (error) => {
+        if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
+      },
+    )
     if (!read) break
     const batches = decodeBatches(read.bytes)
     if (read.logStart === 0 || batches.length === 0) return expiredBefore(configs)

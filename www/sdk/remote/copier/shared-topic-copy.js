@@ -7,6 +7,7 @@ import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { appendChunk, readChunk } from './chunks.js'
 import { configsOf, offsetsOf, packingOf } from './topics.js'
 
+/** The copy of a log into a topic that has other writers. */
 export class SharedTopicCopy {
   #clients
   #topic

@@ -1,13 +1,13 @@
 // The copy of one topic in a migration: its plan, its run, the translation of its offsets, and its verification.
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { sleep } from '../../platform/index.js'
-import { PATIENCE_MS } from './chunks.js'
+import { STALL_TIMEOUT_MS } from './chunks.js'
 import { PartitionCopy } from './partition-copy.js'
 import { configsOf, offsetsOf, packingOf, partitionsOf, rulesOf, warnOfOpenTransaction } from './topics.js'
 
 const EMPTY = { low: 0, stable: 0, high: 0 }
 /**
- * The pause between looks at an open transaction, and the shortest and longest one before a new attempt to write, in
+ * The pause between polls of an open transaction, and the shortest and longest one before a new attempt to write, in
  * ms.
  */
 const PAUSE_MS = 50
@@ -25,6 +25,7 @@ const STALL_MS = 20_000
  * @typedef {{ records: number, bytes: number, left: number }} Progress `left` counts offsets of the source
  */
 
+/** The copy of one topic, which consists of a `PartitionCopy` for each partition. */
 export class TopicCopy {
   #clients
   #topic
@@ -190,7 +191,7 @@ export class TopicCopy {
   }
 
   /**
-   * Requests are repeated in silence until PATIENCE_MS has passed.
+   * Requests are repeated in silence until STALL_TIMEOUT_MS has passed.
    * @param {PartitionCopy} copy
    */
   #watchForStall(copy) {
@@ -199,7 +200,7 @@ export class TopicCopy {
       if (copy.position.target > reached) return void (reached = copy.position.target)
       clearInterval(timer)
       this.#clients.log.warn(
-        `The copy of ${copy.name} is stalled. It fails after ${PATIENCE_MS / 1000} seconds without progress`,
+        `The copy of ${copy.name} is stalled. It fails after ${STALL_TIMEOUT_MS / 1000} seconds without progress`,
       )
     }, STALL_MS)
     return timer
@@ -260,7 +261,7 @@ export class TopicCopy {
         failure.message = `Topic '${this.#topic}' has been deleted during the copy: ${failure.message}`
         throw failure
       }
-      if (waitedMs > PATIENCE_MS)
+      if (waitedMs > STALL_TIMEOUT_MS)
         throw (
           failure ?? new KafkaJSNonRetriableError(`The target does not keep the offsets of the records in ${copy.name}`)
         )

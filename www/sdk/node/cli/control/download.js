@@ -7,6 +7,7 @@ import { MEMORY_BYTES, OpenFile, piecesIn } from '../../migrate/open-file.js'
 const PATIENCE_MS = 1000
 const STALL_MS = 60000
 
+/** The HTTP response that carries one snapshot. */
 export class Download {
   #response
 

@@ -9,7 +9,7 @@ import { wrong } from './usage.js'
  * @typedef {import('./encoding.js').Encoder} Encoder
  * @typedef {import('./input.js').Note} Note
  * @typedef {import('./properties.js').Properties} Properties
- * @typedef {[string, Uint8Array | null][]} Headers
+ * @typedef {[name: string, value: Uint8Array | null][]} Headers
  * @typedef {object} Message
  * @property {Uint8Array | null} key
  * @property {Uint8Array | null} value

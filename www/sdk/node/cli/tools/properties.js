@@ -17,6 +17,7 @@ const OF_FLAGS = {
   'value-deserializer': 'value.deserializer',
 }
 
+/** The properties that a console tool was given, by name. */
 export class Properties {
   /** @type {Map<string, string>} */
   #values = new Map()

@@ -4,7 +4,7 @@ import { bufferOf } from './output.js'
 import { encoded, fieldReporter, fieldsOfPart, otherFields, parseJson } from './parsing.js'
 
 /**
- * @import { Publish } from '../../migrate/rabbitmq/publisher.js'
+ * @import { OutgoingMessage } from '../../migrate/rabbitmq/publisher.js'
  * @import { Encoder } from './encoding.js'
  * @import { Note } from './input.js'
  * @import { Line } from './parsing.js'
@@ -23,7 +23,7 @@ const ORIGIN = ['exchange', 'routingKey', 'redelivered']
 /**
  * @param {boolean} isJson
  * @param {Sender} sender
- * @returns {(line: Buffer, note: Note) => Publish}
+ * @returns {(line: Buffer, note: Note) => OutgoingMessage}
  */
 export function messageParser(isJson, sender) {
   const { encoder, properties, queue } = sender

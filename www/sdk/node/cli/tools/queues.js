@@ -117,7 +117,7 @@ function sender(queue, values, properties, { username }) {
     await connection.ask(async (channel) => channel.on('return', () => (isReturned = true)))
     const bytesMax = connection.frameBytesMax - HEADER_FRAME_BYTES
     const parse = messageParser(Boolean(values.json), { encoder, properties, queue, username, bytesMax })
-    /** @param {import('../../migrate/rabbitmq/publisher.js').Publish[]} messages */
+    /** @param {import('../../migrate/rabbitmq/publisher.js').OutgoingMessage[]} messages */
     const send = (messages) =>
       connection.ask(async (channel) => {
         await Promise.all([publishAll(channel, messages), channel.waitForConfirms()])

@@ -25,6 +25,7 @@ const ADVICE = [
 
 /** @typedef {{ ca?: string, user?: string, mechanism?: string }} Login the flags */
 
+/** An HTTP client of a schema registry. */
 export class Registry {
   #url
   #options

@@ -38,6 +38,7 @@ export function volumeOf(entry, folder) {
   return target ? [{ target, source: /^[.~]|[\\/]/.test(source) ? pathIn(folder, source) : undefined }] : []
 }
 
+/** Reads the files of one service by the paths that they have in its container. */
 export class ContainerFiles {
   /**
    * By target.

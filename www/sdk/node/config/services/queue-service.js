@@ -10,7 +10,8 @@ import { isLoopback } from '../../ports/hosts.js'
  * @property {{ cert?: string, key?: string, ca?: string }} [tls]
  * @property {import('../../access.js').UnmetRequirement[]} [unmet]
  *
- * @typedef {{ kind: PortName, address?: string, secure?: Tls }} ServicePort address: at which it listens in the container
+ * @typedef {{ kind: PortName, address?: string, secure?: Tls }} ServicePort A port of a service. `address` is where it
+ *   listens in the container.
  * @typedef {object} FileUser
  * @property {string} name
  * @property {string} password

@@ -92,6 +92,7 @@ export const stepsOf = (services) =>
       .map((words) => ({ sender, words, isUndecided: !sure.has(words) }))
   })
 
+/** Tracks which setup commands tabmq has applied, so that it can warn of the others. */
 export class SetupCommands {
   /** @type {Map<string[], AppliedExtent>} */
   #applied = new Map()

@@ -4,7 +4,7 @@ import { httpClient } from './libraries.js'
 import { apiAddressOf, transportReasonOf, usualApiAddresses } from './address.js'
 
 const TIMEOUT_MS = 60_000
-/** For an address that is only a guess. */
+/** The timeout for an address that is only a guess. */
 const GUESS_TIMEOUT_MS = 3000
 /** An address that answers with more is no management API. */
 const RESPONSE_BYTES_MAX = 256 << 20
@@ -15,12 +15,13 @@ const RESPONSE_BYTES_MAX = 256 << 20
  */
 export const pathOf = (...steps) => steps.map(encodeURIComponent).join('/')
 
+/** The management API of one broker, called with one user's login. */
 export class Api {
   #address
   #signal
 
   /**
-   * Those of the user, after `logIn`.
+   * The user's tags, which `logIn` reads.
    * @type {string[]}
    */
   tags = []
@@ -49,13 +50,13 @@ export class Api {
     const { name, tags = [] } = /** @type {{ name?: string, tags?: string[] | string }} */ (
       this.#parsed('whoami', answer)
     )
-    if (typeof name !== 'string') throw this.#refusal('GET', 'whoami', answer)
+    if (typeof name !== 'string') throw this.#httpError('GET', 'whoami', answer)
     this.tags = typeof tags === 'string' ? tags.split(',') : tags
     return this
   }
 
   /**
-   * Undefined if there is no such thing.
+   * Reads a resource. Resolves with undefined if it does not exist.
    * @template T
    * @param {string} path
    * @returns {Promise<T | undefined>}
@@ -66,7 +67,7 @@ export class Api {
   }
 
   /**
-   * Undefined if the user may not see it, either.
+   * Reads a list. Resolves with undefined if it does not exist, or if the user may not see it.
    * @template T
    * @param {string} path
    * @returns {Promise<T[] | undefined>}
@@ -75,7 +76,7 @@ export class Api {
     const answer = await this.send('GET', path)
     if ([401, 403, 404].includes(answer.status)) return undefined
     const listed = this.#parsed(path, answer)
-    if (!Array.isArray(listed)) throw this.#refusal('GET', path, answer)
+    if (!Array.isArray(listed)) throw this.#httpError('GET', path, answer)
     return listed
   }
 
@@ -88,7 +89,7 @@ export class Api {
     /** @type {{ cluster_name?: string, product_name?: string }} */
     const overview = (await this.get('overview')) ?? {}
     if (connection.isToTabmq !== (overview.product_name === 'tabmq')) return false
-    // Others see only their own connections, and the two logins may differ.
+    // Only an administrator is sure to see the connection, because AMQP and the API may have different logins.
     if (connection.isToTabmq) return !this.may('administrator') || connection.isIn(await this.list('connections'))
     return connection.clusterName === undefined || connection.clusterName === overview.cluster_name
   }
@@ -101,7 +102,7 @@ export class Api {
    */
   async call(method, path, body) {
     const answer = await this.send(method, path, body)
-    if (answer.status >= 300) throw this.#refusal(method, path, answer)
+    if (answer.status >= 300) throw this.#httpError(method, path, answer)
     return answer.text
   }
 
@@ -121,11 +122,12 @@ export class Api {
     try {
       /** @type {import('node:http').IncomingMessage} */
       const response = await new Promise((resolve, reject) => {
-        // Without an agent: a connection that was kept may be closed just when it is used again.
+        // No agent keeps connections alive, because the server may close one just when it is used again.
         const asking = request(url, { ...options, auth: `${username}:${password}`, agent: false }, resolve)
         asking.on('timeout', () => asking.destroy(new Error(`no answer in ${timeout / 1000} s`)))
         asking.on('error', reject).end(body && JSON.stringify(body))
       })
+
       const chunks = []
       let bytes = 0
       for await (const chunk of response) {
@@ -150,7 +152,7 @@ export class Api {
   #parsed(path, answer) {
     const json = answer.status === 200 && jsonOf(answer.text)
     if (json) return json
-    throw this.#refusal('GET', path, answer)
+    throw this.#httpError('GET', path, answer)
   }
 
   /**
@@ -158,7 +160,7 @@ export class Api {
    * @param {string} path
    * @param {{ status: number, text: string }} answer
    */
-  #refusal(method, path, { status, text }) {
+  #httpError(method, path, { status, text }) {
     const { reason = 'a response that is not understood' } = /** @type {{ reason?: unknown }} */ (jsonOf(text) ?? {})
     // The reason for a shovel may quote its URI.
     const why = String(reason)
@@ -188,6 +190,7 @@ export async function findApi(address, given, connection, signal) {
     if (await api.mayBelongTo(connection)) return { api }
     throw new TabmqOptionError('managementUrl', 'belongs to another broker than the RabbitMQ target')
   }
+
   let absence = 'its address is not known. Give it with --management-url'
   for (const guess of usualApiAddresses(address))
     try {

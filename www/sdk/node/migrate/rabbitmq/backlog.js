@@ -23,8 +23,9 @@ const LACKS_JOB_FILES = 16
 const LOSES_SECTIONS = 32
 
 /**
- * Positions rise within a lane, which is `persistent`, `transient`, or the number of a partition. Transient messages
- * have their own, since only some runs see them.
+ * A message of the source, ready to be published. Its lane is a sequence in which positions rise, and for which the
+ * progress keeps a cursor: `persistent`, `transient`, or the number of a partition. Transient messages have their own
+ * lane, because only some runs see them.
  * @typedef {Object} Message
  * @property {string} lane
  * @property {number} position its id or offset
@@ -45,6 +46,7 @@ const LOSES_SECTIONS = 32
 /** @type {Promise<unknown> | undefined} */
 let wasm
 
+/** The definitions and the waiting messages of the source's queues. */
 export class Backlog {
   /** @type {string[]} */
   warnings = []
@@ -201,6 +203,7 @@ export class Backlog {
         open.set(producerId, aborted.has(lastOffset))
       }
       if (control || (transactional && open.get(producerId))) continue
+
       const packed = reading(`the topic '${topic}'`, () => JournalExport.records(bytes, this.user))
       yield unpack(packed, String(partition)).filter(({ position }) => position >= start && position < end)
     }
@@ -213,7 +216,7 @@ export class Backlog {
   }
 
   /**
-   * The last offset of the first batch of each.
+   * Finds the aborted transactions of a span. Each is identified by the last offset of its first batch.
    * @param {string} topic
    * @param {Span} span
    */
@@ -260,6 +263,7 @@ export class Backlog {
       throw error
     })
     throwPanics()
+
     for (let pass = 1; ; pass++) {
       const began = Date.now()
       try {
@@ -271,6 +275,7 @@ export class Backlog {
           "The source's queues change faster than they can be read. Stop their clients.",
         )
       }
+
       if (isLive && Date.now() - began > TOMBSTONES_KEPT_MS)
         this.warnings.push('Reading the queues took minutes. Messages that were acked meanwhile may be copied too.')
       const repairs = reading(`the topic '${JOURNAL_TOPIC}'`, () => this.#journal.loaded())
@@ -287,8 +292,9 @@ export class Backlog {
     this.#journal = new JournalExport()
     const path = join(tmpdir(), `tabmq-migrate-${randomUUID()}`)
     this.#file = usingFile(() => openSync(path, 'ax+', 0o600))
-    // So nothing is left, however the process ends.
+    // The open file is unlinked at once, so that nothing is left however the process ends.
     unlinkSync(path)
+
     for (let next; ;) {
       const request = { topic: JOURNAL_TOPIC, offset: next, signal: this.#signal }
       const { bytes, offset, highWatermark } = await this.#reader.fetchWithEnd(request)
@@ -318,7 +324,7 @@ const endsOf = (/** @type {Span[]} */ spans) => String(spans.map(({ end }) => en
 /**
  * @template T
  * @param {string} what
- * @param {() => T} read throws the wasm's texts
+ * @param {() => T} read calls the wasm, which throws its errors as strings
  */
 function reading(what, read) {
   try {
@@ -342,6 +348,7 @@ function usingFile(use) {
 }
 
 /**
+ * Decodes messages in the format that src/queues/server/export.rs describes.
  * @param {Uint8Array} packed
  * @param {string} [lane]
  * @returns {Message[]}
@@ -355,6 +362,7 @@ function unpack(packed, lane) {
     at = start + bytes.readUIntBE(at, lengthBytes)
     return bytes.subarray(start, at)
   }
+
   while (at < bytes.length) {
     const position = bytes.readDoubleBE(at)
     const ttl = bytes.readDoubleBE(at + 8)

@@ -1,5 +1,5 @@
-// A connection to one virtual host of the target. Every wait ends: with the signal, with the connection, or after a
-// time.
+// A connection to one virtual host of the target, through amqplib. No request hangs: it fails when the signal is
+// aborted, when the connection is lost, or after a timeout.
 import { randomUUID } from 'node:crypto'
 import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { within } from '../../../platform/index.js'
@@ -24,40 +24,45 @@ export const PRECONDITION_FAILED = 406
 /**
  * @typedef {import('amqplib').ConfirmChannel} Channel
  * @typedef {{ code: number, text: string }} ChannelError how the broker has closed a channel
+ */
+
+/**
+ * The signal that ends a connection, and the log for its warnings.
  * @typedef {object} ConnectionHooks
  * @property {AbortSignal} signal
  * @property {{ warn: (text: string) => void }} log
  */
 
+/** An AMQP connection whose requests return the broker's refusals as values, or reject with them. */
 export class Connection {
   #model
   #where
   #signal
 
   /**
-   * For `ask`.
+   * The channel of `attempt` and `ask`. The broker closes it with each refusal, and the next request opens another.
    * @type {Channel | undefined}
    */
   #channel
 
   /** @type {Set<(error: unknown) => void>} */
-  #waiting = new Set()
+  #pendingRejects = new Set()
   /** @type {unknown} */
   #failure
   /** @type {NodeJS.Timeout | undefined} */
   #blockTimer
-  /** In the client's properties, by which a management API shows whether it is this broker's. */
+  /** A random id in the client's properties. A management API that lists it belongs to this broker. */
   id = ''
-  /** While a plan is made, a blocked connection is reported at once. */
+  /** Whether it waits a while if the broker blocks publishers. While the plan is made, it fails at once instead. */
   isPatient = false
 
   /**
    * Resolves with undefined if the virtual host is missing, or the user has no access to it.
    * @param {import('./address.js').Address} address
    * @param {string} vhost
-   * @param {ConnectionHooks} watchers
+   * @param {ConnectionHooks} hooks
    */
-  static async open(address, vhost, watchers, name = 'tabmq migrate') {
+  static async open(address, vhost, hooks, name = 'tabmq migrate') {
     const { isSecure, host, port, username, password, heartbeat, tls } = address
     const url = { protocol: isSecure ? 'amqps' : 'amqp', hostname: host, port, username, password, heartbeat }
     const opening = new AbortController()
@@ -65,16 +70,18 @@ export class Connection {
     const id = randomUUID()
     const clientProperties = { connection_name: name, tabmq_connection: id }
     const options = { noDelay: true, signal: opening.signal, clientProperties }
-    watchers.signal.throwIfAborted()
-    watchers.signal.addEventListener('abort', giveUp)
+    hooks.signal.throwIfAborted()
+
+    hooks.signal.addEventListener('abort', giveUp)
     try {
       const connecting = amqplib().connect({ ...url, vhost: encodeURIComponent(vhost) }, { ...options, ...tls })
       const model = await within(CONNECT_MS, connecting, () => new Error(`no answer in ${CONNECT_MS / 1000} s`))
-      return Object.assign(new Connection(model, `RabbitMQ at ${shown(address)}`, watchers), { id })
+      return Object.assign(new Connection(model, `RabbitMQ at ${shown(address)}`, hooks), { id })
     } catch (error) {
       giveUp()
-      watchers.signal.throwIfAborted()
+      hooks.signal.throwIfAborted()
       if (error.code === 530 || /ConnectionOpenOk|NOT.ALLOWED/.test(error.message)) return undefined
+
       const hint = NO_AMQP.test(error.message) ? `. Is this its port for ${url.protocol}://?` : ''
       const why = error.message.startsWith(ONLY_AMQP1)
         ? 'this port speaks only AMQP 1.0. In tabmq, --amqp-port opens one for AMQP 0-9-1'
@@ -82,20 +89,21 @@ export class Connection {
       const text = `Can't connect to RabbitMQ at ${shown(address)} as user '${username}': ${why}`
       throw new KafkaJSNonRetriableError(text, { cause: error })
     } finally {
-      watchers.signal.removeEventListener('abort', giveUp)
+      hooks.signal.removeEventListener('abort', giveUp)
     }
   }
 
   /**
    * @param {import('amqplib').ChannelModel} model
    * @param {string} where
-   * @param {ConnectionHooks} watchers
+   * @param {ConnectionHooks} hooks
    */
   constructor(model, where, { signal, log }) {
     this.#model = model
     this.#where = where
     this.#signal = signal
     signal.addEventListener('abort', this.#abort)
+
     const lost = (/** @type {Error | undefined} */ error) =>
       this.#fail(this.#error(`has closed the connection${error ? `: ${reasonOf(error)}` : ''}`, error))
     model.on('error', lost).on('close', lost)
@@ -158,6 +166,7 @@ export class Connection {
       refusal = { code: error.code ?? 0, text: reasonOf(error) }
       this.#channel = undefined
     }
+
     channel.on('error', closed)
     try {
       return { value: await this.wait(() => request(channel)) }
@@ -186,6 +195,7 @@ export class Connection {
   }
 
   /**
+   * Runs a request, and rejects as soon as the connection fails, which it does if the broker takes too long.
    * @template T
    * @param {() => Promise<T>} work
    * @returns {Promise<T>}
@@ -197,14 +207,14 @@ export class Connection {
     const timer = setTimeout(() => this.#fail(this.#error(`has not answered for ${ANSWER_MS / 1000} s`)), ANSWER_MS)
     try {
       return await new Promise((resolve, reject) => {
-        this.#waiting.add((fail = reject))
+        this.#pendingRejects.add((fail = reject))
         work().then(resolve, reject)
       })
     } catch (error) {
       throw this.#failure ?? error
     } finally {
       clearTimeout(timer)
-      this.#waiting.delete(fail)
+      this.#pendingRejects.delete(fail)
     }
   }
 
@@ -215,7 +225,7 @@ export class Connection {
     if (!hasFailed) await within(CLOSE_MS, this.#model.close(), () => new Error()).catch(() => {})
     this.#fail(this.#error('is no longer connected'))
     const { stream } = /** @type {{ stream?: import('node:net').Socket }} */ (this.#model.connection)
-    // With an error, so that amqplib also stops its heartbeats.
+    // The socket is destroyed with an error, so that amqplib also stops its heartbeats.
     stream?.destroy(new Error('closed'))
   }
 
@@ -229,7 +239,7 @@ export class Connection {
   /** @param {unknown} error */
   #fail(error) {
     this.#failure ??= error
-    for (const fail of this.#waiting) fail(this.#failure)
+    for (const fail of this.#pendingRejects) fail(this.#failure)
   }
 
   /**

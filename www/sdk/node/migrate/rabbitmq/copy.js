@@ -12,7 +12,7 @@ const RECEIPTS_MAX = 2000
 /** How long the length of a queue may lag behind its confirms. RabbitMQ counts a stream every 5 seconds. */
 export const LAG_MS = { queue: 1000, stream: 12_000 }
 
-/** @type {import('./publisher.js').Publish} */
+/** @type {import('./publisher.js').OutgoingMessage} */
 const RECEIPT = {
   exchange: '',
   key: Buffer.from(RECEIPTS),
@@ -67,7 +67,7 @@ export async function recoverState({ sending, ...state }, connection) {
   const arrived = Math.max(0, Math.min((value?.messageCount ?? 0) - sending.receipts, sending.places.length))
   // One message can be ahead of its receipt, and a restart of the broker drops all receipts.
   const unsure = Math.min(sending.places.length - arrived, arrived > 0 ? 1 : Infinity)
-  return { ...after(state, sending.places.slice(0, arrived)), repeated: state.repeated + unsure }
+  return { ...advanced(state, sending.places.slice(0, arrived)), repeated: state.repeated + unsure }
 }
 
 /**
@@ -102,7 +102,7 @@ export async function copy(messages, destination, { connection, progress }, init
     const refused = returned ? 0 : window.findIndex((_, at) => !accepted[2 * at])
     if (refused >= 0) {
       const repeated = state.repeated + window.filter((_, at) => at >= refused && accepted[2 * at]).length
-      await progress.save(key, { ...after(state, places.slice(0, refused)), repeated })
+      await progress.save(key, { ...advanced(state, places.slice(0, refused)), repeated })
       throw new KafkaJSNonRetriableError(
         returned
           ? `RabbitMQ has returned a message for '${name}' (${returned}): the queue or its binding was deleted. Run this again.`

@@ -4,12 +4,16 @@ import { createHash } from 'node:crypto'
 /**
  * `Exact` values are those of src/queues/management/messages/exact.rs.
  * @typedef {string | { base64: string }} ExactText
- * @typedef {[ExactText, string, unknown][]} ExactTable
+ * @typedef {[name: ExactText, type: string, value: unknown][]} ExactTable
  * @typedef {{ typed: Record<string, unknown>, plain: Record<string, unknown> }} Arguments for amqplib, and as JSON has
  *   them
  *
  * @typedef {{ name: string, type: string, durable: boolean, auto_delete: boolean, internal: boolean, id?: number | null
  *   }} ExchangeFields `id`: that of its delayed messages
+ */
+
+/**
+ * A queue as the queue server exports it, without its arguments.
  * @typedef {object} QueueFields
  * @property {string} name
  * @property {string} type
@@ -19,9 +23,12 @@ import { createHash } from 'node:crypto'
  * @property {string | null} [policy]
  * @property {string | null} [topic]
  * @property {string | null} [topic_id]
- * @property {[number, number][]} [positions]
+ * @property {[partition: number, offset: number][]} [positions]
  * @property {boolean} [is_of_shovel]
- *
+ */
+
+/**
+ * A binding as the queue server and the management API list it, without its arguments.
  * @typedef {object} BindingFields
  * @property {string} source
  * @property {string} destination
@@ -31,6 +38,10 @@ import { createHash } from 'node:crypto'
  *
  * @typedef {ExchangeFields & { args: Arguments }} Exchange
  * @typedef {QueueFields & { args: Arguments, isMadeDurable?: boolean }} Queue
+ */
+
+/**
+ * A binding from an exchange to a queue or to another exchange.
  * @typedef {object} Binding
  * @property {string} source
  * @property {string} destination
@@ -40,23 +51,36 @@ import { createHash } from 'node:crypto'
  *
  * @typedef {{ name: string, pattern: string, 'apply-to': string, priority: number, definition: Record<string, unknown>
  *   }} Policy
+ */
+
+/**
+ * A runtime parameter of a virtual host, such as a shovel.
  * @typedef {object} Parameter
  * @property {string} name
  * @property {string} component
  * @property {Record<string, unknown>} value
- *
+ */
+
+/**
+ * The patterns of the names that a user may use in a virtual host.
  * @typedef {object} Permission
  * @property {string} user
  * @property {string} configure
  * @property {string} write
  * @property {string} read
- *
+ */
+
+/**
+ * A user, with the hash of the password.
  * @typedef {object} User
  * @property {string} name
  * @property {string} password_hash
  * @property {string} hashing_algorithm
  * @property {string[]} tags
- *
+ */
+
+/**
+ * A virtual host without its exchanges, queues and bindings.
  * @typedef {object} VhostFields
  * @property {string} name
  * @property {{ description: string, tags: string[], default_queue_type: string }} metadata
@@ -65,6 +89,10 @@ import { createHash } from 'node:crypto'
  * @property {Parameter[]} parameters
  *
  * @typedef {VhostFields & { exchanges: Exchange[], queues: Queue[], bindings: Binding[] }} Vhost
+ */
+
+/**
+ * The definitions that belong to no virtual host.
  * @typedef {object} Globals
  * @property {User[]} users
  * @property {{ name: string, value: unknown }[]} global_parameters
@@ -76,7 +104,7 @@ import { createHash } from 'node:crypto'
  */
 
 /**
- * Each virtual host has them.
+ * True for the exchanges that every virtual host has.
  * @param {string} name
  */
 export const isBuiltIn = (name) => name === '' || name.startsWith('amq.')
@@ -87,14 +115,14 @@ export const isUsed = ({ queues, exchanges, policies, parameters, bindings }) =>
   exchanges.some(({ name }) => !isBuiltIn(name))
 
 /**
- * The name in a plan.
+ * The name of a queue, exchange or setting as the plan shows it.
  * @param {{ name: string }} vhost
  * @param {string} name
  */
 export const nameIn = (vhost, name) => (vhost.name === '/' ? name : `${vhost.name}/${name}`)
 
 /**
- * Stands for a definition in the progress.
+ * A short hash that stands for a definition in the progress.
  * @param {...unknown} parts
  */
 export const digestOf = (...parts) => createHash('sha256').update(canonical(parts)).digest('base64url').slice(0, 12)
@@ -141,7 +169,8 @@ export function definitionsOf(exported, leftOut) {
         const text = `its key is not UTF-8. Let the application bind '${destination}' again`
         leftOut.push({ kind: 'binding', name: nameIn(vhost, source), text, losesMessages: true })
       }
-    // The order of its bindings decides where a consistent-hash exchange sends a key.
+
+    // The bindings keep their order, because it decides where a consistent-hash exchange sends a key.
     const bindings = vhost.bindings
       .filter(({ routing_key: key }) => typeof key === 'string')
       .sort((one, other) => (one.rank ?? 0) - (other.rank ?? 0))
@@ -174,7 +203,7 @@ const bindingOf = ({ source, destination, destination_type: type, routing_key: k
  * @returns {Arguments}
  */
 function argumentsOf(table) {
-  // Backwards, because of two equal names the first counts.
+  // The entries are reversed, so that the first of two with the same name wins.
   const values = table.map(([name, type, value]) => ({ name: String(textOf(name)), ...valueOf(type, value) })).reverse()
   return {
     typed: Object.fromEntries(values.map(({ name, typed }) => [name, typed])),

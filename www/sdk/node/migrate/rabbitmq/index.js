@@ -258,7 +258,7 @@ class RabbitmqStep {
       else moves.push(new VhostMove({ ...context, vhost }, name, connection))
     }
 
-    // The URL's virtual host is checked for leftovers even if the source has deleted all that an earlier run moved there.
+    // The URL's virtual host is checked for leftovers even if the source has deleted all that has moved there.
     if (![...this.#names.values()].includes(named) && (await hasProgress(named))) {
       const vhost = { ...vhosts[0], name: named, exchanges: [], queues: [], bindings: [], policies: [] }
       moves.push(new VhostMove({ ...context, vhost }, named, await target.connect(named)))

@@ -179,7 +179,7 @@ export class Progress {
 
   /**
    * Resolves with whether each message was accepted, and with the reason if one had no route or the channel has closed.
-   * @param {import('./publisher.js').Publish[]} messages
+   * @param {import('./publisher.js').OutgoingMessage[]} messages
    */
   async publish(messages) {
     const channel = this.#channel

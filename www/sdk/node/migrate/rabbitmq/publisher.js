@@ -11,15 +11,19 @@ const FRAME_BYTES = 8
 export const HEADER_FRAME_BYTES = FRAME_BYTES + 12
 
 /**
- * `properties`: as AMQP sends them. An unroutable message is returned.
- * @typedef {object} Publish
+ * A message to publish. `properties` are encoded as AMQP sends them. The broker returns a mandatory message that has no
+ * route.
+ * @typedef {object} OutgoingMessage
  * @property {string} exchange
  * @property {Buffer} key
  * @property {Buffer} properties
  * @property {Buffer} body
  * @property {boolean} isMandatory
- *
- * @typedef {object} Internals
+ */
+
+/**
+ * The private fields of amqplib's channel that `publishAll` uses.
+ * @typedef {object} ChannelInternals
  * @property {number} ch
  * @property {(confirmed: (error: Error | null) => void) => void} pushConfirmCallback
  * @property {{ frameMax: number, channels: ({ buffer: import('node:stream').Writable } | null)[] }} connection
@@ -28,11 +32,11 @@ export const HEADER_FRAME_BYTES = FRAME_BYTES + 12
 /**
  * Sends messages in one write. Resolves with whether the broker has accepted each.
  * @param {import('./connection.js').Channel} channel
- * @param {Publish[]} messages
+ * @param {OutgoingMessage[]} messages
  * @returns {Promise<boolean[]>}
  */
 export async function publishAll(channel, messages) {
-  const own = /** @type {Internals} */ (/** @type {unknown} */ (channel))
+  const own = /** @type {ChannelInternals} */ (/** @type {unknown} */ (channel))
   const { channels, frameMax } = own.connection
   const buffer = channels[own.ch]?.buffer
   if (!buffer) throw new Error('The channel is closed')
@@ -41,7 +45,7 @@ export async function publishAll(channel, messages) {
 }
 
 /**
- * Undefined unless the bytes begin with a whole header frame.
+ * Returns the encoded properties if the bytes begin with a whole header frame.
  * @param {Buffer} bytes
  */
 export function propertiesIn(bytes) {
@@ -51,16 +55,19 @@ export function propertiesIn(bytes) {
 
 /**
  * @param {number} channel
- * @param {Publish} message
+ * @param {OutgoingMessage} message
  * @param {number} frameBytesMax
  */
 function framesOf(channel, { exchange, key, properties, body, isMandatory }, frameBytesMax) {
+  // The method is basic.publish, which has the class id 60 and the method id 40.
   const name = Buffer.from(exchange)
   const method = [0, 60, 0, 40, 0, 0, name.length, ...name, key.length, ...key, Number(isMandatory)]
+
   const header = Buffer.alloc(12 + properties.length)
   header.writeUInt16BE(60)
   header.writeUInt32BE(body.length, 8)
   header.set(properties, 12)
+
   const frames = [frame(METHOD, channel, method), frame(HEADER, channel, header)]
   const step = frameBytesMax - FRAME_BYTES
   for (let at = 0; at < body.length; at += step) frames.push(frame(BODY, channel, body.subarray(at, at + step)))

@@ -5,17 +5,21 @@ import { pathOf } from './api.js'
 import { messagesText } from './contents.js'
 import { bindingOfJson, digestOf, fromJson, nameIn } from './definitions.js'
 
-/** The ids of one request. */
+/** How many messages listedQueue request reads. */
 const READ_COUNT = 500
 
 /**
  * @typedef {Pick<import('./api.js').Api, 'get' | 'call'> & { isOwn?: boolean }} SourceApi
+ */
+
+/**
+ * The fields that the management API gives every queue, exchange and binding.
  * @typedef {object} ListedResource
  * @property {string} vhost
  * @property {Record<string, unknown>} arguments
  *
- * @typedef {ListedResource & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean, messages: number,
- *   kafka_only?: boolean }} ListedQueue
+ * @typedef {ListedResource & Omit<import('./definitions.js').QueueFields, 'id'> & { exclusive: boolean,
+ *   messages: number, kafka_only?: boolean }} ListedQueue
  * @typedef {{ ready_count: number, unacked_count: number, ready: number[], unacked: [number, unknown][] }} Ids
  *   `ready`: the first id and the length of each run
  */
@@ -46,7 +50,7 @@ export function ownApi(queues) {
 }
 
 /**
- * Changes whenever a queue gains or loses a message.
+ * Returns a digest that changes whenever a queue gains or loses a message.
  * @param {SourceApi} api
  */
 export async function digestOfMemory(api) {
@@ -69,7 +73,7 @@ export async function digestOfMemory(api) {
 }
 
 /**
- * Adds them to the definitions and the backlog.
+ * Adds what the server has only in memory to the definitions and the backlog.
  * @param {SourceApi} api
  * @param {import('./definitions.js').Definitions} definitions
  * @param {import('./backlog.js').Backlog} backlog
@@ -83,7 +87,8 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
     const listed = all?.filter((queue) => !queue.kafka_only) ?? []
     const stored = new Map(vhost.queues.map((queue) => [queue.name, queue]))
     const names = new Set(all?.map(({ name }) => name))
-    // Other queues may have gone by themselves since the journal was read.
+
+    // The API must list the journal's queues, except those that may have been deleted automatically since it was read.
     const lasting = vhost.queues.filter((queue) => !queue.auto_delete && !queue.is_of_shovel && queue.type !== 'stream')
     const isNew = (/** @type {ListedQueue} */ { name, durable, exclusive }) =>
       durable && !exclusive && !stored.has(name)
@@ -92,20 +97,30 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
         'sourceManagementUrl',
         'has other queues than the source. Is it that of another server?',
       )
-    for (const one of listed.filter((queue) => queue.type !== 'stream' && !isNew(queue))) {
+
+    for (const listedQueue of listed.filter((queue) => queue.type !== 'stream' && !isNew(queue))) {
       const leaveOut = (/** @type {string} */ text, /** @type {boolean} */ losesMessages) =>
-        leftOut.push({ kind: 'queue', name: nameIn(vhost, one.name), text, losesMessages })
-      if (one.exclusive) {
+        leftOut.push({ kind: 'queue', name: nameIn(vhost, listedQueue.name), text, losesMessages })
+      if (listedQueue.exclusive) {
         leaveOut(
-          `is exclusive, and ends with its connection, which drops ${messagesText(one.messages)}`,
-          one.messages > 0,
+          `is exclusive, and ends with its connection, which drops ${messagesText(listedQueue.messages)}`,
+          listedQueue.messages > 0,
         )
         continue
       }
       // The ids of the journal's queues come from the clock, and are far larger.
-      const queue = stored.get(one.name) ?? { ...one, id: ++lastId, args: fromJson(one.arguments) }
-      if (!stored.has(one.name)) vhost.queues.push(queue)
-      const unlisted = await addMessages(api, pathOf('tabmq', 'queues', vhost.name, one.name), queue.id, backlog)
+      const queue = stored.get(listedQueue.name) ?? {
+        ...listedQueue,
+        id: ++lastId,
+        args: fromJson(listedQueue.arguments),
+      }
+      if (!stored.has(listedQueue.name)) vhost.queues.push(queue)
+      const unlisted = await addMessages(
+        api,
+        pathOf('tabmq', 'queues', vhost.name, listedQueue.name),
+        queue.id,
+        backlog,
+      )
       if (unlisted > 0) leaveOut(`is too long for the source's API, so up to ${unlisted} transient messages stay`, true)
     }
     await addRouting(api, vhost)
@@ -113,6 +128,7 @@ export async function addFromMemory(api, definitions, backlog, leftOut) {
 }
 
 /**
+ * Adds the exchanges that are not durable, and the bindings of all that is not durable.
  * @param {SourceApi} api
  * @param {import('./definitions.js').Vhost} vhost
  */
@@ -124,6 +140,7 @@ async function addRouting(api, vhost) {
   const listed = await api.get(pathOf('definitions', vhost.name))
   for (const exchange of listed?.exchanges.filter(({ durable }) => !durable) ?? [])
     vhost.exchanges.push({ ...exchange, args: fromJson(exchange.arguments) })
+
   const transient = (/** @type {{ name: string, durable: boolean }[]} */ all) =>
     new Set(all.filter(({ durable }) => !durable).map(({ name }) => name))
   const queues = transient(vhost.queues)
@@ -134,7 +151,7 @@ async function addRouting(api, vhost) {
 }
 
 /**
- * Resolves with the number of messages whose ids the server has not listed.
+ * Adds a queue's messages that the journal lacks. Resolves with how many ids the server has not listed.
  * @param {SourceApi} api
  * @param {string} path
  * @param {number} queue
@@ -144,6 +161,7 @@ async function addMessages(api, path, queue, backlog) {
   /** @type {Ids | undefined} */
   const listed = await api.get(`${path}/ids`)
   if (!listed) return 0
+
   let unlisted = listed.ready_count + listed.unacked_count
   /** @type {number[]} */
   let ids = []
@@ -154,6 +172,7 @@ async function addMessages(api, path, queue, backlog) {
     const { more, messages } = JSON.parse(response)
     ids = more ? ids.slice(Math.max(0, ids.indexOf(messages.at(-1)?.id ?? -1)) + 1) : []
   }
+
   const runs = [...listed.ready, ...listed.unacked.flatMap(([id]) => [id, 1])]
   for (let at = 0; at < runs.length; at += 2)
     for (let id = runs[at]; id < runs[at] + runs[at + 1]; id++, unlisted--) {

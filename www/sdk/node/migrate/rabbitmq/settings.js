@@ -3,12 +3,16 @@ import { KafkaJSNonRetriableError } from '../../../base/index.js'
 import { pathOf } from './api.js'
 import { canonical, digestOf, nameIn } from './definitions.js'
 
-/** They describe the source's cluster, not the application. */
+/** These global parameters don't move, because they describe the source's cluster, not the application. */
 const CLUSTER_PARAMETERS = ['cluster_name', 'cluster_tags', 'internal_cluster_id']
 const URI = /^amqps?:\/\/(?:([^:@/]*)(?::[^@/]*)?@)?([^/?]*)(?:\/([^?]*))?/i
 
 /**
  * @typedef {Record<string, unknown>} Json
+ */
+
+/**
+ * A definition that is made with a PUT of `body` to `path` in the management API.
  * @typedef {Object} Setting
  * @property {string} kind
  * @property {string} name
@@ -121,6 +125,7 @@ export function shovelSetting(vhost, { name, value: given }, targets, users) {
     const login = users.has(decodeURIComponent(user)) ? `${user}@` : ''
     if (host || user || target !== own) value[key] = `amqp://${login}/${encodeURIComponent(target)}`
   }
+
   // RabbitMQ adds defaults, and may show a single URI as a list, or without its login.
   const plain = (/** @type {unknown} */ one) => canonical([one].flat()).replace(/\/\/[^/"]*@/g, '//')
   return {
@@ -144,7 +149,7 @@ export async function hasShovelPlugin(api) {
 }
 
 /**
- * Why the user can't make such a setting.
+ * Returns why the user can't make a setting that needs this tag, or undefined if the user can.
  * @param {Context} context
  * @param {Setting['tag']} tag
  */
@@ -153,7 +158,7 @@ export function whyNotAllowed({ api, absence }, tag) {
   return api.may(tag) ? undefined : `needs the tag '${tag}', which the user '${api.username}' lacks`
 }
 
-/** Settings that are made together. */
+/** A group of settings that are planned one by one, and then applied and verified together. */
 export class Settings {
   #context
   /** @type {Setting[]} */
@@ -164,13 +169,13 @@ export class Settings {
     this.#context = context
   }
 
-  /** What `apply` adds to the progress. */
+  /** The digests that the progress saves once the settings are applied. */
   get digests() {
     return this.#pending.map(({ path, body }) => digestOf(path, body))
   }
 
   /**
-   * Adds one to the plan.
+   * Adds a setting to the plan: as an item, as a conflict, or as left out if the user can't make it.
    * @param {Setting} setting
    * @param {Set<string>} done
    * @param {boolean} [isNew] its virtual host does not exist yet
@@ -180,9 +185,11 @@ export class Settings {
     const { kind, name, path, body, tag } = setting
     const list = (/** @type {'create' | 'reuse' | 'none'} */ action) =>
       void findings.items.push({ kind, name, action, counts: {} })
+
     const text = whyNotAllowed(this.#context, tag)
     settings.set(path, text ? undefined : { kind, name, path, tag })
     if (text) return void findings.leftOut.push({ kind, name, text, losesMessages: true })
+
     const isDone = done.has(digestOf(path, body))
     if (isDone && setting.mayVanish) return list('none')
     /** @type {Json | undefined} */
@@ -192,6 +199,7 @@ export class Settings {
       const text = `exists on the target, and differs in: ${differences.join(', ')}. Delete it on one side, or make them equal`
       return void findings.conflicts.push({ kind, name, text })
     }
+
     this.#pending.push(setting)
     list(existing ? (isDone ? 'none' : 'reuse') : 'create')
   }

@@ -36,7 +36,7 @@ export class VhostMove {
   #name
   #policies
   #shield
-  /** The ids of the source and of its journal. The latter is needed because two clusters may have been given the same one. */
+  /** The source's id, together with that of its journal, because two clusters may have been given the same id. */
   #sourceId = ''
   /** @type {Progress | undefined} */
   #progress

@@ -8,6 +8,7 @@ import { CONTAINER_HOSTS, isLocalName, isLoopback } from '../hosts.js'
 const HOSTS_FILE =
   process.platform === 'win32' ? `${process.env.SystemRoot}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
 
+/** Chooses a host name that the brokers' certificate is valid for. */
 export class CertificateNames {
   #certificate
   /** @type {string[] | undefined} */

@@ -20,16 +20,19 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {boolean} [tlsIsFromFiles] it is then only for the listeners that have SSL
  * @property {boolean} [insecure] of `--insecure-ports`
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
- * @property {(door: import('../../../net/listeners.js').Door, users: NonNullable<ListenerRequirements['users']>) => void} [opened]
+ * @property {(door: import('../../../net/listeners.js').Door,
+ *   users: NonNullable<ListenerRequirements['users']>) => void} [opened]
  * @typedef {import('./listener-access.js').ListenerRequirements} ListenerRequirements
  * @typedef {object} Service
  * @property {Record<string, unknown>} config
  * @property {Map<number, number>} [published]
  * @property {Map<string, ListenerRequirements>} [demands]
  *
- * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean, demands: ListenerRequirements }} Configured
+ * @typedef {import('./configured-address.js').Configured & { isBetweenBrokers: boolean,
+ *   demands: ListenerRequirements }} Configured
  * @typedef {import('./listeners.js').Listener} Listener
- * @typedef {import('./listeners.js').Setting & { port?: number, advertise?: string | string[], command?: Command }}
+ * @typedef {import('./listeners.js').ListenContext & { port?: number, advertise?: string | string[],
+ *   command?: Command }}
  *   Options
  */
 

@@ -16,7 +16,7 @@ export const LISTENERS_MAX = 16
 
 /**
  * @typedef {import('./listeners.js').Listener} Listener
- * @typedef {import('./listeners.js').Setting} Setting
+ * @typedef {import('./listeners.js').ListenContext} ListenContext
  */
 
 /** @type {import('../../../base/options.js').Rule<object[] | undefined>} */
@@ -51,7 +51,7 @@ const OPTIONS = {
 /**
  * Throws TabmqOptionError.
  * @param {object[]} given as `listenersRule` has passed them
- * @param {Setting} setting
+ * @param {ListenContext} setting
  * @returns {Listener[]}
  */
 export function givenListeners(given, setting) {
@@ -82,7 +82,7 @@ export function givenListeners(given, setting) {
 
 /**
  * @param {object} options
- * @param {Setting} setting
+ * @param {ListenContext} setting
  * @returns {Listener}
  */
 function listenerOf(options, { host, ids, users, tls }) {

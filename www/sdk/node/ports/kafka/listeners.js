@@ -3,7 +3,7 @@ import { addressOf } from '../../../base/index.js'
 import { Listening } from '../../../net/index.js'
 import { EVERYWHERE, isLoopback } from '../hosts.js'
 import { CertificateNames } from './certificate-names.js'
-import { Gates } from './gates.js'
+import { BrokerPorts } from './broker-ports.js'
 import { hasLogin, hasTls } from './protocols.js'
 
 /**
@@ -15,13 +15,14 @@ import { hasLogin, hasTls } from './protocols.js'
 
 /**
  * What holds for all listeners. ids: of the brokers.
- * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[] }} Setting
+ * @typedef {import('../../security/options.js').SecurityOptions & { host: string, ids: number[] }} ListenContext
  */
 
+/** All Kafka listeners of one cluster, with their ports. */
 export class Listeners {
   #door
   #setting
-  #gates
+  #brokerPorts
   /** @type {{ listener: Listener, ports: Listening }[]} */
   #all
 
@@ -35,7 +36,7 @@ export class Listeners {
    * Starts the thread of the ports, which `end` ends.
    * @param {import('../../../net/listeners.js').Door} door
    * @param {Listener[]} listeners
-   * @param {Setting} setting
+   * @param {ListenContext} setting
    */
   constructor(door, listeners, setting) {
     this.#door = door
@@ -47,11 +48,11 @@ export class Listeners {
       mustLogIn: hasLogin(listener.protocol),
       configuredHosts: setting.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
-    this.#gates = new Gates(served)
+    this.#brokerPorts = new BrokerPorts(served)
     const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
     this.#all = listeners.map((listener, number) => ({
       listener,
-      ports: new Listening(door, { ...listener, number, isTaken }, (id) => this.#gates.gateOf(number, id)),
+      ports: new Listening(door, { ...listener, number, isTaken }, (id) => this.#brokerPorts.portOfBroker(number, id)),
     }))
   }
 
@@ -63,12 +64,12 @@ export class Listeners {
     // In their order, because a listener that can move gives way to those before it.
     for (const { ports } of this.#all) await ports.open()
     if (users) this.#door.setUsers(users)
-    await this.#gates.serve(this.#door)
+    await this.#brokerPorts.serve(this.#door)
   }
 
   end() {
     for (const { ports } of this.#all) ports.end()
-    this.#gates.end()
+    this.#brokerPorts.end()
   }
 
   /** @returns {import('../../../index.js').Addresses} */
@@ -113,7 +114,7 @@ export class Listeners {
 
 /**
  * @param {Listener} listener
- * @param {Setting} setting
+ * @param {ListenContext} setting
  */
 const certificatesOf = ({ certificates, protocol }, { tls }) => certificates ?? (tls && hasTls(protocol) ? [tls] : [])
 
@@ -168,7 +169,7 @@ function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports)
 /**
  * @param {Listener} listener
  * @param {Ports} ports
- * @param {Setting} setting
+ * @param {ListenContext} setting
  */
 function certificateWarnings(listener, ports, setting) {
   const { name, host: own, advertisedOf } = listener

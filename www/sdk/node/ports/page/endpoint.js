@@ -25,6 +25,7 @@ export const PAGE_SOCKETS = {
   handleProtocols: (/** @type {Set<string>} */ offered) => (offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0]),
 }
 
+/** The server that checks the token and the origin of a page, and accepts its WebSocket. */
 export class PageEndpoint {
   #command
   #host

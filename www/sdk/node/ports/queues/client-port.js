@@ -26,6 +26,7 @@ export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP
  * @typedef {(name: string) => import('../splice.js').PortLike} Connect
  */
 
+/** Accepts the TCP connections of one queue protocol, and joins each to the queue server. */
 export class ClientPort {
   #connect
   #servers

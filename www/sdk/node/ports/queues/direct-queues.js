@@ -8,6 +8,7 @@ const LAST_MESSAGES_MS = 100
 
 /** @typedef {import('../../../amqp/messages.js').ApiResponse} ApiResponse */
 
+/** Passes connections and requests to the current run of the queue server. */
 export class DirectQueues {
   /**
    * The running server, or the response while there is none. Null while clients wait.

@@ -29,6 +29,7 @@ const NOT_SERVED = new Map([
 
 /** @typedef {import('../page/inspector.js').HttpResponse} HttpResponse */
 
+/** The HTTP server of one management port. */
 export class ManagementPort {
   #request
   #servers

@@ -2,6 +2,7 @@
 
 const LINE_FEED = 10
 
+/** Splits the bytes of one connection at the ends of STOMP frames. */
 export class StompFrames {
   /**
    * The beginning of a frame.

@@ -13,8 +13,9 @@ const SUBPROTOCOLS = ['v12.stomp', 'v11.stomp', 'v10.stomp', 'stomp']
 /** The most bytes of one message: above the largest frame, so that the server tells why it refuses one. */
 const MESSAGE_BYTES_MAX = 32 << 20
 /** For the request that opens the WebSocket. */
-const PATIENCE = { headersTimeout: 25000, requestTimeout: 25000, connectionsCheckingInterval: 5000 }
+const HTTP_TIMEOUTS = { headersTimeout: 25000, requestTimeout: 25000, connectionsCheckingInterval: 5000 }
 
+/** Accepts the WebSockets of STOMP clients, and joins each to the queue server. */
 export class StompWsPort {
   #connect
   #origins
@@ -60,7 +61,7 @@ export class StompWsPort {
    * @param {string} host
    */
   #createServer(server, host) {
-    const http = this.#security.createHttpServer({ ...TCP, ...PATIENCE }, (_, response) => {
+    const http = this.#security.createHttpServer({ ...TCP, ...HTTP_TIMEOUTS }, (_, response) => {
       response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
       response.end('tabmq: this port takes STOMP over WebSocket\n')
     })

@@ -113,10 +113,10 @@ const refusal = (status, message) => ({ status, body: JSON.stringify({ error_cod
 
 /**
  * @template T
- * @param {(header: string) => T} judge
+ * @param {(header: string) => T} check
  * @returns {(header: string) => T}
  */
-function remembered(judge) {
+function remembered(check) {
   /** @type {Map<string, T>} */
   const verdicts = new Map()
   let until = 0
@@ -125,7 +125,7 @@ function remembered(judge) {
       verdicts.clear()
       until = performance.now() + VERDICT_MS
     }
-    if (!verdicts.has(header)) verdicts.set(header, judge(header))
+    if (!verdicts.has(header)) verdicts.set(header, check(header))
     return /** @type {T} */ (verdicts.get(header))
   }
 }

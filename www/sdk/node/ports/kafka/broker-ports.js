@@ -1,13 +1,14 @@
-// The brokers' TCP ports, which a thread of their own serves (gates-worker.js).
+// The brokers' TCP ports, which a thread of their own serves (broker-ports-worker.js).
 import { followAcceptors } from '../acceptors.js'
 import { PortsThread } from '../ports-thread.js'
 
-export class Gates {
-  /** @type {PortsThread<import('./gates-worker.js').GateCalls>} */
+/** Opens and closes the brokers' TCP ports, by calls to the thread that serves them. */
+export class BrokerPorts {
+  /** @type {PortsThread<import('./broker-ports-worker.js').BrokerPortCalls>} */
   #thread
   #unfollow = () => {}
 
-  /** @param {import('./gates-worker.js').PortSettings[]} listeners */
+  /** @param {import('./broker-ports-worker.js').PortSettings[]} listeners */
   constructor(listeners) {
     this.#thread = new PortsThread('tabmq ports', { listeners })
   }
@@ -18,26 +19,26 @@ export class Gates {
    * @param {number} id
    * @returns {import('../../../net/listeners.js').BrokerGate}
    */
-  gateOf(listener, id) {
-    const gate = {
+  portOfBroker(listener, id) {
+    const brokerPort = {
       port: 0,
       isOpen: false,
       open: async (/** @type {number} */ port, patience = 0) => {
-        gate.isOpen = true
+        brokerPort.isOpen = true
         try {
-          gate.port = (await this.#thread.call('open', listener, id, port, patience)) ?? gate.port
+          brokerPort.port = (await this.#thread.call('open', listener, id, port, patience)) ?? brokerPort.port
         } catch (error) {
-          gate.isOpen = false
+          brokerPort.isOpen = false
           throw error
         }
       },
       shut: () => {
-        gate.isOpen = false
+        brokerPort.isOpen = false
         // When `kill` or `close` returns, the port refuses connections and is free.
         this.#thread.callNow('shut', listener, id)
       },
     }
-    return gate
+    return brokerPort
   }
 
   /**

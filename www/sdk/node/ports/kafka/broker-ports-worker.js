@@ -2,7 +2,7 @@
 // broker's acceptor (acceptors.js).
 import { workerData } from 'node:worker_threads'
 import { CertificateNames } from './certificate-names.js'
-import { Gate } from './gate.js'
+import { BrokerPort } from './broker-port.js'
 import { serveCalls } from '../ports-calls.js'
 import { Security } from '../../security/index.js'
 
@@ -21,9 +21,9 @@ import { Security } from '../../security/index.js'
 const { listeners } = workerData
 /**
  * By listener and broker.
- * @type {Map<number, Gate>[]}
+ * @type {Map<number, BrokerPort>[]}
  */
-const gates = listeners.map(() => new Map())
+const brokerPorts = listeners.map(() => new Map())
 /**
  * By broker.
  * @type {Map<number, MessagePort | null>}
@@ -34,11 +34,11 @@ const acceptors = new Map()
  * @param {number} listener
  * @param {number} id
  */
-function newGate(listener, id) {
+function newBrokerPort(listener, id) {
   const { host, certificates, mustLogIn, mayLogIn, configuredHosts } = listeners[listener]
   const tls = certificates.at(id - 1) ?? certificates.at(-1)
   const names = tls && new CertificateNames(tls.cert)
-  /** @type {ConstructorParameters<typeof Gate>[1]} */
+  /** @type {ConstructorParameters<typeof BrokerPort>[1]} */
   function connect(client, address, serverName) {
     const acceptor = acceptors.get(id)
     if (!acceptor) throw new Error(`Broker ${id} is not running`)
@@ -47,7 +47,7 @@ function newGate(listener, id) {
     acceptor.postMessage({ end, host: client, reached, listener, mustLogIn, mayLogIn }, [end])
     return port1
   }
-  return new Gate(host, connect, { security: new Security({ tls }) })
+  return new BrokerPort(host, connect, { security: new Security({ tls }) })
 }
 
 const calls = {
@@ -59,17 +59,17 @@ const calls = {
    * @param {number} [patience]
    */
   async open(listener, id, port, patience) {
-    const gate = gates[listener].get(id) ?? newGate(listener, id)
-    gates[listener].set(id, gate)
-    await gate.open(port, patience)
-    return gate.port
+    const brokerPort = brokerPorts[listener].get(id) ?? newBrokerPort(listener, id)
+    brokerPorts[listener].set(id, brokerPort)
+    await brokerPort.open(port, patience)
+    return brokerPort.port
   },
   /**
    * @param {number} listener
    * @param {number} id
    */
   shut(listener, id) {
-    gates[listener].get(id)?.shut()
+    brokerPorts[listener].get(id)?.shut()
   },
   /**
    * @param {number} id
@@ -77,11 +77,11 @@ const calls = {
    */
   useAcceptor(id, acceptor) {
     // The connections to a broker that was killed silently end when it is back.
-    for (const byBroker of gates) byBroker.get(id)?.hangUp()
+    for (const byBroker of brokerPorts) byBroker.get(id)?.hangUp()
     acceptors.get(id)?.close()
     acceptors.set(id, acceptor)
   },
 }
 serveCalls(calls)
 
-/** @typedef {typeof calls} GateCalls */
+/** @typedef {typeof calls} BrokerPortCalls */

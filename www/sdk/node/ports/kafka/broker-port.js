@@ -8,7 +8,8 @@ import { splice } from '../splice.js'
 /** The pause before another attempt to open a port that is in use, in ms. */
 const RETRY_MS = 50
 
-export class Gate {
+/** Accepts the TCP connections of one broker, and joins each to a MessagePort. */
+export class BrokerPort {
   #host
   #connect
   #accepts
