@@ -1,5 +1,5 @@
-// What follows the load of a server whose journal other processes may use too. It has fenced its predecessor by then,
-// so nothing here ends it: the definitions were checked before the fence, and a refusal now is only a warning.
+// Activates a server that has loaded a journal which other processes may use too. It has fenced its predecessor by
+// then, so nothing here ends it: the definitions were checked before the fence, and a refusal now is only a warning.
 import { TabmqOptionError, TabmqStartError } from '../base/index.js'
 import { importing, reasonOf } from './protocol.js'
 import { warnOnce } from './warnings.js'

@@ -1,5 +1,5 @@
-// The tab that runs the queue server. It serves the messages of all tabs that have opened the queues, its own too, and
-// holds the server for the cluster's snapshot, restore and reset.
+// The *host* is the tab that runs the queue server. It serves all tabs that have opened the queues, including itself.
+// During a snapshot, a restore or a reset it *holds* the server: it pauses or stops it until the hold is released.
 import { importing, reasonOf, unavailable } from './protocol.js'
 import { refuse } from './server-worker.js'
 import { Supervisor } from './supervisor.js'
@@ -8,12 +8,12 @@ import { Supervisor } from './supervisor.js'
 /** @typedef {import('./messages.js').HoldMode} HoldMode */
 /** @typedef {import('./messages.js').HoldResult} HoldResult */
 /**
- * `parts`: of the next body.
+ * What the host knows of a tab that has opened the queues.
  * @typedef {object} Tab
  * @property {boolean} traces
  * @property {boolean} records
- * @property {string[]} parts
- * @property {Set<string>} definitions
+ * @property {string[]} parts the pieces of a long body whose request has not arrived yet
+ * @property {Set<string>} definitions the definitions that the tab has given, which are imported again after a reset
  */
 
 /** Passes the tabs' connections and requests to the server that its `Supervisor` keeps running. */
@@ -31,31 +31,31 @@ export class Host {
   #mode
 
   /**
-   * What waits for the first start, or for the end of a reset or restore; else null.
+   * The work that waits for the first start, or for the end of a reset or restore. It is null at other times.
    * @type {(() => void)[] | null}
    */
-  #waiting = []
+  #deferred = []
 
   /**
    * The definitions of the server that a restore has ended.
    * @type {string[]}
    */
-  #kept = []
+  #savedDefinitions = []
 
   /**
    * The last change of the server. The next one waits for it.
    * @type {Promise<unknown>}
    */
-  #changing = Promise.resolve()
+  #lastChange = Promise.resolve()
 
   /**
-   * Of the last hold or release.
+   * The result of the last hold or release.
    * @type {HoldResult}
    */
-  #result = {}
+  #holdResult = {}
 
   /**
-   * What the current server has reported.
+   * The damage to the journal that the current server has reported.
    * @type {import('../amqp.js').JournalDamage[]}
    */
   #damage = []
@@ -73,39 +73,39 @@ export class Host {
     this.#supervisor = new Supervisor(link, settings, {
       changed: () => {
         this.#setAccess()
-        this.#tellAll({ type: 'state', ...this.#supervisor.change })
+        this.#broadcast({ type: 'state', ...this.#supervisor.change })
       },
       started: () => {
         this.#damage = []
         this.#setAccess()
-        this.#switchTrace()
+        this.#updateTracing()
       },
       trace: (events) => {
         for (const [to, { traces }] of this.#tabs) if (traces) link.post({ to, type: 'trace', events })
       },
       damage: (damage) => {
         this.#damage.push(damage)
-        this.#tellAll({ type: 'damage', damage })
+        this.#broadcast({ type: 'damage', damage })
       },
       lost: () => {
         this.#isEndAbrupt = this.#isEnded
-        this.#tellAll({ type: 'lost' })
+        this.#broadcast({ type: 'lost' })
       },
     })
   }
 
   /**
-   * Follows the router: the first call starts the server, unless it is held.
+   * Applies the hold that the router names, or releases it. The first call starts the server, unless it is held.
    * @param {HoldMode | undefined} mode
    * @param {number} step
    */
   route(mode, step) {
-    this.#inTurn(async () => {
+    this.#serialize(async () => {
       const isChange = mode !== this.#mode || this.#isFirst
-      if (isChange) this.#result = await (mode ? this.#hold(mode) : this.#release())
+      if (isChange) this.#holdResult = await (mode ? this.#hold(mode) : this.#release())
       this.#isFirst = false
       this.#mode = mode
-      if (!this.#isEnded) this.#link.post({ type: 'done', step, result: this.#result })
+      if (!this.#isEnded) this.#link.post({ type: 'done', step, result: this.#holdResult })
     })
   }
 
@@ -117,14 +117,16 @@ export class Host {
     const { from } = message
     const tab = this.#tabs.get(from) ?? { traces: false, records: false, parts: [], definitions: new Set() }
     this.#tabs.set(from, tab)
+
     /** @type {(id: number, response?: import('./messages.js').ApiResponse) => void} */
     const respond = (id, response = { status: 204, body: '' }) =>
       this.#link.post({ to: from, type: 'response', id, response })
+
     switch (message.type) {
       case 'hello':
         tab.traces = message.traces
         tab.records = message.records ?? false
-        this.#switchTrace()
+        this.#updateTracing()
         for (const damage of this.#damage) this.#link.post({ to: from, type: 'damage', damage })
         return this.#link.post({ to: from, type: 'state', ...this.#supervisor.change })
       case 'connect':
@@ -140,7 +142,9 @@ export class Host {
         return void tab.definitions.add(tab.parts.splice(0).join('') + message.body)
       case 'request': {
         const request = { ...message, body: tab.parts.splice(0).join('') + message.body }
-        return this.#withServer(async (server) => respond(message.id, (await server?.request(request)) ?? this.#absent))
+        return this.#withServer(async (server) =>
+          respond(message.id, (await server?.request(request)) ?? this.#unavailableResponse),
+        )
       }
       case 'kill':
         return void this.#supervisor.stop({ state: 'killed', reason: undefined }).then(() => respond(message.id))
@@ -153,13 +157,13 @@ export class Host {
   }
 
   /**
-   * A tab has ended, or has closed the queues.
+   * Closes the connections of a tab that has ended, or has closed the queues.
    * @param {string} tab
    */
   left(tab) {
     this.#tabs.delete(tab)
     this.#supervisor.server?.post({ type: 'hangUp', tab })
-    this.#switchTrace()
+    this.#updateTracing()
   }
 
   /**
@@ -170,28 +174,28 @@ export class Host {
     this.#isEnded = true
     this.#tabs.clear()
     const stopping = this.#supervisor.stop({ state: 'closed', reason: undefined }, { cleanly })
-    this.#admit()
-    this.#link.access = this.#absent
+    this.#runDeferred()
+    this.#link.access = this.#unavailableResponse
     this.#link.accessChanged?.()
     await stopping
     return !this.#isEndAbrupt
   }
 
   /** The response while there is no server. */
-  get #absent() {
+  get #unavailableResponse() {
     const { state, reason } = this.#supervisor.change
     return unavailable(state === 'failed' ? `the queue server has failed: ${reason}` : `the queue server is ${state}`)
   }
 
   /** @param {(server: ServerWorker | null) => void} work runs at once, or after a reset or restore */
   #withServer(work) {
-    if (this.#waiting) this.#waiting.push(() => work(this.#supervisor.server))
+    if (this.#deferred) this.#deferred.push(() => work(this.#supervisor.server))
     else work(this.#supervisor.server)
   }
 
-  #admit() {
-    const waiting = this.#waiting ?? []
-    this.#waiting = null
+  #runDeferred() {
+    const waiting = this.#deferred ?? []
+    this.#deferred = null
     this.#setAccess()
     for (const work of waiting) work()
   }
@@ -199,11 +203,13 @@ export class Host {
   #setAccess() {
     // The link may have another host by now.
     if (this.#isEnded) return
-    this.#link.access = this.#waiting ? undefined : (this.#supervisor.server ?? this.#absent)
+    this.#link.access = this.#deferred ? undefined : (this.#supervisor.server ?? this.#unavailableResponse)
     this.#link.accessChanged?.()
   }
 
   /**
+   * Holds the server. `pause` pauses it, and `stop` ends it. `replace` ends it only if it has no messages, and saves
+   * its definitions for the next server.
    * @param {HoldMode} mode
    * @returns {Promise<HoldResult>}
    */
@@ -211,16 +217,19 @@ export class Host {
     const { server } = this.#supervisor
     if (mode === 'pause') return server?.pause(true).then(() => ({})) ?? {}
     if (mode === 'replace' && !(server && (await isEmpty(server)))) return {}
-    this.#waiting ??= []
+
+    this.#deferred ??= []
     this.#setAccess()
+
     if (mode === 'replace' && server) {
       // A client may have published since the first check.
       server.post({ type: 'hangUp' })
       if (!(await isEmpty(server))) return {}
       const { status, body } = await server.request({ method: 'GET', path: '/api/definitions', body: '' })
       if (status !== 200) return {}
-      this.#kept = [body]
+      this.#savedDefinitions = [body]
     }
+
     if (!this.#isEnded) await this.#supervisor.stop({ state: 'loading', reason: undefined })
     return { isEmpty: true }
   }
@@ -231,22 +240,26 @@ export class Host {
    */
   async #release() {
     if (this.#mode === 'pause') await this.#supervisor.server?.pause(false)
-    if (!this.#waiting) return {}
-    // Also a server that a failed test has left killed, as a reset resumes a paused broker.
+    if (!this.#deferred) return {}
+
+    // This also starts a server that a failed test has left killed, just as a reset resumes a paused broker.
     this.#start()
-    const reason = this.#mode === 'stop' || this.#mode === 'replace' ? await this.#define() : undefined
-    this.#admit()
+    const reason = this.#mode === 'stop' || this.#mode === 'replace' ? await this.#importDefinitions() : undefined
+    this.#runDeferred()
+
     if (reason === undefined) return {}
     return { error: { name: 'TabmqStartError', message: `The queue server did not start again: ${reason}` } }
   }
 
   /** Waits for the server, and imports the definitions that it must have. Returns the reason of a failure. */
-  async #define() {
+  async #importDefinitions() {
     const given = this.#mode === 'stop' ? [...this.#tabs.values()].flatMap(({ definitions }) => [...definitions]) : []
-    const definitions = new Set([...this.#kept.splice(0), ...given])
+    const definitions = new Set([...this.#savedDefinitions.splice(0), ...given])
+
     if (!(await this.#supervisor.loaded())) return 'its journal was not loaded in time'
     const { server } = this.#supervisor
-    if (!server) return reasonOf(this.#absent)
+    if (!server) return reasonOf(this.#unavailableResponse)
+
     for (const body of definitions) {
       const response = await server.request(importing(body))
       if (response.status >= 300) return reasonOf(response)
@@ -257,12 +270,15 @@ export class Host {
     if (!this.#isEnded) this.#supervisor.start()
   }
 
-  /** @param {() => Promise<void>} change */
-  #inTurn(change) {
-    this.#changing = this.#changing.then(change)
+  /**
+   * Runs a change of the server after the previous one has finished.
+   * @param {() => Promise<void>} change
+   */
+  #serialize(change) {
+    this.#lastChange = this.#lastChange.then(change)
   }
 
-  #switchTrace() {
+  #updateTracing() {
     const tabs = [...this.#tabs.values()]
     const isOn = tabs.some((tab) => tab.traces)
     const records = tabs.some((tab) => tab.records)
@@ -270,17 +286,17 @@ export class Host {
   }
 
   /** @param {import('./messages.js').FromHost} message */
-  #tellAll(message) {
+  #broadcast(message) {
     for (const to of this.#tabs.keys()) this.#link.post({ to, ...message })
   }
 }
 
 /**
- * True if no message waits in a queue or is delayed. A stream's are in its topic.
+ * True if no message waits in a queue or is delayed. Streams don't count, because their messages are in their topics.
  * @param {ServerWorker} server
  */
 async function isEmpty(server) {
-  // The exchanges first, because delayed messages move from there to the queues.
+  // The exchanges are read first, because delayed messages move from there to the queues.
   for (const path of ['/api/exchanges', '/api/queues']) {
     const { status, body } = await server.request({ method: 'GET', path, body: '' })
     if (status !== 200) return false

@@ -1,5 +1,6 @@
-// A client's end of a connection to the queue server: a MessagePort as a stream of bytes with a window. Both ways the
-// port carries an ArrayBuffer for bytes, a number for so many more bytes that were read, and `null` for the end.
+// A client's end of a connection to the queue server: a MessagePort, used as a byte stream with a flow-control window.
+// In both directions an ArrayBuffer has data, a number says how many more bytes the sender has read, and `null` ends
+// the stream. client-ports.js is the server's end.
 import { postBytes } from '../base/index.js'
 import { inNextTask } from './next-task.js'
 
@@ -20,23 +21,25 @@ const END_TIMEOUT_MS = 10_000
 
 /** A byte stream with flow control over one MessagePort. */
 export class PortStream {
-  /** Written and not sent. */
+  /** The bytes that were written, but not yet sent. */
   waitingBytes = 0
   /** @type {MessagePort | undefined} */
   #port
   #listener
 
   /**
-   * Whole chunks that wait, from `#first` on.
+   * Whole chunks that wait, from `#firstChunk` on.
    * @type {ArrayBuffer[]}
    */
   #chunks = []
 
-  #first = 0
-  #open = new Uint8Array(CHUNK_BYTES)
-  #openBytes = 0
-  #unreportedByServer = 0
-  #unreported = 0
+  #firstChunk = 0
+  /** The chunk that small writes are filling. */
+  #openChunk = new Uint8Array(CHUNK_BYTES)
+  #openChunkBytes = 0
+  /** The bytes that were sent, and that the server has not reported as read. */
+  #bytesInFlight = 0
+  #unreportedBytes = 0
   #isScheduled = false
   #isEnding = false
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -53,7 +56,7 @@ export class PortStream {
       if (data === null) this.destroy()
       else if (typeof data !== 'number') listener.data(data)
       else {
-        this.#unreportedByServer -= data
+        this.#bytesInFlight -= data
         this.flush()
       }
     }
@@ -63,23 +66,25 @@ export class PortStream {
 
   /** True if a writer should wait for `drain`. */
   get isFull() {
-    return this.waitingBytes + this.#unreportedByServer > WINDOW_BYTES
+    return this.waitingBytes + this.#bytesInFlight > WINDOW_BYTES
   }
 
   /**
-   * Copies the bytes. They leave after the current microtasks, or when the window has room.
+   * Copies bytes into the stream. They are sent after the current microtasks, or later when the window has room.
    * @param {Uint8Array} bytes
    */
   write(bytes) {
     if (!this.#port || this.#isEnding) return
+
     this.waitingBytes += bytes.length
     for (let at = 0; at < bytes.length;) {
-      const length = Math.min(bytes.length - at, CHUNK_BYTES - this.#openBytes)
-      this.#open.set(length === bytes.length ? bytes : bytes.subarray(at, at + length), this.#openBytes)
+      const length = Math.min(bytes.length - at, CHUNK_BYTES - this.#openChunkBytes)
+      this.#openChunk.set(length === bytes.length ? bytes : bytes.subarray(at, at + length), this.#openChunkBytes)
       at += length
-      this.#openBytes += length
-      if (this.#openBytes === CHUNK_BYTES) this.#chunks.push(this.#takeOpen())
+      this.#openChunkBytes += length
+      if (this.#openChunkBytes === CHUNK_BYTES) this.#chunks.push(this.#takeOpenChunk())
     }
+
     if (this.#isScheduled) return
     this.#isScheduled = true
     queueMicrotask(() => {
@@ -93,10 +98,10 @@ export class PortStream {
    * @param {number} bytes
    */
   markRead(bytes) {
-    this.#unreported += bytes
-    if (this.#unreported < REPORT_BYTES) return
-    this.#port?.postMessage(this.#unreported)
-    this.#unreported = 0
+    this.#unreportedBytes += bytes
+    if (this.#unreportedBytes < REPORT_BYTES) return
+    this.#port?.postMessage(this.#unreportedBytes)
+    this.#unreportedBytes = 0
   }
 
   /** Closes when all bytes are sent. */
@@ -110,25 +115,28 @@ export class PortStream {
     this.#close(false)
   }
 
-  #takeOpen() {
-    const { buffer } = this.#open.slice(0, this.#openBytes)
-    this.#openBytes = 0
+  #takeOpenChunk() {
+    const { buffer } = this.#openChunk.slice(0, this.#openChunkBytes)
+    this.#openChunkBytes = 0
     return buffer
   }
 
   /** Sends now what the window has room for. */
   flush() {
     if (!this.#port) return
-    while (this.waitingBytes > 0 && this.#unreportedByServer < WINDOW_BYTES) {
-      const chunk = this.#first < this.#chunks.length ? this.#chunks[this.#first++] : this.#takeOpen()
+
+    while (this.waitingBytes > 0 && this.#bytesInFlight < WINDOW_BYTES) {
+      const chunk = this.#firstChunk < this.#chunks.length ? this.#chunks[this.#firstChunk++] : this.#takeOpenChunk()
       this.waitingBytes -= chunk.byteLength
-      this.#unreportedByServer += chunk.byteLength
+      this.#bytesInFlight += chunk.byteLength
       postBytes(this.#port, chunk)
     }
-    if (this.#first * 2 >= this.#chunks.length) {
-      this.#chunks = this.#chunks.slice(this.#first)
-      this.#first = 0
+
+    if (this.#firstChunk * 2 >= this.#chunks.length) {
+      this.#chunks = this.#chunks.slice(this.#firstChunk)
+      this.#firstChunk = 0
     }
+
     if (this.#isEnding) {
       clearTimeout(this.#endTimer)
       if (this.waitingBytes === 0) this.#close(true)
@@ -143,6 +151,7 @@ export class PortStream {
     this.#port = undefined
     this.#chunks = []
     clearTimeout(this.#endTimer)
+
     port.onmessage = null
     port.postMessage(null)
     port.close()

@@ -1,4 +1,4 @@
-// What the tabs, the host and the worker of the queue server share. Their messages are in messages.d.ts.
+// Helpers that the tabs, the host and the worker of the queue server share. Their messages are in messages.d.ts.
 
 /** The usual port of each protocol, for the name of a connection in a page. */
 export const PORTS = { amqp: 5672, stomp: 61613, 'rabbitmq-stomp': 61613, openwire: 61616, 'activemq-amqp': 5672 }

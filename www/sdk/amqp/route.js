@@ -1,5 +1,5 @@
-// This tab's way to the queue server. It follows the router (tabs/queue-router.js), and runs the server while the
-// router names this tab as the host.
+// This tab's route to the queue server. The router in the cluster's owner (tabs/queue-router.js) names one tab as the
+// host. This file follows those changes, and runs the server while this tab is the host.
 import { stayAlive } from '../platform/index.js'
 import { Host } from './host.js'
 import { unavailable } from './protocol.js'
@@ -23,22 +23,22 @@ export class Route {
    * The tab that runs the server.
    * @type {string | undefined}
    */
-  #to
+  #hostTab
 
   /** @type {Host | null} */
   #host = null
 
   /**
-   * What waits for a host.
-   * @type {[ToHost, MessagePort | undefined][]}
+   * The messages that wait until there is a host.
+   * @type {{ message: ToHost, port: MessagePort | undefined }[]}
    */
-  #outbox = []
+  #pendingMessages = []
 
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #outboxTimer
+  #hostTimer
   /** @type {Map<number, (response: ApiResponse) => void>} */
   #calls = new Map()
-  #lastCall = 0
+  #lastCallId = 0
   #unwatch
   #isClosed = false
 
@@ -56,7 +56,7 @@ export class Route {
     this.#on = on
     link.receive = (message, port) => this.#handleMessage(message, port)
     this.#unwatch = link.watch((hasOwner) => {
-      this.#follow(undefined)
+      this.#setHostTab(undefined)
       if (hasOwner) link.post({ type: 'join' })
     })
     link.post({ type: 'join' })
@@ -64,7 +64,7 @@ export class Route {
 
   /** False until the cluster's owner has named a host. */
   get hasHost() {
-    return this.#to !== undefined
+    return this.#hostTab !== undefined
   }
 
   /**
@@ -74,12 +74,12 @@ export class Route {
   #handleMessage(message, port) {
     switch (message.type) {
       case 'route':
-        this.#follow(message.host)
+        this.#setHostTab(message.host)
         return this.#host?.route(message.mode, message.step)
       case 'unavailable':
         return this.#on.state({ state: 'failed', reason: message.reason })
       case 'dropped':
-        this.#follow(undefined)
+        this.#setHostTab(undefined)
         return this.#link.post({ type: 'join' })
       case 'ping':
         return this.#link.post({ type: 'pong' })
@@ -102,22 +102,24 @@ export class Route {
   }
 
   /** @param {string | undefined} host */
-  #follow(host) {
-    if (host === this.#to || this.#isClosed) return
-    if (this.#to !== undefined) {
-      this.#to = undefined
+  #setHostTab(host) {
+    if (host === this.#hostTab || this.#isClosed) return
+
+    if (this.#hostTab !== undefined) {
+      this.#hostTab = undefined
       this.#host?.end({ cleanly: false })
       this.#host = null
-      this.#giveUp('the tab that ran the queue server is gone: the request may or may not have taken effect')
+      this.#failPending('the tab that ran the queue server is gone: the request may or may not have taken effect')
       this.#on.state({ state: 'loading', reason: 'the tab that ran it is gone' })
       this.#on.lost()
     }
-    this.#to = host
+
+    this.#hostTab = host
     if (host === undefined) return
     if (host === this.#link.tab) this.#host = new Host(this.#link, this.#settings)
-    clearTimeout(this.#outboxTimer)
+    clearTimeout(this.#hostTimer)
     this.#on.greet()
-    for (const waiting of this.#outbox.splice(0)) this.post(...waiting)
+    for (const { message, port } of this.#pendingMessages.splice(0)) this.post(message, port)
   }
 
   /**
@@ -126,12 +128,12 @@ export class Route {
    * @param {MessagePort} [port]
    */
   post(message, port) {
-    if (this.#to === undefined) {
-      if (this.#outbox.push([message, port]) > 1) return
-      // The process that has the cluster then tries again to load the server.
+    if (this.#hostTab === undefined) {
+      if (this.#pendingMessages.push({ message, port }) > 1) return
+      // Joining again makes the process that runs the cluster retry loading the server.
       this.#link.post({ type: 'join' })
-      const late = () => this.#giveUp(`no tab has run the queue server for ${HOST_WAIT_MS / 1000} s`)
-      this.#outboxTimer = setTimeout(late, HOST_WAIT_MS)
+      const late = () => this.#failPending(`no tab has run the queue server for ${HOST_WAIT_MS / 1000} s`)
+      this.#hostTimer = setTimeout(late, HOST_WAIT_MS)
     } else if ('body' in message) {
       const { body } = message
       let at = 0
@@ -147,7 +149,7 @@ export class Route {
    * @returns {Promise<ApiResponse>}
    */
   call(message) {
-    const id = ++this.#lastCall
+    const id = ++this.#lastCallId
     const done = stayAlive()
     return new Promise((resolve) => {
       this.#calls.set(id, (response) => {
@@ -160,14 +162,14 @@ export class Route {
   }
 
   /** @param {string} reason */
-  #giveUp(reason) {
-    clearTimeout(this.#outboxTimer)
-    for (const [, port] of this.#outbox.splice(0)) if (port) refuse(port)
+  #failPending(reason) {
+    clearTimeout(this.#hostTimer)
+    for (const { port } of this.#pendingMessages.splice(0)) if (port) refuse(port)
     for (const respond of [...this.#calls.values()]) respond(unavailable(reason))
   }
 
   /**
-   * Leaves. If this tab runs the server, another tab does after it.
+   * Leaves the router. If this tab runs the server, another tab takes over.
    * @param {{ cleanly: boolean }} how
    */
   async close(how) {
@@ -175,7 +177,7 @@ export class Route {
     this.#unwatch()
     // The worker closes its connections itself, after the last bytes for their clients.
     if (!(await this.#host?.end(how))) this.#on.lost()
-    this.#giveUp('the queues are closed')
+    this.#failPending('the queues are closed')
     this.#link.receive = (_, port) => port && refuse(port)
     this.#link.post({ type: 'leave' })
   }

@@ -1,4 +1,5 @@
-// What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
+// The basics that every folder uses: errors, option checks, constants and versions. They need neither a browser nor the
+// wasm.
 export { PORT_MAX, addressOf, consecutivePorts, inUrl, placeAt } from './addresses.js'
 export {
   DEFAULT_KAFKA_SERIES,

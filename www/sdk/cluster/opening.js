@@ -1,5 +1,5 @@
-// Starts the brokers of a cluster that opens. A broker whose storage fails is left out while a majority of the voters
-// runs.
+// Starts the brokers when a cluster is opened. A broker whose storage fails is left out, provided that a majority of
+// the voters runs.
 import { TabmqStartError, coded, isOfStorage } from '../base/index.js'
 import { asking, sleep } from '../platform/index.js'
 
@@ -39,6 +39,7 @@ export function isReady(model) {
     throw new TabmqStartError(
       coded('brokerCrashed', 'Broker {id} crashed: {cause}', { id: failed.id, cause: failed.coded }),
     )
+
   // Only a majority of the voters can have let a broker run. A full storage still takes what a broker needs to start.
   return (
     model.controller !== null &&

@@ -1,4 +1,5 @@
-// How the command streams snapshots. It is in another bundle than the cluster, so these are registered symbols.
+// The keys of the internal methods through which the command streams snapshots. The command is in another bundle than
+// the cluster, so they are registered symbols.
 
 /** An option of `snapshot`: a function that gets the .zip piece by piece, and is awaited. */
 export const WRITE = Symbol.for('tabmq.writeSnapshot')

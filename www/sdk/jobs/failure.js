@@ -1,4 +1,4 @@
-// Whether an attempt has failed, and how its error is stored.
+// Decides whether an attempt has failed, and converts its error into the form in which it is stored.
 import { KafkaJSError, RejectError, isRejection, messageOf, tagOf } from '../base/index.js'
 import { HttpResponse, failureOf, waitIn } from '../outbox/index.js'
 import { fieldsOf } from './frames.js'

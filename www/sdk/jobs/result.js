@@ -1,4 +1,4 @@
-// What the `done` event says of a handler's result.
+// Converts a handler's result into what the `done` event reports.
 import { messageOf } from '../base/index.js'
 import { HttpResponse } from '../outbox/index.js'
 import { split } from './data.js'

@@ -1,4 +1,4 @@
-// What carries Kafka's bytes: ports, sockets, and the WebSocket between a page and `npx tabmq`.
+// The transports for Kafka's protocol: MessagePorts, sockets, and the WebSocket between a page and `npx tabmq`.
 export { clientPort } from './client-port.js'
 export { PortSocket } from './kafkajs-socket.js'
 export { Listening, isDown } from './listeners.js'

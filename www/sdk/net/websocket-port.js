@@ -1,4 +1,4 @@
-// What a MessagePort is between two tabs, over a WebSocket: for pages that join a cluster in Node
+// A replacement for a MessagePort that works over a WebSocket, for pages that join a cluster in Node
 // (tabs/websocket-join.js). Messages may contain maps and undefined, and a port, whose data passes through the same
 // WebSocket.
 import { deserialize, serialize } from '@ungap/structured-clone'

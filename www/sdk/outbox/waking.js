@@ -1,4 +1,5 @@
-// When a page may reach its server again. Without such events (in Node), the outbox only has its own pauses.
+// Listens for the events after which a page may reach its server again. Node has no such events, so there the outbox
+// relies on its own pauses.
 
 /**
  * True if the browser believes that it has no network. Behind a VPN, or for a server on this machine, that is wrong.

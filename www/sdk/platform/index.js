@@ -1,4 +1,4 @@
-// What the browser or Node provides: the wasm module, workers and waiting.
+// Access to what the browser or Node provides: the wasm module, workers and timers.
 export { importAmqp } from './amqp-import.js'
 export {
   checkPlatform,

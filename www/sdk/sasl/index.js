@@ -1,3 +1,3 @@
-// How the clients log in to a Kafka cluster.
+// The SASL login of the clients to a Kafka cluster.
 export { credentialsOf } from './credentials.js'
 export { loggingIn } from './login.js'

@@ -1,5 +1,5 @@
-// Who uses a cluster in memory: this page or process, and pages that have joined it through a WebSocket. It takes the
-// place of presence.js, because no other tab of this browser can reach such a cluster.
+// Tracks who uses a cluster in memory: this page or process, and pages that have joined it through a WebSocket. It
+// takes the place of presence.js, because no other tab of this browser can reach such a cluster.
 import { randomText } from '../platform/index.js'
 
 /** The part of `Presence` that a cluster in memory needs. */

@@ -8,7 +8,9 @@ import { Guests } from './joined-tabs.js'
 import { QueueRouter } from './queue-router.js'
 import { StaleMembers } from './stale-members.js'
 
-/** What time alone changes, such as a wait's patience, is noticed after this many ms. */
+/**
+ * The longest time between two polls of an idle cluster, in ms, so that a wait notices changes that time alone causes.
+ */
 const IDLE_POLL_MS = 100
 
 /** @typedef {ConstructorParameters<typeof Cluster>[0]} Parts */
@@ -21,7 +23,7 @@ export class OwnedCluster {
   /** @type {Guests | null} */
   guests = null
   /** @type {StaleMembers | null} */
-  #departed = null
+  #staleMembers = null
   /** @type {AbandonedTransactions | null} */
   #transactions = null
 
@@ -56,7 +58,7 @@ export class OwnedCluster {
     const cluster = new Cluster({ ...parts, options, feed, host, loadQueues, producerHost })
     this.cluster = cluster
 
-    this.#departed = new StaleMembers({ feed, cluster, living: () => presence.living(), hosts })
+    this.#staleMembers = new StaleMembers({ feed, cluster, living: () => presence.living(), hosts })
     // A migration ends the transactions of its source itself, so that it can name them in a warning.
     if (!options.temporary) this.#transactions = new AbandonedTransactions(cluster, presence, hosts)
     return cluster
@@ -64,13 +66,13 @@ export class OwnedCluster {
 
   /** @param {string} host a tab or worker that has ended */
   hostEnded(host) {
-    this.#departed?.add(host)
+    this.#staleMembers?.add(host)
     this.#transactions?.hostEnded(host)
   }
 
   /** @param {string} host a tab that joins, which may be back from the back/forward cache */
   #tabJoined(host) {
-    this.#departed?.delete(host)
+    this.#staleMembers?.delete(host)
     this.#transactions?.tabJoined(host)
   }
 
@@ -84,6 +86,7 @@ export class OwnedCluster {
     const { options, feed, presence } = this.#tab
     const { hubUrl, tabs } = options
     if (tabs === 'exclusive' && this.hold) return
+
     /** @type {ConstructorParameters<typeof Guests>[0]['commands']} */
     const commands = {
       kill: (id, options) => cluster.kill(id, options),
@@ -104,10 +107,11 @@ export class OwnedCluster {
       folderUsage: async () => (await options.folder?.estimate()) ?? null,
       memoryBytes: () => cluster.memoryBytes(),
       holdClients: (tab, isHeld, isUnbounded) => cluster.holdClients(tab, isHeld, isUnbounded),
-      progress: (question) => this.progress(question),
+      progress: (request) => this.progress(request),
       nextTurn: (turns, pauseMs) => this.nextTurn(turns, pauseMs),
       holdQueues: (tab, mode) => this.router.hold(tab, mode),
     }
+
     const guests = new Guests({
       presence,
       cluster,
@@ -124,7 +128,7 @@ export class OwnedCluster {
   }
 
   /**
-   * @param {import('../waits/progress.js').ProgressRequest} question
+   * @param {import('../waits/progress.js').ProgressRequest} request
    * @returns {Promise<import('../waits/progress.js').ProgressResponse>}
    */
   async progress({ probes, readsSockets, ...target }) {
@@ -181,13 +185,13 @@ export class OwnedCluster {
   }
 
   /**
-   * Keeps the lock.
+   * Ends the brokers and the links with other tabs. The owner's lock is not released.
    * @param {string} reason
    */
   end(reason) {
     this.router.end()
     this.guests?.end(reason)
-    this.#departed?.end()
+    this.#staleMembers?.end()
     this.#transactions?.end()
     this.cluster?.end()
   }

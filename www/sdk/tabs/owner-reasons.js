@@ -1,4 +1,5 @@
-// What has happened to the tab that ran the brokers. Tabs tell each other the word, and events have it as `reason`.
+// The reasons for which the tab that ran the brokers can be gone. Tabs send them to each other, and events have them as
+// `reason`.
 import { because, coded } from '../base/index.js'
 
 const REASONS = [

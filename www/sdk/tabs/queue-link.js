@@ -1,4 +1,5 @@
-// What tabmq/amqp gets of a cluster's tab. It is bundled by itself, so it can't import the cluster's classes.
+// The interface through which tabmq/amqp uses a cluster's tab. tabmq/amqp is bundled by itself, so it can't import the
+// cluster's classes.
 import { JOURNAL_TOPIC, QUEUES_VERSION, restored } from '../base/index.js'
 import { refusesBlobs, trusted } from '../platform/index.js'
 import { workerOn } from './client-hosts.js'

@@ -1,4 +1,5 @@
-// What all clients use: their events, the logger, retries, time slices, and the packing of records for the wasm.
+// The parts that all Kafka clients share: events, the logger, retries, time slices, and the packing of records for the
+// wasm.
 export { ClientEvents, eventNames } from './client-events.js'
 export { NETWORK_OPTIONS, allBecause, warningsFor } from './ignored-options.js'
 export { createLogger, logLevel } from './logger.js'

@@ -12,13 +12,13 @@ export class Failures {
   #log
   #events
   /** @type {DeadLetters | null} */
-  #letters = null
+  #deadLetters = null
 
   /**
    * @param {import('../kafka.js').Shared} shared
    * @param {Pick<import('./consumer.js').ConsumerOptions, 'groupId' | 'onFailure' | 'deadLetterTopic'>} options
    * @param {{ log: import('../common/logger.js').Logger, events: import('../common/client-events.js').ClientEvents }}
-   *   told
+   *   reporting
    */
   constructor(shared, options, { log, events }) {
     this.#shared = shared
@@ -27,22 +27,22 @@ export class Failures {
     this.#events = events
   }
 
-  /** False if the consumer crashes instead. */
+  /** True if a record that keeps failing is skipped. Otherwise the consumer crashes. */
   get givesUp() {
     return this.#options.onFailure !== 'retry'
   }
 
   /**
-   * Checks that the letters of a topic have another topic.
+   * Throws if a topic would be its own dead-letter topic.
    * @param {string} topic
    */
   check(topic) {
-    if (this.#options.onFailure === 'deadLetter' && this.#letterTopic(topic) === topic)
+    if (this.#options.onFailure === 'deadLetter' && this.#deadLetterTopicOf(topic) === topic)
       throw new TabmqOptionError('deadLetterTopic', 'must be another topic')
   }
 
   /** @param {string} topic */
-  #letterTopic(topic) {
+  #deadLetterTopicOf(topic) {
     return topicOf(this.#options.deadLetterTopic ?? letterTopicOf(topic), 'deadLetterTopic')
   }
 
@@ -53,27 +53,29 @@ export class Failures {
    */
   async giveUp({ topic, partition, message, error, tries }) {
     const { groupId, onFailure } = this.#options
-    const deadLetterTopic = onFailure === 'deadLetter' ? this.#letterTopic(topic) : null
-    const facts = { topic, partition, offset: message.offset, tries, error }
+    const deadLetterTopic = onFailure === 'deadLetter' ? this.#deadLetterTopicOf(topic) : null
+    const details = { topic, partition, offset: message.offset, tries, error }
+
     if (deadLetterTopic) {
-      this.#letters ??= new DeadLetters(new Admin(this.#shared, {}), new Producer(this.#shared, {}))
+      this.#deadLetters ??= new DeadLetters(new Admin(this.#shared, {}), new Producer(this.#shared, {}))
       try {
-        await this.#letters.write(deadLetterTopic, message, { topic, partition, group: groupId, tries, error })
+        await this.#deadLetters.write(deadLetterTopic, message, { topic, partition, group: groupId, tries, error })
       } catch (failure) {
-        this.#log.error(`A dead letter was not written: ${failure.message}`, { ...facts, error: failure })
+        this.#log.error(`A dead letter was not written: ${failure.message}`, { ...details, error: failure })
         if (failure.retriable === false && failure.type)
           this.#events.emit(EVENTS.CRASH, { error: failure, groupId, restart: true })
         return false
       }
     }
-    const words = deadLetterTopic ? 'A record is a dead letter now' : 'A record was skipped'
-    this.#log.warn(`${words}: ${messageOf(error)}`, facts)
-    this.#events.emit(EVENTS.RECORD_FAILED, { groupId, ...facts, deadLetterTopic })
+
+    const summary = deadLetterTopic ? 'A record is a dead letter now' : 'A record was skipped'
+    this.#log.warn(`${summary}: ${messageOf(error)}`, details)
+    this.#events.emit(EVENTS.RECORD_FAILED, { groupId, ...details, deadLetterTopic })
     return true
   }
 
   async close() {
-    await this.#letters?.close()
-    this.#letters = null
+    await this.#deadLetters?.close()
+    this.#deadLetters = null
   }
 }

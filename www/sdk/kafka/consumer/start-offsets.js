@@ -1,4 +1,4 @@
-// Where a consumer without a group begins to read.
+// Finds the offsets at which a consumer without a group begins to read.
 import { TabmqOptionError, isDate, offsetOf, partitionOf } from '../../base/index.js'
 import { Admin } from '../admin/index.js'
 

@@ -1,4 +1,5 @@
-// Logs what a consumer copes with, but its program would not notice: skipped or repeated records, and long waits.
+// Logs the problems that a consumer handles by itself, and that its program would otherwise not notice: skipped or
+// repeated records, and long waits.
 import { takeNotices } from '../../tabmq.js'
 import { partitionKey } from './batches-in-flight.js'
 
@@ -8,7 +9,7 @@ const UNRESOLVED_QUIET_MS = 10_000
 /**
  * A `ConsumerNotice` of the Rust consumer. It has only the fields that its kind needs.
  * @typedef {Object} Notice
- * @property {keyof typeof WORDS} kind
+ * @property {keyof typeof MESSAGES} kind
  * @property {string} topic
  * @property {number} partition
  * @property {string} offset
@@ -17,7 +18,7 @@ const UNRESOLVED_QUIET_MS = 10_000
  */
 
 /** @satisfies {Record<string, (notice: Notice, options: import('./consumer.js').ConsumerOptions) => string>} */
-const WORDS = {
+const MESSAGES = {
   offsetReset: (notice) => {
     const count = Number(notice.to) - Number(notice.offset)
     const words = `Offset ${notice.offset} of ${partitionKey(notice)} is out of range, so the consumer goes on at offset ${notice.to}`
@@ -69,8 +70,8 @@ export class Warnings {
     const notices = takeNotices(this.#host)
 
     for (const notice of notices) {
-      const { kind, ...facts } = notice
-      log.warn(WORDS[kind](notice, consumer), { groupId: consumer.groupId, ...facts })
+      const { kind, ...details } = notice
+      log.warn(MESSAGES[kind](notice, consumer), { groupId: consumer.groupId, ...details })
     }
   }
 
@@ -81,12 +82,12 @@ export class Warnings {
   resolvedNothing({ topic, partition, next: offset }) {
     const place = partitionKey({ topic, partition })
     const now = performance.now()
-    const known = this.#unresolved.get(place)
+    const stuck = this.#unresolved.get(place)
 
-    if (known?.offset !== offset) {
+    if (stuck?.offset !== offset) {
       this.#unresolved.set(place, { offset, warnAt: now + UNRESOLVED_QUIET_MS })
-    } else if (known.warnAt <= now) {
-      known.warnAt = Infinity
+    } else if (stuck.warnAt <= now) {
+      stuck.warnAt = Infinity
       this.#parts.log.warn(
         `eachBatch gets offset ${offset} of ${place} again and again. Without eachBatchAutoResolve, it has to call resolveOffset before it returns`,
         { topic, partition, offset: String(offset) },

@@ -28,7 +28,7 @@ const OFFSETS_OF_MEMBER = {
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE', 'INVALID_PRODUCER_ID_MAPPING']
 
 /**
- * What each call takes and gives is declared there.
+ * The public type, which declares the arguments and results of each call.
  * @typedef {import('../../index.js').Transaction} Api
  */
 /** @typedef {import('./sends.js').Sends} Sends */
@@ -72,17 +72,17 @@ export class Transaction {
 
   /** @type {Api['send']} */
   send(given) {
-    return this.#include(async () => this.#producer.send(this.#open, withAllAcks(given)))
+    return this.#track(async () => this.#producer.send(this.#open, withAllAcks(given)))
   }
 
   /** @type {Api['sendBatch']} */
   sendBatch(given) {
-    return this.#include(async () => this.#producer.sendBatch(this.#open, withAllAcks(given)))
+    return this.#track(async () => this.#producer.sendBatch(this.#open, withAllAcks(given)))
   }
 
   /** @type {Api['sendOffsets']} */
   sendOffsets(given) {
-    return this.#include(async () => {
+    return this.#track(async () => {
       /** @type {{ consumer?: any, consumerGroupId?: any, topics: any[] }} */
       const { consumer, consumerGroupId, topics } = check(given, given?.consumer ? OFFSETS_OF_MEMBER : OFFSETS)
       const offsets = topics.flatMap(({ topic, partitions }) => {
@@ -124,6 +124,7 @@ export class Transaction {
     return this.#isActive
   }
 
+  /** Returns the producer's sends for another send. Throws if the transaction has failed. */
   #open = () => {
     // The outcomes of the send that has failed say nothing about this one.
     if (this.#failure) throw withoutOutcomes(this.#failure)
@@ -135,7 +136,7 @@ export class Transaction {
    * @template T
    * @param {() => Promise<T>} call
    */
-  async #include(call) {
+  async #track(call) {
     if (!this.#isActive || this.#ending) throw ended()
     const result = call().catch((error) => {
       this.#failure ??= error
@@ -178,7 +179,7 @@ export function explain(error) {
 const ended = () => new KafkaJSNonRetriableError('This transaction has ended: begin a new one')
 
 /**
- * With fewer acks, a commit could not know that the records are there.
+ * Throws unless a send asks for all acks. With fewer, a commit could not know that the records are stored.
  * @param {any} given
  */
 function withAllAcks(given) {
@@ -186,7 +187,10 @@ function withAllAcks(given) {
   return given
 }
 
-/** @param {unknown} error */
+/**
+ * Returns the error without its `outcomes`, as a copy if it has them.
+ * @param {unknown} error
+ */
 function withoutOutcomes(error) {
   if (!(error instanceof Error && 'outcomes' in error)) return error
 
