@@ -281,8 +281,8 @@ pub mod queue_server {
 #[doc(hidden)]
 pub mod queue_sim {
     pub use tabmq_queue_sim::{
-        AmqpClient, CHANNEL, Delivered, Harness, Heard, Host, Login, Method, Peer, Received,
-        ServerId, StompClient,
+        AmqpClient, CHANNEL, Delivered, Harness, Host, HostEvent as Heard, Login, Method, Peer,
+        Received, ServerId, StompClient,
     };
     pub mod methods {
         pub use tabmq_queue_sim::methods::{
@@ -364,8 +364,9 @@ pub mod quorum {
 #[doc(hidden)]
 pub mod replica {
     pub use tabmq_replica::{
-        Glance, HIGH_WATERMARK_CHECKPOINT_KEY, LiveBroker, LocalRead, LocalReadId, MarkerWritten,
-        PartitionSpec, ReplicaManager, ReplicaStatus, RoleChange, Space, Unverified, Verified,
+        HIGH_WATERMARK_CHECKPOINT_KEY, LiveBroker, LocalRead, LocalReadId, MarkerWritten,
+        PartitionSpec, ReplicaFingerprint as Glance, ReplicaManager, ReplicaStatus, RoleChange,
+        Space, Unverified, Verified,
     };
 }
 
@@ -384,9 +385,9 @@ pub mod selector {
 #[doc(hidden)]
 pub mod sim {
     pub use tabmq_sim::{
-        Affected, ClientConn, Failure, Fault, FaultKind, Impairment, Latencies, Outcome, Plan,
-        Said, Schedule, Tapped, Ticket, ToClient, Wire, Wired, World, run, run_and_trace, run_seed,
-        shrink,
+        Affected, ClientConn, ClientNotification as Said, Failure, Fault, FaultKind, Impairment,
+        Latencies, Outcome, Plan, Schedule, Tapped, Ticket, ToClient, Wire, Wired, World, run,
+        run_and_trace, run_seed, shrink,
     };
     pub mod clients {
         pub use tabmq_sim::clients::{Clients, Driven, Handle};
@@ -435,7 +436,7 @@ pub mod storage {
         pub use tabmq_storage::folder::{Cut, FileId, Files, Folder};
     }
     pub mod journal {
-        pub use tabmq_storage::journal::{Due, ENTRIES, Journal, Limits};
+        pub use tabmq_storage::wal::{Due, ENTRIES, Limits, WriteAheadLog as Journal};
     }
     pub mod memory {
         pub use tabmq_storage::memory::MemoryStorage;

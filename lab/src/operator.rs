@@ -6,7 +6,7 @@ use tabmq_base::coded;
 use tabmq_base::coded::Coded;
 use tabmq_base::types::BrokerId;
 use tabmq_client::{Admin, AdminCall, AdminReply, CallId, NewTopic};
-use tabmq_sim::Said;
+use tabmq_sim::ClientNotification;
 
 use crate::actors::{KafkaClient, client_options};
 use crate::command::{Configs, Name, TopicSpec};
@@ -131,7 +131,7 @@ impl Operator {
     pub fn act(&mut self, lab: &mut ObservedWorld) -> Vec<(Name, i32, i64)> {
         let mut seeks = Vec::new();
         while let Some(notification) = self.kafka_client.next(lab) {
-            let Said::Reply(call, result) = notification else {
+            let ClientNotification::Reply(call, result) = notification else {
                 continue;
             };
             let Some((command, consumer)) = self.calls.remove(&call) else {

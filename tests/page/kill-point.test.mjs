@@ -21,7 +21,7 @@ for (const broker of /** @type {const} */ (['kafka', 'rabbitmq', 'activemq']))
         Object({
           broker,
           seed: () => 1,
-          hindered() {},
+          onSendError() {},
           decide: async (calls) => calls.map(({ text }) => [{ output: 'out', value: text }]),
           send: async (_, [{ value }]) => events.push(`sent ${value}`),
           report: ({ type }) => type === 'interrupted' && events.push(type),

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { app } from '../../www/js/app.js'
 import { setLanguage } from '../../www/js/i18n/index.js'
 import { topologyOf } from '../../www/js/queues/topology.js'
-import { Accounts } from '../../www/js/services/accounts.js'
+import { LedgerUpdater } from '../../www/js/services/ledger-updater.js'
 import { Ledger } from '../../www/js/services/balance.js'
 import { checkService } from '../../www/js/services/check.js'
 import { read } from '../../www/js/setups/scenario.js'
@@ -30,7 +30,7 @@ test('a reader that comes later repeats nothing by reading each result', () => {
   split(ledger, 's.1', '', 3, [])
   const repeats = [1, 2, 3, 4].map(() => {
     ledger.settled({ id: 's.1', route: 'src/split', key: '' }, 'b', 'completed')
-    ledger.look(null)
+    ledger.reconcile(null)
     return ledger.balance.repeated
   })
   assert.deepEqual(repeats, [0, 0, 0, 1])
@@ -42,7 +42,7 @@ test('order counts only among messages that shared a key at every step', () => {
     const ledger = new Ledger()
     for (const [at, key] of keys.entries()) split(ledger, `s.${at + 1}`, key, 1, ['b'])
     for (const id of ['s.2', 's.1']) ledger.settled({ id, route: 'src/split', key: 'word' }, 'b', 'completed')
-    ledger.look(null)
+    ledger.reconcile(null)
     return ledger.balance.reordered
   }
   assert.deepEqual([reordered(['', '']), reordered(['x', 'y']), reordered(['x', 'x'])], [0, 0, 1])
@@ -69,7 +69,7 @@ function sentRound(turns, { retriesIn = 'work', readers = [] } = {}) {
     routes.set(n, result.route)
     ledger.stored(result, from, turns.includes(n, at + 1) ? [retriesIn] : readers)
     ledger.settled({ id: `s.${n}`, route, key: 'Ann' }, from, 'completed', 'courier')
-    ledger.look(null)
+    ledger.reconcile(null)
   }
   return { ledger, routes }
 }
@@ -92,7 +92,7 @@ test('an overtaken retry counts, whichever result is read first', () => {
     const { ledger, routes } = sentRound([1, 2, 1], { readers: ['done'] })
     for (const n of order) {
       ledger.settled({ id: `s.${n}`, route: routes.get(n), key: 'Ann' }, 'done', 'completed', 'auditor')
-      ledger.look(null)
+      ledger.reconcile(null)
     }
     assert.deepEqual(figures(ledger, null), { sent: 2, completed: 2, reordered: 1 })
   }
@@ -149,7 +149,7 @@ const mark = (n) => ({ id: `s.${n}`, route: 'src', key: '' })
 
 /** The figures that are not 0, after so many looks. */
 function figures(ledger, topology, looks = 30) {
-  for (let look = 0; look < looks; look++) ledger.look(topology)
+  for (let look = 0; look < looks; look++) ledger.reconcile(topology)
   return Object.fromEntries(Object.entries(ledger.balance).filter(([, count]) => count))
 }
 
@@ -267,7 +267,7 @@ test('a run without the crash is left out if it has not finished', () => {
  */
 function delayed(t, output, describe) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: 1.8e12 })
-  const accounts = new Accounts(async () => describe())
+  const accounts = new LedgerUpdater(async () => describe())
   const add = (report) => accounts.add(Object({ report, service: { outputs: [output] }, subscriptions: [] }))
   const ids = ['s.1', 's.2']
   const parent = { route: 'src', input: 0, key: '' }

@@ -18,7 +18,7 @@ function start(decide = ({ text }) => [{ output: 'out', value: text }], { broker
   const runner = new Runner(service, {
     broker,
     seed: () => null,
-    hindered() {},
+    onSendError() {},
     report: ({ type, count }) => (seen.interrupted += type === 'interrupted' ? count : 0),
     async decide(calls) {
       const decisions = []

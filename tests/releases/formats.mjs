@@ -114,7 +114,7 @@ function unbundled([log, bytes]) {
   return sizes.map((size) => [log, bundle.take(size)])
 }
 
-/** What an entry of the journal puts (src/kafka/storage/journal/entry.rs), as `[log, bytes]`. */
+/** What an entry of the journal puts (src/kafka/storage/wal/entry.rs), as `[log, bytes]`. */
 function entryOf(bytes) {
   const contents = new Reader(bytes)
   const list = new Reader(contents.take(4 + contents.int(4)).subarray(4))

@@ -6,7 +6,7 @@ use tabmq_base::time::Instant;
 use tabmq_base::types::BrokerId;
 use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOptions, FailureKind};
 use tabmq_protocol::error::wire_name;
-use tabmq_sim::{Said, ToClient, Wired};
+use tabmq_sim::{ClientNotification, ToClient, Wired};
 
 use crate::command::Name;
 use crate::fact::{FactKind, Node, RecordId, duration};
@@ -34,7 +34,7 @@ pub struct KafkaClient<C: Client> {
     wired: Wired<C>,
     wake_at: Option<Instant>,
     calls: u64,
-    notifications: VecDeque<Said<C::Reply, C::Event>>,
+    notifications: VecDeque<ClientNotification<C::Reply, C::Event>>,
 }
 
 impl<C: Client> KafkaClient<C> {
@@ -67,7 +67,10 @@ impl<C: Client> KafkaClient<C> {
     }
 
     /// The next result or event.
-    pub fn next(&mut self, lab: &mut ObservedWorld) -> Option<Said<C::Reply, C::Event>> {
+    pub fn next(
+        &mut self,
+        lab: &mut ObservedWorld,
+    ) -> Option<ClientNotification<C::Reply, C::Event>> {
         if self.wake_at.is_some_and(|at| at <= lab.world.now()) {
             self.give(lab, ClientInput::Tick);
         }

@@ -18,7 +18,7 @@ use tabmq_client::{
     Assignor, CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, GroupProtocol,
     ProducerCall,
 };
-use tabmq_sim::Said;
+use tabmq_sim::ClientNotification;
 
 use super::kafka_client::{KafkaClient, client_options, fail};
 use super::processor::Processor;
@@ -104,11 +104,11 @@ impl Reader {
 
     fn listen(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         while let Some(notification) = self.kafka_client.next(lab) {
-            if let Said::Reply(call, _) = &notification {
+            if let ClientNotification::Reply(call, _) = &notification {
                 self.awaited.take_if(|awaited| awaited == call);
             }
             match notification {
-                Said::Reply(_, Ok(ConsumerReply::Batches(batches))) => {
+                ClientNotification::Reply(_, Ok(ConsumerReply::Batches(batches))) => {
                     let Some(batch) = batches.first() else {
                         continue;
                     };
@@ -117,9 +117,11 @@ impl Reader {
                     self.next_offset = batch.records.last().map_or(0, |last| last.offset.0 + 1);
                     self.phase = Phase::Prepare;
                 }
-                Said::Reply(_, Ok(_)) => {}
-                Said::Reply(_, Err(error)) => fail(lab, &self.kafka_client.name, None, &error),
-                Said::Event(event) => self.processor.hear(lab, status, event),
+                ClientNotification::Reply(_, Ok(_)) => {}
+                ClientNotification::Reply(_, Err(error)) => {
+                    fail(lab, &self.kafka_client.name, None, &error)
+                }
+                ClientNotification::Event(event) => self.processor.hear(lab, status, event),
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use tabmq_client::{CallId, Outcome, ShareCall, ShareConsumer, ShareOptions, ShareReply};
-use tabmq_sim::Said;
+use tabmq_sim::ClientNotification;
 
 use super::kafka_client::{KafkaClient, client_options, fail};
 use super::processor::{Processor, Task};
@@ -95,19 +95,21 @@ impl Worker {
 
     fn listen(&mut self, lab: &mut ObservedWorld, status: &mut Status) {
         while let Some(notification) = self.kafka_client.next(lab) {
-            if let Said::Reply(call, _) = &notification {
+            if let ClientNotification::Reply(call, _) = &notification {
                 self.awaited.take_if(|awaited| awaited == call);
             }
             match notification {
-                Said::Reply(_, Ok(ShareReply::Batches(batches))) => {
+                ClientNotification::Reply(_, Ok(ShareReply::Batches(batches))) => {
                     batches.iter().for_each(|locked| {
                         self.processor
                             .put(lab, &locked.batch, locked.first_delivery)
                     });
                 }
-                Said::Reply(_, Ok(_)) => {}
-                Said::Reply(_, Err(error)) => fail(lab, &self.kafka_client.name, None, &error),
-                Said::Event(event) => self.processor.hear(lab, status, event),
+                ClientNotification::Reply(_, Ok(_)) => {}
+                ClientNotification::Reply(_, Err(error)) => {
+                    fail(lab, &self.kafka_client.name, None, &error)
+                }
+                ClientNotification::Event(event) => self.processor.hear(lab, status, event),
             }
         }
     }

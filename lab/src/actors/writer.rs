@@ -7,7 +7,7 @@ use tabmq_client::{
     CallId, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply,
     SendResult,
 };
-use tabmq_sim::Said;
+use tabmq_sim::ClientNotification;
 
 use super::kafka_client::{KafkaClient, client_options, fail, note};
 use crate::command::{Acks, Content, Name};
@@ -129,7 +129,7 @@ impl RecordWriter {
     /// Takes results.
     pub fn act(&mut self, lab: &mut ObservedWorld) {
         while let Some(notification) = self.kafka_client.next(lab) {
-            let Said::Reply(call, result) = notification else {
+            let ClientNotification::Reply(call, result) = notification else {
                 continue;
             };
             // One response ends many calls, and is the cause of each.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use tabmq_base::coded;
 use tabmq_queue_server::ProtocolKind;
-use tabmq_queue_sim::{Heard, Host};
+use tabmq_queue_sim::{Host, HostEvent};
 
 use super::connection::{Connection, ConnectionEvent};
 use super::ledger::Ledger;
@@ -164,7 +164,7 @@ impl Client {
     }
 
     /// Takes what has arrived. Returns false if it is for somebody else.
-    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &Heard) -> bool {
+    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &HostEvent) -> bool {
         self.running
             .as_mut()
             .is_some_and(|(_, connection)| connection.take(host, now, host_event))

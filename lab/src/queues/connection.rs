@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use tabmq_queue_server::{ProtocolKind, SocketId};
-use tabmq_queue_sim::{AmqpClient, Heard, Host, Login, Method, Received};
+use tabmq_queue_sim::{AmqpClient, Host, HostEvent, Login, Method, Received};
 use tabmq_queues::Message;
 use tabmq_stomp::frame::Frame;
 
@@ -117,16 +117,16 @@ impl Connection {
     }
 
     /// Takes what has arrived. Returns false if it is for another connection.
-    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &Heard) -> bool {
+    pub fn take(&mut self, host: &mut Host, now: i32, host_event: &HostEvent) -> bool {
         let Some((own, wire)) = &mut self.open else {
             return false;
         };
         match host_event {
-            Heard::Bytes(socket, bytes) if socket == own => match wire {
+            HostEvent::Bytes(socket, bytes) if socket == own => match wire {
                 Wire::Amqp(client) => client.receive(bytes.clone()),
                 Wire::Stomp(client) => client.receive(bytes),
             },
-            Heard::Closed(socket) if socket == own => {
+            HostEvent::Closed(socket) if socket == own => {
                 self.open = None;
                 self.connect_at = now + RECONNECT_MS;
                 self.events.push_back(ConnectionEvent::Closed);

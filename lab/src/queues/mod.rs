@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 use tabmq_base::coded;
 use tabmq_management as management;
 use tabmq_queue_server::State;
-use tabmq_queue_sim::{Heard, Host};
+use tabmq_queue_sim::{Host, HostEvent};
 use tabmq_queues::{ConnectionId, Event};
 use tabmq_sim::ToClient;
 
@@ -430,13 +430,13 @@ impl QueueSide {
     fn listen(&mut self, lab: &mut ObservedWorld) {
         while let Some(mut host_event) = self.host.pop() {
             let now = lab.now();
-            if let Heard::Event(_, event) = &mut host_event {
+            if let HostEvent::Event(_, event) = &mut host_event {
                 self.subscriptions
                     .rename_in_event(self.host.queues(), event);
             }
             match &host_event {
-                Heard::Event(_, event) => self.trace(lab, event),
-                Heard::State(_, state) => self.server_is(lab, state),
+                HostEvent::Event(_, event) => self.trace(lab, event),
+                HostEvent::State(_, state) => self.server_is(lab, state),
                 _ if self.admin.connection.take(&mut self.host, now, &host_event) => {}
                 _ => drop(
                     self.clients

@@ -1,4 +1,4 @@
-//! An injected fault, as `www/sdk/amqp/testing.js` passes it.
+//! An injected fault, as `www/sdk/amqp/test-hooks.js` passes it.
 
 use wasm_bindgen::prelude::*;
 

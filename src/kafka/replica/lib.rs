@@ -31,5 +31,5 @@ pub use reads::describe::Space;
 pub use state::spec::{
     LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
 };
-pub use state::status::{Glance, ReplicaStatus};
+pub use state::status::{ReplicaFingerprint, ReplicaStatus};
 pub use writes::transactions::{Unverified, Verified};

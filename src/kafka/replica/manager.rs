@@ -44,7 +44,7 @@ use super::state::replicas::{IoPurpose, PeriodicTask, Replicas};
 use super::state::spec::{
     LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
 };
-use super::state::status::{Glance, ReplicaStatus};
+use super::state::status::{ReplicaFingerprint, ReplicaStatus};
 use super::writes::intake::{self, ProduceValidation};
 use super::writes::markers::{self, Markers};
 use super::writes::pacing::Pacing;
@@ -634,9 +634,15 @@ impl ReplicaManager {
 
     /// A fingerprint of each replica on this broker. It differs from the previous one if the
     /// replica has changed.
-    pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, Glance)> {
+    pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, ReplicaFingerprint)> {
         let partitions = self.replicas.partitions.values();
-        partitions.map(|partition| (partition.id, &partition.tp, Glance::at(partition)))
+        partitions.map(|partition| {
+            (
+                partition.id,
+                &partition.tp,
+                ReplicaFingerprint::at(partition),
+            )
+        })
     }
 
     /// A partition that a fetch session skips although it has changed. That would be a bug, for

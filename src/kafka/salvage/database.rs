@@ -1,4 +1,4 @@
-//! Surveys a broker's database, and replays its write-ahead log (`storage/journal/`).
+//! Surveys a broker's database, and replays its write-ahead log (`storage/wal/`).
 
 use bytes::Bytes;
 use tabmq_base::types::{BrokerId, LogId, Offset};

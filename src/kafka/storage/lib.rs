@@ -15,10 +15,10 @@ pub mod database;
 pub mod folder;
 #[doc(hidden)]
 pub mod formats;
-pub mod journal;
 pub mod memory;
 pub mod scheduler;
 pub mod space;
+pub mod wal;
 
 pub use bundle::bundle;
 

@@ -1,5 +1,5 @@
 //! The host's request to delete all messages, for a reset that keeps the definitions
-//! (`www/sdk/cluster/emptying.js`).
+//! (`www/sdk/cluster/data-reset.js`).
 
 use std::collections::VecDeque;
 

@@ -9,7 +9,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::{CallId, Client, ClientError, ClientInput, Producer};
 
 use super::event::ToClient;
-use super::wired::{Said, Wired, wire_with_date};
+use super::wired::{ClientNotification, Wired, wire_with_date};
 use super::world::World;
 
 /// A client, with its results and events.
@@ -45,14 +45,14 @@ impl<C: Client> Driven<C> {
         let wake_at = self.wired.give(world, input, |notification| {
             self.has_news.set(true);
             match notification {
-                Said::Reply(call, result) => {
+                ClientNotification::Reply(call, result) => {
                     assert!(
                         self.unanswered.remove(&call),
                         "{call:?} was answered twice, or never called"
                     );
                     self.replies.push((now, call, result));
                 }
-                Said::Event(event) => self.events.push((now, event)),
+                ClientNotification::Event(event) => self.events.push((now, event)),
             }
         });
         self.wake_at.set(wake_at);

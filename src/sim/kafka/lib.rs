@@ -7,7 +7,7 @@
 //! | Modules | Contents |
 //! | --- | --- |
 //! | `world` | The brokers' hosts, the network and virtual time |
-//! | `node`, `storage`, `journaled` | One host, with its storage and write-ahead log |
+//! | `node`, `storage`, `wal_model` | One host, with its storage and write-ahead log |
 //! | `event`, `queue` | The scheduled events, and their queue |
 //! | `tap` | Reports of what the world does, for the Lab |
 //! | `wired`, `clients` | One client's connections, and a runner for many clients |
@@ -34,7 +34,6 @@ mod fault;
 mod history;
 mod host_bug;
 pub mod invariants;
-mod journaled;
 mod membership;
 mod node;
 mod outage;
@@ -49,6 +48,7 @@ mod tap;
 #[cfg(test)]
 mod tests;
 mod transfers;
+mod wal_model;
 mod wall_clock;
 mod wired;
 mod workers;
@@ -64,5 +64,5 @@ pub use schedule::{Affected, Reached, Schedule, WithComputer};
 pub use shrink::{Failure, run_seed, shrink, shrink_full};
 pub use tap::{ClientConn, Tapped, Ticket, Wire};
 pub use wall_clock::WallClock;
-pub use wired::{Said, Wired, wire_with_date};
+pub use wired::{ClientNotification, Wired, wire_with_date};
 pub use world::{HasWallClock, Impairment, Latencies, World};

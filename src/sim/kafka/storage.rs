@@ -8,14 +8,14 @@
 //! With `fill_after` it has a quota, like the storage of a browser (`storage::space`): deletions
 //! need no room, and a part of the quota is reserved for operations with a claim on it.
 //!
-//! With `use_journal` it reads what a browser's storage would, through the journal (`journaled`).
+//! With `use_journal` it reads what a browser's storage would, through the write-ahead log (`wal_model`).
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Deref;
 
 use super::host_bug::HostBug;
-use super::journaled::{Journaled, at_once};
+use super::wal_model::{WalModel, at_once};
 use tabmq_base::rng::Rng;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{LogId, Offset};
@@ -50,7 +50,7 @@ pub struct FaultyStorage {
     /// Logs whose last write failed. They refuse appends until a truncation succeeds.
     poisoned: BTreeSet<LogId>,
     disk: Option<Box<Disk>>,
-    journaled: Option<Box<Journaled>>,
+    wal_model: Option<Box<WalModel>>,
     faults: VecDeque<IoError>,
     failing: Option<IoError>,
     deletions_refused: bool,
@@ -93,8 +93,8 @@ impl FaultyStorage {
             bytes_max,
         } = op
         {
-            let chunks = match &self.journaled {
-                Some(journaled) => journaled.read(&self.stored, log, from, bytes_max),
+            let chunks = match &self.wal_model {
+                Some(wal_model) => wal_model.read(&self.stored, log, from, bytes_max),
                 None => self.read(log, from, bytes_max),
             };
             if HostBug::LostValueFailsReads.is_on()
@@ -136,22 +136,22 @@ impl FaultyStorage {
         if let IoOp::Truncate { log, .. } | IoOp::DeleteLog { log } = &op {
             self.poisoned.remove(log);
         }
-        if let Some(journaled) = &mut self.journaled {
-            journaled.write(&[&op]);
+        if let Some(wal_model) = &mut self.wal_model {
+            wal_model.write(&[&op]);
         }
         self.stored.execute(op);
     }
 
-    /// From now on each write also goes through the journal. It is a panic if that reads or opens
+    /// From now on each write also goes through the write-ahead log. It is a panic if that reads or opens
     /// anything else.
     pub fn use_journal(&mut self, seed: u64) {
-        self.journaled = Some(Box::new(Journaled::new(self.stored.clone(), seed)));
+        self.wal_model = Some(Box::new(WalModel::new(self.stored.clone(), seed)));
     }
 
     /// Follows a change that was no write.
-    fn reset_journal(&mut self) {
-        if let Some(journaled) = &mut self.journaled {
-            journaled.reset(self.stored.clone());
+    fn reset_wal(&mut self) {
+        if let Some(wal_model) = &mut self.wal_model {
+            wal_model.reset(self.stored.clone());
         }
     }
 
@@ -174,7 +174,7 @@ impl FaultyStorage {
         }
         self.stored = disk.flushed.clone();
         self.poisoned.clear();
-        self.reset_journal();
+        self.reset_wal();
         lost
     }
 
@@ -214,8 +214,8 @@ impl FaultyStorage {
     /// whose last write failed.
     pub fn recovered(&mut self) -> Recovered {
         self.poisoned.clear();
-        if let Some(journaled) = &mut self.journaled {
-            journaled.reopen(&mut self.stored);
+        if let Some(wal_model) = &mut self.wal_model {
+            wal_model.reopen(&mut self.stored);
         }
         self.stored.recovered()
     }
@@ -360,7 +360,7 @@ impl FaultyStorage {
     /// Changes the contents from outside, while no broker runs.
     pub(super) fn tamper(&mut self, op: IoOp) {
         self.stored.execute(op);
-        self.reset_journal();
+        self.reset_wal();
         self.model_power_loss();
     }
 
@@ -423,7 +423,7 @@ impl FaultyStorage {
             flush: false,
             claim: Claim::None,
         });
-        self.reset_journal();
+        self.reset_wal();
         true
     }
 }
@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn the_journal_keeps_the_storage_contract() {
+    fn the_write_ahead_log_keeps_the_storage_contract() {
         for seed in 0..50 {
             let mut storage = FaultyStorage::default();
             storage.use_journal(seed);

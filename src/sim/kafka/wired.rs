@@ -13,7 +13,7 @@ use super::world::{HasWallClock, World};
 
 /// A result or an event that a client passes to the program that uses it.
 #[derive(Debug, Clone)]
-pub enum Said<Reply, Event> {
+pub enum ClientNotification<Reply, Event> {
     /// The result of a call.
     Reply(CallId, Result<Reply, ClientError>),
     /// An event that belongs to no call.
@@ -64,7 +64,7 @@ impl<C: Client> Wired<C> {
         &mut self,
         world: &mut World,
         input: ClientInput<C::Call>,
-        mut hear: impl FnMut(Said<C::Reply, C::Event>),
+        mut hear: impl FnMut(ClientNotification<C::Reply, C::Event>),
     ) -> Option<Instant> {
         let origin_ms = *self
             .origin_ms
@@ -79,8 +79,8 @@ impl<C: Client> Wired<C> {
         loop {
             match self.machine.poll_output() {
                 ClientOutput::Net(output) => self.carry_out(world, output),
-                ClientOutput::Reply(call, result) => hear(Said::Reply(call, result)),
-                ClientOutput::Event(event) => hear(Said::Event(event)),
+                ClientOutput::Reply(call, result) => hear(ClientNotification::Reply(call, result)),
+                ClientOutput::Event(event) => hear(ClientNotification::Event(event)),
                 ClientOutput::Wait(deadline) => return deadline.map(|at| shifted(at, -origin_ms)),
             }
         }

@@ -19,7 +19,7 @@ use tabmq_queues::{Event, Message};
 use tabmq_sim::{Latencies, World};
 
 use crate::client::{AmqpClient, Login, Received};
-use crate::host::{Heard, Host, ServerId};
+use crate::host::{Host, HostEvent, ServerId};
 use crate::kafka::{self, KafkaClient};
 
 /// The channel that `Harness::connect` opens, and that calls without a channel use.
@@ -491,25 +491,25 @@ impl Harness {
     fn handle_host_events(&mut self) {
         while let Some(host_event) = self.host.pop() {
             match host_event {
-                Heard::Bytes(socket, bytes) if !self.peers.contains_key(&socket) => {
+                HostEvent::Bytes(socket, bytes) if !self.peers.contains_key(&socket) => {
                     let (unread, _) = self.received.entry(socket).or_default();
                     unread.extend(bytes);
                 }
-                Heard::Closed(socket) if !self.peers.contains_key(&socket) => {
+                HostEvent::Closed(socket) if !self.peers.contains_key(&socket) => {
                     let (_, is_closed) = self.received.entry(socket).or_default();
                     *is_closed = true;
                 }
-                Heard::Bytes(socket, bytes) => {
+                HostEvent::Bytes(socket, bytes) => {
                     let peer = self.peer(socket);
                     peer.client.receive(bytes);
                     peer.received
                         .extend(std::iter::from_fn(|| peer.client.pop()));
                     self.flush(socket);
                 }
-                Heard::Closed(socket) => self.peer(socket).is_closed = true,
-                Heard::Response(call, response) => drop(self.responses.insert(call, response)),
-                Heard::State(id, state) => self.states.push((id, state)),
-                Heard::Event(_, event) => self.events.push(event),
+                HostEvent::Closed(socket) => self.peer(socket).is_closed = true,
+                HostEvent::Response(call, response) => drop(self.responses.insert(call, response)),
+                HostEvent::State(id, state) => self.states.push((id, state)),
+                HostEvent::Event(_, event) => self.events.push(event),
             }
         }
     }

@@ -25,7 +25,7 @@ pub struct ServerId(pub u32);
 
 /// An event that a host reports to its owner.
 #[derive(Debug, Clone)]
-pub enum Heard {
+pub enum HostEvent {
     /// Bytes have reached a client.
     Bytes(SocketId, Bytes),
     /// A client's socket was closed, or could not be opened.
@@ -83,7 +83,7 @@ pub struct Host {
     sockets: BTreeMap<SocketId, Socket>,
     transits: BTreeMap<(Instant, u64), (SocketId, Transit)>,
     requests: BTreeMap<CallId, ServerId>,
-    events: VecDeque<Heard>,
+    events: VecDeque<HostEvent>,
     next_socket: u32,
     next_number: u64,
 }
@@ -202,7 +202,7 @@ impl Host {
 
         let unanswered = self.requests.extract_if(.., |_, server| *server == id);
         self.events
-            .extend(unanswered.map(|(call, _)| Heard::Response(call, None)));
+            .extend(unanswered.map(|(call, _)| HostEvent::Response(call, None)));
     }
 
     /// Asks a server to commit what is left, and to end.
@@ -218,7 +218,7 @@ impl Host {
         }
     }
 
-    /// Switches `Heard::Event` on or off, also for later servers.
+    /// Switches `HostEvent::Event` on or off, also for later servers.
     pub fn set_tracing(&mut self, is_on: bool) {
         self.is_tracing = is_on;
         self.processes
@@ -252,7 +252,7 @@ impl Host {
     }
 
     /// Opens a socket to the newest server, or that of `route_to`. Bytes may be sent at once;
-    /// without a server, `Heard::Closed` follows.
+    /// without a server, `HostEvent::Closed` follows.
     pub fn connect(&mut self, now: Instant) -> SocketId {
         self.connect_to(now, ProtocolKind::Amqp)
     }
@@ -306,7 +306,7 @@ impl Host {
             self.push(server, Input::Closed(id));
         }
         if !socket.is_client_gone {
-            self.events.push_back(Heard::Closed(id));
+            self.events.push_back(HostEvent::Closed(id));
         }
     }
 
@@ -342,7 +342,7 @@ impl Host {
             .map_or(0, |socket| socket.unread + waiting(socket))
     }
 
-    /// Gives the server of `connect` a request of the management API. One `Heard::Response`
+    /// Gives the server of `connect` a request of the management API. One `HostEvent::Response`
     /// follows.
     pub fn request(&mut self, request: Request) -> CallId {
         self.next_number += 1;
@@ -351,7 +351,7 @@ impl Host {
             self.requests.insert(call, self.target);
             self.push(self.target, Input::Request(call, request));
         } else {
-            self.events.push_back(Heard::Response(call, None));
+            self.events.push_back(HostEvent::Response(call, None));
         }
         call
     }
@@ -398,7 +398,7 @@ impl Host {
     }
 
     /// Takes the next event.
-    pub fn pop(&mut self) -> Option<Heard> {
+    pub fn pop(&mut self) -> Option<HostEvent> {
         self.events.pop_front()
     }
 
@@ -431,10 +431,11 @@ impl Host {
                         self.requests.remove(&call).is_some(),
                         "{call:?} was answered twice"
                     );
-                    self.events.push_back(Heard::Response(call, Some(response)));
+                    self.events
+                        .push_back(HostEvent::Response(call, Some(response)));
                 }
-                Output::State(state) => self.events.push_back(Heard::State(id, state)),
-                Output::Event(event) => self.events.push_back(Heard::Event(id, event)),
+                Output::State(state) => self.events.push_back(HostEvent::State(id, state)),
+                Output::Event(event) => self.events.push_back(HostEvent::Event(id, event)),
                 Output::Kafka(_) | Output::Wait(_) => {}
             }
         }
@@ -541,12 +542,12 @@ impl Host {
                     self.push(server, Input::Written(id, bytes.len()));
                 }
                 self.events
-                    .extend(is_client_open.then_some(Heard::Bytes(id, bytes)));
+                    .extend(is_client_open.then_some(HostEvent::Bytes(id, bytes)));
             }
             (_, None) => {
                 self.sockets.remove(&id);
                 self.events
-                    .extend(is_client_open.then_some(Heard::Closed(id)));
+                    .extend(is_client_open.then_some(HostEvent::Closed(id)));
             }
         }
     }

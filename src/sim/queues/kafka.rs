@@ -11,7 +11,7 @@ use tabmq_client::{
 };
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
-use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
+use tabmq_sim::{ClientNotification, ToClient, Wired, World, wire_with_date};
 
 /// A client, with its results.
 #[derive(Clone)]
@@ -32,7 +32,7 @@ impl<C: Client> KafkaClient<C> {
 
     pub(crate) fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
         self.wake_at = self.wired.give(world, input, |notification| {
-            if let Said::Reply(call, result) = notification {
+            if let ClientNotification::Reply(call, result) = notification {
                 self.replies.push_back((call, result));
             }
         });

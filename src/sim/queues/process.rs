@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use tabmq_base::time::{Duration, Instant, Skew, Skewed};
 use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
 use tabmq_queue_server::{Input, Output, Peer, Server, SocketId, State, UnderTest};
-use tabmq_sim::{Said, ToClient, Wired, World, wire_with_date};
+use tabmq_sim::{ClientNotification, ToClient, Wired, World, wire_with_date};
 
 /// Adapts a queue server to the `Client` trait, so that `Wired` can connect it with the brokers.
 /// One call carries all inputs of a turn, and each output that is not for a broker becomes an
@@ -175,7 +175,7 @@ impl Process {
             },
         );
         self.wake_at = self.wired.give(world, inputs, |notification| {
-            if let Said::Event(output) = notification {
+            if let ClientNotification::Event(output) = notification {
                 if let Output::State(state) = &output {
                     self.state = state.clone();
                 }

@@ -1,5 +1,5 @@
 // Helpers for the tests of file formats.
-import { Reading } from '../../../www/js/formats/rows.js'
+import { RowReader } from '../../../www/js/formats/rows.js'
 
 /**
  * All rows of a file, and what else the reading found. skipped: the named lines of each cause.
@@ -8,7 +8,7 @@ import { Reading } from '../../../www/js/formats/rows.js'
  * @param {import('../../../www/js/formats/rows.js').Options} [options]
  */
 export async function read(name, content, options) {
-  const reading = new Reading(new File([/** @type {BlobPart} */ (content)], name), options)
+  const reading = new RowReader(new File([/** @type {BlobPart} */ (content)], name), options)
   const rows = []
   for await (const part of reading.parts()) for (const row of part.rows) rows.push(row)
   const skipped = Object.fromEntries(

@@ -1,7 +1,7 @@
 // JSON files become records whose values have the original text.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Reading } from '../../../www/js/formats/rows.js'
+import { RowReader } from '../../../www/js/formats/rows.js'
 import { read, refusal } from './files.mjs'
 
 test('numbers and the order of keys stay as the file has them', async () => {
@@ -69,7 +69,7 @@ test('a file of 86 MB is read to its end, a few rows at a time', async () => {
   assert.ok(file.size > 86_000_000)
   let count = 0
   let most = 0
-  for await (const { rows } of new Reading(file).parts()) {
+  for await (const { rows } of new RowReader(file).parts()) {
     count += rows.length
     most = Math.max(most, rows.length)
   }

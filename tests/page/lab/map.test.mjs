@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { addTexts, setLanguage } from '../../../www/js/i18n/index.js'
 import { systemsOf } from '../../../www/js/presets/systems.js'
 import { scriptOf } from '../../../www/js/setups/lab-script.js'
-import { Survey } from '../../../www/js/views/lab/survey.js'
+import { LabGraphBuilder } from '../../../www/js/views/lab/graph-builder.js'
 import { says, violations } from '../../support/page.mjs'
 import { now, open, overflows, reaches, scrub } from './tools.mjs'
 import { lab } from './wasm.mjs'
@@ -21,7 +21,7 @@ function play(commands) {
     const [clock, script, ledger] = ['clock', 'script', 'ledger'].map((name) => ask(name))
     const scene = ask('scene', { cells: 16 })
     const flights = ask('traffic', { about: ['records'], last: 48 })
-    const { graph, lost } = new Survey({ clock, script, ledger, scene, flights, marks: [] })
+    const { graph, lost } = new LabGraphBuilder({ clock, script, ledger, scene, flights, marks: [] })
     const edges = [...graph.edges.values()]
     const names = (some) => some.map(({ from, to }) => `${from.name}>${to.name}`).sort()
     const cards = [...graph.nodes.values()].map(({ id, status, figures, backlog, losses, folded }) => [

@@ -98,7 +98,7 @@ export class Table {
 
   /**
    * @param {import('./csv-layout.js').Layout} layout
-   * @param {import('./rows.js').Reading} reading
+   * @param {import('./rows.js').RowReader} reading
    */
   constructor(layout, reading) {
     this.#layout = layout

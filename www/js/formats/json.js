@@ -105,7 +105,7 @@ export class JsonValues {
   /**
    * @param {string | null} target the path of the list whose entries are the rows. '': the file's values are the rows.
    *   null: only find `lists` and `second`
-   * @param {import('./rows.js').Reading} reading
+   * @param {import('./rows.js').RowReader} reading
    */
   constructor(target, reading) {
     this.#target = target

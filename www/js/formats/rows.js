@@ -44,7 +44,7 @@ const HELD_BYTES = 96 << 20
  */
 
 /** One reading of a file. Its fields are complete when `parts` has ended. */
-export class Reading {
+export class RowReader {
   #file
   #options
 
@@ -114,7 +114,7 @@ export class Reading {
     const { sample } = await this.#sample()
     if (savedLayout(sample)) this.#syntax = 'table'
     else if (format || (/^\s*(\[\s*)?\{/.test(sample) && /"(offset|position)"/.test(sample))) {
-      const trial = new Reading(this.#file, { ...this.#options, format: 'json', list: '' })
+      const trial = new RowReader(this.#file, { ...this.#options, format: 'json', list: '' })
       try {
         for await (const { rows } of trial.#fileParts()) if (rows.length && savedRow(rows[0], false)) break
         this.#syntax = 'json'
@@ -129,7 +129,7 @@ export class Reading {
 
   /**
    * The rows of a saved file in the file's order, each with its place.
-   * @param {Reading} reading notes what is skipped
+   * @param {RowReader} reading notes what is skipped
    */
   async *#savedRows(reading) {
     reading.#syntax = this.#syntax
@@ -165,7 +165,7 @@ export class Reading {
           wanted.add(order[next + wanted.size])
         }
         held = new Map()
-        for await (const { rows } of this.#savedRows(new Reading(this.#file, this.#options)))
+        for await (const { rows } of this.#savedRows(new RowReader(this.#file, this.#options)))
           for (const { at, row } of rows) if (wanted.has(at)) held.set(at, row)
       }
       const rows = []

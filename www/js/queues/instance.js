@@ -190,7 +190,7 @@ export class QueueInstance extends Sender {
       awaitsKill: this.#owner.awaitsKill,
       decide: this.#owner.decide,
       report: this.#owner.report,
-      hindered: (error) => {
+      onSendError: (error) => {
         this.failure = error ? t('build.notProducing', { name, reason: explain(error) }) : ''
         if (error) warnOnce(this.failure)
       },

@@ -296,7 +296,7 @@ export class Ledger {
    * oldest count as vanished. That is undone for one that turns up later.
    * @param {import('./types.js').Topology | null} topology null while the broker doesn't answer
    */
-  look(topology) {
+  reconcile(topology) {
     this.#polls++
     for (const { message, delivery, key } of this.#completions.splice(0))
       if (this.#order.passed(message, delivery, key)) message.isReordered = true

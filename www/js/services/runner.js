@@ -675,7 +675,7 @@ export class Runner {
       () => null,
       (error) => error,
     )
-    if (!this.isEnded && this.#hasSendError !== (error !== null)) this.#adapter.hindered(error)
+    if (!this.isEnded && this.#hasSendError !== (error !== null)) this.#adapter.onSendError(error)
     this.#hasSendError = error !== null
     return error === null
   }

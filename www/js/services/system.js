@@ -4,7 +4,7 @@ import { app } from '../app.js'
 import { t } from '../i18n/index.js'
 import { confirm } from '../kit/dialog.js'
 import { toast } from '../kit/toasts.js'
-import { Accounts } from './accounts.js'
+import { LedgerUpdater } from './ledger-updater.js'
 import { checkService, inDeadCycle } from './check.js'
 import { LIMITS } from './checks.js'
 import { Handler, allowHandlers } from './handler.js'
@@ -72,7 +72,7 @@ export class System {
 
   /** @type {Map<string, Entry<Instance>>} */
   entries = new Map()
-  #accounts = new Accounts(() => this.registry.topology(this), { adopts: true })
+  #accounts = new LedgerUpdater(() => this.registry.topology(this), { adopts: true })
   /** @type {number | null} */
   #seed = null
   /** @type {import('./types.js').Experiment} */
@@ -312,12 +312,12 @@ export class System {
 
   /**
    * @param {number | null} [seed]
-   * @param {import('./types.js').Experiment & { adopts?: boolean }} [options] adopts: as for `Accounts`
+   * @param {import('./types.js').Experiment & { adopts?: boolean }} [options] adopts: as for `LedgerUpdater`
    */
   resetCounts(seed = null, options = {}) {
     this.#experiment = options
     this.#accounts.isEnded = true
-    this.#accounts = new Accounts(() => this.registry.topology(this), options)
+    this.#accounts = new LedgerUpdater(() => this.registry.topology(this), options)
     for (const entry of this.entries.values()) entry.tally = new Tally()
 
     if (seed === this.#seed) return

@@ -577,7 +577,7 @@ export interface Adapter
   /** Gets the attempts in which no handler runs, for handled.js. */
   attempted(call: Call, how: AttemptDetails): void
   /** Gets the error of a send, and null when one has succeeded again. */
-  hindered(error: unknown): void
+  onSendError(error: unknown): void
   /** A source has sent its `count`. */
   finished(): void
 }

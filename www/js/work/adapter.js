@@ -89,10 +89,10 @@ export class KafkaAdapter {
       (topic) => this.#partitionCounts.get(topic) ?? [],
     )
 
-    const hindered = (/** @type {unknown} */ error) => post({ type: 'hindered', error: error ? plain(error) : null })
+    const onSendError = (/** @type {unknown} */ error) => post({ type: 'hindered', error: error ? plain(error) : null })
     this.#relays = new Relays(this.#kafka, service, {
       send: (topic, records) => this.#send(topic, records),
-      hindered,
+      onSendError,
       refused: (reason) => post({ type: 'report', report: { type: 'refused', reason, origins: [] } }),
     })
 
@@ -109,7 +109,7 @@ export class KafkaAdapter {
         return new Promise((resolve) => this.#pendingDecisions.push(resolve))
       },
       report: (report) => post({ type: 'report', report }),
-      hindered,
+      onSendError,
       finished: () => post({ type: 'finished' }),
     })
   }

@@ -10,7 +10,7 @@ import { REFUSALS } from '../services/messages.js'
  * What the relays need from their instance.
  * @typedef {object} Owner
  * @property {(topic: string, records: Message[]) => Promise<unknown>} send
- * @property {(error: unknown) => void} hindered
+ * @property {(error: unknown) => void} onSendError
  * @property {(reason: string) => void} refused
  */
 
@@ -195,7 +195,7 @@ export class Relays {
 
   /** @param {unknown} error null after a success */
   #reportError(error) {
-    if (!this.#isEnded && (error || this.#hasError)) this.#owner.hindered(error)
+    if (!this.#isEnded && (error || this.#hasError)) this.#owner.onSendError(error)
     this.#hasError = Boolean(error)
   }
 }

@@ -13,7 +13,7 @@ import { ClientPorts } from './client-ports.js'
 import { DropLog } from './drop-log.js'
 import { progressOf } from './load-progress.js'
 import { SharedJournalLink } from './sharing.js'
-import { TestHooks } from './testing.js'
+import { TestHooks } from './test-hooks.js'
 
 /** The longest delay of a timer. It must have a limit, because timers of more than 2^31 ms fire at once. */
 const WAIT_MS_MAX = 60000

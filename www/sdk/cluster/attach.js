@@ -1,11 +1,11 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/ports/kafka/gate.js); this page tells it which to open, and passes its connections to the brokers.
 import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded, consecutivePorts } from '../base/index.js'
-import { Listening, dial, relay } from '../net/index.js'
+import { ListenerPorts, dial, relay } from '../net/index.js'
 
 /**
  * Opens a port for each broker. Resolves when all are open.
- * @param {import('../net/listeners.js').Door} door
+ * @param {import('../net/listeners.js').ListenerBackend} door
  * @param {string} url that the command has printed
  * @param {(reason: unknown) => void} detached is called when the command, or the connection with it, has ended
  *   after that
@@ -84,9 +84,9 @@ export async function attach(door, url, detached) {
   /**
    * @param {number} id
    * @param {import('../net/listeners.js').Connect} connect
-   * @returns {import('../net/listeners.js').BrokerGate}
+   * @returns {import('../net/listeners.js').BrokerPortHandle}
    */
-  function newGate(id, connect) {
+  function newBrokerPort(id, connect) {
     connects.set(id, connect)
     const gate = {
       port: 0,
@@ -108,7 +108,7 @@ export async function attach(door, url, detached) {
   }
 
   const plan = { host: hello.host, portOf: consecutivePorts(hello.port), advertisedOf: () => ({}) }
-  const listening = new Listening(door, plan, newGate)
+  const listening = new ListenerPorts(door, plan, newBrokerPort)
   const over = () => hangUp(door.closed.reason)
   door.closed.addEventListener('abort', over)
   try {

@@ -10,7 +10,7 @@ import { Catalog } from './catalog.js'
 import { watchCatalog } from './catalog-watch.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 import { Decommission } from './decommission.js'
-import { DataReset } from './emptying.js'
+import { DataReset } from './data-reset.js'
 import { ExternalListener } from './external-listener.js'
 import { checkLink } from './links.js'
 import { Faults } from './faults.js'
@@ -398,10 +398,10 @@ export class Cluster {
 
   /**
    * Deletes all records and messages, and keeps everything else.
-   * @param {import('./emptying.js').QueueServer} queues
+   * @param {import('./data-reset.js').QueueServer} queues
    */
   empty(queues) {
-    /** @type {import('./emptying.js').Parts} */
+    /** @type {import('./data-reset.js').Parts} */
     const parts = {
       logs: this.logs,
       admin: (this.#resetAdmin ??= this.#admin('tabmq-reset')),

@@ -35,7 +35,7 @@ export class ExternalListener {
    * @param {import('../events/feed.js').Feed} feed
    * @param {AbortSignal} closed
    * @param {LoadQueues} loadQueues
-   * @param {import('../net/listeners.js').Door['config']} config
+   * @param {import('../net/listeners.js').ListenerBackend['config']} config
    */
   constructor(workers, feed, closed, loadQueues, config = () => ({})) {
     this.#config = config
@@ -79,7 +79,7 @@ export class ExternalListener {
 
   /**
    * What a listener needs of this cluster.
-   * @returns {import('../net/listeners.js').Door}
+   * @returns {import('../net/listeners.js').ListenerBackend}
    */
   get #door() {
     if (this.#listening)

@@ -511,7 +511,7 @@ export class Workers {
     this.#broadcast('held', { type: 'holdClients', except, isUnbounded: isHeld && isUnbounded })
   }
 
-  /** @type {import('../net/listeners.js').Door['addAcceptor']} */
+  /** @type {import('../net/listeners.js').ListenerBackend['addAcceptor']} */
   addAcceptor(id, port) {
     const worker = this.#workers.get(id)
     if (worker) worker.postMessage({ type: 'addAcceptor' }, [port])

@@ -1,7 +1,7 @@
 // The transports for Kafka's protocol: MessagePorts, sockets, and the WebSocket between a page and `npx tabmq`.
 export { clientPort } from './client-port.js'
 export { PortSocket } from './kafkajs-socket.js'
-export { Listening, isDown } from './listeners.js'
+export { ListenerPorts, isDown } from './listeners.js'
 export { queuesOver, serveAttached } from './queue-tunnel.js'
 export {
   AHEAD_BYTES,
@@ -16,4 +16,4 @@ export {
   relay,
   shortened,
 } from './tunnel.js'
-export { FarPort } from './websocket-port.js'
+export { WebSocketPort } from './websocket-port.js'

@@ -10,11 +10,11 @@ const PORT_WAIT_MS = 2000
 
 /**
  * What a listener needs of a cluster.
- * @typedef {Object} Door
+ * @typedef {Object} ListenerBackend
  * @property {() => import('../events/model.js').Broker[]} brokers
  * @property {(id: number) => boolean} isSilent true for a broker that was killed silently
  * @property {(listener: (event: any) => void) => () => void} watch
- * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of Gate
+ * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of BrokerPort
  * @property {(id: number, port: MessagePort) => void} addAcceptor gives a broker its end of an acceptor
  *   (node/ports/acceptors.js), now or when it starts
  * @property {(ports: [number, number][], hosts: [number, string][], listener?: number) => void} advertise tells the
@@ -29,10 +29,10 @@ const PORT_WAIT_MS = 2000
 /**
  * A broker's port. `port`: its number, also while it is closed.
  * @typedef {{ port: number, readonly isOpen: boolean, open: (port: number, patience?: number) => Promise<void>,
- *   shut: () => void }} BrokerGate
+ *   shut: () => void }} BrokerPortHandle
  */
 
-/** @typedef {(client: string, reached: string) => MessagePort} Connect as in Gate */
+/** @typedef {(client: string, reached: string) => MessagePort} Connect as in BrokerPort */
 
 /**
  * What a broker tells clients in place of its own host and port.
@@ -53,15 +53,15 @@ const PORT_WAIT_MS = 2000
  */
 
 /** The ports of one listener. */
-export class Listening {
+export class ListenerPorts {
   #door
   #plan
-  #newGate
+  #newBrokerPort
   #end = () => {}
 
   /**
    * By broker.
-   * @type {Map<number, BrokerGate>}
+   * @type {Map<number, BrokerPortHandle>}
    */
   #gates = new Map()
 
@@ -78,14 +78,14 @@ export class Listening {
   urls = {}
 
   /**
-   * @param {Door} door
+   * @param {ListenerBackend} door
    * @param {Plan} plan
-   * @param {(id: number, connect: Connect) => BrokerGate} newGate makes the gate of broker `id`
+   * @param {(id: number, connect: Connect) => BrokerPortHandle} newBrokerPort makes the gate of broker `id`
    */
-  constructor(door, plan, newGate) {
+  constructor(door, plan, newBrokerPort) {
     this.#door = door
     this.#plan = plan
-    this.#newGate = newGate
+    this.#newBrokerPort = newBrokerPort
   }
 
   /** Opens the ports of all brokers, or none. */
@@ -168,7 +168,7 @@ export class Listening {
     this.#opening.set(id, opening)
   }
 
-  /** @param {BrokerGate} gate */
+  /** @param {BrokerPortHandle} gate */
   async #reopen(gate) {
     try {
       await gate.open(gate.port, PORT_WAIT_MS)
@@ -191,7 +191,7 @@ export class Listening {
 
   /** @param {number} id */
   #add(id) {
-    const gate = this.#newGate(id, (client, reached) => this.#door.accept(id, client, reached))
+    const gate = this.#newBrokerPort(id, (client, reached) => this.#door.accept(id, client, reached))
     this.#gates.set(id, gate)
     return gate
   }

@@ -66,7 +66,7 @@ const encoded = (value) => new TextEncoder().encode(JSON.stringify(value)).buffe
 
 /**
  * The text of a connection, up to its end or to `length` bytes. Rejects if it ends without a byte.
- * @param {import('./tunnel.js').Line} line
+ * @param {import('./tunnel.js').TunnelConnection} line
  * @returns {Promise<string>}
  */
 function textOf(line, length = Infinity) {

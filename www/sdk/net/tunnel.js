@@ -39,7 +39,7 @@ const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the
 
 /**
  * One connection inside a tunnel, with the part of a MessagePort's interface that its users need.
- * @typedef {object} Line
+ * @typedef {object} TunnelConnection
  * @property {((event: { data: any }) => void) | null} onmessage
  * @property {(data: any) => void} postMessage
  * @property {() => void} close
@@ -53,7 +53,7 @@ export class Tunnel {
 
   /**
    * By number.
-   * @type {Map<number, Line>}
+   * @type {Map<number, TunnelConnection>}
    */
   #lines = new Map()
 
@@ -109,11 +109,11 @@ export class Tunnel {
   /**
    * This end of a connection that the other end has opened.
    * @param {number} id
-   * @returns {Line}
+   * @returns {TunnelConnection}
    */
   line(id) {
     if (this.#lines.has(id)) throw new Error(`connection ${id} is open already`)
-    /** @type {Line} */
+    /** @type {TunnelConnection} */
     const line = {
       onmessage: null,
       postMessage: (data) => {
@@ -180,7 +180,7 @@ export class Tunnel {
 
 /**
  * Passes everything between a connection and a MessagePort, until one of them is closed.
- * @param {Line} line
+ * @param {TunnelConnection} line
  * @param {MessagePort} port
  */
 export function relay(line, port) {

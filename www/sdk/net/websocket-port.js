@@ -8,7 +8,7 @@ import { relay } from './tunnel.js'
 const CONNECTIONS_MAX = 10000
 
 /** A stand-in for a MessagePort whose other end is across a WebSocket. */
-export class FarPort {
+export class WebSocketPort {
   #tunnel
   #hangUp
   /** @type {((event: { data: any, ports: any[] }) => void) | null} */
@@ -37,7 +37,7 @@ export class FarPort {
    * Call this with what the other end's `postMessage` has said.
    * @param {{ id?: number, message: any }} said
    */
-  heard({ id, message }) {
+  handleMessage({ id, message }) {
     const ports = []
     if (id !== undefined) {
       if (this.#tunnel.size >= CONNECTIONS_MAX)

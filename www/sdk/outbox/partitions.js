@@ -23,7 +23,7 @@ const EARLIEST = '-2'
  * @typedef {Object} Parts
  * @property {import('../kafka/admin/admin.js').Admin} admin
  * @property {import('../kafka/consumer/consumer.js').Consumer} consumer
- * @property {import('./keeping.js').RetentionGuard} keeping
+ * @property {import('./retention-guard.js').RetentionGuard} keeping
  * @property {import('./hold.js').Hold} hold
  * @property {string} topic
  * @property {import('../kafka/common/logger.js').Logger} log

@@ -179,9 +179,9 @@ export function hangUp(port) {
 
 /**
  * Listens on TCP ports, in Node.
- * @param {import('../net/listeners.js').Door} _door
+ * @param {import('../net/listeners.js').ListenerBackend} _door
  * @param {any} _options
- * @returns {Promise<import('../net/listeners.js').Listening>}
+ * @returns {Promise<import('../net/listeners.js').ListenerPorts>}
  */
 export async function listen(_door, _options) {
   throw new KafkaJSNonRetriableError('A page cannot listen on a TCP port: listen works in Node only')

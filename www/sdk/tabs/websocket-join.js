@@ -3,7 +3,7 @@
 // are gone.
 import { KafkaJSConnectionError, KafkaJSNonRetriableError, because, coded } from '../base/index.js'
 import { closingForMany, openModule, within } from '../platform/index.js'
-import { COMMAND_ENDED, FarPort, dial } from '../net/index.js'
+import { COMMAND_ENDED, WebSocketPort, dial } from '../net/index.js'
 import { hostOf } from './client-hosts.js'
 import { Joined } from './joined-cluster.js'
 
@@ -61,19 +61,19 @@ export class WebSocketJoin {
   /** @param {string} url */
   async open(url) {
     this.module = await openModule()
-    /** @type {FarPort} */
+    /** @type {WebSocketPort} */
     let port
     const { tunnel, hello, hangUp } = await dial(
       'ui',
       url,
-      (message) => port.heard(message),
+      (message) => port.handleMessage(message),
       (reason) => {
         if (reason !== COMMAND_ENDED)
           this.#why = coded('disconnected', 'npx tabmq has disconnected this page: {cause}', { cause: reason })
         this.#joined?.end('gone')
       },
     )
-    port = new FarPort(tunnel, () => hangUp('closed on the page'))
+    port = new WebSocketPort(tunnel, () => hangUp('closed on the page'))
     tunnel.say({})
     this.host = hostOf(hello.tab)
     this.restartKey = hello.restartKey ?? ''

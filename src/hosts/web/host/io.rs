@@ -17,8 +17,8 @@ use tabmq_broker::Input;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_replica::Space;
 use tabmq_storage::Storage;
-use tabmq_storage::journal::Due;
 use tabmq_storage::scheduler::{Run, Scheduler};
+use tabmq_storage::wal::Due;
 
 use super::Inner;
 use super::page::Fence;

@@ -1,4 +1,4 @@
-//! Small entries of the journal that are stored *inline*: as the value of their transaction's turn
+//! Small entries of the write-ahead log that are stored *inline*: as the value of their transaction's turn
 //! (see `turns`). A transaction of one request takes a quarter less time than one of two.
 //!
 //! The inline entries are always the newest. Whoever deletes their turns puts them into the
@@ -15,7 +15,7 @@ use tabmq_log::io::Chunk;
 use tabmq_storage::bundle;
 use tabmq_storage::change::size_of;
 use tabmq_storage::database::Commit;
-use tabmq_storage::journal::ENTRIES;
+use tabmq_storage::wal::ENTRIES;
 
 use super::connection::store_in;
 use super::listing::Record;
@@ -57,7 +57,7 @@ impl Inline {
         self.0.borrow_mut().push(entry.clone());
     }
 
-    /// Puts all entries into the journal's store. Call `clear` when that is committed.
+    /// Puts all entries into the write-ahead log's store. Call `clear` when that is committed.
     pub fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         put_bundle(transaction, &self.0.borrow())
     }
@@ -76,17 +76,17 @@ pub struct InheritedEntries {
 impl InheritedEntries {
     /// `turns`: the range of all turns in the store `meta`.
     pub fn ask(meta: &IdbObjectStore, turns: &JsValue) -> Result<InheritedEntries, JsValue> {
-        let journal = store_in(&meta.transaction(), JOURNAL)?;
+        let wal = store_in(&meta.transaction(), JOURNAL)?;
         Ok(InheritedEntries {
             values: meta.get_all_with_key(turns)?,
-            last_row: journal.open_key_cursor_with_range_and_direction(
+            last_row: wal.open_key_cursor_with_range_and_direction(
                 &JsValue::NULL,
                 IdbCursorDirection::Prev,
             )?,
         })
     }
 
-    /// Puts them into the journal's store, once the requests have their results.
+    /// Puts them into the write-ahead log's store, once the requests have their results.
     pub fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         let cursor = self.last_row.result()?;
         let last = if cursor.is_null() {

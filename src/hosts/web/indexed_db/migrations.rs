@@ -17,7 +17,7 @@ pub const SEGMENTS: &str = "segments";
 /// Runs of whole record batches, by log and base offset.
 pub const CHUNKS: &str = "chunks";
 
-/// The entries of the journal, with keys like those of chunks.
+/// The entries of the write-ahead log, with keys like those of chunks.
 pub const JOURNAL: &str = "journal";
 
 /// The stores of the current version.
@@ -71,13 +71,13 @@ fn to_4(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// Creates the journal's store. From here on a row of chunks may be a bundle, and a segment row may
+/// Creates the write-ahead log's store. From here on a row of chunks may be a bundle, and a segment row may
 /// have a checkpoint.
 fn to_5(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     database.create_object_store(JOURNAL).map(drop)
 }
 
-/// From here on a turn may have an entry of the journal as its value, and a row of the journal may
+/// From here on a turn may have an entry of the write-ahead log as its value, and a row of the write-ahead log may
 /// be a bundle of entries.
 fn to_6(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())

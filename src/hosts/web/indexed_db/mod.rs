@@ -6,7 +6,7 @@
 //! segments  [log, base]      Uint8Array: one row per segment
 //! chunks    see `rows`       Uint8Array: a run of whole record batches, a piece of it, or a
 //!                            bundle of such chunks
-//! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), a piece of
+//! journal   as for chunks    Uint8Array: an entry of the write-ahead log (`storage::wal`), a piece of
 //!                            it, or a bundle of entries
 //! ```
 //!
@@ -43,8 +43,8 @@ use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::change::{Change, NONE};
 use tabmq_storage::database::{Commit, Database, Read};
-use tabmq_storage::journal::{Due, ENTRIES, Journal, with_entries_of};
 use tabmq_storage::space::{Remedy, Space};
+use tabmq_storage::wal::{Due, ENTRIES, WriteAheadLog, with_entries_of};
 use tabmq_storage::{Inventory, Storage};
 
 use connection::{Connection, delete_database};
@@ -71,7 +71,7 @@ const RECLAIM_WAIT_MS: u32 = 30;
 pub struct IndexedDb {
     name: String,
     stores: Stores,
-    journal: Journal,
+    wal: WriteAheadLog,
     /// Logs whose last write failed. They refuse appends until a truncation succeeds.
     poisoned: RefCell<SortedSet<LogId>>,
     /// Space that is set aside, and released when the quota is reached: see `reserve`.
@@ -112,7 +112,7 @@ impl Storage for IndexedDb {
 
     async fn inventory(&self) -> Result<Inventory, IoError> {
         let mut inventory = self.stores.inventory().await?;
-        self.journal.complete(&self.stores, &mut inventory).await?;
+        self.wal.complete(&self.stores, &mut inventory).await?;
         self.stores.add_logs_without_rows(&mut inventory).await?;
         Ok(inventory)
     }
@@ -125,7 +125,7 @@ impl IndexedDb {
             name: name.to_owned(),
             stores: Stores::new(Connection::open(name).await?),
             // A file can be lost, and an entry has the records of many logs.
-            journal: with_entries_of(rows::FILELESS_BYTES_MAX),
+            wal: with_entries_of(rows::FILELESS_BYTES_MAX),
             poisoned: RefCell::default(),
             reserve: None,
             space: Cell::default(),
@@ -295,22 +295,22 @@ impl IndexedDb {
         self.stores.unreadable.end_opening(opened);
     }
 
-    /// See `Journal::take_damaged`.
+    /// See `WriteAheadLog::take_damaged`.
     pub(crate) fn take_damaged_entries(&self) -> Vec<(tabmq_base::types::Offset, usize)> {
-        self.journal.take_damaged()
+        self.wal.take_damaged()
     }
 
     /// How soon `move_some` is needed. The reserve must be able to cover a flush that the quota
     /// interrupts. While the storage is full, a flush is due only if it frees space.
     pub fn due(&self) -> Due {
         match self.is_full() {
-            false => self.journal.due_within(
+            false => self.wal.due_within(
                 self.reserve
                     .as_ref()
                     .and_then(Reserve::size)
                     .unwrap_or(usize::MAX),
             ),
-            true if self.journal.frees_space() => Due::Soon,
+            true if self.wal.frees_space() => Due::Soon,
             true => Due::Never,
         }
     }
@@ -324,7 +324,7 @@ impl IndexedDb {
     async fn move_step(&self) -> Result<(), IoError> {
         if !self.stores.inline.is_empty() {
             // A step deletes entries by their rows, and reads the rows if it fails, so inline
-            // entries need rows first. Any change of the journal's store gives them rows, even this
+            // entries need rows first. Any change of the write-ahead log's store gives them rows, even this
             // empty deletion.
             let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
             self.stores
@@ -335,7 +335,7 @@ impl IndexedDb {
                 .await?;
         }
 
-        let moved = self.journal.step(&self.stores).await;
+        let moved = self.wal.step(&self.stores).await;
         if moved == Ok(true) && self.is_full() {
             self.reclaiming.remember_log(ENTRIES);
             self.reclaim().await;
@@ -345,16 +345,13 @@ impl IndexedDb {
 
     /// True if `merge_some` has something to do.
     pub fn may_merge(&self) -> bool {
-        !self.is_full() && self.journal.may_merge()
+        !self.is_full() && self.wal.may_merge()
     }
 
     /// Merges the chunks of a closed segment into one large row. False if that has failed. Don't
     /// call it while operations are under way.
     pub async fn merge_some(&self) -> bool {
-        self.journal
-            .merge(&StrictStores(&self.stores))
-            .await
-            .is_ok()
+        self.wal.merge(&StrictStores(&self.stores)).await.is_ok()
     }
 
     /// Writes consecutive operations in one transaction, and repeats it while room can be made.
@@ -409,12 +406,12 @@ impl IndexedDb {
     async fn write(&self, ops: &[&IoOp]) -> Result<(), IoError> {
         // A damaged entry must be removed before new writes, even if that spends the reserve. Once
         // the reserve is spent, only metadata and deletions are accepted, and they must not wait.
-        while self.journal.has_damaged() && self.space.get() != Space::AllSpent {
+        while self.wal.has_damaged() && self.space.get() != Space::AllSpent {
             self.move_step().await?;
         }
         match &self.reserve {
             Some(reserve) if !reserve.has_room_for(ops).await => Err(IoError::QuotaExceeded),
-            _ => self.journal.write(&self.stores, ops).await,
+            _ => self.wal.write(&self.stores, ops).await,
         }
     }
 
@@ -466,7 +463,7 @@ impl IndexedDb {
         }
 
         let mut found = self
-            .journal
+            .wal
             .read(&self.stores, &reads)
             .await
             .map(Vec::into_iter);

@@ -26,7 +26,7 @@ use web_sys::IdbTransaction;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::LogId;
 use tabmq_log::io::{IoError, IoOp};
-use tabmq_storage::journal::ENTRIES;
+use tabmq_storage::wal::ENTRIES;
 
 use super::connection::{Connection, Mode, delete_database, open_without_logs, thrown};
 use super::migrations::{CHUNKS, JOURNAL, SEGMENTS};

@@ -21,7 +21,7 @@ use web_sys::IdbObjectStore;
 
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
-use tabmq_storage::journal::ENTRIES;
+use tabmq_storage::wal::ENTRIES;
 
 use super::connection::io_error;
 use super::garbage;

@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! store   key                     value
-//! meta    [epoch, life, turn]     null, or a Uint8Array: an entry of the journal (see `inline`)
+//! meta    [epoch, life, turn]     null, or a Uint8Array: an entry of the write-ahead log (see `inline`)
 //! ```
 //!
 //! `epoch` is the number of the cluster's owner (`beginOwnership`). A *life* lasts from one opening

@@ -30,7 +30,7 @@ pub struct ReplicaStatus {
 /// A fingerprint of a replica's state. It changes whenever the state does, and is cheap to compute
 /// and to compare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Glance {
+pub struct ReplicaFingerprint {
     leads: bool,
     leader_epoch: LeaderEpoch,
     partition_epoch: PartitionEpoch,
@@ -62,10 +62,10 @@ impl ReplicaStatus {
     }
 }
 
-impl Glance {
+impl ReplicaFingerprint {
     /// The fingerprint of a replica's current state.
     pub(crate) fn at(partition: &Partition) -> Self {
-        Glance {
+        ReplicaFingerprint {
             leads: partition.leading().is_some(),
             leader_epoch: partition.leader_epoch,
             partition_epoch: partition.partition_epoch,

@@ -7,7 +7,7 @@
 //! 4   CRC-32C of both
 //!     the body. Either:
 //!       1   0
-//!           changes of logs, as in `journal/entry.rs`, with extents for chunks
+//!           changes of logs, as in `wal/entry.rs`, with extents for chunks
 //!     or:
 //!       1   1
 //!       4   size of the key
@@ -24,8 +24,8 @@ use super::extent::Extent;
 use super::files::{FileId, Files, check_size};
 use crate::SyncStorage;
 use crate::change::Change;
-use crate::journal::entry;
 use crate::memory::MemoryStorage;
+use crate::wal::entry;
 use tabmq_base::sorted::SortedMap;
 use tabmq_log::io::{IoError, IoOp};
 use tabmq_protocol::checksum::crc32c;

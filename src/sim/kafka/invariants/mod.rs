@@ -45,7 +45,7 @@ use tabmq_coordinator::share::schema::ShareRecord;
 use tabmq_log::{PartitionLog, ReadOutcome};
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::Record;
-use tabmq_replica::{Glance, ReplicaStatus};
+use tabmq_replica::{ReplicaFingerprint, ReplicaStatus};
 
 use super::history::{BatchMark, History};
 use super::storage::FaultyStorage;
@@ -159,7 +159,7 @@ struct BrokerLogs {
     incarnation: u64,
     quorum: Option<MetadataLogState>,
     /// In the order of their log ids.
-    replicas: Vec<(LogId, Glance)>,
+    replicas: Vec<(LogId, ReplicaFingerprint)>,
 }
 
 /// A summary of a broker's metadata log, which differs after any change of that log.
@@ -282,7 +282,7 @@ impl Checker {
         &mut self,
         world: &World,
         id: BrokerId,
-        seen: &mut Vec<(LogId, Glance)>,
+        seen: &mut Vec<(LogId, ReplicaFingerprint)>,
     ) -> Checked {
         let Some(broker) = world.broker(id) else {
             return Ok(());
@@ -296,7 +296,7 @@ impl Checker {
             .eq(seen.iter().map(|(log, _)| *log))
         {
             self.forget_removed(id, broker);
-            let previous: BTreeMap<LogId, Glance> = seen.drain(..).collect();
+            let previous: BTreeMap<LogId, ReplicaFingerprint> = seen.drain(..).collect();
             for (log, tp, snapshot) in replicas.glances() {
                 if previous.get(&log) != Some(&snapshot) {
                     self.check_replica(world, id, tp)?;

@@ -21,7 +21,7 @@ use super::servers::{self, Servers};
 use super::workload::Workload;
 use super::{amqp1, jms};
 use crate::kafka::{self, KafkaClient};
-use crate::{Heard, Host};
+use crate::{Host, HostEvent};
 
 /// Each phase without faults ends within this time.
 const PHASE_MAX: Duration = Duration::from_secs(40);
@@ -431,7 +431,7 @@ impl<'a> Run<'a> {
     fn hear(&mut self) {
         while let Some(host_event) = self.host.pop() {
             match host_event {
-                Heard::Bytes(socket, bytes) => {
+                HostEvent::Bytes(socket, bytes) => {
                     let checksum = u64::from(tabmq_protocol::checksum::crc32c(&bytes));
                     self.digest = (self.digest ^ checksum)
                         .wrapping_mul(0x0000_0100_0000_01b3)
@@ -450,17 +450,17 @@ impl<'a> Run<'a> {
                     );
                     self.workload.receive(socket, bytes, &mut self.host);
                 }
-                Heard::Closed(socket) => {
+                HostEvent::Closed(socket) => {
                     self.jms
                         .hear(socket, None, &mut self.host, &mut self.workload.checker);
                     self.amqp1
                         .hear(socket, None, &mut self.host, &mut self.workload.checker);
                     self.workload.closed(socket);
                 }
-                Heard::State(id, state) => {
+                HostEvent::State(id, state) => {
                     self.servers.changed(id, &state, &mut self.workload.checker)
                 }
-                Heard::Response(..) | Heard::Event(..) => {}
+                HostEvent::Response(..) | HostEvent::Event(..) => {}
             }
         }
         self.workload.gather();

@@ -26,7 +26,7 @@ export function folderWith(t, files) {
  * The plan for the files `read`, with its warnings, its configs as an object, and its topics as in `--topic`.
  * @param {import('node:test').TestContext} t
  * @param {Record<string, string | object>} files
- * @param {Partial<import('../../../../www/sdk/node/config/plan.js').Given> & { read?: string[] }} [given]
+ * @param {Partial<import('../../../../www/sdk/node/config/plan.js').PlanOptions> & { read?: string[] }} [given]
  */
 export function planned(t, files, { read = Object.keys(files).slice(0, 1), ...given } = {}) {
   const folder = folderWith(t, files)

@@ -6,7 +6,7 @@ import { Listing } from '../../../../www/js/views/records/listing.js'
 import { Merger } from '../../../../www/js/views/records/merge.js'
 import { seeded } from '../../../support/seeded.mjs'
 
-/** @typedef {import('../../../../www/js/views/records/merge.js').Stamped} Stamped */
+/** @typedef {import('../../../../www/js/views/records/merge.js').TimedPosition} TimedPosition */
 
 /** A topic as brokers serve it. It counts the requests. */
 class Topic {

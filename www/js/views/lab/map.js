@@ -7,7 +7,7 @@ import { cards, drawing } from '../map/cards.js'
 import { Layouts } from '../map/layout.js'
 import { finding, linesOf } from '../map/words.js'
 import { Part } from './part.js'
-import { Survey } from './survey.js'
+import { LabGraphBuilder } from './graph-builder.js'
 
 useStyles('../map/map.css', import.meta.url)
 await Promise.all([addTexts('map'), addTexts('lab-setup'), stylesReady()])
@@ -55,7 +55,7 @@ class LabMap extends Part {
     const { session, run } = this
     if (!run) return ''
     this.#ledger = run.snapshot.ledger
-    const { graph, parts, lost } = new Survey(run.snapshot)
+    const { graph, parts, lost } = new LabGraphBuilder(run.snapshot)
     const all = [...graph.nodes.values()]
     const isLinked = (/** @type {Node} */ { ins, outs, kind }) => kind === 'service' || ins.length + outs.length > 0
     const nodes = all.filter(isLinked)

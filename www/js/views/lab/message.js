@@ -71,7 +71,7 @@ async function ofLog(session, id) {
   const { record, facts } = await session.ask({ trace: { record: id } })
   if (!record) return null
   const { producer, number, key, content, hash, place, fate } = record
-  // As the Lab's producers write it (lab/src/actors/outlet.rs).
+  // As the Lab's producers write it (lab/src/actors/writer.rs).
   const value = producer && { plain: `${producer} #${number}`, poison: 'poison', tombstone: null }[content]
   const isHashed = producer && key !== null && place
   return {

@@ -10,7 +10,7 @@ import { app } from '../../app.js'
 import { host } from '../../host.js'
 import { bytes, explain, lang, number, t } from '../../i18n/index.js'
 import { EncodingError } from '../../formats/encoding.js'
-import { Reading } from '../../formats/rows.js'
+import { RowReader } from '../../formats/rows.js'
 import { checkSize, unpackInSteps } from '../../../sdk/archive.js'
 import { ensureTopic } from '../../work/services.js'
 import { commandsOf } from '../../commands/index.js'
@@ -41,7 +41,7 @@ const FORMATS = ['table', 'json', 'lines', 'saved']
  * @typedef {object} Checked
  * @property {File} file
  * @property {Options} options what the user has chosen
- * @property {Reading} reading
+ * @property {RowReader} reading
  * @property {Row[]} first the rows of the preview
  * @property {Set<string>} columns
  * @property {number} count of the records; 0 while the file is checked, and after an error
@@ -192,7 +192,7 @@ class FromFile extends View {
     this.job.dismiss()
     this.filled = ''
     return this.job.run(t('produce.checking', { name }), async ({ signal, progress }) => {
-      const reading = new Reading(file, { ...options, signal })
+      const reading = new RowReader(file, { ...options, signal })
       /** @type {Checked} */
       const checked = { file, options, reading, first: [], columns: new Set(), count: 0, partitions: 0 }
       if (this.checked) this.checked = { ...this.checked, options, count: 0, error: null }
@@ -251,7 +251,7 @@ class FromFile extends View {
           return { ...content, ...(isPlaced && { partition: partition % count }), ...(keepsTimes && { timestamp }) }
         }
         app.store.selectedTopic = topic
-        for await (const { rows } of new Reading(file, { ...options, signal }).parts()) {
+        for await (const { rows } of new RowReader(file, { ...options, signal }).parts()) {
           for (const messages of batchesOf(rows, messageOf)) {
             signal.throwIfAborted()
             await this.producer.send({ topic, acks: -1, messages })

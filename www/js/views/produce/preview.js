@@ -57,7 +57,7 @@ export function header(columns) {
   </div>`
 }
 
-/** @param {import('../../formats/rows.js').Reading} reading */
+/** @param {import('../../formats/rows.js').RowReader} reading */
 export const skipped = (reading) =>
   [...reading.skipped].map(([cause, { count, first }]) => {
     const more = count > first.length ? '…' : ''

@@ -5,7 +5,7 @@ import { Merger, from, sample, sizeOf } from './merge.js'
 /**
  * @typedef {import('./merge.js').Range} Range
  * @typedef {import('./merge.js').RecordPosition} RecordPosition
- * @typedef {import('./merge.js').Stamped} Stamped
+ * @typedef {import('./merge.js').TimedPosition} TimedPosition
  */
 /**
  * @template T
@@ -25,8 +25,8 @@ const READ_MAX = 400
 const SCREEN_ROWS = 40
 
 /**
- * @template {Stamped} R
- * @template {Stamped} T
+ * @template {TimedPosition} R
+ * @template {TimedPosition} T
  */
 export class Listing {
   #log

@@ -10,11 +10,11 @@
  * @property {number} partition
  * @property {number} offset
  *
- * @typedef {RecordPosition & { timestamp: number }} Stamped
+ * @typedef {RecordPosition & { timestamp: number }} TimedPosition
  */
 /**
  * A topic's records.
- * @template {Stamped} [R=Stamped]
+ * @template {TimedPosition} [R=TimedPosition]
  * @typedef {object} Log
  * @property {(partition: number, offset: number) => Promise<{ rows: R[], to: number }>} piece all records from `offset`
  *   up to a later offset `to`; it may begin with earlier ones
@@ -161,7 +161,7 @@ async function split(log, ranges, rank) {
   return byCount((passed) => Math.round(passed * share))
 }
 
-/** @template {Stamped} R */
+/** @template {TimedPosition} R */
 export class Merger {
   #log
   #records

@@ -172,7 +172,7 @@ class Pipes {
 
   /**
    * Connects a page's client to a broker.
-   * @param {import('../../net/tunnel.js').Line} line
+   * @param {import('../../net/tunnel.js').TunnelConnection} line
    * @param {{ host: string, port: number, hasLogin?: boolean }} wanted hasLogin: the page logs in by itself
    * @param {(reason: string | null, isLoginRefused?: true) => void} tell the page, as in `Route`
    */

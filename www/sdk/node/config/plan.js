@@ -29,7 +29,7 @@ const BROKERS_MAX = 9
 /** @typedef {import('./services/kafka.js').Warn} Warn */
 /**
  * What the command line has decided.
- * @typedef {Object} Given
+ * @typedef {Object} PlanOptions
  * @property {NodeJS.ProcessEnv} env
  * @property {import('./services/kafka.js').ConfigValidator} refusalOf
  * @property {string[]} [profiles]
@@ -47,7 +47,7 @@ const BROKERS_MAX = 9
 /**
  * Throws an error that begins with a file's path.
  * @param {{ path: string, text: string }[]} files a later one overrides the earlier ones
- * @param {Given} given
+ * @param {PlanOptions} given
  * @param {Warn} warn may be called with the same sentence several times
  */
 export function planOf(files, given, warn) {
@@ -158,7 +158,7 @@ function queueServicesOf(roles, context) {
 
 /**
  * @param {import('./compose/project.js').ComposeFile[]} files
- * @param {Given} given
+ * @param {PlanOptions} given
  * @param {Warn} warn
  * @returns {ReturnType<typeof selectServices>}
  */
@@ -175,7 +175,7 @@ function servicesOf(files, { env, profiles }, warn) {
  * @param {Service[]} services
  * @param {Service[]} senders of commands
  * @param {{ path: string, configs?: Config[] }[]} files
- * @param {Given} given
+ * @param {PlanOptions} given
  * @param {Warn} warn
  * @returns {Broker[]}
  */

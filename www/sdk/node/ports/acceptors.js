@@ -7,7 +7,7 @@ import { isDown } from '../../net/index.js'
  * Calls `use` with an acceptor of each broker, now and whenever a broker starts, and with null for a broker that
  * refuses connections. One that was killed silently keeps its acceptor, which nobody reads. Returns a function that
  * ends this.
- * @param {import('../../net/listeners.js').Door} door
+ * @param {import('../../net/listeners.js').ListenerBackend} door
  * @param {(id: number, acceptor: MessagePort | null) => void} use
  */
 export function followAcceptors(door, use) {

@@ -45,7 +45,7 @@ const OPTIONS = {
 
 /**
  * Opens all ports, or none.
- * @param {import('../../net/listeners.js').Door} door
+ * @param {import('../../net/listeners.js').ListenerBackend} door
  * @param {any} given
  */
 export async function listen(door, given) {
@@ -123,7 +123,7 @@ const warn = (warning) => console.warn(`tabmq: ${warning.replace(/\p{Cc}/gu, '\u
 /** @typedef {Parameters<typeof import('./queues/queue-ports.js').openQueuePorts>[1]} QueuePortOptions */
 
 /**
- * @param {import('../../net/listeners.js').Door} door
+ * @param {import('../../net/listeners.js').ListenerBackend} door
  * @param {QueuePortOptions & { definitions: unknown }} options
  */
 async function listenForQueues(door, options) {
@@ -140,7 +140,7 @@ async function listenForQueues(door, options) {
 
 /**
  * Resolves with the options of the ports when the queue server runs.
- * @param {Awaited<ReturnType<import('../../net/listeners.js').Door['loadQueues']>>} queues
+ * @param {Awaited<ReturnType<import('../../net/listeners.js').ListenerBackend['loadQueues']>>} queues
  * @param {QueuePortOptions & { definitions: unknown }} options
  * @returns {Promise<QueuePortOptions>}
  */

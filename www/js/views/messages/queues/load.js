@@ -1,6 +1,6 @@
 // Loads a file that the message list has saved into a queue.
 import { toBase64, toExact } from '../../../formats/base64.js'
-import { Reading } from '../../../formats/rows.js'
+import { RowReader } from '../../../formats/rows.js'
 import { t } from '../../../i18n/index.js'
 import { whyNot } from '../../produce/preview.js'
 import { publish } from './api.js'
@@ -49,7 +49,7 @@ export function load(job, { vhost, queue, jms }, file) {
   return job.run(
     t('messages.loading', { name: file.name }),
     async ({ signal, progress }) => {
-      const reading = new Reading(file, { signal, format: 'saved' })
+      const reading = new RowReader(file, { signal, format: 'saved' })
       try {
         // The whole file is checked before its first rows come.
         for await (const { rows, bytes } of reading.parts()) {

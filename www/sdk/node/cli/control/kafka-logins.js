@@ -6,11 +6,11 @@ import { SaslLoginHost } from '../../../tabmq.js'
 import { THIS_MACHINE } from '../../access.js'
 import { isAmong } from '../../ports/http.js'
 
-/** @typedef {import('../../../net/listeners.js').Door} Door */
+/** @typedef {import('../../../net/listeners.js').ListenerBackend} ListenerBackend */
 
 /**
  * `readPlan` has loaded the wasm.
- * @param {Door} door
+ * @param {ListenerBackend} door
  * @param {Parameters<typeof isAmong>[0]} users that the brokers have started with
  */
 export function kafkaLogins(door, users) {
@@ -33,7 +33,7 @@ export function kafkaLogins(door, users) {
 
 /**
  * It goes around the ports, which may ask for a client certificate. `signal` closes the connection.
- * @param {Door} door
+ * @param {ListenerBackend} door
  * @param {number} id
  * @param {ReturnType<typeof credentialsOf>} credentials
  * @param {AbortSignal} signal

@@ -13,7 +13,7 @@ import { revokedBy, usersOfCommands } from './kafka-users.js'
  * The brokers that start, with their listeners, and the `others`.
  * @param {Broker[]} brokers
  * @param {import('../compose/service.js').Service[]} senders of commands
- * @param {import('../plan.js').Given} given
+ * @param {import('../plan.js').PlanOptions} given
  * @param {import('./kafka.js').Warn} warn
  * @returns {{ kept: BrokerWithListeners[], others: BrokerWithListeners[] }}
  */

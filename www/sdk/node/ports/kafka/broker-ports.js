@@ -17,7 +17,7 @@ export class BrokerPorts {
    * The port of a broker on a listener.
    * @param {number} listener its number
    * @param {number} id
-   * @returns {import('../../../net/listeners.js').BrokerGate}
+   * @returns {import('../../../net/listeners.js').BrokerPortHandle}
    */
   portOfBroker(listener, id) {
     const brokerPort = {
@@ -43,7 +43,7 @@ export class BrokerPorts {
 
   /**
    * Resolves when the ports pass their connections to the brokers.
-   * @param {import('../../../net/listeners.js').Door} door
+   * @param {import('../../../net/listeners.js').ListenerBackend} door
    */
   async serve(door) {
     /** @type {Promise<void> | undefined} */

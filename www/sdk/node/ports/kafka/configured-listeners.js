@@ -20,7 +20,7 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
  * @property {boolean} [tlsIsFromFiles] it is then only for the listeners that have SSL
  * @property {boolean} [insecure] of `--insecure-ports`
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
- * @property {(door: import('../../../net/listeners.js').Door,
+ * @property {(door: import('../../../net/listeners.js').ListenerBackend,
  *   users: NonNullable<ListenerRequirements['users']>) => void} [opened]
  * @typedef {import('./listener-access.js').ListenerRequirements} ListenerRequirements
  * @typedef {object} Service

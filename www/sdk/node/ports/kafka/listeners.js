@@ -1,6 +1,6 @@
 // The listeners of a cluster in Node. Each has a port for every broker, and its own protocol and advertised addresses.
 import { addressOf } from '../../../base/index.js'
-import { Listening } from '../../../net/index.js'
+import { ListenerPorts } from '../../../net/index.js'
 import { EVERYWHERE, isLoopback } from '../hosts.js'
 import { CertificateNames } from './certificate-names.js'
 import { BrokerPorts } from './broker-ports.js'
@@ -23,18 +23,18 @@ export class Listeners {
   #door
   #setting
   #brokerPorts
-  /** @type {{ listener: Listener, ports: Listening }[]} */
+  /** @type {{ listener: Listener, ports: ListenerPorts }[]} */
   #all
 
   /**
    * Of the other ports.
-   * @type {Listening['urls'] & { registryUrl?: string }}
+   * @type {ListenerPorts['urls'] & { registryUrl?: string }}
    */
   urls = {}
 
   /**
    * Starts the thread of the ports, which `end` ends.
-   * @param {import('../../../net/listeners.js').Door} door
+   * @param {import('../../../net/listeners.js').ListenerBackend} door
    * @param {Listener[]} listeners
    * @param {ListenContext} setting
    */
@@ -52,7 +52,7 @@ export class Listeners {
     const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
     this.#all = listeners.map((listener, number) => ({
       listener,
-      ports: new Listening(door, { ...listener, number, isTaken }, (id) => this.#brokerPorts.portOfBroker(number, id)),
+      ports: new ListenerPorts(door, { ...listener, number, isTaken }, (id) => this.#brokerPorts.portOfBroker(number, id)),
     }))
   }
 
@@ -74,7 +74,7 @@ export class Listeners {
 
   /** @returns {import('../../../index.js').Addresses} */
   addresses() {
-    const byName = (/** @type {(one: { listener: Listener, ports: Listening }) => unknown} */ of) => ({
+    const byName = (/** @type {(one: { listener: Listener, ports: ListenerPorts }) => unknown} */ of) => ({
       value: Object.fromEntries(this.#all.map((one) => [one.listener.name, of(one)])),
     })
     const first = Object.assign(this.#all[0]?.ports.addresses() ?? [], this.urls)

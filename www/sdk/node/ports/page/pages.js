@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import { MessageChannel } from 'node:worker_threads'
 import { QUEUE_LINK } from '../../../base/index.js'
-import { FarPort, Tunnel, VERSION } from '../../../net/index.js'
+import { WebSocketPort, Tunnel, VERSION } from '../../../net/index.js'
 import { packageFolder } from './site.js'
 
 /**
@@ -21,12 +21,12 @@ const WEBSOCKET_OPEN = /** @type {const} */ (1)
  */
 export function servePage(socket, admit, hello) {
   const id = randomUUID()
-  /** @type {FarPort | null} */
+  /** @type {WebSocketPort | null} */
   let port = null
   const tunnel = new Tunnel(socket, (message) => {
-    if (port) return port.heard(message)
+    if (port) return port.handleMessage(message)
     // The page is ready to hear the state of the cluster.
-    port = new FarPort(tunnel, () => socket.close())
+    port = new WebSocketPort(tunnel, () => socket.close())
     const gone = new Promise((resolve) => socket.on('close', () => resolve(undefined)))
     admit(id, /** @type {MessagePort} */ (/** @type {unknown} */ (port)), gone)
   })

@@ -12,7 +12,7 @@ import { PortsThread } from '../ports-thread.js'
 /**
  * As `openQueuePorts`. The thread starts while the queue server does.
  * @param {import('../../../index.js').Cluster} cluster
- * @param {import('../../../net/listeners.js').Door} door
+ * @param {import('../../../net/listeners.js').ListenerBackend} door
  * @param {Promise<Parameters<typeof import('./queue-ports.js').openQueuePorts>[1]>} starting resolves with the options
  *   when the cluster's queues are open
  * @returns {Promise<Omit<import('./queue-ports.js').QueuePorts, 'services'>>}

@@ -9,7 +9,7 @@ import { PortsThread } from '../ports-thread.js'
 /** @typedef {import('./registry-worker.js').RegistryCalls} Calls */
 
 /**
- * @param {import('../../../net/listeners.js').Door} door
+ * @param {import('../../../net/listeners.js').ListenerBackend} door
  * @param {Parameters<Calls['open']>[0]} options
  */
 export async function openRegistryPortInThread(door, options) {

@@ -20,7 +20,7 @@ const POLL_INTERVAL_MS = 500
 const MARKS_MAX = 30_000
 
 /** Enters reports into a ledger, together with the broker's topology at the time. */
-export class Accounts {
+export class LedgerUpdater {
   #fetchTopology
 
   /**
@@ -110,7 +110,7 @@ export class Accounts {
     if (this.#markCount > MARKS_MAX) this.ledger.giveUp()
     if (topologies.length) this.#markCount = 0
 
-    this.ledger.look(latest)
+    this.ledger.reconcile(latest)
 
     const isIdle = !entries.length && !this.#queued.length && !this.ledger.isWaiting
     this.#topology = isIdle ? null : (latest ?? this.#topology)

@@ -1,7 +1,7 @@
 //! Reads a log through the write-ahead log: first its rows in the database, then its unflushed
 //! data.
 
-use super::Journal;
+use super::WriteAheadLog;
 use crate::bundle::unbundle;
 use crate::change::size_of;
 use crate::database::{Database, Read};
@@ -18,7 +18,7 @@ struct LogRead {
     next: Option<Read>,
 }
 
-impl Journal {
+impl WriteAheadLog {
     /// The chunks of each read, as `IoOp::Read` describes them.
     pub async fn read(
         &self,

@@ -110,7 +110,7 @@ pub enum Due {
 /// Writes and the steps of a flush must run one after another. Reads may overlap with each other,
 /// with a flush, and with the writes of other logs.
 #[derive(Debug, Clone, Default)]
-pub struct Journal {
+pub struct WriteAheadLog {
     limits: Limits,
     entry_bytes_max: Option<usize>,
     state: RefCell<State>,
@@ -122,10 +122,10 @@ pub struct Journal {
 
 /// A write-ahead log that splits the changes of a commit into entries of at most this size, unless
 /// a single change is larger.
-pub fn with_entries_of(bytes_max: usize) -> Journal {
-    Journal {
+pub fn with_entries_of(bytes_max: usize) -> WriteAheadLog {
+    WriteAheadLog {
         entry_bytes_max: Some(bytes_max),
-        ..Journal::default()
+        ..WriteAheadLog::default()
     }
 }
 
@@ -166,12 +166,12 @@ struct Flush {
     until: Offset,
 }
 
-impl Journal {
+impl WriteAheadLog {
     /// A write-ahead log with other limits than the default.
-    pub fn new(limits: Limits) -> Journal {
-        Journal {
+    pub fn new(limits: Limits) -> WriteAheadLog {
+        WriteAheadLog {
             limits,
-            ..Journal::default()
+            ..WriteAheadLog::default()
         }
     }
 

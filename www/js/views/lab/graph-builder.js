@@ -43,7 +43,7 @@ const figureOf = (rows = [], figure, name) =>
   sum(rows.flatMap((row) => (name && row.name !== name ? [] : (new Map(row.figures).get(figure)?.value ?? []))))
 
 /** Builds the map's graph from one snapshot of a run. */
-export class Survey {
+export class LabGraphBuilder {
   graph = new Graph()
 
   /**

@@ -119,46 +119,52 @@ fn any_commits_read_back_as_from_a_plain_storage_through_failures_and_crashes() 
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let mut model = MemoryStorage::default();
-        let mut journaled = Journaled::new(MemoryStorage::default(), seed);
+        let mut wal_model = WalModel::new(MemoryStorage::default(), seed);
         for _ in 0..150 {
             let mut ops = Vec::new();
             for _ in 0..=rng.below(5) {
                 ops.push(any_op(&mut rng, &model));
                 model.execute(ops[ops.len() - 1].clone());
             }
-            journaled.write(&Vec::from_iter(&ops));
-            journaled.read(
+            wal_model.write(&Vec::from_iter(&ops));
+            wal_model.read(
                 &model,
                 log(rng.below(6)),
                 Offset(rng.below(30) as i64),
                 rng.below(2000) as usize,
             );
-            journaled.clone().reopen(&mut model);
+            wal_model.clone().reopen(&mut model);
         }
     }
 }
 
 /// Sends that append to each of `logs`, with the steps that are due between them. Returns the
 /// number of puts.
-fn puts_of(rows: &Rows, journal: &Journal, logs: u64, sends: i64) -> usize {
+fn puts_of(rows: &Rows, wal: &WriteAheadLog, logs: u64, sends: i64) -> usize {
     for send in 0..sends {
         let ops: Vec<IoOp> = (0..logs)
             .map(|partition| append(log(partition), send, 200))
             .collect();
-        assert_eq!(at_once(journal.write(rows, &Vec::from_iter(&ops))), Ok(()));
-        if journal.due() >= Due::Soon {
-            assert!(at_once(journal.step(rows)).is_ok());
+        assert_eq!(at_once(wal.write(rows, &Vec::from_iter(&ops))), Ok(()));
+        if wal.due() >= Due::Soon {
+            assert!(at_once(wal.step(rows)).is_ok());
         }
     }
     rows.puts.take()
 }
 
 #[test]
-fn a_commit_to_many_logs_is_one_row_and_the_journal_stays_small() {
-    assert_eq!(puts_of(&Rows::default(), &Journal::default(), 4, 1), 4);
-    assert_eq!(puts_of(&Rows::default(), &Journal::default(), 1000, 1), 1);
+fn a_commit_to_many_logs_is_one_row_and_the_write_ahead_log_stays_small() {
+    assert_eq!(
+        puts_of(&Rows::default(), &WriteAheadLog::default(), 4, 1),
+        4
+    );
+    assert_eq!(
+        puts_of(&Rows::default(), &WriteAheadLog::default(), 1000, 1),
+        1
+    );
     let rows = Rows::default();
-    let puts = puts_of(&rows, &Journal::default(), 1000, 200);
+    let puts = puts_of(&rows, &WriteAheadLog::default(), 1000, 200);
     assert!(puts < 200 * 1000 / 25, "{puts} puts");
     assert!(size_of(&rows.stored.borrow().chunks(ENTRIES)) < 2 * Limits::default().bytes);
 }
@@ -166,8 +172,8 @@ fn a_commit_to_many_logs_is_one_row_and_the_journal_stays_small() {
 #[test]
 fn a_commit_that_is_split_into_entries_reads_back_whole() {
     let rows = Rows::default();
-    let journal = tabmq_storage::journal::with_entries_of(1000);
-    assert_eq!(puts_of(&rows, &journal, 10, 2), 8);
+    let wal = tabmq_storage::wal::with_entries_of(1000);
+    assert_eq!(puts_of(&rows, &wal, 10, 2), 8);
     assert!(
         rows.stored
             .borrow()
@@ -180,8 +186,8 @@ fn a_commit_that_is_split_into_entries_reads_back_whole() {
         from: Offset(0),
         bytes_max: 1000,
     }));
-    for journal in [journal, Journal::default()] {
-        let found = at_once(journal.read(&rows, &reads)).unwrap();
+    for wal in [wal, WriteAheadLog::default()] {
+        let found = at_once(wal.read(&rows, &reads)).unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(Vec::len)), [2; 10]);
     }
 }
@@ -190,9 +196,9 @@ fn a_commit_that_is_split_into_entries_reads_back_whole() {
 fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
     for is_moved in [false, true] {
         let rows = Rows::default();
-        let journal = Journal::default();
-        puts_of(&rows, &journal, 100, 20);
-        while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
+        let wal = WriteAheadLog::default();
+        puts_of(&rows, &wal, 100, 20);
+        while is_moved && at_once(wal.step(&rows)) == Ok(false) {}
         let before = rows.stored.borrow().size_bytes();
         let keep = Some(Chunk {
             base: Offset(19),
@@ -206,7 +212,7 @@ fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
         };
         rows.puts.take();
         assert_eq!(
-            at_once(journal.write(&rows, &Vec::from_iter(&Vec::from_iter((0..100).map(cut))))),
+            at_once(wal.write(&rows, &Vec::from_iter(&Vec::from_iter((0..100).map(cut))))),
             Ok(())
         );
         assert_eq!(rows.puts.get(), usize::from(!is_moved));
@@ -215,23 +221,20 @@ fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
 }
 
 #[test]
-fn the_records_of_deleted_logs_leave_the_journal() {
+fn the_records_of_deleted_logs_leave_the_write_ahead_log() {
     let rows = Rows::default();
-    let journal = Journal::default();
-    puts_of(&rows, &journal, 10, 3);
-    assert_eq!((journal.due(), journal.frees_space()), (Due::Never, false));
+    let wal = WriteAheadLog::default();
+    puts_of(&rows, &wal, 10, 3);
+    assert_eq!((wal.due(), wal.frees_space()), (Due::Never, false));
     let deletions = Vec::from_iter((0..10).map(|at| IoOp::DeleteLog { log: log(at) }));
     assert_eq!(
-        at_once(journal.write(&rows, &Vec::from_iter(&deletions))),
+        at_once(wal.write(&rows, &Vec::from_iter(&deletions))),
         Ok(())
     );
+    assert_eq!((wal.due(), wal.frees_space()), (Due::WhenIdle, true));
+    assert_eq!(at_once(wal.step(&rows)), Ok(true));
     assert_eq!(
-        (journal.due(), journal.frees_space()),
-        (Due::WhenIdle, true)
-    );
-    assert_eq!(at_once(journal.step(&rows)), Ok(true));
-    assert_eq!(
-        (rows.stored.borrow().size_bytes(), journal.due()),
+        (rows.stored.borrow().size_bytes(), wal.due()),
         (0, Due::Never)
     );
 }
@@ -239,7 +242,7 @@ fn the_records_of_deleted_logs_leave_the_journal() {
 #[test]
 fn a_closed_segment_is_merged_into_large_rows() {
     let rows = Rows::default();
-    let journal = Journal::default();
+    let wal = WriteAheadLog::default();
     let mut ops: Vec<IoOp> = (0..=80)
         .map(|base| append(log(0), base, 50 << 10))
         .collect();
@@ -249,9 +252,9 @@ fn a_closed_segment_is_merged_into_large_rows() {
             bytes: "row".into(),
         }));
     }
-    assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
-    while journal.may_merge() {
-        assert_eq!(at_once(journal.merge(&rows)), Ok(()));
+    assert_eq!(at_once(wal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
+    while wal.may_merge() {
+        assert_eq!(at_once(wal.merge(&rows)), Ok(()));
     }
     assert_eq!(rows.stored.borrow().chunks(log(0)).len(), 4 + 1);
     let all = Read {
@@ -259,16 +262,16 @@ fn a_closed_segment_is_merged_into_large_rows() {
         from: Offset(0),
         bytes_max: usize::MAX,
     };
-    assert_eq!(at_once(journal.read(&rows, &[all])).unwrap()[0].len(), 81);
+    assert_eq!(at_once(wal.read(&rows, &[all])).unwrap()[0].len(), 81);
 }
 
 #[test]
 fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
     for is_moved in [false, true] {
         let rows = Rows::default();
-        let journal = Journal::default();
-        puts_of(&rows, &journal, 5, 3);
-        while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
+        let wal = WriteAheadLog::default();
+        puts_of(&rows, &wal, 5, 3);
+        while is_moved && at_once(wal.step(&rows)) == Ok(false) {}
         let damaged = if is_moved { log(0) } else { ENTRIES };
         let row = rows.stored.borrow().chunks(damaged).remove(0);
         for (at, is_cut) in (0..row.bytes.len()).flat_map(|at| [(at, false), (at, true)]) {
@@ -296,7 +299,7 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
                 from: Offset(1),
                 bytes_max: 1000,
             });
-            let found = at_once(Journal::default().read(&rows, &reads)).unwrap();
+            let found = at_once(WriteAheadLog::default().read(&rows, &reads)).unwrap();
             assert_eq!(
                 found[1]
                     .iter()
@@ -309,24 +312,24 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
     }
 }
 
-/// Opens the journal as a broker does, and does the steps that may not wait. Also gives its logs
+/// Opens the write-ahead log as a broker does, and does the steps that may not wait. Also gives its logs
 /// and its damaged entries.
-fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
-    let journal = Journal::default();
+fn opened(rows: &Rows) -> (WriteAheadLog, Vec<LogId>, Vec<(Offset, usize)>) {
+    let wal = WriteAheadLog::default();
     let mut inventory = rows.stored.borrow_mut().inventory();
-    at_once(journal.complete(rows, &mut inventory)).unwrap();
-    let damaged = journal.take_damaged();
-    while journal.due() == Due::Now {
-        at_once(journal.step(rows)).unwrap();
+    at_once(wal.complete(rows, &mut inventory)).unwrap();
+    let damaged = wal.take_damaged();
+    while wal.due() == Due::Now {
+        at_once(wal.step(rows)).unwrap();
     }
-    (journal, inventory.rows.into_keys().collect(), damaged)
+    (wal, inventory.rows.into_keys().collect(), damaged)
 }
 
 #[test]
 fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written_later() {
     let rows = Rows::default();
-    let journal = Journal::default();
-    // Log 1 begins in the journal. Log 0 goes there, is moved by a large append, and goes there
+    let wal = WriteAheadLog::default();
+    // Log 1 begins in the write-ahead log. Log 0 goes there, is moved by a large append, and goes there
     // again.
     let sizes = [(0, 100); 12]
         .into_iter()
@@ -342,7 +345,7 @@ fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written
                 bytes: "row".into(),
             }));
         }
-        at_once(journal.write(&rows, &[&op])).unwrap();
+        at_once(wal.write(&rows, &[&op])).unwrap();
         ends[at as usize] += 1;
     }
     let entries = rows.stored.borrow().chunks(ENTRIES);
@@ -352,29 +355,29 @@ fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written
         rows.stored
             .borrow_mut()
             .execute(append(ENTRIES, entry.base.0, 9));
-        let (journal, logs, damaged) = opened(&rows);
+        let (wal, logs, damaged) = opened(&rows);
         assert_eq!(damaged, [(entry.base, 9)]);
-        let bases = |journal: &Journal, at, from| {
+        let bases = |wal: &WriteAheadLog, at, from| {
             let read = Read {
                 log: log(at),
                 from: Offset(from),
                 bytes_max: 1 << 20,
             };
-            let found = at_once(journal.read(&rows, &[read])).unwrap().remove(0);
+            let found = at_once(wal.read(&rows, &[read])).unwrap().remove(0);
             Vec::from_iter(found.iter().map(|chunk| chunk.base.0))
         };
         assert!(
-            bases(&journal, 0, 0).starts_with(&Vec::from_iter(0..23)),
+            bases(&wal, 0, 0).starts_with(&Vec::from_iter(0..23)),
             "entry {}",
             entry.base
         );
         assert!(
-            bases(&journal, 0, 13).starts_with(&[13, 14]),
+            bases(&wal, 0, 13).starts_with(&[13, 14]),
             "entry {}",
             entry.base
         );
         assert!(
-            bases(&journal, 1, 0).len() >= 4 && logs.contains(&log(1)),
+            bases(&wal, 1, 0).len() >= 4 && logs.contains(&log(1)),
             "entry {}",
             entry.base
         );
@@ -391,15 +394,15 @@ fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written
 fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
     for is_moved in [false, true] {
         let rows = Rows::default();
-        let journal = Journal::default();
-        puts_of(&rows, &journal, 5, 3);
-        while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
+        let wal = WriteAheadLog::default();
+        puts_of(&rows, &wal, 5, 3);
+        while is_moved && at_once(wal.step(&rows)) == Ok(false) {}
         let reads = Vec::from_iter((0..5).map(|at| Read {
             log: log(at),
             from: Offset(0),
             bytes_max: 1000,
         }));
-        let whole = at_once(journal.read(&rows, &reads));
+        let whole = at_once(wal.read(&rows, &reads));
         let (log, chunk_count) = if is_moved { (log(0), 3) } else { (ENTRIES, 5) };
         let row = rows.stored.borrow().chunks(log).remove(0);
         for bit in 0..8 * (row.bytes.len() - 200 * chunk_count) {
@@ -430,8 +433,8 @@ fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
 #[test]
 fn a_missing_entry_is_reported() {
     let rows = Rows::default();
-    let journal = Journal::default();
-    puts_of(&rows, &journal, 5, 3);
+    let wal = WriteAheadLog::default();
+    puts_of(&rows, &wal, 5, 3);
     let from = Offset(1);
     let to = Offset(2);
     let gone = IoOp::Rewrite {
@@ -449,8 +452,8 @@ fn a_missing_entry_is_reported() {
 #[test]
 fn a_row_of_several_entries_that_has_lost_its_end_is_reported() {
     let rows = Rows::default();
-    let journal = Journal::default();
-    puts_of(&rows, &journal, 5, 3);
+    let wal = WriteAheadLog::default();
+    puts_of(&rows, &wal, 5, 3);
     let entries = rows.stored.borrow().chunks(ENTRIES);
     let whole = tabmq_storage::bundle(&entries);
     for size in 0..whole.bytes.len() - entries[2].bytes.len() {
@@ -472,13 +475,13 @@ fn a_row_of_several_entries_that_has_lost_its_end_is_reported() {
 }
 
 #[test]
-fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
+fn the_checkpoints_of_busy_logs_stay_in_the_write_ahead_log_until_it_is_idle() {
     let rows = Rows::default();
-    let journal = Journal::default();
+    let wal = WriteAheadLog::default();
     let puts_of_round = || {
         rows.puts.take();
-        assert_eq!(at_once(journal.step(&rows)), Ok(true));
-        (rows.puts.get(), journal.due())
+        assert_eq!(at_once(wal.step(&rows)), Ok(true));
+        (rows.puts.get(), wal.due())
     };
     // The first row of a segment moves with its chunk. A later one is in the step's entry.
     for (base, expected) in [(0, (10 + 10, Due::Never)), (1, (10 + 1, Due::WhenIdle))] {
@@ -492,7 +495,7 @@ fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
                 bytes: format!("row {base}").into(),
             });
         }
-        assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
+        assert_eq!(at_once(wal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
         assert_eq!(puts_of_round(), expected);
     }
     assert_eq!(puts_of_round(), (10, Due::Never));
@@ -503,7 +506,7 @@ fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
 #[test]
 fn a_small_append_beside_a_read_is_an_entry() {
     /// Appends to log 0 in the middle of each read.
-    struct Busy(Rows, Journal);
+    struct Busy(Rows, WriteAheadLog);
     impl Database for Busy {
         async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
             self.0.commit(commit).await
@@ -514,10 +517,10 @@ fn a_small_append_beside_a_read_is_an_entry() {
             self.0.read(reads).await
         }
     }
-    let busy = Busy(Rows::default(), Journal::default());
-    let Busy(rows, journal) = &busy;
-    puts_of(rows, journal, 2, 1);
-    at_once(journal.read(
+    let busy = Busy(Rows::default(), WriteAheadLog::default());
+    let Busy(rows, wal) = &busy;
+    puts_of(rows, wal, 2, 1);
+    at_once(wal.read(
         &busy,
         &[Read {
             log: log(1),
@@ -526,7 +529,7 @@ fn a_small_append_beside_a_read_is_an_entry() {
         }],
     ))
     .unwrap();
-    at_once(journal.write(rows, &[&append(log(1), 1, 200)])).unwrap();
+    at_once(wal.write(rows, &[&append(log(1), 1, 200)])).unwrap();
     assert_eq!(
         [log(0), ENTRIES, log(1)].map(|log| rows.stored.borrow().chunks(log).len()),
         [1, 1, 2]

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use super::Journal;
+use super::WriteAheadLog;
 use crate::bundle::{bundle, unbundle};
 use crate::change::{Change, NONE, size_of};
 use crate::database::{Commit, Database, Read};
@@ -37,7 +37,7 @@ impl ClosedSegments {
     }
 }
 
-impl Journal {
+impl WriteAheadLog {
     /// True if `merge` has something to do.
     pub fn may_merge(&self) -> bool {
         !self.state.borrow().closed.0.is_empty()

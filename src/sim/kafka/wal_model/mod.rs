@@ -1,4 +1,4 @@
-//! The journal of a browser's storage (`storage::journal`) over a database in memory, with small
+//! The write-ahead log of a browser's storage (`storage::wal`) over a database in memory, with small
 //! limits, failing commits and crashes between any two of them. A `FaultyStorage` gives it each
 //! write, and compares what it reads.
 
@@ -12,8 +12,8 @@ use tabmq_log::io::{Chunk, IoError, IoOp};
 use tabmq_storage::SyncStorage;
 use tabmq_storage::change::size_of;
 use tabmq_storage::database::{Commit, Database, Read};
-use tabmq_storage::journal::{Due, ENTRIES, Journal, Limits};
 use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::wal::{Due, ENTRIES, Limits, WriteAheadLog};
 
 /// Runs a future that never waits, because the storage is in memory.
 pub(crate) fn at_once<T>(work: impl Future<Output = T>) -> T {
@@ -80,16 +80,16 @@ impl Database for Rows {
 
 /// A write-ahead log over an in-memory database, which stands in for IndexedDB.
 #[derive(Debug, Clone)]
-pub(crate) struct Journaled {
+pub(crate) struct WalModel {
     rows: Rows,
-    journal: Journal,
+    wal: WriteAheadLog,
     limits: Limits,
     rng: Rng,
 }
 
-impl Journaled {
+impl WalModel {
     /// A database that has `stored`, as an earlier version has written it.
-    pub fn new(stored: MemoryStorage, seed: u64) -> Journaled {
+    pub fn new(stored: MemoryStorage, seed: u64) -> WalModel {
         let mut rng = Rng::new(seed);
         let mut up_to = |max: u64| 1 + rng.below(max) as usize;
         let limits = Limits {
@@ -105,9 +105,9 @@ impl Journaled {
             stored: RefCell::new(stored),
             ..Rows::default()
         };
-        Journaled {
+        WalModel {
             rows,
-            journal: Journal::new(limits),
+            wal: WriteAheadLog::new(limits),
             limits,
             rng,
         }
@@ -115,7 +115,7 @@ impl Journaled {
 
     /// Replaces the contents.
     pub fn reset(&mut self, stored: MemoryStorage) {
-        *self = Journaled::new(stored, self.rng.next_u64());
+        *self = WalModel::new(stored, self.rng.next_u64());
     }
 
     /// Commits operations, perhaps after a failed attempt. Then it may do a step, which may fail,
@@ -123,21 +123,21 @@ impl Journaled {
     pub fn write(&mut self, ops: &[&IoOp]) {
         if self.rng.below(50) == 0 {
             self.rows.fault.set(Some(false));
-            assert!(at_once(self.journal.write(&self.rows, ops)).is_err());
+            assert!(at_once(self.wal.write(&self.rows, ops)).is_err());
         }
-        assert_eq!(at_once(self.journal.write(&self.rows, ops)), Ok(()));
+        assert_eq!(at_once(self.wal.write(&self.rows, ops)), Ok(()));
         let is_idle = self.rng.below(8) == 0;
         self.rows
             .fault
             .set([true, false].get(self.rng.below(20) as usize).copied());
-        if self.journal.due() >= if is_idle { Due::WhenIdle } else { Due::Soon } {
-            let _ = at_once(self.journal.step(&self.rows));
+        if self.wal.due() >= if is_idle { Due::WhenIdle } else { Due::Soon } {
+            let _ = at_once(self.wal.step(&self.rows));
         } else if is_idle {
-            let _ = at_once(self.journal.merge(&self.rows));
+            let _ = at_once(self.wal.merge(&self.rows));
         }
         self.rows.fault.set(None);
         if self.rng.below(60) == 0 {
-            self.journal = Journal::new(self.limits);
+            self.wal = WriteAheadLog::new(self.limits);
         }
     }
 
@@ -149,7 +149,7 @@ impl Journaled {
         from: Offset,
         bytes_max: usize,
     ) -> Vec<Chunk> {
-        let found = at_once(self.journal.read(
+        let found = at_once(self.wal.read(
             &self.rows,
             &[Read {
                 log,
@@ -166,14 +166,11 @@ impl Journaled {
         found
     }
 
-    /// Opens the journal again, and panics unless all its contents are those of `model`.
+    /// Opens the write-ahead log again, and panics unless all its contents are those of `model`.
     pub fn reopen(&mut self, model: &mut MemoryStorage) {
-        self.journal = Journal::new(self.limits);
+        self.wal = WriteAheadLog::new(self.limits);
         let mut found = self.rows.stored.get_mut().inventory();
-        assert_eq!(
-            at_once(self.journal.complete(&self.rows, &mut found)),
-            Ok(())
-        );
+        assert_eq!(at_once(self.wal.complete(&self.rows, &mut found)), Ok(()));
         let mut expected = model.inventory();
         for inventory in [&mut found, &mut expected] {
             inventory.rows.retain(|_, rows| !rows.is_empty());

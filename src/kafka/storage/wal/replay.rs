@@ -8,7 +8,7 @@ use std::slice;
 
 use bytes::Bytes;
 
-use super::{ENDS_AT_ONCE, ENTRIES, Journal, entry};
+use super::{ENDS_AT_ONCE, ENTRIES, WriteAheadLog, entry};
 use crate::Inventory;
 use crate::bundle::{count_of, unbundle};
 use crate::change::{ALL, Change, size_of};
@@ -20,7 +20,7 @@ use tabmq_log::io::{Chunk, IoError};
 /// when it is opened.
 const GAP_MAX: i64 = 500;
 
-impl Journal {
+impl WriteAheadLog {
     /// Adds the unflushed segment rows to those of the database.
     pub async fn complete(
         &self,
