@@ -11,7 +11,7 @@ use tabmq_protocol::error::wire_name;
 use crate::command::{Feature, Name};
 use crate::fact::{Process, RecordId, RecordLocation};
 use crate::ledger::{Entry, GroupProgress, Ledger, Partition, RecordStatus, SendOutcome, Slot};
-use crate::queues::{Counted, QueueSide};
+use crate::queues::{Counter, QueueSide};
 use crate::stage::Stage;
 
 /// The most ranges of offsets or numbers that are named.
@@ -330,21 +330,21 @@ impl Figure {
             Violations => counted("violations"),
             Refusals => counted("refusals"),
 
-            Published => messages(Counted::Published),
-            Republished => messages(Counted::Republished),
-            Confirmed => messages(Counted::Confirmed),
-            Unconfirmed => messages(Counted::Unconfirmed),
-            Unrouted => messages(Counted::Unrouted),
-            Vanished => messages(Counted::Vanished),
-            Queued => messages(Counted::Queued),
-            Redelivered => messages(Counted::Redelivered),
-            Finished => messages(Counted::Finished),
-            FinishedAgain => messages(Counted::FinishedAgain),
-            Overtaken => messages(Counted::Overtaken),
-            KeyOvertaken => messages(Counted::KeyOvertaken),
-            Rejected => messages(Counted::Rejected),
-            DeadLettered => messages(Counted::DeadLettered),
-            Discarded => messages(Counted::Discarded),
+            Published => messages(Counter::Published),
+            Republished => messages(Counter::Republished),
+            Confirmed => messages(Counter::Confirmed),
+            Unconfirmed => messages(Counter::Unconfirmed),
+            Unrouted => messages(Counter::Unrouted),
+            Vanished => messages(Counter::Vanished),
+            Queued => messages(Counter::Queued),
+            Redelivered => messages(Counter::Redelivered),
+            Finished => messages(Counter::Finished),
+            FinishedAgain => messages(Counter::FinishedAgain),
+            Overtaken => messages(Counter::Overtaken),
+            KeyOvertaken => messages(Counter::KeyOvertaken),
+            Rejected => messages(Counter::Rejected),
+            DeadLettered => messages(Counter::DeadLettered),
+            Discarded => messages(Counter::Discarded),
             Ready => of_queues(&|queues| plain(queues.queue_count("ready", |name| self.is(name)))),
             Unacked => {
                 of_queues(&|queues| plain(queues.queue_count("unacked", |name| self.is(name))))

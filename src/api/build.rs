@@ -2,6 +2,9 @@
 //! and the logic for tabs exists only once. A bundler crate would add minutes to each app's build.
 //! This reads only static imports and exports, as Prettier lays them out, and fails on any other
 //! form.
+//!
+//! A broker's worker gets the script as text, with a copy of the app's wasm-bindgen glue whose
+//! imports are stubs. In an app, the engine's exports are in the namespace `__tabmq`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

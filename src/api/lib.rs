@@ -4,6 +4,9 @@
 //! ```toml
 //! tabmq = { package = "tabmq-api", git = "…" }
 //! ```
+//!
+//! The API is a crate instead of a feature of `tabmq`. Existing programs use `tabmq::sim` with
+//! `default-features = false`, so that crate can't make its internals optional.
 
 mod error;
 #[cfg(not(target_arch = "wasm32"))]

@@ -1,6 +1,9 @@
 //! A broker's configuration: its identity, and its config values. A value can be set in four
 //! places; the first one that has it counts: dynamic config of this broker, dynamic config of all
 //! brokers, static config given at the start, default of the profile.
+//!
+//! The version of Kafka that a broker follows only chooses defaults and rules. It is not stored, so
+//! a data folder has one format under every version.
 
 use std::borrow::Cow;
 

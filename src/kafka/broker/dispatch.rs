@@ -321,7 +321,7 @@ impl Broker {
                         client_id: client_id.to_owned(),
                         topic: topic.name.clone(),
                         partition,
-                        offset: Offset(wanted.fetch_offset),
+                        offset: Offset(fetch_partition.fetch_offset),
                     });
                 }
             }

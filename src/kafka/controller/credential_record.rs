@@ -8,6 +8,9 @@
 //! A removal with the empty tagged field `CONFIGURED_TAG` also hides the credential that the user's
 //! configured password would give. It stays in the image and its snapshots. Kafka's tools skip the
 //! field.
+//!
+//! Credential records have a type of their own, because a new variant of the released enum of
+//! records would break Rust programs.
 
 use bytes::Bytes;
 

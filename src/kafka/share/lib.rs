@@ -23,6 +23,9 @@
 //! | `key` | the key with which FindCoordinator asks for a share coordinator |
 //! | `offsets` | clients' requests about how far groups are |
 //! | `progress` | what the waits of tests see |
+//!
+//! A share group copies no records. The leader tracks the acquired ones in memory, and reports the
+//! finished ones to the share coordinator.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

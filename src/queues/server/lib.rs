@@ -9,6 +9,9 @@
 //!
 //! A host calls `Server::take` for each input, then `Server::turn`, then `Server::poll_output`
 //! until `Output::Wait`.
+//!
+//! The server writes uncompressed batches, which keeps the encoders out of its wasm. It needs the
+//! decoders, because a stream can contain any producer's batches.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

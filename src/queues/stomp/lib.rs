@@ -2,6 +2,9 @@
 //!
 //! `frame` is the wire format, for either side and both dialects. `Stomp` is the server's side of
 //! ActiveMQ's dialect, for a `tabmq_jms::Connection`. `rabbitmq::Connection` is that of RabbitMQ's.
+//!
+//! Each connection has its own dialect, because the two brokers give the same frames different
+//! meanings, and a compose file can have both.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]

@@ -8,7 +8,8 @@
 //! With `fill_after` it has a quota, like the storage of a browser (`storage::space`): deletions
 //! need no room, and a part of the quota is reserved for operations with a claim on it.
 //!
-//! With `use_journal` it reads what a browser's storage would, through the write-ahead log (`wal_model`).
+//! With `use_journal` it reads what a browser's storage would, through the write-ahead log
+//! (`wal_model`).
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
@@ -142,8 +143,8 @@ impl FaultyStorage {
         self.stored.execute(op);
     }
 
-    /// From now on each write also goes through the write-ahead log. It is a panic if that reads or opens
-    /// anything else.
+    /// From now on each write also goes through the write-ahead log. It is a panic if that reads or
+    /// opens anything else.
     pub fn use_journal(&mut self, seed: u64) {
         self.wal_model = Some(Box::new(WalModel::new(self.stored.clone(), seed)));
     }

@@ -1,5 +1,7 @@
 // The injected faults, in memory that the brokers' threads share with the cluster's owner. So all brokers count the
 // same hits, a fault holds as soon as it is written, and the owner knows of a hit before the client gets its response.
+//
+// Killing a broker loses no hit either. Where memory can't be shared, as in a page, posted-faults.js is used instead.
 
 export const FAULTS_MAX = 100
 /** Stands for the key of a Kafka API in the queue server's faults. */

@@ -1,6 +1,8 @@
 // `reset({ keepDefinitions: true })`, where the brokers run. No topic or queue is replaced, and offsets go on where
 // they were. So whatever a client remembers stays true: metadata, positions, commits, sequence numbers and delivery
 // tags.
+//
+// It raises each log's start offset, and deletes the queues' entries. A consumer that is behind continues at the new start, because an out-of-range error could make it skip new records.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, KafkaJSTimeout, SCHEMAS_TOPIC } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { topicNames } from './logs.js'

@@ -6,6 +6,8 @@
 //
 // A write locks the store, so larger files are stored in pieces, between which other jobs get their turns. Their row is
 // stored last, and has `Pieces` in place of a Blob.
+//
+// The files are not in a topic, because each byte would then pass through a broker, which takes three times as long. The price is that a snapshot must carry the files, and a restore outside IndexedDB puts them into the queues' journal.
 import { isChromium } from '../base/index.js'
 import { readWhole } from './checksum.js'
 import { needsOriginals } from './private-window.js'

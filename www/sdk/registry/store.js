@@ -3,6 +3,8 @@
 // A change is committed only if its records directly follow those on which it was decided, so no id is given twice. It
 // is answered only when the last stable offset has passed it, so every later request sees it, and no reader waits for a
 // writer.
+//
+// The registry has no consumer, because that would keep the brokers and Node awake. A known id is answered from memory for one second after the last read. A burst of changes is decided on a copy of the state, and committed together.
 import { SCHEMAS_TOPIC } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Replica } from './replica.js'

@@ -1,5 +1,6 @@
-//! Small entries of the write-ahead log that are stored *inline*: as the value of their transaction's turn
-//! (see `turns`). A transaction of one request takes a quarter less time than one of two.
+//! Small entries of the write-ahead log that are stored *inline*: as the value of their
+//! transaction's turn (see `turns`). A transaction of one request takes a quarter less time than
+//! one of two.
 //!
 //! The inline entries are always the newest. Whoever deletes their turns puts them into the
 //! journal's store, as one bundle: a later transaction of their owner, or the next opening.

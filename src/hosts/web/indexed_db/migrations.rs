@@ -71,14 +71,14 @@ fn to_4(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// Creates the write-ahead log's store. From here on a row of chunks may be a bundle, and a segment row may
-/// have a checkpoint.
+/// Creates the write-ahead log's store. From here on a row of chunks may be a bundle, and a segment
+/// row may have a checkpoint.
 fn to_5(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     database.create_object_store(JOURNAL).map(drop)
 }
 
-/// From here on a turn may have an entry of the write-ahead log as its value, and a row of the write-ahead log may
-/// be a bundle of entries.
+/// From here on a turn may have an entry of the write-ahead log as its value, and a row of the
+/// write-ahead log may be a bundle of entries.
 fn to_6(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }

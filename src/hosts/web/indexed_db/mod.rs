@@ -10,8 +10,8 @@
 //!                            it, or a bundle of entries
 //! ```
 //!
-//! `log` is the text of a `LogId`, and `base` is a base offset. The *journal* is the write-ahead
-//! log, from which appends are later flushed into `chunks`.
+//! `log` is the text of a `LogId`, and `base` is a base offset. The store `journal` holds the
+//! write-ahead log, from which appends are later flushed into `chunks`.
 //!
 //! Consecutive writes, of all logs, share a transaction (group commit), and so do consecutive
 //! reads. When the cluster's owner opens the database, earlier owners can no longer write to it:
@@ -324,8 +324,8 @@ impl IndexedDb {
     async fn move_step(&self) -> Result<(), IoError> {
         if !self.stores.inline.is_empty() {
             // A step deletes entries by their rows, and reads the rows if it fails, so inline
-            // entries need rows first. Any change of the write-ahead log's store gives them rows, even this
-            // empty deletion.
+            // entries need rows first. Any change of the write-ahead log's store gives them rows,
+            // even this empty deletion.
             let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
             self.stores
                 .commit(&Commit {

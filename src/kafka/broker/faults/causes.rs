@@ -8,7 +8,7 @@ use tabmq_coordinator::transaction::fence_producer;
 use tabmq_effects::Turn;
 use tabmq_protocol::{ErrorCode, Request, StrBytes};
 
-use super::{Fault, Injected};
+use super::{Fault, InjectedFaults};
 use crate::Broker;
 
 const MEMBER_IS_GONE: [ErrorCode; 3] = [
@@ -62,7 +62,7 @@ pub(super) fn identities_of(request: &Request) -> Vec<ClientIdentity> {
     }
 }
 
-impl Injected {
+impl InjectedFaults {
     /// True if the request, or a part of it that may be of `group`, has got one of these errors.
     fn has_error(&self, errors: &[ErrorCode], group: Option<&StrBytes>) -> bool {
         let mut parts = self.failures.iter().filter(|it| {
@@ -80,7 +80,7 @@ impl Broker {
     pub(super) fn make_true(
         &mut self,
         now: Instant,
-        injected: &Injected,
+        injected: &InjectedFaults,
         identities: &[ClientIdentity],
     ) {
         let turn = &mut Turn {

@@ -6,6 +6,10 @@
 //! | `fetches` | for an idle fetch, before it stops or rejoins |
 //! | `heartbeats` | for its next heartbeat, which tells it of a rebalance |
 //! | `crate::deferred` | for its backoff, after an error that means "try again" |
+//!
+//! The profile is a layer around the broker's requests and replies, so the coordinators and
+//! replicas don't know it. It is not stored, because earlier releases could not open a cluster with
+//! an unknown profile.
 
 mod fetches;
 mod heartbeats;

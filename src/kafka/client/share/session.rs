@@ -103,7 +103,11 @@ impl Session {
     /// Gives back records that the host has not seen.
     pub fn release(&mut self, now: Instant, unread: &Unread) {
         for offset in unread.offsets() {
-            self.acknowledge(now, (unread.partition, offset), Outcome::Release as i8);
+            let key = RecordKey {
+                partition: unread.partition,
+                offset,
+            };
+            self.acknowledge(now, key, Outcome::Release as i8);
         }
     }
 

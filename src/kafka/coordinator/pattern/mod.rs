@@ -11,6 +11,8 @@
 //! Nothing recurses, so nesting needs no limit of its own. Matching builds a deterministic
 //! automaton as far as the names need it. Known transitions cost one look-up for each character;
 //! all other work counts towards `STEPS_MAX`.
+//!
+//! The matcher is our own, because no crate implements the syntax of RE2/J.
 
 mod class;
 mod compiler;

@@ -1,6 +1,9 @@
 //! Starting and stopping shovels. A shovel is a client inside the queues: it consumes on one
 //! connection and publishes on another, through the calls that every protocol uses.
 //! `shovel_transfer.rs` moves its messages.
+//!
+//! Permissions, limits and confirms therefore apply to a shovel. Its rate is bounded, so that a
+//! cycle of shovels can't starve other clients.
 
 use std::sync::Arc;
 

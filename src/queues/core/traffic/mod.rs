@@ -4,6 +4,9 @@
 //! It costs nothing while it is off. While it is on, it keeps at most `MESSAGES_MAX` messages and
 //! `BYTES_MAX` bytes, and forgets the oldest. Under load it keeps only a sample. The counts include
 //! every message.
+//!
+//! The server records the traffic itself, because only it sees every client, and `--ui` must show
+//! messages from before the page was opened.
 
 mod appends;
 mod clients;

@@ -1,6 +1,6 @@
-//! The write-ahead log of a browser's storage (`storage::wal`) over a database in memory, with small
-//! limits, failing commits and crashes between any two of them. A `FaultyStorage` gives it each
-//! write, and compares what it reads.
+//! The write-ahead log of a browser's storage (`storage::wal`) over a database in memory, with
+//! small limits, failing commits and crashes between any two of them. A `FaultyStorage` gives it
+//! each write, and compares what it reads.
 
 use std::cell::{Cell, RefCell};
 use std::pin::pin;

@@ -312,8 +312,8 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
     }
 }
 
-/// Opens the write-ahead log as a broker does, and does the steps that may not wait. Also gives its logs
-/// and its damaged entries.
+/// Opens the write-ahead log as a broker does, and does the steps that may not wait. Also gives its
+/// logs and its damaged entries.
 fn opened(rows: &Rows) -> (WriteAheadLog, Vec<LogId>, Vec<(Offset, usize)>) {
     let wal = WriteAheadLog::default();
     let mut inventory = rows.stored.borrow_mut().inventory();
@@ -329,8 +329,8 @@ fn opened(rows: &Rows) -> (WriteAheadLog, Vec<LogId>, Vec<(Offset, usize)>) {
 fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written_later() {
     let rows = Rows::default();
     let wal = WriteAheadLog::default();
-    // Log 1 begins in the write-ahead log. Log 0 goes there, is moved by a large append, and goes there
-    // again.
+    // Log 1 begins in the write-ahead log. Log 0 goes there, is moved by a large append, and goes
+    // there again.
     let sizes = [(0, 100); 12]
         .into_iter()
         .chain([(1, 100); 5])

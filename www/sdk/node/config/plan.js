@@ -1,5 +1,7 @@
 // From the files of `--config-file` to what the command starts. It reads the files that they refer to, but runs none of
 // their commands and connects to none of their addresses.
+//
+// The whole plan is made before anything starts. The command validates its configs with the brokers' own wasm.
 import { dirname, resolve } from 'node:path'
 import { needsLogin } from '../ports/kafka/index.js'
 import { loadProject, within } from './compose/project.js'

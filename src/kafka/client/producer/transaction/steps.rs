@@ -76,7 +76,7 @@ impl Producer {
         let partitions = self.partitions_to_add();
         let led = partitions
             .into_iter()
-            .filter(|(topic, index)| self.net.leader(topic, *index).is_some());
+            .filter(|tp| self.net.leader(&tp.topic, tp.partition.0).is_some());
         let partitions: Vec<Participant> = led.map(Participant::Partition).collect();
         let txns = self.transactions.as_mut()?;
         if let Some(classic) = &mut txns.classic {

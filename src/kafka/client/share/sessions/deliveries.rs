@@ -50,7 +50,7 @@ impl Sessions {
             }
             for part in parts {
                 for offset in part.gaps {
-                    session.acknowledge(now, (partition, offset), GAP);
+                    session.acknowledge(now, RecordKey { partition, offset }, GAP);
                 }
                 let first_delivery = self.next_delivery;
                 for record in &part.records {

@@ -374,13 +374,15 @@ impl Sessions {
                 // Of records that were not decoded the host has never heard.
                 let (lost, kept): (VecDeque<Unread>, _) =
                     session.unread.drain(..).partition(|unread| {
-                        unread
-                            .offsets()
-                            .next()
-                            .is_some_and(|first| is_lost(&(unread.partition, first)))
+                        unread.offsets().next().is_some_and(|first| {
+                            is_lost(&RecordKey {
+                                partition: unread.partition,
+                                offset: first,
+                            })
+                        })
                     });
                 session.unread = kept;
-                failed.retain(|(_, offset), _| !lost.iter().any(|unread| unread.has(*offset)));
+                failed.retain(|key, _| !lost.iter().any(|unread| unread.has(key.offset)));
             }
             flight.calls.retain(|(call, key)| {
                 let fails = key.partition == partition;
@@ -474,7 +476,7 @@ impl Sessions {
     fn not_acknowledged(&self, lost: Acks, error: &ClientError, out: &mut Out) {
         let mut partitions: SortedMap<Partition, Vec<i64>> = SortedMap::new();
         // A record that was to be released is free again, as is one without a content.
-        for ((partition, offset), _) in lost
+        for (RecordKey { partition, offset }, _) in lost
             .into_iter()
             .filter(|(_, ack)| ![GAP, Outcome::Release as i8].contains(ack))
         {

@@ -102,7 +102,7 @@ impl Sender {
                 .client
                 .transfer(&message::payload(number, &message), is_settled, is_aborted);
         self.delivery_count = self.delivery_count.wrapping_add(1);
-        self.credit = self.credit - 1;
+        self.credit -= 1;
         self.unsettled
             .extend((!is_settled && !is_aborted).then_some((id, number)));
         checker.publish(Published {

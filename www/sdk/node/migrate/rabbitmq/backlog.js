@@ -1,5 +1,7 @@
 // Reads the source's journal and topics. Nothing is consumed: the journal is fetched once into a private file, from
 // which src/queues/core/export.rs takes each queue's messages.
+//
+// No queue server runs on that copy, so no message expires during the migration.
 import { randomUUID } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
