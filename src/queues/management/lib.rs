@@ -83,7 +83,7 @@ impl Management {
     ) {
         match self.answer(id, &request, queues) {
             Ok(HandlerResult::Begun(transfer)) => {
-                drop(self.waiting.insert(id, PendingRequest::Transfer(transfer)))
+                self.waiting.insert(id, PendingRequest::Transfer(transfer));
             }
             Ok(HandlerResult::Purged(response)) => {
                 queues.barrier(session_of(id), true);
