@@ -72,6 +72,7 @@ export async function measure() {
       ],
       ['sent, messages/s', spread(column(map, 'sent'))],
       ['completed, messages/s', spread(column(map, 'completed'))],
+      ['sent with handlers, messages/s', spread(column(mapHandled, 'sent'))],
       ['completed with handlers, messages/s', spread(column(mapHandled, 'completed'))],
       ["the page's heap after each round, MB", heaps.map(figure).join('; ')],
       ['DOM nodes of both views after each round', nodes.map(figure).join('; ')],

@@ -6,7 +6,6 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Skew};
 
-use crate::calls::read_ahead::ReadAhead;
 use crate::entry::{Entry, QueueId};
 use crate::faults::Faults;
 use crate::parameter::{Parameter, ParameterKey};
@@ -61,6 +60,14 @@ pub struct Queues {
     pub(crate) churn: Meter,
     pub(crate) next_sample: Instant,
     pub(crate) last_published: (MessageId, bool),
+}
+
+/// The delayed messages that are kept in memory until they are due.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ReadAhead {
+    pub leased: BTreeSet<MessageId>,
+    /// They are those that are due up to this date.
+    pub until: Instant,
 }
 
 impl Queues {

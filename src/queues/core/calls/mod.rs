@@ -28,7 +28,7 @@ mod outputs;
 mod parameters;
 pub(crate) mod progress;
 mod publish;
-pub(crate) mod read_ahead;
+mod read_ahead;
 mod repair;
 pub(crate) mod separation;
 mod settle;

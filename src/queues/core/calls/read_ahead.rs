@@ -8,21 +8,14 @@ use std::collections::BTreeSet;
 use tabmq_base::time::Instant;
 
 use crate::queue::Role;
-use crate::{MessageId, Queues};
+use crate::state::ReadAhead;
+use crate::Queues;
 
 /// The leased messages may take this many times the memory of the cache, up to `LEASED_BYTES_MAX`.
 const LEASED_CACHES: usize = 4;
 const LEASED_BYTES_MAX: usize = 64 << 20;
 /// About what a message takes in memory besides its content.
 const OVERHEAD_BYTES: usize = 512;
-
-/// The delayed messages that are kept in memory until they are due.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct ReadAhead {
-    leased: BTreeSet<MessageId>,
-    /// They are those that are due up to this date.
-    until: Instant,
-}
 
 impl Queues {
     /// Makes sure that the messages that are due by the date `next` are leased, and as many as fit

@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createCluster, salvage } from '../../../../dist/sdk/node.js'
-import { open, sendTo, tabmq, until } from '../../../support/node.mjs'
+import { kafkajs, open, sendTo, tabmq, until } from '../../../support/node.mjs'
 import { contentsOf, scratch, valuesOf } from './folder-tools.mjs'
 
 const ONE = { brokers: 1, config: {} }
@@ -101,7 +101,14 @@ test('a crash is no mismatch, and hides none', async (t) => {
     await until('the command is ready', () => /^ready$/m.test(printed.out))
     if (end !== 'kill at once') putBack = kept(t, join(dataDir, 'broker-1'))
     const before = catalog()
-    if (end === 'kill later') await until('there is a new generation', () => catalog() !== before)
+    if (end === 'kill later') {
+      // Only a broker that has written gets a new generation, and the writes of its start may already have had theirs.
+      const [, address] = /^broker 1 is at (\S+)/m.exec(printed.out)
+      const admin = kafkajs([address]).admin()
+      await admin.createTopics({ topics: [{ topic: 'orders' }] })
+      await admin.disconnect()
+      await until('there is a new generation', () => catalog() !== before)
+    }
     child.kill(end === 'Ctrl-C' ? 'SIGINT' : 'SIGKILL')
     await closed
     assert.deepEqual(await mismatches(dataDir), [], end)
