@@ -122,7 +122,7 @@ test('a failed message is postponed with those behind it, and its next attempt i
 
 test('a second run keeps its own sends, and gets the unstored ones that it leaves out', () => {
   const outbox = new Outbox()
-  const call = { origin: 'a', sendId: 's', outputs: ['out', 'log'], isAhead: true }
+  const call = { origin: 'a', sendId: 's', outputs: ['out', 'log'] }
   const [item, total] = ['item', 'total'].map((value) => ({ output: 'out', value }))
   const [first, again] = ['first', 'again'].map((value) => ({ output: 'log', value }))
   outbox.complete(call, [item, total, first])

@@ -1,5 +1,5 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
-// (node/ports/kafka/gate.js); this page tells it which to open, and passes its connections to the brokers.
+// (node/ports/kafka/broker-port.js); this page tells it which to open, and passes its connections to the brokers.
 import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded, consecutivePorts } from '../base/index.js'
 import { ListenerPorts, dial, relay } from '../net/index.js'
 

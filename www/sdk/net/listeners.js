@@ -1,5 +1,5 @@
 // TCP for Kafka clients outside this process: each broker has a port of its own, its gate. In Node the gates are this
-// process's own (node/ports/kafka/gates.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
+// process's own (node/ports/kafka/broker-ports.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
 //
 // A port is open while its broker runs. When the broker crashes or stops, the port closes with all its connections, as
 // that of a process which ends, and it opens again with the broker. A broker that was killed silently keeps both.
