@@ -1,5 +1,6 @@
-//! The active controller within its broker. Each of its decisions is appended to the metadata log
-//! as one batch; the request that caused it is answered when the quorum has committed the batch.
+//! Runs the active controller inside its broker. Each of the controller's decisions is appended to
+//! the metadata log as one batch. The request that caused it is answered when the quorum has
+//! committed that batch.
 
 use std::collections::VecDeque;
 
@@ -16,7 +17,7 @@ use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
 use super::log_queries::LogQuery;
 use super::propagation::{Propagation, waits_for_propagation};
-use super::{Asked, Broker};
+use super::{Broker, RequestContext};
 
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
 
@@ -27,7 +28,7 @@ pub struct ControlPlane {
     /// The leader epoch in which this broker is the active controller.
     active: Option<LeaderEpoch>,
     /// In order of their end offsets.
-    parked: VecDeque<Parked>,
+    uncommitted: VecDeque<UncommittedDecision>,
     /// The last registration or heartbeat of each broker, while this broker leads the quorum but is
     /// not active yet.
     early: SortedMap<BrokerId, EarlyRequest>,
@@ -35,23 +36,25 @@ pub struct ControlPlane {
     pub(super) propagation: Propagation,
 }
 
+/// A request that arrived before the controller became active.
 #[derive(Clone)]
 struct EarlyRequest {
-    asked: Asked,
+    context: RequestContext,
     request: ControllerRequest,
 }
 
 /// A decision that is appended, but not committed.
 #[derive(Clone)]
-struct Parked {
+struct UncommittedDecision {
     /// Committed when the high watermark reaches this offset.
     end: Offset,
-    reply: Option<Waiting>,
+    reply: Option<PendingReply>,
     events: Vec<ClusterEvent>,
 }
 
+/// The response to the request that caused a decision. It is sent when the decision is committed.
 #[derive(Clone)]
-struct Waiting {
+struct PendingReply {
     token: ReplyToken,
     response: Response,
     /// The response if this broker loses the leadership first.
@@ -63,7 +66,7 @@ impl ControlPlane {
         Self {
             controller,
             active: None,
-            parked: VecDeque::new(),
+            uncommitted: VecDeque::new(),
             early: SortedMap::new(),
             log_queries: SortedMap::new(),
             propagation: Propagation::default(),
@@ -90,14 +93,15 @@ impl Broker {
         if self.control.active.is_some() && self.control.active != leading {
             self.control.active = None;
             self.control.controller.deactivate();
-            for parked in std::mem::take(&mut self.control.parked) {
-                if let Some(waiting) = parked.reply {
+            for decision in std::mem::take(&mut self.control.uncommitted) {
+                if let Some(pending) = decision.reply {
                     self.fx
                         .replies
-                        .push_back((waiting.token, Reply::Response(waiting.refusal)));
+                        .push_back((pending.token, Reply::Response(pending.refusal)));
                 }
             }
         }
+
         // Before this controller decides anything, its image must hold every decision of earlier
         // controllers.
         if let Some(epoch) = leading
@@ -114,7 +118,11 @@ impl Broker {
     /// Serves a request for the active controller. Brokers learn of a new leader before its
     /// controller is active, and would back off if it refused them. So their registrations and
     /// heartbeats wait here.
-    pub(super) fn serve_when_active(&mut self, asked: Asked, request: ControllerRequest) {
+    pub(super) fn serve_when_active(
+        &mut self,
+        context: RequestContext,
+        request: ControllerRequest,
+    ) {
         let sender = match &request {
             ControllerRequest::BrokerRegistration(request) => Some(BrokerId(request.broker_id.0)),
             ControllerRequest::BrokerHeartbeat(request) => Some(BrokerId(request.broker_id.0)),
@@ -122,21 +130,21 @@ impl Broker {
         };
         let is_early = self.quorum.is_leader() && !self.control.is_active();
         let Some(sender) = sender.filter(|_| is_early) else {
-            return self.serve_controller(asked, request);
+            return self.serve_controller(context, request);
         };
 
-        let now = asked.now;
+        let now = context.now;
         if let Some(replaced) = self
             .control
             .early
-            .insert(sender, EarlyRequest { asked, request })
+            .insert(sender, EarlyRequest { context, request })
         {
             // The older request may come from an incarnation that has ended. An inactive controller
             // refuses it.
             self.decide(
-                Asked {
+                RequestContext {
                     now,
-                    ..replaced.asked
+                    ..replaced.context
                 },
                 replaced.request,
             );
@@ -149,8 +157,8 @@ impl Broker {
         if self.quorum.is_leader() && !self.control.is_active() {
             return;
         }
-        for (_, EarlyRequest { asked, request }) in std::mem::take(&mut self.control.early) {
-            self.serve_controller(Asked { now, ..asked }, request);
+        for (_, EarlyRequest { context, request }) in std::mem::take(&mut self.control.early) {
+            self.serve_controller(RequestContext { now, ..context }, request);
         }
     }
 
@@ -164,17 +172,18 @@ impl Broker {
     }
 
     /// Lets the controller decide on a request, or refuses it if the controller is not active.
-    pub(super) fn decide(&mut self, asked: Asked, request: ControllerRequest) {
-        let Asked {
+    pub(super) fn decide(&mut self, context: RequestContext, request: ControllerRequest) {
+        let RequestContext {
             now,
             token,
             version,
             client,
-        } = asked;
+        } = context;
         let refusal = request.refuse(version, ErrorCode::NotController, NOT_CONTROLLER);
         if !self.control.is_active() {
             return self.fx.replies.push_back((token, Reply::Response(refusal)));
         }
+
         let client_id = client.map(|client| client.client_id);
         let moment = Moment {
             now,
@@ -187,6 +196,7 @@ impl Broker {
             let offset = Offset(heartbeat.current_metadata_offset);
             self.control.propagation.replayed.insert(broker, offset);
         }
+
         let user = self.user_of(token);
         let must_propagate = waits_for_propagation(&request);
         let decision = self.control.controller.serve_user(&user, request, moment);
@@ -232,11 +242,12 @@ impl Broker {
         reply: Option<(ReplyToken, Response, Response)>,
         events: Vec<ClusterEvent>,
     ) {
-        let reply = reply.map(|(token, response, refusal)| Waiting {
+        let reply = reply.map(|(token, response, refusal)| PendingReply {
             token,
             response,
             refusal,
         });
+
         let end = if values.len() == 0 {
             self.quorum.log_end_offset()
         } else {
@@ -260,37 +271,39 @@ impl Broker {
                 // The quorum lost its leadership in this turn. `follow_quorum` deactivates the
                 // controller.
                 Err(_) => {
-                    if let Some(waiting) = reply {
+                    if let Some(pending) = reply {
                         self.fx
                             .replies
-                            .push_back((waiting.token, Reply::Response(waiting.refusal)));
+                            .push_back((pending.token, Reply::Response(pending.refusal)));
                     }
                     return;
                 }
             }
         };
-        self.control.parked.push_back(Parked { end, reply, events });
+        self.control
+            .uncommitted
+            .push_back(UncommittedDecision { end, reply, events });
         self.release_committed();
     }
 
     /// Answers the requests whose records the quorum has committed.
     pub(super) fn release_committed(&mut self) {
         let high_watermark = self.quorum.high_watermark();
-        while let Some(parked) = self
+        while let Some(decision) = self
             .control
-            .parked
-            .pop_front_if(|parked| parked.end <= high_watermark)
+            .uncommitted
+            .pop_front_if(|decision| decision.end <= high_watermark)
         {
-            if let Some(waiting) = parked.reply {
+            if let Some(pending) = decision.reply {
                 self.fx
                     .replies
-                    .push_back((waiting.token, Reply::Response(waiting.response)));
+                    .push_back((pending.token, Reply::Response(pending.response)));
             }
-            parked
+            decision
                 .events
                 .iter()
                 .for_each(|event| self.metrics.decided(event));
-            self.fx.events.extend(parked.events);
+            self.fx.events.extend(decision.events);
         }
     }
 }

@@ -23,8 +23,8 @@ pub struct Damaged {
     pub next: Option<Offset>,
 }
 
-/// For chunks that are kept before the log gets them: empties those whose offsets newer records
-/// have.
+/// Empties the chunks whose offsets were reused by newer records. It is for callers that keep
+/// chunks before they pass them to the log.
 pub fn without_superseded(log: &PartitionLog, chunks: &[Chunk]) -> Vec<Chunk> {
     log.without_superseded(chunks)
 }
@@ -45,23 +45,26 @@ impl PartitionLog {
         if let Some(bytes) = self.tail.read(from, up_to, bytes_max, min_one) {
             return Ok(bytes);
         }
+
         let up_to = up_to.min(self.stored_end());
         let chunks = &self.without_superseded(chunks);
-        let mut picked = Picked {
+        let mut selected = SelectedBatches {
             at: from,
             size: 0,
             pieces: Vec::new(),
         };
-        let limited = self.pick(&mut picked, chunks, up_to, bytes_max, min_one);
-        if limited || picked.size > 0 || from >= up_to || self.deleted {
-            Ok(join(picked.size, picked.pieces.iter()))
+        let limited = self.select(&mut selected, chunks, up_to, bytes_max, min_one);
+
+        if limited || selected.size > 0 || from >= up_to || self.deleted {
+            Ok(join(selected.size, selected.pieces.iter()))
         } else {
             self.supply_despite_damage(chunks, from..up_to, bytes_max, min_one)
         }
     }
 
-    /// Empties a chunk that has become readable again after newer records have got its offsets,
-    /// which it would hide. Such a chunk left a hole of one offset at the end of its segment.
+    /// Empties each chunk that has become readable again after its offsets were given to newer
+    /// records, because it would hide them. Such a chunk left a hole of one offset at the end of
+    /// its segment.
     pub(super) fn without_superseded(&self, chunks: &[Chunk]) -> Vec<Chunk> {
         let mut chunks = chunks.to_vec();
         for chunk in &mut chunks {
@@ -80,7 +83,8 @@ impl PartitionLog {
         chunks
     }
 
-    /// The slow way, which checks every batch of a chunk: the damage may be before the wanted ones.
+    /// The slow path of `supply`. It checks every batch of a chunk, because the damage may lie
+    /// before the wanted ones.
     fn supply_despite_damage(
         &self,
         chunks: &[Chunk],
@@ -97,12 +101,14 @@ impl PartitionLog {
                 .into_iter()
                 .map(move |piece| (chunk, piece))
         };
+
         for (chunk, piece) in chunks.iter().flat_map(pieces) {
             let was_damage = std::mem::replace(&mut follows_damage, piece.is_err());
             let Some((header, range)) = piece.ok().filter(|(header, _)| header.next_offset() > at)
             else {
                 continue;
             };
+
             let base = header.base_offset;
             let is_hole = base > at && (was_damage || !self.may_lack(at, base));
             if is_hole && size == 0 {
@@ -111,13 +117,16 @@ impl PartitionLog {
                     next: Some(base),
                 });
             }
+
             let fits = size + range.len() <= bytes_max || (size == 0 && min_one);
             if is_hole || !fits || header.next_offset() > wanted.end {
                 return Ok(join(size, batches.iter()));
             }
-            (at, size) = (header.next_offset(), size + range.len());
+            at = header.next_offset();
+            size += range.len();
             batches.push(chunk.bytes.slice(range));
         }
+
         if size > 0 {
             return Ok(join(size, batches.iter()));
         }
@@ -140,11 +149,11 @@ impl PartitionLog {
         )
     }
 
-    /// Adds batches to `picked`. True if a limit ended it, false if the next batch is missing or
+    /// Adds batches to `selected`. True if a limit ended it, false if the next batch is missing or
     /// damaged.
-    fn pick(
+    fn select(
         &self,
-        picked: &mut Picked,
+        selected: &mut SelectedBatches,
         chunks: &[Chunk],
         up_to: Offset,
         bytes_max: usize,
@@ -154,6 +163,7 @@ impl PartitionLog {
             if chunk.bytes.is_empty() {
                 return false;
             }
+
             let mut run = 0..0;
             let mut end = None;
             for found in self.batches_of(chunk) {
@@ -162,35 +172,38 @@ impl PartitionLog {
                     break;
                 };
                 // Chunks of two reads overlap if the log was compacted between them.
-                if header.next_offset() <= picked.at {
+                if header.next_offset() <= selected.at {
                     continue;
                 }
-                if !self.may_lack(picked.at, header.base_offset) {
+                if !self.may_lack(selected.at, header.base_offset) {
                     end = Some(false);
                     break;
                 }
-                let fits = picked.size + range.len() <= bytes_max || (picked.size == 0 && min_one);
+                let fits =
+                    selected.size + range.len() <= bytes_max || (selected.size == 0 && min_one);
                 if !fits || header.next_offset() > up_to {
                     // If the first batch is damaged, its length and end may be wrong: that is
                     // damage, not a limit. Otherwise the reader would try this batch again for
                     // ever.
-                    end = Some(picked.size > 0 || is_whole(chunk, range));
+                    end = Some(selected.size > 0 || is_whole(chunk, range));
                     break;
                 }
                 if !is_whole(chunk, range.clone()) {
                     end = Some(false);
                     break;
                 }
-                picked.size += range.len();
-                picked.at = header.next_offset();
+
+                selected.size += range.len();
+                selected.at = header.next_offset();
                 run = if run.is_empty() {
                     range
                 } else {
                     run.start..range.end
                 };
             }
+
             if !run.is_empty() {
-                picked.pieces.push(chunk.bytes.slice(run));
+                selected.pieces.push(chunk.bytes.slice(run));
             }
             if let Some(limited) = end {
                 return limited;
@@ -249,7 +262,8 @@ fn is_whole(chunk: &Chunk, range: Range<usize>) -> bool {
         .is_some_and(|bytes| batch::validate_stored(bytes).is_ok())
 }
 
-struct Picked {
+/// The batches that a read has collected so far.
+struct SelectedBatches {
     /// The next offset to read.
     at: Offset,
     size: usize,

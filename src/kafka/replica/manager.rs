@@ -39,13 +39,13 @@ use super::reads::describe::{self, Space};
 use super::reads::fetch::Fetches;
 use super::reads::list_offsets::{self, Lookups};
 use super::reads::local::LocalReads;
-use super::state::partition::Concerns;
-use super::state::replicas::{Chore, IoFor, Replicas};
+use super::state::partition::AffectedRequests;
+use super::state::replicas::{IoPurpose, PeriodicTask, Replicas};
 use super::state::spec::{
     LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange,
 };
-use super::state::status::{Glance, ReplicaStatus};
-use super::writes::intake::{self, Intake};
+use super::state::status::{ReplicaFingerprint, ReplicaStatus};
+use super::writes::intake::{self, ProduceValidation};
 use super::writes::markers::{self, Markers};
 use super::writes::pacing::Pacing;
 use super::writes::produce::{self, Produces};
@@ -101,21 +101,24 @@ impl ReplicaManager {
             space: None,
             has_lost_storage: false,
         };
+
         let replicas = &mut manager.replicas;
         for (id, mut found) in recovered.logs {
             found.note_stored(manager.checkpoint.high_watermark(id));
             manager.stored.recover(replicas, turn, id, found);
         }
-        replicas
-            .chores
-            .set(Chore::CheckIsrs, turn.now + replicas.isr_check_interval());
-        replicas.chores.set(
-            Chore::Retention,
+
+        replicas.periodic_tasks.set(
+            PeriodicTask::CheckIsrs,
+            turn.now + replicas.isr_check_interval(),
+        );
+        replicas.periodic_tasks.set(
+            PeriodicTask::Retention,
             turn.now + config.log_retention_check_interval(),
         );
         replicas
-            .chores
-            .set(Chore::Clean, turn.now + config.log_cleaner_backoff());
+            .periodic_tasks
+            .set(PeriodicTask::Clean, turn.now + config.log_cleaner_backoff());
         manager
     }
 
@@ -167,6 +170,7 @@ impl ReplicaManager {
         if broker_epoch.is_some() {
             self.replicas.broker_epoch = broker_epoch;
         }
+
         for log in removed {
             self.replicas.directory.forget(log);
             self.remove(turn, log);
@@ -196,6 +200,7 @@ impl ReplicaManager {
             }
             self.replicas.partitions.insert(id, partition);
         }
+
         let Some(transition) = self.replicas.assign(turn, spec) else {
             return;
         };
@@ -272,8 +277,8 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
-    /// Counts the followers whose fetch waits as heard `now`, and lets these fetches wait until
-    /// `at`.
+    /// Treats each follower with a parked fetch as having fetched `now`, and lets these fetches
+    /// wait until `at`.
     pub fn renew_followers(&mut self, now: Instant, at: Instant) {
         self.fetches.renew_followers(&mut self.replicas, now, at);
     }
@@ -325,28 +330,31 @@ impl ReplicaManager {
     pub fn step(&mut self, turn: &mut Turn<'_>) {
         self.pacing.renew();
         self.take_results(turn);
-        while let Some(intake) = self.pacing.next_produce(&self.replicas, turn) {
-            self.produces.serve(&mut self.replicas, turn, intake);
+        while let Some(validated) = self.pacing.next_produce(&self.replicas, turn) {
+            self.produces.serve(&mut self.replicas, turn, validated);
             self.finish(turn);
         }
     }
 
+    /// Handles the results of storage operations, as far as this step's budget allows.
     fn take_results(&mut self, turn: &mut Turn<'_>) {
-        // Writes that have succeeded one after another share their `finish`.
+        // A series of successful writes needs only one call of `finish`, at its end.
         let mut is_unfinished = false;
         while let Some((io, result)) = self.pacing.next_result(turn.now) {
             let meter = Meter::start();
             let purpose = self.replicas.ios.ended(io);
-            // A log's own reads follow each other without waiting for a client.
+            // A log's own reads count against the budget, because they follow each other without
+            // waiting for a client.
             let bytes = match (purpose, &result) {
-                (Some(IoFor::Log { .. } | IoFor::Lookup(_)), IoResult::Read(chunks)) => {
+                (Some(IoPurpose::Log { .. } | IoPurpose::Lookup(_)), IoResult::Read(chunks)) => {
                     chunks.iter().map(|chunk| chunk.bytes.len()).sum()
                 }
                 _ => 0,
             };
+
             let is_written = matches!(
                 (purpose, &result),
-                (Some(IoFor::Log { .. }), IoResult::Done)
+                (Some(IoPurpose::Log { .. }), IoResult::Done)
             );
             if std::mem::replace(&mut is_unfinished, is_written) && !is_written {
                 self.finish(turn);
@@ -363,53 +371,60 @@ impl ReplicaManager {
         }
     }
 
-    fn take_result(&mut self, turn: &mut Turn<'_>, purpose: Option<IoFor>, result: IoResult) {
+    /// Passes a result to the part that submitted the operation.
+    fn take_result(&mut self, turn: &mut Turn<'_>, purpose: Option<IoPurpose>, result: IoResult) {
         let replicas = &mut self.replicas;
         match purpose {
             None => {}
-            Some(IoFor::Log { log, incarnation }) => {
+            Some(IoPurpose::Log { log, incarnation }) => {
                 let hosted = self
                     .stored
                     .log_io_ended(replicas, turn, (log, incarnation), &result);
                 if hosted {
                     self.tails.written(replicas, turn.now, log);
                     compaction::progressed(replicas, turn, log);
-                    self.followers.look_again();
+                    self.followers.schedule_send();
                 }
             }
-            Some(IoFor::Deletion(log)) => self.stored.deletion_ended(replicas, turn, log, &result),
-            Some(IoFor::Fetch { number, entry }) => {
+            Some(IoPurpose::Deletion(log)) => {
+                self.stored.deletion_ended(replicas, turn, log, &result)
+            }
+            Some(IoPurpose::Fetch { number, entry }) => {
                 self.fetches
                     .storage_read(replicas, turn, (number, entry), result);
             }
-            Some(IoFor::ReadAhead(id)) => self.fetches.read_ahead_ended(replicas, turn, id, result),
-            Some(IoFor::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
-            Some(IoFor::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
-            Some(IoFor::Repair(id)) => self.repairs.io_ended(replicas, turn.now, id, result),
-            Some(IoFor::Checkpoint) => self.checkpoint.write_ended(&result),
+            Some(IoPurpose::ReadAhead(id)) => {
+                self.fetches.read_ahead_ended(replicas, turn, id, result)
+            }
+            Some(IoPurpose::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
+            Some(IoPurpose::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
+            Some(IoPurpose::Repair(id)) => self.repairs.io_ended(replicas, turn.now, id, result),
+            Some(IoPurpose::Checkpoint) => self.checkpoint.write_ended(&result),
         }
     }
 
-    /// Does what is due.
+    /// Runs the periodic tasks that are due, and answers the requests whose timeout is over.
     pub fn tick(&mut self, turn: &mut Turn<'_>) {
         if self.next_deadline().is_none_or(|at| at > turn.now) {
             return;
         }
+
         self.followers.tick(turn.now);
         let replicas = &mut self.replicas;
-        while let Some(at) = replicas.chores.next()
-            && let Some(chore) = replicas.chores.pop_due(turn.now)
+        while let Some(at) = replicas.periodic_tasks.next()
+            && let Some(task) = replicas.periodic_tasks.pop_due(turn.now)
         {
-            match chore {
-                Chore::CheckIsrs => isr_checks::check(replicas, turn.now, at),
-                Chore::Checkpoint => self.checkpoint.write(replicas, turn),
-                Chore::RetryStorage => self.stored.retry(replicas, turn),
-                Chore::Retention => retention::retain(replicas, turn),
-                Chore::Reclaim => reclaim::check(replicas, turn),
-                Chore::Clean => compaction::clean_dirtiest(replicas, turn),
+            match task {
+                PeriodicTask::CheckIsrs => isr_checks::check(replicas, turn.now, at),
+                PeriodicTask::Checkpoint => self.checkpoint.write(replicas, turn),
+                PeriodicTask::RetryStorage => self.stored.retry(replicas, turn),
+                PeriodicTask::Retention => retention::retain(replicas, turn),
+                PeriodicTask::Reclaim => reclaim::check(replicas, turn),
+                PeriodicTask::Clean => compaction::clean_dirtiest(replicas, turn),
             }
         }
         self.finish(turn);
+
         self.produces.expire(&self.replicas, turn);
         self.markers.expire(&self.replicas, turn);
         self.fetches.expire(&mut self.replicas, turn);
@@ -419,7 +434,7 @@ impl ReplicaManager {
     /// When `tick` has something to do.
     pub fn next_deadline(&self) -> Option<Instant> {
         [
-            self.replicas.chores.next(),
+            self.replicas.periodic_tasks.next(),
             self.replicas.isr_changes.next_deadline(),
             self.followers.next_deadline(),
             self.repairs.next_deadline(),
@@ -438,10 +453,10 @@ impl ReplicaManager {
     /// Serves a Produce. `verified`: the transaction coordinator's answers for the partitions of
     /// `to_verify`.
     pub fn produce(&mut self, mut call: Call<'_>, request: ProduceRequest, verified: &Verified) {
-        let intake = Intake::new(&self.replicas, &call, request, verified.clone());
-        if let Some(intake) = self.pacing.admit(&self.replicas, &call.turn, intake) {
+        let validation = ProduceValidation::new(&self.replicas, &call, request, verified.clone());
+        if let Some(validated) = self.pacing.admit(&self.replicas, &call.turn, validation) {
             self.produces
-                .serve(&mut self.replicas, &mut call.turn, intake);
+                .serve(&mut self.replicas, &mut call.turn, validated);
             self.finish(&mut call.turn);
         }
     }
@@ -485,7 +500,9 @@ impl ReplicaManager {
         else {
             return;
         };
+
         let turn = &mut call.turn;
+        // A follower's fetch offset shows what it has stored, which may raise the high watermark.
         if let Some(follower) = fetch.requester.follower {
             self.replicas.reclaim.fetched(follower, bytes_max);
             self.settle(turn);
@@ -493,6 +510,7 @@ impl ReplicaManager {
             self.settle(turn);
             self.fetches.release(&mut self.replicas, turn, follower);
         }
+
         self.fetches.serve(&mut self.replicas, turn, fetch);
         self.finish(turn);
     }
@@ -614,11 +632,17 @@ impl ReplicaManager {
         self.replicas.named(tp).map(|partition| &partition.log)
     }
 
-    /// A cheap summary of each replica on this broker. It differs from the previous one if the
+    /// A fingerprint of each replica on this broker. It differs from the previous one if the
     /// replica has changed.
-    pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, Glance)> {
+    pub fn glances(&self) -> impl Iterator<Item = (LogId, &TopicPartition, ReplicaFingerprint)> {
         let partitions = self.replicas.partitions.values();
-        partitions.map(|partition| (partition.id, &partition.tp, Glance::at(partition)))
+        partitions.map(|partition| {
+            (
+                partition.id,
+                &partition.tp,
+                ReplicaFingerprint::at(partition),
+            )
+        })
     }
 
     /// A partition that a fetch session skips although it has changed. That would be a bug, for
@@ -637,7 +661,8 @@ impl ReplicaManager {
 
     // --- the end of a turn ---
 
-    /// Every entry point ends with this.
+    /// Does the work that follows from any input: raises high watermarks, answers waiting requests,
+    /// and sends the fetches and ISR changes that are due. Every entry point ends with this.
     fn finish(&mut self, turn: &mut Turn<'_>) {
         self.repairs.advance(&mut self.replicas, turn);
         self.settle(turn);
@@ -660,8 +685,9 @@ impl ReplicaManager {
                     .get(&log)
                     .is_none_or(|partition| partition.leading().is_none())
                 {
-                    self.followers.look_at(log);
+                    self.followers.mark_changed(log);
                 }
+
                 if let Some((partition, before)) = self.replicas.advance(turn, log) {
                     self.checkpoint
                         .moved(&partition.log, before..partition.high_watermark);
@@ -677,17 +703,20 @@ impl ReplicaManager {
                 if let Some(partition) = partitions.get_mut(&log) {
                     loss::report_stale(partition, turn);
                 }
+
                 match partitions
                     .get_mut(&log)
-                    .map_or(Concerns::All, |partition| partition.concerns(*suspended))
-                {
-                    Concerns::Nothing => continue,
-                    Concerns::Readers => {}
-                    Concerns::All => {
+                    .map_or(AffectedRequests::All, |partition| {
+                        partition.affected_requests(*suspended)
+                    }) {
+                    AffectedRequests::Nothing => continue,
+                    AffectedRequests::Readers => {}
+                    AffectedRequests::All => {
                         self.produces.wake(&self.replicas, turn, log);
                         self.markers.wake(&self.replicas, turn, log);
                     }
                 }
+
                 self.fetches.wake(&self.replicas, turn.now, log);
                 self.deletions.wake(&self.replicas, turn, log);
                 self.touched_logs.push(log);

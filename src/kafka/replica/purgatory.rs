@@ -1,5 +1,5 @@
-//! Holds requests that wait for partitions, until they can be answered or their deadline has
-//! passed. Kafka's name for it.
+//! The purgatory, as Kafka calls it: it holds requests that wait for partitions, until they can be
+//! answered or their deadline has passed.
 
 use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::time::{Instant, Timers};
@@ -9,6 +9,7 @@ use tabmq_base::types::LogId;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct OperationId(u64);
 
+/// A waiting operation, with the logs that it watches.
 #[derive(Debug, Clone)]
 struct Parked<T> {
     operation: T,
@@ -93,7 +94,7 @@ impl<T> Purgatory<T> {
     }
 
     /// Moves an operation's deadline forward to `at` if it is later.
-    pub(super) fn hasten(&mut self, id: OperationId, at: Instant) {
+    pub(super) fn shorten_deadline(&mut self, id: OperationId, at: Instant) {
         if self
             .deadlines
             .deadline(&id)
@@ -103,7 +104,7 @@ impl<T> Purgatory<T> {
         }
     }
 
-    /// False if the operation does not wait any more.
+    /// Sets an operation's deadline. False if the operation does not wait any more.
     pub(super) fn set_deadline(&mut self, id: OperationId, at: Instant) -> bool {
         let waits = self.parked.contains_key(&id);
         if waits {

@@ -18,11 +18,14 @@
 //! | `requests` | ShareFetch and ShareAcknowledge: checks and responses |
 //! | `acquiring` | which records a fetch gets, and when they are read |
 //! | `cache` | the batches that were read and are not finished |
-//! | `questions` | this part's own requests |
+//! | `internal_requests` | this part's own requests |
 //! | `dead_letters` | the records that a group gives up (KIP-1191) |
 //! | `key` | the key with which FindCoordinator asks for a share coordinator |
 //! | `offsets` | clients' requests about how far groups are |
 //! | `progress` | what the waits of tests see |
+//!
+//! A share group copies no records. The leader tracks the acquired ones in memory, and reports the
+//! finished ones to the share coordinator.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -31,11 +34,11 @@ mod acquiring;
 mod cache;
 mod context;
 mod dead_letters;
+mod internal_requests;
 mod key;
 mod offsets;
 mod partition;
 mod progress;
-mod questions;
 mod requests;
 mod schedule;
 mod sessions;
@@ -51,14 +54,14 @@ use tabmq_effects::{ReplyToken, RequestId};
 use tabmq_protocol::ErrorCode;
 
 use cache::Cache;
-use dead_letters::Burial;
+use dead_letters::DeadLetterState;
+use internal_requests::InternalRequest;
 use offsets::Job;
 use partition::{Acquired, SharePartition};
-use questions::Question;
 use schedule::{Schedule, SessionKey, Task};
 use sessions::Sessions;
 
-pub use context::{Asked, Conn, Context, MissingTopic};
+pub use context::{Conn, Context, MissingTopic, Requester};
 pub use key::share_key;
 pub use progress::{ShareProgress, share_progress};
 
@@ -69,9 +72,9 @@ const RETRY: Duration = Duration::from_millis(100);
 #[derive(Debug, Clone, Default)]
 pub struct Shares {
     sessions: Sessions,
-    partitions: SortedMap<ShareKey, Shared>,
-    waiting: SortedMap<ReplyToken, Waiting>,
-    questions: SortedMap<RequestId, Question>,
+    partitions: SortedMap<ShareKey, PartitionEntry>,
+    waiting: SortedMap<ReplyToken, PendingRequest>,
+    internal_requests: SortedMap<RequestId, InternalRequest>,
     jobs: SortedMap<ReplyToken, Job>,
     /// Members that are gone but may still have records.
     gone: Vec<SessionKey>,
@@ -83,9 +86,9 @@ pub struct Shares {
     next_deadline: Option<Instant>,
 }
 
-/// A partition that a share group reads.
+/// A partition that a share group reads: its records' states, its cache and its requests in flight.
 #[derive(Debug, Clone)]
-struct Shared {
+struct PartitionEntry {
     /// The epoch in which this broker leads the partition.
     epoch: LeaderEpoch,
     /// The epoch of the group's state when this broker read it.
@@ -93,9 +96,9 @@ struct Shared {
     config: ShareGroupConfig,
     /// `None` until the group's state is known.
     records: Option<SharePartition>,
-    /// A question about the group's state is under way.
-    is_asking: bool,
-    /// Ask nothing before.
+    /// A request about the group's state is under way.
+    awaits_state: bool,
+    /// After a failure, no request about the group's state is sent before this time.
     retry_at: Option<Instant>,
     /// Changed only by `change_cache`.
     cache: Cache,
@@ -105,12 +108,12 @@ struct Shared {
     is_reading: bool,
     /// The last read, at this offset and with this high watermark, has found nothing so far.
     nothing_at: Option<(i64, i64)>,
-    burial: Burial,
+    dead_letters: DeadLetterState,
 }
 
-/// A request of a member.
+/// A member's request that has no response yet.
 #[derive(Debug, Clone)]
-struct Waiting {
+struct PendingRequest {
     session: SessionKey,
     /// The connection that it came in on.
     conn: Option<Conn>,
@@ -148,12 +151,12 @@ struct Fetch {
     /// While it waits for reads: the partitions with records, and their high watermarks when it
     /// began to wait. It does not wait for later records.
     reading: Vec<(ShareKey, i64)>,
-    found: Vec<Found>,
+    found: Vec<FetchedRecords>,
 }
 
 /// Records for a member.
 #[derive(Debug, Clone)]
-struct Found {
+struct FetchedRecords {
     log: LogId,
     records: Bytes,
     acquired: Vec<Acquired>,
@@ -188,7 +191,7 @@ impl Shares {
     }
 
     /// The partitions that a group reads from this broker.
-    fn of_group(&self, group: &str) -> impl Iterator<Item = (&ShareKey, &Shared)> {
+    fn of_group(&self, group: &str) -> impl Iterator<Item = (&ShareKey, &PartitionEntry)> {
         let log = LogId {
             topic_id: TopicId(Uuid::nil()),
             partition: PartitionIndex(i32::MIN),
@@ -203,7 +206,11 @@ impl Shares {
     }
 
     /// Changes each partition of a group. `change` returns true if the partition must be visited.
-    fn change_group(&mut self, group: &str, change: &dyn Fn(&mut Shared, &mut usize) -> bool) {
+    fn change_group(
+        &mut self,
+        group: &str,
+        change: &dyn Fn(&mut PartitionEntry, &mut usize) -> bool,
+    ) {
         let keys: Vec<ShareKey> = self.of_group(group).map(|(key, _)| key.clone()).collect();
         for key in keys {
             if self
@@ -244,13 +251,13 @@ impl Shares {
                     return false;
                 };
                 records.release(&member, &shared.config);
-                records.has_news()
+                records.has_unreported_changes()
             });
         }
     }
 
-    /// Has a partition and the requests that wait for it visited. Each change of a partition
-    /// outside `tend` needs this.
+    /// Schedules a visit to a partition and to the requests that wait for it. It must follow every
+    /// change of a partition outside `maintain_partition`.
     fn touch(&mut self, key: &ShareKey) {
         // Only once, because each of many requests may change the partition in one pass.
         if self.schedule.mark(Task::Partition(key.clone())) {
@@ -258,8 +265,8 @@ impl Shares {
         }
     }
 
-    /// Makes a partition a candidate of its sessions, and has the requests that wait for it
-    /// visited.
+    /// Makes a partition a candidate of its sessions, and schedules a visit to the requests that
+    /// wait for it.
     fn wake(&mut self, key: &ShareKey) {
         let mut tokens = self.schedule.watchers(key).to_vec();
         for member in self.schedule.sessions(key) {
@@ -274,7 +281,8 @@ impl Shares {
         }
     }
 
-    /// The acknowledgements that the write `number` or an earlier one has are done or have failed.
+    /// Gives `result` to the acknowledgements that waited for the write `number`, or for an earlier
+    /// one.
     fn written(&mut self, key: &ShareKey, number: u64, result: AckResult) {
         for token in self.schedule.watchers(key) {
             let Some(waiting) = self.waiting.get_mut(token) else {
@@ -318,9 +326,11 @@ impl Shares {
         if cx.replicas.is_suspended() {
             return;
         }
+
         self.release_gone();
         let retry = self.retry_jobs(cx);
         while self.pass(cx) {}
+
         let next = earliest(retry, self.schedule.next_deadline());
         // The members that have just left still have records.
         self.next_deadline = if self.gone.is_empty() {
@@ -340,11 +350,11 @@ impl Shares {
             let deadline = match &task {
                 Task::Partition(key) => {
                     self.wake(key);
-                    self.tend(cx, key)
+                    self.maintain_partition(cx, key)
                 }
                 Task::Request(token) => {
-                    has_changed |= self.proceed(cx, *token);
-                    self.waiting.get(token).and_then(Waiting::deadline)
+                    has_changed |= self.advance_request(cx, *token);
+                    self.waiting.get(token).and_then(PendingRequest::deadline)
                 }
             };
             self.schedule.set_timer(&task, deadline);
@@ -355,7 +365,7 @@ impl Shares {
 
     /// Takes back records that members have held for too long, and writes what has changed. Returns
     /// when to call it again.
-    fn tend(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<Instant> {
+    fn maintain_partition(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<Instant> {
         let now = cx.turn.now;
         let led = cx.replicas.led(key.log);
         let shared = self.partitions.get_mut(key)?;
@@ -363,16 +373,18 @@ impl Shares {
             self.forget(key);
             return None;
         };
-        // First, because the originals of dead letters can't be read from below the log start
-        // offset.
+
+        // The log start offset is applied first, because the originals of dead letters can't be
+        // read from below it.
         if let Some(records) = &mut shared.records {
             records.log_begins(log_start.0);
         }
-        self.bury_dead(cx, key);
+        self.send_dead_letters(cx, key);
+
         let shared = self.partitions.get_mut(key)?;
         let waits = shared.retry_at.filter(|at| *at > now);
         let Some(records) = &mut shared.records else {
-            if !shared.is_asking && waits.is_none() {
+            if !shared.awaits_state && waits.is_none() {
                 self.ask_state(cx, key);
             }
             return self
@@ -380,11 +392,13 @@ impl Shares {
                 .get(key)
                 .and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
+
         records.expire(now, &shared.config);
         let start = records.start();
         shared.change_cache(&mut self.cached_bytes, |cache| cache.drop_before(start));
+
         let records = shared.records.as_mut()?;
-        if records.has_news()
+        if records.has_unreported_changes()
             && let Some(topic) = cx.image.topic(key.log.topic_id)
         {
             let tp = TopicPartition {
@@ -406,17 +420,18 @@ impl Shares {
             self.unload(key);
             return None;
         }
+
         let shared = self.partitions.get(key)?;
         let retry = earliest(
             shared.retry_at.filter(|at| *at > now),
-            shared.burial.retry_at,
+            shared.dead_letters.retry_at,
         );
         earliest(deadline, retry)
     }
 
-    /// Answers a member's request, or has records read for it. True if a partition's records have
-    /// changed.
-    fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
+    /// Answers a member's request, or starts the reads that it needs. Returns true if a partition's
+    /// records have changed.
+    fn advance_request(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
         let Some(waiting) = self
             .waiting
             .get_mut(&token)
@@ -424,6 +439,7 @@ impl Shares {
         else {
             return false;
         };
+
         let session = self.sessions.get_mut(&waiting.session);
         let has_partition = || {
             session.is_some_and(|session| {
@@ -436,6 +452,7 @@ impl Shares {
         let wants = |fetch: &mut Fetch| {
             fetch.records_max > 0 && fetch.bytes_max > 0 && fetch.first.is_some() && has_partition()
         };
+
         let mut has_changed = false;
         let mut waits = false;
         if let Some(mut fetch) = waiting.fetch.take_if(wants) {
@@ -444,7 +461,7 @@ impl Shares {
             has_changed = self.acquire_for(cx, &session, &mut fetch);
             waits = fetch.found.is_empty()
                 && (!fetch.reading.is_empty() || cx.turn.now < fetch.deadline);
-            // During its reads it has not looked at later records.
+            // The fetch is visited again, because it ignored newer records during its reads.
             if waits && was_reading && fetch.reading.is_empty() {
                 self.schedule.mark(Task::Request(token));
             }
@@ -452,6 +469,7 @@ impl Shares {
                 waiting.fetch = Some(fetch);
             }
         }
+
         if !waits {
             self.answer_member(cx, token);
         }
@@ -459,33 +477,35 @@ impl Shares {
     }
 
     /// The group's partition, if this broker leads it. Its state is loaded if it is new.
-    fn shared(&mut self, cx: &Context<'_>, group: &str, log: LogId) -> Option<&mut Shared> {
+    fn shared(&mut self, cx: &Context<'_>, group: &str, log: LogId) -> Option<&mut PartitionEntry> {
         let (epoch, ..) = cx.replicas.led(log)?;
         let key = ShareKey {
             group: group.to_owned(),
             log,
         };
+
         let known = self.partitions.get(&key).map(|shared| shared.epoch);
         if known != Some(epoch) {
             if known.is_some() {
                 self.forget(&key);
             }
+
             let config = cx.share_config(group);
             if self.differs(group, &config) {
                 self.mixed_configs.insert(group.to_owned());
             }
-            let new = Shared {
+            let new = PartitionEntry {
                 epoch,
                 state_epoch: 0,
                 config,
                 records: None,
-                is_asking: false,
+                awaits_state: false,
                 retry_at: None,
                 cache: Cache::default(),
                 used_at: Instant::default(),
                 is_reading: false,
                 nothing_at: None,
-                burial: Burial::default(),
+                dead_letters: DeadLetterState::default(),
             };
             self.partitions.insert(key.clone(), new);
             self.schedule.set_loaded(&key, true);
@@ -495,7 +515,7 @@ impl Shares {
     }
 }
 
-impl Shared {
+impl PartitionEntry {
     /// Changes the cache, and with it `cached_bytes`, the sum of all caches.
     fn change_cache<T>(
         &mut self,
@@ -509,7 +529,7 @@ impl Shared {
     }
 }
 
-impl Waiting {
+impl PendingRequest {
     /// True until its acknowledgements are written.
     fn is_writing(&self) -> bool {
         self.acks

@@ -1,4 +1,5 @@
-//! The RabbitMQ-compatible management API, without HTTP's framing: requests in, JSON out.
+//! The RabbitMQ-compatible management API. It answers requests with JSON, and leaves HTTP's framing
+//! to the host.
 //!
 //! A request that only reads is answered at once, with exact counts. One that changes something is
 //! answered after the commit. `routes.rs` lists the endpoints. Statuses, fields and errors are
@@ -32,7 +33,7 @@ use crate::request::login::Caller;
 use crate::request::rates::Rates;
 pub use crate::request::response::Response;
 use crate::request::url::Url;
-use crate::routes::Answer;
+use crate::routes::HandlerResult;
 
 /// The most requests that wait for the journal. Further ones that would change something get 503.
 const WAITING_MAX: usize = 10_000;
@@ -53,19 +54,21 @@ pub struct Request {
 /// The requests that are under way.
 #[derive(Debug, Clone, Default)]
 pub struct Management {
-    waiting: SortedMap<ConnectionId, Waiting>,
+    waiting: SortedMap<ConnectionId, PendingRequest>,
     responses: VecDeque<(ConnectionId, Response)>,
     blocked: Option<&'static str>,
     connection_states: SortedMap<ConnectionId, &'static str>,
 }
 
+/// A request that has no response yet, by what it waits for.
 #[derive(Debug, Clone)]
-enum Waiting {
-    /// For messages or a confirm. The request has a connection to the queues.
+enum PendingRequest {
+    /// It waits for messages or a confirm, and has a connection to the queues.
     Transfer(Transfer),
-    /// For the commit of its changes.
+    /// It waits for the commit of its changes.
     Commit(Response),
-    /// For the commit of a purge alone, which a full disk takes ahead of the changes of others.
+    /// It waits only for the commit of a purge, which a full disk takes ahead of the changes of
+    /// others.
     Purge(Response),
 }
 
@@ -79,31 +82,31 @@ impl Management {
         queues: &mut Queues,
     ) {
         match self.answer(id, &request, queues) {
-            Ok(Answer::Begun(transfer)) => {
-                self.waiting.insert(id, Waiting::Transfer(transfer));
+            Ok(HandlerResult::Begun(transfer)) => {
+                self.waiting.insert(id, PendingRequest::Transfer(transfer));
             }
-            Ok(Answer::Purged(response)) => {
+            Ok(HandlerResult::Purged(response)) => {
                 queues.barrier(session_of(id), true);
-                self.waiting.insert(id, Waiting::Purge(response));
+                self.waiting.insert(id, PendingRequest::Purge(response));
             }
-            Ok(Answer::Changed(response)) if queues.connection(id).is_some() => {
+            Ok(HandlerResult::Changed(response)) if queues.connection(id).is_some() => {
                 queues.barrier(session_of(id), true);
                 self.waiting
-                    .insert(id, Waiting::Transfer(Transfer::Declare(response)));
+                    .insert(id, PendingRequest::Transfer(Transfer::Declare(response)));
             }
-            Ok(Answer::Changed(response)) => self.finish(id, response, queues),
-            Ok(Answer::Read(response)) | Err(response) => {
+            Ok(HandlerResult::Changed(response)) => self.finish(id, response, queues),
+            Ok(HandlerResult::Read(response)) | Err(response) => {
                 queues.disconnect(id);
                 self.responses.push_back((id, response));
             }
         }
     }
 
-    /// An output of the queues for the connection of a request.
+    /// Takes an output of the queues for the connection of a request.
     pub fn output(&mut self, output: Output, queues: &mut Queues) {
         let id = connection_of(&output);
         match self.waiting.get_mut(&id) {
-            Some(Waiting::Transfer(transfer)) => {
+            Some(PendingRequest::Transfer(transfer)) => {
                 let Some(response) = transfer.output(session_of(id), output, queues) else {
                     return;
                 };
@@ -114,8 +117,8 @@ impl Management {
                 queues.disconnect(id);
                 self.responses.push_back((id, response));
             }
-            Some(Waiting::Purge(_)) => {
-                let Some(Waiting::Purge(response)) = self.waiting.remove(&id) else {
+            Some(PendingRequest::Purge(_)) => {
+                let Some(PendingRequest::Purge(response)) = self.waiting.remove(&id) else {
                     return;
                 };
                 if self.blocked.is_some() && matches!(output, Output::Barrier(_)) {
@@ -125,8 +128,8 @@ impl Management {
                     self.finish(id, response, queues);
                 }
             }
-            Some(Waiting::Commit(_)) if matches!(output, Output::Barrier(it) if it == commit_of(id)) => {
-                if let Some(Waiting::Commit(response)) = self.waiting.remove(&id) {
+            Some(PendingRequest::Commit(_)) if matches!(output, Output::Barrier(it) if it == commit_of(id)) => {
+                if let Some(PendingRequest::Commit(response)) = self.waiting.remove(&id) {
                     self.responses.push_back((id, response));
                 }
             }
@@ -157,13 +160,15 @@ impl Management {
         id: ConnectionId,
         request: &Request,
         queues: &mut Queues,
-    ) -> Result<Answer, Response> {
+    ) -> Result<HandlerResult, Response> {
         let caller = Caller::log_in(request.login.as_ref(), queues)?;
         let url = Url::parse(&request.path)?;
+
         if request.method != "GET" && self.waiting.len() >= WAITING_MAX {
             let reason = format!("{WAITING_MAX} requests wait for the journal. Try again later.");
             return Err(Response::error(503, "service_unavailable", reason));
         }
+
         let session = session_of(id);
         let blocked = self.blocked;
         let mut call = Call {
@@ -179,10 +184,11 @@ impl Management {
         routes::answer(&request.method, &url.path(), &mut call)
     }
 
+    /// Ends a request's work, and holds its response back until its changes are committed.
     fn finish(&mut self, id: ConnectionId, response: Response, queues: &mut Queues) {
         queues.disconnect(id);
         queues.sync(commit_of(id));
-        self.waiting.insert(id, Waiting::Commit(response));
+        self.waiting.insert(id, PendingRequest::Commit(response));
     }
 }
 
@@ -205,8 +211,8 @@ fn session_of(connection: ConnectionId) -> SessionId {
     }
 }
 
-/// The session that only waits for the commit, so that its barrier is not taken for one of the
-/// work.
+/// The session that only waits for the commit. It is separate so that its barrier is not mistaken
+/// for one of the request's work.
 fn commit_of(connection: ConnectionId) -> SessionId {
     SessionId {
         connection,

@@ -2,6 +2,7 @@
 
 use crate::STEPS_MAX;
 
+/// A character or a wildcard of a pattern.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Piece {
     Char(char),
@@ -11,6 +12,7 @@ enum Piece {
     Many,
 }
 
+/// A parsed pattern of `LIKE`.
 #[derive(Debug, Clone)]
 pub(crate) struct Pattern(Vec<Piece>);
 
@@ -46,7 +48,8 @@ impl Pattern {
                 if rest.is_empty() {
                     return Some(true);
                 }
-                (pieces, retry) = (rest, Some((rest, text.clone())));
+                pieces = rest;
+                retry = Some((rest, text.clone()));
                 continue;
             }
             match (pieces, text.next()) {
@@ -61,7 +64,8 @@ impl Pattern {
                         return Some(false);
                     };
                     from.next();
-                    (pieces, text) = (*rest, from.clone());
+                    pieces = *rest;
+                    text = from.clone();
                 }
             }
         }

@@ -38,20 +38,22 @@ export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page
 const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
 
 /**
- * @typedef {object} Line
+ * One connection inside a tunnel, with the part of a MessagePort's interface that its users need.
+ * @typedef {object} TunnelConnection
  * @property {((event: { data: any }) => void) | null} onmessage
  * @property {(data: any) => void} postMessage
  * @property {() => void} close
  */
 
+/** One end of a WebSocket that multiplexes connections. */
 export class Tunnel {
   #socket
-  #heard
+  #onMessage
   #refusal
 
   /**
    * By number.
-   * @type {Map<number, Line>}
+   * @type {Map<number, TunnelConnection>}
    */
   #lines = new Map()
 
@@ -61,18 +63,18 @@ export class Tunnel {
 
   /**
    * @param {Pick<WebSocket, 'send' | 'close' | 'readyState'> & { onmessage: any, binaryType: any }} socket
-   * @param {(message: any) => void} heard is called with the JSON of the other end
+   * @param {(message: any) => void} onMessage is called with the JSON of the other end
    * @param {number} refusal the code for `close`
    */
-  constructor(socket, heard, refusal = REFUSED) {
+  constructor(socket, onMessage, refusal = REFUSED) {
     this.#refusal = refusal
     this.#socket = socket
-    this.#heard = heard
+    this.#onMessage = onMessage
     socket.binaryType = 'arraybuffer'
     socket.onmessage = (/** @type {{ data: any }} */ { data }) => {
       if (this.closedFor) return
       try {
-        if (typeof data === 'string') this.#heard(JSON.parse(data))
+        if (typeof data === 'string') this.#onMessage(JSON.parse(data))
         else this.#pass(data)
       } catch (error) {
         this.close(`it sends what no tabmq sends: ${error.message}`)
@@ -107,11 +109,11 @@ export class Tunnel {
   /**
    * This end of a connection that the other end has opened.
    * @param {number} id
-   * @returns {Line}
+   * @returns {TunnelConnection}
    */
   line(id) {
     if (this.#lines.has(id)) throw new Error(`connection ${id} is open already`)
-    /** @type {Line} */
+    /** @type {TunnelConnection} */
     const line = {
       onmessage: null,
       postMessage: (data) => {
@@ -178,7 +180,7 @@ export class Tunnel {
 
 /**
  * Passes everything between a connection and a MessagePort, until one of them is closed.
- * @param {Line} line
+ * @param {TunnelConnection} line
  * @param {MessagePort} port
  */
 export function relay(line, port) {
@@ -216,11 +218,11 @@ const COMMANDS = { attach: 'npx tabmq attach', pipe: 'npx tabmq pipe', ui: 'npx 
  * Connects to a command. Resolves with what it says first.
  * @param {keyof typeof COMMANDS} command
  * @param {any} url that the command has printed
- * @param {(message: any) => void} heard is called with each later message
+ * @param {(message: any) => void} onMessage is called with each later message
  * @param {(reason: string | import('../events.js').Coded) => void} gone is called when the connection has ended
  * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: unknown) => void }>}
  */
-export async function dial(command, url, heard, gone) {
+export async function dial(command, url, onMessage, gone) {
   checkUrl(command, url)
   const Socket = await webSocket()
   return new Promise((resolve, reject) => {
@@ -244,7 +246,7 @@ export async function dial(command, url, heard, gone) {
         hangUp: (reason) => socket.close(1000, shortened((own = codedOf(reason)).text)),
       })
     }
-    const tunnel = new Tunnel(socket, (message) => (isOpen ? heard(message) : greeted(message)), REFUSED_BY_PAGE)
+    const tunnel = new Tunnel(socket, (message) => (isOpen ? onMessage(message) : greeted(message)), REFUSED_BY_PAGE)
     socket.onerror = () => {}
     socket.onclose = (event) => {
       clearTimeout(timer)

@@ -1,4 +1,4 @@
-// What a MessagePort is between two tabs, over a WebSocket: for pages that join a cluster in Node
+// A replacement for a MessagePort that works over a WebSocket, for pages that join a cluster in Node
 // (tabs/websocket-join.js). Messages may contain maps and undefined, and a port, whose data passes through the same
 // WebSocket.
 import { deserialize, serialize } from '@ungap/structured-clone'
@@ -7,7 +7,8 @@ import { relay } from './tunnel.js'
 /** The most connections of one page at the same time. */
 const CONNECTIONS_MAX = 10000
 
-export class FarPort {
+/** A stand-in for a MessagePort whose other end is across a WebSocket. */
+export class WebSocketPort {
   #tunnel
   #hangUp
   /** @type {((event: { data: any, ports: any[] }) => void) | null} */
@@ -36,7 +37,7 @@ export class FarPort {
    * Call this with what the other end's `postMessage` has said.
    * @param {{ id?: number, message: any }} said
    */
-  heard({ id, message }) {
+  handleMessage({ id, message }) {
     const ports = []
     if (id !== undefined) {
       if (this.#tunnel.size >= CONNECTIONS_MAX)

@@ -3,6 +3,8 @@
 // A change is committed only if its records directly follow those on which it was decided, so no id is given twice. It
 // is answered only when the last stable offset has passed it, so every later request sees it, and no reader waits for a
 // writer.
+//
+// The registry has no consumer, because that would keep the brokers and Node awake. A known id is answered from memory for one second after the last read. A burst of changes is decided on a copy of the state, and committed together.
 import { SCHEMAS_TOPIC } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Replica } from './replica.js'
@@ -28,6 +30,7 @@ const FENCED =
   /^(PRODUCER_FENCED|INVALID_(PRODUCER_|TXN_STATE)|TRANSACTION_ABORTABLE|OUT_OF_ORDER|UNKNOWN_(PRODUCER|TOPIC))/
 
 /**
+ * A request to the registry's HTTP API.
  * @typedef {object} Call
  * @property {string} method
  * @property {string} target
@@ -41,6 +44,7 @@ const FENCED =
  * @property {Answer} [answer]
  */
 
+/** Serves the registry's API from a `Replica`, and writes changes through a `Writer`. */
 export class Store {
   #kafka
   #link

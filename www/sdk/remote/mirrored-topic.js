@@ -12,7 +12,7 @@ import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSTimeout, fieldsOf } from
 import { asking, sleep, within } from '../platform/index.js'
 import { Kafka, askAllUntil, topicIdOf } from '../kafka/index.js'
 import {
-  PATIENCE_MS,
+  STALL_TIMEOUT_MS,
   appendChunk,
   configsOf,
   hasRecords,
@@ -41,11 +41,11 @@ const LEAVE_MS = 5000
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
 
 /**
- * @typedef {object} Read
+ * @typedef {object} PartitionChunk
  * @property {number} partition
  * @property {import('./copier/chunks.js').Chunk} chunk
  *
- * @typedef {Object} Parts
+ * @typedef {Object} MirroredTopicOptions
  * @property {Kafka} source
  * @property {Kafka} target
  * @property {string} topic
@@ -55,6 +55,7 @@ const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
  * @property {AbortSignal} signal
  */
 
+/** One topic of a `mirror`, and its copy. */
 export class MirroredTopic {
   #parts
   #source
@@ -62,7 +63,7 @@ export class MirroredTopic {
   #reader
   #writer
   #log
-  /** @type {import('./copier/chunks.js').Packing} */
+  /** @type {import('./copier/chunks.js').BatchOptions} */
   #packing = { batchBytesMax: 0 }
   #topicIds = { source: '', target: '' }
 
@@ -85,14 +86,14 @@ export class MirroredTopic {
   /** The last transaction. */
   #committing = Promise.resolve()
 
-  /** @param {Parts} parts */
+  /** @param {MirroredTopicOptions} parts */
   constructor(parts) {
     const { source, target, id, signal } = parts
     this.#parts = parts
     this.#source = source.admin({ signal })
     this.#target = target.admin({ signal })
-    this.#reader = Kafka.openCopier(source, PATIENCE_MS)
-    this.#writer = Kafka.openCopier(target, PATIENCE_MS, id)
+    this.#reader = Kafka.openCopier(source, STALL_TIMEOUT_MS)
+    this.#writer = Kafka.openCopier(target, STALL_TIMEOUT_MS, id)
     this.#log = source.logger().namespace('Mirror')
   }
 
@@ -256,7 +257,7 @@ export class MirroredTopic {
   /**
    * @param {number} partition
    * @param {number} end
-   * @returns {Promise<Read>}
+   * @returns {Promise<PartitionChunk>}
    */
   async #readChunk(partition, end) {
     const place = { topic: this.#parts.topic, partition }
@@ -266,7 +267,7 @@ export class MirroredTopic {
 
   /**
    * Writes chunks and the offsets after them.
-   * @param {Read[]} reads
+   * @param {PartitionChunk[]} reads
    */
   async #commit(reads) {
     const { topic } = this.#parts

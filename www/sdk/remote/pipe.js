@@ -6,15 +6,16 @@ import { clientPort, dial } from '../net/index.js'
 /** The pause before another attempt to reach the command, in ms. */
 const RETRY_MS = 1000
 
-/** @typedef {Awaited<ReturnType<typeof dial>>} Dialed */
+/** @typedef {Awaited<ReturnType<typeof dial>>} PipeConnection */
 
+/** The page's end of the WebSocket to `npx tabmq pipe`. */
 export class Pipe {
   #url
   #login
 
   /**
    * Null while there is no WebSocket. The next connection opens one.
-   * @type {Promise<Dialed> | null}
+   * @type {Promise<PipeConnection> | null}
    */
   #dialed = null
 

@@ -1,8 +1,9 @@
-// Who uses a cluster in memory: this page or process, and pages that have joined it through a WebSocket. It takes the
-// place of presence.js, because no other tab of this browser can reach such a cluster.
+// Tracks who uses a cluster in memory: this page or process, and pages that have joined it through a WebSocket. It
+// takes the place of presence.js, because no other tab of this browser can reach such a cluster.
 import { randomText } from '../platform/index.js'
 
-export class Visitors {
+/** The part of `Presence` that a cluster in memory needs. */
+export class MemoryPresence {
   /** The id of the page or process that runs the brokers. */
   id
 

@@ -6,28 +6,31 @@ import { AbandonedTransactions } from './abandoned-transactions.js'
 import { tabOf } from './client-hosts.js'
 import { Guests } from './joined-tabs.js'
 import { QueueRouter } from './queue-router.js'
-import { Departed } from './stale-members.js'
+import { StaleMembers } from './stale-members.js'
 
-/** What time alone changes, such as a wait's patience, is noticed after this many ms. */
+/**
+ * The longest time between two polls of an idle cluster, in ms, so that a wait notices changes that time alone causes.
+ */
 const IDLE_POLL_MS = 100
 
 /** @typedef {ConstructorParameters<typeof Cluster>[0]} Parts */
 
-export class Owning {
+/** The cluster as its owner has it. joined-cluster.js has its counterpart in the other tabs. */
+export class OwnedCluster {
   #tab
   /** @type {Cluster | null} */
   cluster = null
   /** @type {Guests | null} */
   guests = null
-  /** @type {Departed | null} */
-  #departed = null
+  /** @type {StaleMembers | null} */
+  #staleMembers = null
   /** @type {AbandonedTransactions | null} */
   #transactions = null
 
   /**
    * @param {import('./presence.js').Hold | null} hold the owner's lock; null for a cluster in memory
    * @param {Pick<Parts, 'options' | 'feed' | 'host' | 'loadQueues'> & { undoAdvanceTime: () => void } &
-   *   { presence: import('./presence.js').Presence | import('./memory-presence.js').Visitors }} tab
+   *   { presence: import('./presence.js').Presence | import('./memory-presence.js').MemoryPresence }} tab
    */
   constructor(hold, tab) {
     this.hold = hold
@@ -55,7 +58,7 @@ export class Owning {
     const cluster = new Cluster({ ...parts, options, feed, host, loadQueues, producerHost })
     this.cluster = cluster
 
-    this.#departed = new Departed({ feed, cluster, living: () => presence.living(), hosts })
+    this.#staleMembers = new StaleMembers({ feed, cluster, living: () => presence.living(), hosts })
     // A migration ends the transactions of its source itself, so that it can name them in a warning.
     if (!options.temporary) this.#transactions = new AbandonedTransactions(cluster, presence, hosts)
     return cluster
@@ -63,13 +66,13 @@ export class Owning {
 
   /** @param {string} host a tab or worker that has ended */
   hostEnded(host) {
-    this.#departed?.add(host)
+    this.#staleMembers?.add(host)
     this.#transactions?.hostEnded(host)
   }
 
   /** @param {string} host a tab that joins, which may be back from the back/forward cache */
   #tabJoined(host) {
-    this.#departed?.delete(host)
+    this.#staleMembers?.delete(host)
     this.#transactions?.tabJoined(host)
   }
 
@@ -83,6 +86,7 @@ export class Owning {
     const { options, feed, presence } = this.#tab
     const { hubUrl, tabs } = options
     if (tabs === 'exclusive' && this.hold) return
+
     /** @type {ConstructorParameters<typeof Guests>[0]['commands']} */
     const commands = {
       kill: (id, options) => cluster.kill(id, options),
@@ -103,10 +107,11 @@ export class Owning {
       folderUsage: async () => (await options.folder?.estimate()) ?? null,
       memoryBytes: () => cluster.memoryBytes(),
       holdClients: (tab, isHeld, isUnbounded) => cluster.holdClients(tab, isHeld, isUnbounded),
-      progress: (question) => this.progress(question),
+      progress: (request) => this.progress(request),
       nextTurn: (turns, pauseMs) => this.nextTurn(turns, pauseMs),
       holdQueues: (tab, mode) => this.router.hold(tab, mode),
     }
+
     const guests = new Guests({
       presence,
       cluster,
@@ -123,8 +128,8 @@ export class Owning {
   }
 
   /**
-   * @param {import('../waits/progress.js').Question} question
-   * @returns {Promise<import('../waits/progress.js').Answer>}
+   * @param {import('../waits/progress.js').ProgressRequest} request
+   * @returns {Promise<import('../waits/progress.js').ProgressResponse>}
    */
   async progress({ probes, readsSockets, ...target }) {
     if (readsSockets) await readSockets()
@@ -180,13 +185,13 @@ export class Owning {
   }
 
   /**
-   * Keeps the lock.
+   * Ends the brokers and the links with other tabs. The owner's lock is not released.
    * @param {string} reason
    */
   end(reason) {
     this.router.end()
     this.guests?.end(reason)
-    this.#departed?.end()
+    this.#staleMembers?.end()
     this.#transactions?.end()
     this.cluster?.end()
   }

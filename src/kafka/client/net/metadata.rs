@@ -1,7 +1,7 @@
 //! What a client knows of the cluster's brokers and topics, and when it asks again.
 //!
-//! The first request for a topic that the client needs and doesn't know leaves at once, unless
-//! something is failing. All other requests repeat a question, so they back off.
+//! The first request for a topic that the client needs and doesn't know is sent at once, unless
+//! something is failing. All other requests ask again for the same topics, so they back off.
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -89,7 +89,7 @@ impl Net {
     pub(super) fn slow_down_first_requests(&mut self, now: Instant) {
         self.first_requests.is_failing = true;
         if std::mem::take(&mut self.first_requests.last_was_first) {
-            self.asking.failed(now, Pace::LOOKUP, self.salt);
+            self.metadata_backoff.failed(now, Pace::LOOKUP, self.salt);
         }
     }
 
@@ -149,7 +149,7 @@ impl Net {
             .is_some_and(|error| !error.is_retriable())
         {
             self.topics.remove(topic);
-            // The next request repeats a question, so it must not count as a first one.
+            // The next request is a repetition, so it must not count as a first one.
             self.missing.insert(topic.clone());
         }
     }
@@ -181,24 +181,26 @@ impl Net {
             .for_each(|connection| connection.refusals.clear());
         self.controller = None;
         self.errors.retried = None;
-        self.asked_in_part = false;
-        self.asking = Backoff::default();
+        self.last_refresh_was_partial = false;
+        self.metadata_backoff = Backoff::default();
         self.first_requests = FirstRequests::default();
         // The response to a request in flight would be too old.
-        (self.refreshing, self.refresh_at) = (None, None);
+        self.refreshing = None;
+        self.refresh_at = None;
     }
 
     /// Requests metadata, unless a request is in flight. Later requests of a series wait longer.
     pub fn refresh(&mut self, now: Instant) {
         if self.refreshing.is_none() && !self.closed {
-            let at = now.max(self.asking.until());
+            let at = now.max(self.metadata_backoff.until());
             self.refresh_at = earliest(self.refresh_at, Some(at));
         }
     }
 
     /// Requests metadata without a pause, and ignores the response to a request in flight.
     pub(crate) fn refresh_at_once(&mut self, now: Instant) {
-        (self.refreshing, self.refresh_at) = (None, Some(now));
+        self.refreshing = None;
+        self.refresh_at = Some(now);
     }
 
     /// Requests metadata without a pause, because the cluster has changed. A request in flight is
@@ -212,7 +214,7 @@ impl Net {
     /// Requests metadata after a pause, because something was missing in the last response.
     pub fn refresh_soon(&mut self, now: Instant) {
         if self.refreshing.is_none() && !self.closed {
-            let at = (now + RETRY).max(self.asking.until());
+            let at = (now + RETRY).max(self.metadata_backoff.until());
             self.refresh_at = earliest(self.refresh_at, Some(at));
         }
     }
@@ -284,17 +286,18 @@ impl Net {
     /// Applies a metadata response.
     pub fn learn(&mut self, now: Instant, body: MetadataResponse) {
         self.metadata_version += 1;
-        let earlier = std::mem::take(&mut self.brokers);
+        let previous_brokers = std::mem::take(&mut self.brokers);
         for broker in &body.brokers {
             let id = BrokerId(broker.node_id.0);
             let address = (broker.host.to_string(), broker.port as u16);
-            if !earlier.contains_key(&id) {
+            if !previous_brokers.contains_key(&id) {
                 // The broker is back.
                 self.lost.remove(&address);
             }
             self.brokers.insert(id, address);
         }
         self.controller = (body.controller_id.0 >= 0).then_some(BrokerId(body.controller_id.0));
+
         let mut has_wanted_topic = false;
         for topic in body.topics {
             let Some(name) = topic
@@ -304,6 +307,7 @@ impl Net {
             else {
                 continue;
             };
+
             let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| BrokerId(id.0)).collect();
             let partitions = topic.partitions.iter().map(|partition| {
                 let meta = PartitionMeta {
@@ -316,6 +320,7 @@ impl Net {
                 };
                 (partition.partition_index, meta)
             });
+
             // A broker that lags behind may name an earlier leader. The one with the higher epoch
             // is kept (KIP-320).
             let known = self
@@ -334,6 +339,7 @@ impl Net {
                 internal: topic.is_internal,
                 partitions: partitions.collect(),
             };
+
             if meta.error.is_none() {
                 self.missing.remove(&name);
             }
@@ -341,6 +347,7 @@ impl Net {
             self.drop_old_leaders(&name, &mut meta);
             self.topics.insert(name, meta);
         }
+
         let incomplete = |name: &TopicName| {
             self.topics.get(name).is_none_or(|topic| {
                 topic.error.is_some_and(|error| error.is_retriable())
@@ -350,14 +357,14 @@ impl Net {
                         .any(|partition| partition.leader.is_none())
             })
         };
-        let age = match self.asked_in_part
+        let refresh_after = match self.last_refresh_was_partial
             || self.wanted.iter().any(incomplete)
             || self.brokers.is_empty()
         {
             true => INCOMPLETE_RETRY,
             false => METADATA_AGE_MAX,
         };
-        self.refresh_at = earliest(self.refresh_at, Some(now + age));
+        self.refresh_at = earliest(self.refresh_at, Some(now + refresh_after));
 
         if self.lacks_something(now) {
             self.slow_down_first_requests(now);
@@ -399,7 +406,8 @@ impl Net {
                 .entry(TopicPartition::new(name.clone(), *partition))
                 .or_default();
             if epoch < *newest && (id.is_nil() || *id == topic.id) {
-                (meta.leader, meta.leader_epoch) = (None, Some(*newest));
+                meta.leader = None;
+                meta.leader_epoch = Some(*newest);
             } else if std::mem::replace(newest, epoch) != epoch {
                 // What the brokers have refused may work after the election.
                 self.connections
@@ -421,20 +429,21 @@ impl Net {
         self.first_requests.has_new_topic = false;
         self.first_requests.last_was_first = is_first;
         if !is_first {
-            self.asking.failed(now, Pace::LOOKUP, self.salt);
+            self.metadata_backoff.failed(now, Pace::LOOKUP, self.salt);
         }
 
         // A request that may create topics names only the missing ones, or it would bring back
         // deleted topics. The next repeated one names all topics.
-        let creates =
-            self.allow_create && !self.missing.is_empty() && (is_first || !self.asked_in_part);
-        let asked = if creates { &self.missing } else { &self.wanted };
-        self.asked_in_part = asked.len() < self.wanted.len();
-        if !(is_first && self.asked_in_part) {
+        let creates = self.allow_create
+            && !self.missing.is_empty()
+            && (is_first || !self.last_refresh_was_partial);
+        let requested = if creates { &self.missing } else { &self.wanted };
+        self.last_refresh_was_partial = requested.len() < self.wanted.len();
+        if !(is_first && self.last_refresh_was_partial) {
             self.refresh_at = None;
         }
 
-        let topics = asked.iter().map(|topic| {
+        let topics = requested.iter().map(|topic| {
             let name = messages::TopicName(StrBytes::from_string(topic.to_string()));
             MetadataRequestTopic::default().with_name(Some(name))
         });

@@ -49,15 +49,24 @@ pub(crate) struct RoleTransition {
     pub(crate) follows: Option<BrokerId>,
 }
 
-/// Which waiting requests a change of a replica may concern.
+/// The waiting requests that a change of a replica may affect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Concerns {
+pub(crate) enum AffectedRequests {
     /// None: requests wait only for a leader, and they were answered when this replica ceased to be
     /// one.
     Nothing,
     /// All but those that wait for acknowledgements.
     Readers,
     All,
+}
+
+/// The offsets of a replica that its events report.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Progress {
+    log_start: Offset,
+    high_watermark: Offset,
+    last_stable: Offset,
+    log_end: Offset,
 }
 
 /// A replica on this broker.
@@ -80,15 +89,17 @@ pub(crate) struct Partition {
     /// The log's end at the last reset that has kept the topic. It is not stored.
     pub(crate) reset_at: Offset,
     pub(crate) cleaning: Cleaning,
-    progress_told: Option<(Offset, Offset, Offset, Offset)>,
+    /// The offsets in the last event.
+    last_progress: Option<Progress>,
     /// The result of `led` at the last `led_changed`.
-    led_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
-    /// What decides appends, at the last `concerns`: the leader epoch, the high watermark and the
-    /// durable end. `Some(None)` unless this broker led.
-    acks_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
+    last_led: Option<Option<(LeaderEpoch, Offset, Offset)>>,
+    /// The leader epoch, the high watermark and the durable end at the last call of
+    /// `affected_requests`. They decide whether appends are acknowledged. `Some(None)` if this
+    /// broker did not lead.
+    last_ack_state: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed
     /// ones.
-    segments_told: Option<(Offset, usize, u64)>,
+    last_segments: Option<(Offset, usize, u64)>,
     pub(crate) damage: KnownDamage,
 }
 
@@ -118,10 +129,10 @@ impl Partition {
             role: Role::Offline,
             reset_at: Offset::ZERO,
             cleaning: Cleaning::default(),
-            progress_told: None,
-            led_told: None,
-            acks_told: None,
-            segments_told: None,
+            last_progress: None,
+            last_led: None,
+            last_ack_state: None,
+            last_segments: None,
             damage,
         }
     }
@@ -140,7 +151,8 @@ impl Partition {
         let led = matches!(self.role, Role::Leader(_)).then_some(self.leader_epoch);
         // If an epoch was missed, another broker may have led in it, and followers may have
         // truncated records that this leader counts as theirs.
-        let next = fresh || spec.leader_epoch <= self.leader_epoch.next();
+        let is_consecutive = fresh || spec.leader_epoch <= self.leader_epoch.next();
+
         if new_epoch || spec.partition_epoch > self.partition_epoch {
             self.isr = spec.isr.clone();
             if let Role::Leader(leader) = &mut self.role {
@@ -156,17 +168,19 @@ impl Partition {
             spec.leader.is_some_and(|leader| leader != node_id),
             self.isr.contains(&node_id),
         );
+
         match spec.leader {
-            // Stays offline until a new epoch.
+            // A damaged replica stays offline until a new epoch begins.
             Some(leader)
                 if leader == node_id
                     && self.damage.first_offset.is_some()
                     && led.is_none()
                     && !new_epoch => {}
-            Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, next),
+            Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, is_consecutive),
             Some(_) => self.follow(),
             None => self.role = Role::Offline,
         }
+
         let leads = matches!(self.role, Role::Leader(_));
         RoleTransition {
             resigned: led.filter(|_| !leads || new_epoch),
@@ -178,11 +192,11 @@ impl Partition {
         }
     }
 
-    fn lead(&mut self, now: Instant, node_id: BrokerId, new_epoch: bool, next: bool) {
+    fn lead(&mut self, now: Instant, node_id: BrokerId, new_epoch: bool, is_consecutive: bool) {
         let followers = self.replicas.iter().copied().filter(|id| *id != node_id);
         let end = self.log.log_end_offset();
         match &mut self.role {
-            Role::Leader(leader) if next => {
+            Role::Leader(leader) if is_consecutive => {
                 leader.assign(now, followers, &self.isr);
                 if new_epoch {
                     leader.new_epoch(now, end, &self.isr);
@@ -218,7 +232,7 @@ impl Partition {
         }
     }
 
-    /// The news for the coordinator when this broker stops leading a partition of an internal
+    /// The notice for the coordinator when this broker stops leading a partition of an internal
     /// topic.
     pub(crate) fn resignation(&self) -> Option<RoleChange> {
         let tp = self.tp.clone();
@@ -269,17 +283,18 @@ impl Partition {
     /// True at the first call, and if the result of `led` has changed since the last call.
     pub(crate) fn led_changed(&mut self) -> bool {
         let led = self.led();
-        self.led_told.replace(led) != Some(led)
+        self.last_led.replace(led) != Some(led)
     }
 
-    /// Which requests the changes since the last call may concern.
-    pub(crate) fn concerns(&mut self, is_suspended: bool) -> Concerns {
+    /// The requests that the changes since the last call may affect.
+    pub(crate) fn affected_requests(&mut self, is_suspended: bool) -> AffectedRequests {
         if is_suspended {
-            // Its broker acknowledges nothing now, so the first call after that concerns all,
-            // whatever it finds.
-            self.acks_told = None;
-            return Concerns::All;
+            // A suspended broker acknowledges nothing, so the first call after the suspension must
+            // report all requests, whatever has changed.
+            self.last_ack_state = None;
+            return AffectedRequests::All;
         }
+
         let acks = self.leading().map(|_| {
             (
                 self.leader_epoch,
@@ -287,33 +302,34 @@ impl Partition {
                 self.log.durable_end_offset(),
             )
         });
-        match self.acks_told.replace(acks) == Some(acks) {
-            true if acks.is_none() => Concerns::Nothing,
-            true => Concerns::Readers,
-            false => Concerns::All,
+        match self.last_ack_state.replace(acks) == Some(acks) {
+            true if acks.is_none() => AffectedRequests::Nothing,
+            true => AffectedRequests::Readers,
+            false => AffectedRequests::All,
         }
     }
 
     /// The event with the replica's offsets, if they have changed since the last call.
     pub(crate) fn progress_event(&mut self) -> Option<ClusterEvent> {
         let last_stable = self.log.last_stable_offset(self.high_watermark);
-        let now = (
-            self.log.log_start_offset(),
-            self.high_watermark,
+        let progress = Progress {
+            log_start: self.log.log_start_offset(),
+            high_watermark: self.high_watermark,
             last_stable,
-            self.log.log_end_offset(),
-        );
-        if self.progress_told == Some(now) {
+            log_end: self.log.log_end_offset(),
+        };
+        if self.last_progress == Some(progress) {
             return None;
         }
-        self.progress_told = Some(now);
+
+        self.last_progress = Some(progress);
         Some(ClusterEvent::PartitionProgress {
             topic: self.tp.topic.clone(),
             partition: self.tp.partition,
-            log_start: now.0,
-            high_watermark: now.1,
-            last_stable: now.2,
-            log_end: now.3,
+            log_start: progress.log_start,
+            high_watermark: progress.high_watermark,
+            last_stable: progress.last_stable,
+            log_end: progress.log_end,
             bytes: self.log.size_bytes(),
         })
     }
@@ -329,10 +345,10 @@ impl Partition {
             closed.len(),
             closed.iter().map(|segment| segment.facts.size_bytes).sum(),
         );
-        if self.segments_told == Some(now) {
+        if self.last_segments == Some(now) {
             return None;
         }
-        self.segments_told = Some(now);
+        self.last_segments = Some(now);
         Some(ClusterEvent::LogSegments {
             topic: self.tp.topic.clone(),
             partition: self.tp.partition,
@@ -407,7 +423,7 @@ impl Partition {
         self.log.config().claim == Claim::None
     }
 
-    /// Appends as leader.
+    /// Appends records as leader. With `acks_all` they are refused below `min.insync.replicas`.
     pub(crate) fn append_as_leader(
         &mut self,
         date: Instant,
@@ -443,13 +459,16 @@ impl Partition {
             }
             return Some(Err(ErrorCode::NotLeaderOrFollower));
         }
+        // A failed write has removed the records from the log.
         if self.log.log_end_offset() < required {
             return Some(Err(ErrorCode::KafkaStorageError));
         }
+
         if !acks_all {
             let durable = self.log.durable_end_offset() >= required;
             return (durable || mutated(Mutation::AckOneBeforeDurable)).then_some(Ok(()));
         }
+
         if self.high_watermark < required {
             return None;
         }
@@ -472,6 +491,7 @@ impl Partition {
         if epoch > self.leader_epoch {
             return None;
         }
+
         match self.log.latest_epoch() {
             // An empty log has no epochs: all records of earlier ones are deleted.
             None => Some((epoch, leader.epoch_start)),
@@ -568,6 +588,7 @@ impl Partition {
             } => Some(durable_end.min(*leader_high_watermark)),
             Role::Offline => None,
         };
+
         let moved = reached.is_some_and(|reached| reached > self.high_watermark);
         if let Some(reached) = reached.filter(|_| moved) {
             self.high_watermark = reached;
@@ -576,10 +597,10 @@ impl Partition {
         moved
     }
 
-    /// The log has become shorter by a truncation or a failed write.
+    /// Adjusts the replica after a truncation or a failed write has shortened its log.
     pub(crate) fn log_cut(&mut self) {
         let end = self.log.log_end_offset();
-        self.acks_told = None;
+        self.last_ack_state = None;
         self.high_watermark = self
             .high_watermark
             .min(end)

@@ -27,9 +27,10 @@ pub struct ReplicaStatus {
     pub log_end: Offset,
 }
 
-/// A value that differs whenever the replica's state has changed; cheap to compute and to compare.
+/// A fingerprint of a replica's state. It changes whenever the state does, and is cheap to compute
+/// and to compare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Glance {
+pub struct ReplicaFingerprint {
     leads: bool,
     leader_epoch: LeaderEpoch,
     partition_epoch: PartitionEpoch,
@@ -61,10 +62,10 @@ impl ReplicaStatus {
     }
 }
 
-impl Glance {
-    /// A glance at a replica.
+impl ReplicaFingerprint {
+    /// The fingerprint of a replica's current state.
     pub(crate) fn at(partition: &Partition) -> Self {
-        Glance {
+        ReplicaFingerprint {
             leads: partition.leading().is_some(),
             leader_epoch: partition.leader_epoch,
             partition_epoch: partition.partition_epoch,

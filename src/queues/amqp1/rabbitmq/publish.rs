@@ -14,6 +14,7 @@ use crate::performatives::{accepted, rejected};
 use crate::sections::{Sections, property};
 use crate::types::{Value, code};
 
+/// The state of a link on which the client publishes.
 #[derive(Debug, Clone)]
 pub struct Publisher {
     /// As `Address::into_route`. `None` if each message has its own address.
@@ -121,8 +122,8 @@ impl Publisher {
                 .as_text()
                 .cloned()
         };
-        (message.exchange, message.routing_key) =
-            (exchange, key.or_else(subject).unwrap_or_default());
+        message.exchange = exchange;
+        message.routing_key = key.or_else(subject).unwrap_or_default();
         if queues
             .publish(session, message, id.map(u64::from))?
             .is_some()

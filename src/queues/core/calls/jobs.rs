@@ -10,7 +10,7 @@ use super::checks::refuse;
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::jms::{VHOST, fields};
 use crate::queue::Queue;
-use crate::session::Held;
+use crate::session::HeldDelivery;
 use crate::store::Mark;
 use crate::{
     Binding, ConsumerId, ConsumerSpec, Delivery, DeliveryId, Destination, DropReason, Error,
@@ -276,8 +276,8 @@ impl JobQueue {
             body: new.body,
             ..Message::default()
         };
-        (job.properties.content_type, job.properties.headers) =
-            (Some(new.content_type.into()), Some(headers));
+        job.properties.content_type = Some(new.content_type.into());
+        job.properties.headers = Some(headers);
         self.put(queues, id, job, Some(delay))
     }
 
@@ -294,8 +294,10 @@ impl JobQueue {
         } else {
             &self.failed
         };
-        (job.exchange, job.routing_key) = (Name::default(), queue.to_string().into());
-        (job.properties.delivery_mode, job.properties.expiration) = (Some(2), None);
+        job.exchange = Name::default();
+        job.routing_key = queue.to_string().into();
+        job.properties.delivery_mode = Some(2);
+        job.properties.expiration = None;
         let headers = job.properties.headers.get_or_insert_default();
         headers.set(fields::GROUP_ID, Value::text(id));
         headers.remove("x-delay");
@@ -360,7 +362,7 @@ impl JobQueue {
         let entry = queue.take_ready(entry.message)?;
         queue.hold(entry);
         queues.store.changes.note(at);
-        session.held.insert(Held {
+        session.held.insert(HeldDelivery {
             id: delivery,
             queue: at,
             message: entry.message,
@@ -457,7 +459,7 @@ impl JobQueue {
 
     /// False while so much waits for the disk that a move must not add to it.
     pub fn may_move(queues: &Queues) -> bool {
-        queues.may_route_on()
+        queues.may_republish()
     }
 
     /// True while the session holds a job.
@@ -517,7 +519,8 @@ impl JobQueue {
             })
         };
         if self.index.len() > 2 * lists().map(|(_, list)| list.len()).sum::<usize>() {
-            (self.index, self.unindexed) = (BTreeMap::new(), 0);
+            self.index = BTreeMap::new();
+            self.unindexed = 0;
         }
         // A job that moves becomes a new message, and ids rise.
         let from = self.unindexed;
@@ -584,7 +587,7 @@ fn delete(queues: &mut Queues, at: QueueId, message: MessageId, also_running: bo
         });
     let Some(entry) = entry else { return false };
     queue.removed_while_held.remove(&message);
-    queues.agenda.touch(queue);
+    queues.work_list.touch(queue);
     queues.discard(at, &entry, DropReason::Purged);
     true
 }

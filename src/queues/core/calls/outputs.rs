@@ -1,9 +1,10 @@
-//! Outputs leave here, each when what it waits for has happened.
+//! Releases the outputs of the queues to the protocols. Each one is held back until what it depends
+//! on has happened, such as the commit of its records.
 
 use std::sync::Arc;
 
 use crate::jms::fields::{FIRST_OF_GROUP, TRACE_ID};
-use crate::session::{Consumer, Held, Outgoing, Pending};
+use crate::session::{Consumer, HeldDelivery, OutgoingDelivery, PendingOutput};
 use crate::shovel::ShovelId;
 use crate::state::Confirm;
 use crate::stats::Stat;
@@ -23,6 +24,7 @@ impl Queues {
         let Some(state) = self.sessions.get_mut(&session) else {
             return;
         };
+
         let mark = if all {
             state.defined.max(state.written)
         } else {
@@ -35,10 +37,11 @@ impl Queues {
         };
         let requests = state.requests.last().copied();
         let appends = state.appends.last().copied().filter(|_| all);
-        self.agenda.send(
+
+        self.work_list.send(
             session,
             state,
-            Pending::Barrier {
+            PendingOutput::Barrier {
                 mark,
                 removed,
                 requests,
@@ -50,13 +53,13 @@ impl Queues {
     /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was
     /// done until now is committed.
     pub fn sync(&mut self, session: SessionId) {
-        self.agenda
+        self.work_list
             .syncs
             .push_back((self.store.journal.mark(), session));
     }
 
-    /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may
-    /// make new records.
+    /// Returns the next output. Dispatch runs only a bounded way ahead of the outputs that were
+    /// taken, so this call continues it, and may make new records.
     pub fn pop_output(&mut self) -> Option<Output> {
         loop {
             match self.next_output() {
@@ -72,26 +75,27 @@ impl Queues {
 
     fn next_output(&mut self) -> Option<Output> {
         if let Some(output) = self
-            .agenda
+            .work_list
             .outputs
             .pop_front()
             .or_else(|| self.pop_confirm())
         {
             return Some(output);
         }
+
         loop {
-            while let Some(&session) = self.agenda.listed.front() {
-                if let Some(output) = self.pop_of(session) {
+            while let Some(&session) = self.work_list.listed.front() {
+                if let Some(output) = self.pop_session_output(session) {
                     return Some(output);
                 }
-                self.agenda.listed.pop_front();
+                self.work_list.listed.pop_front();
             }
-            if self.agenda.dirty.is_empty() {
-                if !self.agenda.draining.is_empty() && self.end_drains() {
+            if self.work_list.dirty.is_empty() {
+                if !self.work_list.draining.is_empty() && self.end_drains() {
                     continue;
                 }
                 let sync = self
-                    .agenda
+                    .work_list
                     .syncs
                     .pop_front_if(|(mark, _)| self.store.journal.is_committed(*mark));
                 return sync.map(|(_, session)| Output::Barrier(session));
@@ -113,33 +117,34 @@ impl Queues {
     /// Tells a session to close, ahead of its other outputs.
     pub(super) fn fail(&mut self, id: SessionId, error: Error) {
         if let Some(session) = self.sessions.get_mut(&id) {
-            session.outputs.push_front(Pending::Failed(error));
-            self.agenda.list(id, session);
+            session.outputs.push_front(PendingOutput::Failed(error));
+            self.work_list.list(id, session);
         }
     }
 
-    /// Looks again at all that waits for a commit, a read or a topic.
+    /// Retries all sessions and queues that wait for a commit, a read or a topic.
     pub(super) fn wake(&mut self) {
-        for id in std::mem::take(&mut self.agenda.waiting_sessions) {
+        for id in std::mem::take(&mut self.work_list.waiting_sessions) {
             if let Some(session) = self.sessions.get_mut(&id) {
-                self.agenda.list(id, session);
+                self.work_list.list(id, session);
             }
         }
-        for id in std::mem::take(&mut self.agenda.waiting_queues) {
+        for id in std::mem::take(&mut self.work_list.waiting_queues) {
             if let Some(queue) = self.queues.get_mut(&id) {
-                self.agenda.touch(queue);
+                self.work_list.touch(queue);
             }
         }
         self.run();
     }
 
+    /// The next confirm whose mark is committed, and whose session is still open.
     fn pop_confirm(&mut self) -> Option<Output> {
         loop {
             let committed = self
-                .agenda
+                .work_list
                 .confirms
                 .pop_front_if(|confirm| self.store.journal.is_committed(confirm.mark));
-            let confirm = committed.or_else(|| self.agenda.due_confirms.pop_front())?;
+            let confirm = committed.or_else(|| self.work_list.due_confirms.pop_front())?;
             let Confirm {
                 session,
                 serial,
@@ -147,6 +152,7 @@ impl Queues {
                 accepted,
                 ..
             } = confirm;
+
             if let Some(state) = self
                 .sessions
                 .get_mut(&session)
@@ -161,21 +167,23 @@ impl Queues {
                     accepted,
                 });
             }
+
             if ShovelId::of(session.connection).is_some() {
                 self.confirm_stopped_shovel(ticket, accepted);
             }
         }
     }
 
-    /// A session's next output. After `None` the session counts as not listed.
-    fn pop_of(&mut self, id: SessionId) -> Option<Output> {
+    /// A session's next output, if it may leave. After `None`, the session counts as not listed.
+    fn pop_session_output(&mut self, id: SessionId) -> Option<Output> {
         loop {
             let session = self.sessions.get_mut(&id)?;
             session.advance_barrier();
+
             let store = &self.store;
             let is_cut = session.is_cut;
             let pending = session.outputs.pop_front_if(|pending| match pending {
-                Pending::Barrier {
+                PendingOutput::Barrier {
                     mark,
                     removed,
                     requests,
@@ -186,31 +194,32 @@ impl Queues {
                         && store.journal.is_committed(*mark)
                         && store.is_removed(*removed)
                 }
-                Pending::Delivery(outgoing) => {
+                PendingOutput::Delivery(outgoing) => {
                     !is_cut
                         && store.journal.is_committed(outgoing.mark)
                         && (outgoing.message.is_some()
                             || store.fetched(outgoing.message_id).is_some())
                 }
-                Pending::Cancelled(_) | Pending::Failed(_) => true,
+                PendingOutput::Cancelled(_) | PendingOutput::Failed(_) => true,
             });
+
             let output = match pending {
                 None => {
                     session.is_listed = false;
                     if !session.outputs.is_empty() {
-                        self.agenda.waiting_sessions.insert(id);
+                        self.work_list.waiting_sessions.insert(id);
                     }
                     if !session.is_far_ahead() {
                         self.resume(id);
                     }
                     return None;
                 }
-                Some(Pending::Barrier { .. }) => Some(Output::Barrier(id)),
-                Some(Pending::Cancelled(consumer)) => Some(Output::Cancelled(id, consumer)),
-                Some(Pending::Failed(error)) => Some(Output::Failed(id, error)),
-                Some(Pending::Delivery(outgoing)) => {
+                Some(PendingOutput::Barrier { .. }) => Some(Output::Barrier(id)),
+                Some(PendingOutput::Cancelled(consumer)) => Some(Output::Cancelled(id, consumer)),
+                Some(PendingOutput::Failed(error)) => Some(Output::Failed(id, error)),
+                Some(PendingOutput::Delivery(outgoing)) => {
                     session.output_bytes -= u64::from(outgoing.body_bytes);
-                    self.send_off(id, outgoing)
+                    self.finish_delivery(id, outgoing)
                         .map(|delivery| Output::Delivery(id, delivery))
                 }
             };
@@ -220,10 +229,15 @@ impl Queues {
         }
     }
 
-    /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a
-    /// delivery, and gets an empty message with the header `x-tabmq-lost`.
-    fn send_off(&mut self, session: SessionId, outgoing: Outgoing) -> Option<Delivery> {
-        let Outgoing {
+    /// Completes a delivery that leaves the server. Returns `None` if the journal has lost the
+    /// message of a consumer. A get or a browse was promised a delivery, so it gets an empty
+    /// message with the header `x-tabmq-lost`.
+    fn finish_delivery(
+        &mut self,
+        session: SessionId,
+        outgoing: OutgoingDelivery,
+    ) -> Option<Delivery> {
+        let OutgoingDelivery {
             id,
             needs_ack,
             consumer,
@@ -233,6 +247,7 @@ impl Queues {
             remaining,
             ..
         } = outgoing;
+
         let mut extra_headers: Table = outgoing
             .header
             .map(|(name, n)| (name, Value::I64(n)))
@@ -241,6 +256,7 @@ impl Queues {
         if outgoing.is_first_of_group {
             extra_headers.set(FIRST_OF_GROUP, Value::Bool(true));
         }
+
         let message = match outgoing
             .message
             .map(Fetched::Message)
@@ -263,6 +279,7 @@ impl Queues {
                 Arc::default()
             }
         };
+
         if let Some(state) = self.sessions.get_mut(&session)
             && let Some(held) = id.and_then(|id| state.held.get_unpacked(id.0).copied())
         {
@@ -280,18 +297,21 @@ impl Queues {
             self.report_delivery(session, &held, redelivered);
             self.record_delivery(session, &held, &message, redelivered, offset);
         }
+
         if consumer
             .and_then(|id| self.consumers.get(&id))
             .is_some_and(Consumer::wants_ids)
         {
             extra_headers.set(TRACE_ID, Value::text(message_id.0.to_string()));
         }
+
         if let Some(held) = id
             .filter(|_| !needs_ack)
             .and_then(|id| self.take_delivery(session, id))
         {
             self.acknowledge(&held);
         }
+
         let id = id.filter(|_| needs_ack);
         Some(Delivery {
             id,
@@ -304,9 +324,11 @@ impl Queues {
         })
     }
 
-    /// A delivery counts when it leaves, since it may wait long for the journal.
-    fn report_delivery(&mut self, session: SessionId, held: &Held, redelivered: bool) {
+    /// Counts and traces a delivery. That is done only when it leaves, since it may wait long for
+    /// the journal.
+    fn report_delivery(&mut self, session: SessionId, held: &HeldDelivery, redelivered: bool) {
         self.store.changes.note(held.queue);
+
         let of_queue = self.queues.get_mut(&held.queue).map(|queue| {
             queue.meter.counts[Stat::of_delivery(held.consumer.is_some(), held.needs_ack)] += 1;
             &mut queue.counters
@@ -315,6 +337,7 @@ impl Queues {
             counters.delivered += 1;
             counters.redelivered += u64::from(redelivered);
         }
+
         if self.trace.is_on
             && let Some(queue) = self.queues.get(&held.queue)
         {
@@ -333,7 +356,8 @@ impl Queues {
     }
 }
 
-/// A message keeps `BCC` in its queues, since its dead letter is routed by it too.
+/// Removes the `BCC` header for a delivery. A message keeps it in its queues, since its dead letter
+/// is routed by it too.
 pub(super) fn without_bcc(mut message: Arc<Message>) -> Arc<Message> {
     if let Some(Value::Array(_)) = message.header("BCC") {
         Arc::make_mut(&mut message)

@@ -1,6 +1,9 @@
 //! Starting and stopping shovels. A shovel is a client inside the queues: it consumes on one
 //! connection and publishes on another, through the calls that every protocol uses.
 //! `shovel_transfer.rs` moves its messages.
+//!
+//! Permissions, limits and confirms therefore apply to a shovel. Its rate is bounded, so that a
+//! cycle of shovels can't starve other clients.
 
 use std::sync::Arc;
 
@@ -206,7 +209,8 @@ impl Queues {
                 remaining,
                 ..Transfer::default()
             });
-            (shovel.since, shovel.skew) = (self.now, self.skew);
+            shovel.since = self.now;
+            shovel.skew = self.skew;
         }
         self.start(consumer);
         Ok(())
@@ -224,7 +228,8 @@ impl Queues {
         let Some(shovel) = self.shovels.all.get_mut(&id) else {
             return;
         };
-        (shovel.since, shovel.skew) = (self.now, self.skew);
+        shovel.since = self.now;
+        shovel.skew = self.skew;
         let phase = std::mem::replace(&mut shovel.phase, next);
         let is_published =
             |ticket| matches!(&phase, Phase::Running(it) if it.unconfirmed.contains_key(&ticket));

@@ -1,4 +1,4 @@
-//! Time, and what is due.
+//! The queues' clock and timers.
 
 use tabmq_base::time::{Dated, Duration, Instant, Skew, Skewed, earliest};
 
@@ -23,7 +23,7 @@ impl Skewed for Queues {
             // The deadlines of messages are dates, so the timers must be set again.
             self.queues
                 .values_mut()
-                .for_each(|queue| self.agenda.touch(queue));
+                .for_each(|queue| self.work_list.touch(queue));
             self.trace
                 .recording
                 .iter_mut()
@@ -39,31 +39,35 @@ impl Dated for Queues {
 }
 
 impl Queues {
-    /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each
-    /// input.
+    /// Sets the time, and handles the timers that are due. That is cheap if none is, so the server
+    /// calls it before each input.
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             self.sample(now);
-            (self.now, self.agenda.routed_on, self.shovels.work) = (now, 0, 0);
+            self.now = now;
+            self.work_list.work_done = 0;
+            self.shovels.work = 0;
             self.trace
                 .recording
                 .iter_mut()
                 .for_each(|recording| recording.set_time(now, self.clients_skew));
         }
-        while let Some(&(at, timer)) = self.agenda.timers.first()
+
+        while let Some(&(at, timer)) = self.work_list.timers.first()
             && at <= self.now
         {
-            self.agenda.timers.pop_first();
+            self.work_list.timers.pop_first();
             match timer {
                 Timer::Session(id) => self.check_acks(id),
                 Timer::Queue(id) => {
                     if let Some(queue) = self.queues.get_mut(&id) {
                         queue.timer = NEVER;
-                        self.agenda.touch(queue);
+                        self.work_list.touch(queue);
                     }
                 }
             }
         }
+
         self.settle_late_acks();
         self.run_deferred();
         self.run();
@@ -72,15 +76,15 @@ impl Queues {
     /// When `tick` is due. That is the next ms while long work goes on in steps.
     pub fn deadline(&self) -> Option<Instant> {
         let timer = earliest(
-            self.agenda.timers.first().map(|(at, _)| *at),
+            self.work_list.timers.first().map(|(at, _)| *at),
             self.next_late_ack(),
         );
         let step = self
-            .agenda
+            .work_list
             .deferred
             .front()
             .map(|_| self.now + Duration::from_millis(1));
-        if self.agenda.dirty.is_empty() {
+        if self.work_list.dirty.is_empty() {
             earliest(earliest(timer, step), self.shovel_deadline())
         } else {
             Some(self.now)
@@ -108,6 +112,8 @@ impl Queues {
         }
     }
 
+    /// Fails a session whose oldest delivery has exceeded the consumer timeout, or sets its timer
+    /// again.
     fn check_acks(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
@@ -118,16 +124,18 @@ impl Queues {
         if ShovelId::of(id.connection).is_some() || session.link.is_some() {
             return;
         }
+
         let Some(first) = session.held.iter().min_by_key(|held| held.deadline) else {
             return;
         };
         if first.deadline > self.now {
-            return self.agenda.advance_timer(
+            return self.work_list.advance_timer(
                 Timer::Session(id),
                 &mut session.timer,
                 first.deadline,
             );
         }
+
         let timeout = self
             .queues
             .get(&first.queue)

@@ -1,6 +1,6 @@
 //! Writing old live records again, so that the journal's start can move past them.
 
-use super::journal::Note;
+use super::journal::CommitAction;
 use super::record;
 use super::state::Store;
 use crate::entry::{Entry, QueueId};
@@ -58,7 +58,8 @@ impl Store {
         // Or the live bytes must have halved, since acks write little.
         let has_shrunk = 2 * live < self.live_checked;
         ((is_rested || has_shrunk) && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
-            (self.messages_checked, self.live_checked) = (self.extent.bytes(), live);
+            self.messages_checked = self.extent.bytes();
+            self.live_checked = live;
             // Not only the older half, if nearly all is dead: nothing more may be written for long.
             if length > 8 * live + 8 * MESSAGES_AFTER_BYTES {
                 self.extent.end()
@@ -113,12 +114,12 @@ impl Store {
         }
         let old = content.offset;
         let value = record::content(message, &mut self.scratch);
-        self.write_content(id, value, Note::Placed(id));
+        self.write_content(id, value, CommitAction::ContentWritten(id));
         self.journal.removals.written(id, self.journal.mark());
         entries
             .iter()
             .for_each(|(queue, entry)| self.write_entry(*queue, entry));
-        self.journal.note(Note::Unpin(old));
+        self.journal.note(CommitAction::Unpin(old));
         self.rewritten = self.journal.mark();
     }
 }

@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use super::{Client, ConsumerNumber, Context, Event, control};
 use crate::{Error, Exception};
 
+/// The pending answer to one request.
 #[derive(Debug, Clone, Default)]
 struct Answer {
     /// Its confirms and its barrier that have not come.
@@ -15,6 +16,7 @@ struct Answer {
     starts: Option<ConsumerNumber>,
 }
 
+/// The pending answers of a client, in the order of its requests.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Answers {
     waiting: VecDeque<Answer>,
@@ -71,7 +73,8 @@ impl Answers {
 impl Client {
     /// Begins a request. All calls until `end_request` are part of it.
     pub fn begin_request(&mut self, wants_answer: bool) {
-        (self.answers.is_wanted, self.answers.awaits_writes) = (wants_answer, false);
+        self.answers.is_wanted = wants_answer;
+        self.answers.awaits_writes = false;
     }
 
     /// True if an `Event::Answer` will follow: if one was wanted, and for each error.

@@ -39,7 +39,7 @@ enum Write {
     Moved(bool),
 }
 
-/// See the file's head.
+/// The server's side of one connection of `tabmq/jobs`.
 #[derive(Debug, Clone, Default)]
 pub struct Connection {
     id: u64,
@@ -237,7 +237,8 @@ impl Connection {
         queues.connect(session.connection, client)?;
         queues.open_session(reader);
         self.jobs = Some(JobQueue::open(queues, session, &request.name)?);
-        (self.jobs_name, self.watch.listens) = (request.name.clone(), request.listens);
+        self.jobs_name = request.name.clone();
+        self.watch.listens = request.listens;
         self.adopt_pause(now, request.pause, queues);
         self.follow_pause(now, queues);
         self.send(&Response::Reply {

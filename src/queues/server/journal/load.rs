@@ -14,15 +14,15 @@ use tabmq_protocol::ApiKey;
 use tabmq_queues::{LoadError, Options, Queues};
 
 use super::damage::Reports;
-use super::end::{End, SALVAGE};
+use super::fatal::{FatalError, SALVAGE};
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::JOURNAL_TOPIC;
-use crate::partition::{Partition, Term, listed};
-use crate::retry::{Answer, Retry};
+use crate::partition::{LeaderAndEpoch, Partition, listed};
+use crate::retry::{RequestResult, Retry};
 
 const FETCH_BYTES: i32 = 4 << 20;
 
-/// See the file's head.
+/// The state machine that replays the journal at a start.
 #[derive(Debug, Clone)]
 pub struct Load {
     options: Options,
@@ -34,7 +34,7 @@ pub struct Load {
     /// True if another server may be writing. Then `until` is the high watermark of the last
     /// response.
     is_following: bool,
-    term: Option<Term>,
+    term: Option<LeaderAndEpoch>,
     pass: Option<Pass>,
     /// The number of records that the last whole pass has seen at this leader.
     last_count: Option<u64>,
@@ -43,6 +43,7 @@ pub struct Load {
     pub retry: Retry,
 }
 
+/// One attempt to read the journal from its beginning.
 #[derive(Debug, Clone)]
 struct Pass {
     queues: Queues,
@@ -96,7 +97,7 @@ impl Load {
         now: Instant,
         net: &mut Net,
         partition: &Partition,
-    ) -> Result<Option<(Queues, i64, Reports)>, End> {
+    ) -> Result<Option<(Queues, i64, Reports)>, FatalError> {
         let until = self.until.unwrap_or(i64::MAX);
         if let Some(Pass {
             mut queues,
@@ -114,6 +115,7 @@ impl Load {
             if !markers.is_empty() {
                 return Err(half_moved());
             }
+
             queues.set_skew(net.skew());
             queues.loaded(now).map_err(unreadable)?;
             queues
@@ -122,12 +124,16 @@ impl Load {
                 .for_each(|repair| reports.repaired(start..until, repair));
             return Ok(Some((queues, until, reports)));
         }
+
         let Some(term) = partition.term(now, net) else {
             return Ok(None);
         };
         if self.term.replace(term) != Some(term) {
-            (self.pass, self.last_count, self.retry) = (None, None, Retry::default());
+            self.pass = None;
+            self.last_count = None;
+            self.retry = Retry::default();
         }
+
         if self.retry.is_free(now) {
             self.retry.sent(match &self.pass {
                 None if self.until.is_none() => partition.list_offset(now, net, LATEST),
@@ -141,16 +147,17 @@ impl Load {
     }
 
     /// Takes a response.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         if !self.retry.ends(tag) {
             return Ok(());
         }
+
         let has_advanced = if tag.api == ApiKey::ListOffsets {
             self.begin(now, net.skew(), answer)?
         } else {
@@ -162,7 +169,14 @@ impl Load {
         Ok(())
     }
 
-    fn begin(&mut self, now: Instant, skew: Skew, answer: Answer) -> Result<bool, End> {
+    /// Takes an offset from ListOffsets. The log's start begins a pass. False if it must be asked
+    /// again.
+    fn begin(
+        &mut self,
+        now: Instant,
+        skew: Skew,
+        answer: RequestResult,
+    ) -> Result<bool, FatalError> {
         if self.is_following {
             self.until = Some(i64::MAX);
         }
@@ -172,7 +186,7 @@ impl Load {
                 Ok(true)
             }
             // Only a successor trims beyond the fence.
-            Ok(start) if self.until.is_some_and(|until| start > until) => Err(End::Fenced),
+            Ok(start) if self.until.is_some_and(|until| start > until) => Err(FatalError::Fenced),
             Ok(next) => {
                 let queues = Queues::new(now, self.options.clone());
                 self.pass = Some(Pass {
@@ -187,11 +201,12 @@ impl Load {
                 });
                 Ok(true)
             }
-            Err(failure) => End::unless_retriable(&failure, "read").map(|()| false),
+            Err(failure) => FatalError::unless_retriable(&failure, "read").map(|()| false),
         }
     }
 
-    fn read(&mut self, net: &Net, answer: Answer) -> Result<bool, End> {
+    /// Takes the response to a Fetch. False if it has brought no progress.
+    fn read(&mut self, net: &Net, answer: RequestResult) -> Result<bool, FatalError> {
         let (Some(pass), Some(until)) = (&mut self.pass, self.until) else {
             return Ok(false);
         };
@@ -217,6 +232,7 @@ impl Load {
                 } else {
                     until
                 });
+
                 for (key, is_set) in markers {
                     pass.markers.retain(|own| *own != key);
                     pass.markers
@@ -225,6 +241,7 @@ impl Load {
                 foreign
                     .into_iter()
                     .for_each(|offsets| pass.reports.foreign(offsets));
+
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;
                 for (offset, record) in records
@@ -245,15 +262,15 @@ impl Load {
     }
 }
 
-fn half_moved() -> End {
-    End::Failed(format!(
+fn half_moved() -> FatalError {
+    FatalError::Failed(format!(
         "The topic {JOURNAL_TOPIC} has only a part of the queues, because a migration is still running or was interrupted. \
          Wait for `tabmq migrate` to finish, or run it again. To start without these queues, delete the topic."
     ))
 }
 
-fn unreadable(LoadError(reason): LoadError) -> End {
-    End::Failed(format!(
+fn unreadable(LoadError(reason): LoadError) -> FatalError {
+    FatalError::Failed(format!(
         "Can't load the topic {JOURNAL_TOPIC}: {reason}. {SALVAGE}"
     ))
 }

@@ -31,9 +31,9 @@ use tabmq_protocol::ErrorCode;
 
 use crate::brokers::Brokers;
 use crate::host::{Options, Sharing};
-use crate::journal::{End, Inquiry, Journal, Predecessor, Preflight};
+use crate::journal::{FatalError, Journal, Predecessor, PredecessorQuery, Preflight};
 use crate::partition::Failure;
-use crate::retry::Answer;
+use crate::retry::RequestResult;
 use member::{GROUP, Member};
 use roles::Role;
 
@@ -46,10 +46,11 @@ const CUT_OFF: &str = "it can't reach the coordinator of the group tabmq-queues"
 const OUTSIDER: &str = "the last queue server is not in the group tabmq-queues, and may still be running. It is of an older \
     release, part of a tabmq cluster, or lacks the permission. To replace it, start a server that is no standby";
 
+/// How far a server has got in taking the journal.
 #[derive(Debug, Clone)]
 enum Stage {
     Checking(Box<Preflight>),
-    /// While it is next: its generation, and how far it is.
+    /// While the standby is next, this has its generation and its progress.
     Waiting(Option<(i32, Box<Candidacy>)>),
     Asking,
     Claiming,
@@ -59,16 +60,16 @@ enum Stage {
 /// The steps of a standby that is next.
 #[derive(Debug, Clone, Default)]
 struct Candidacy {
-    inquiry: Option<Inquiry>,
-    /// What the first inquiry has found, and when the second one is due.
+    query: Option<PredecessorQuery>,
+    /// What the first query has found, and when the second one is due.
     first: Option<(Predecessor, Instant)>,
-    /// When the inquiries allowed the takeover. A later heartbeat must confirm the generation.
+    /// When the queries allowed the takeover. A later heartbeat must confirm the generation.
     cleared_at: Option<Instant>,
 }
 
-/// See the module's head.
+/// The state machine that decides when this server becomes the active one.
 #[derive(Debug, Clone)]
-pub struct Succession {
+pub struct Failover {
     is_standby: bool,
     wanted_timeout: Duration,
     member: Member,
@@ -92,7 +93,7 @@ pub struct Succession {
     warnings: VecDeque<String>,
 }
 
-impl Succession {
+impl Failover {
     /// `net` is that of the journal.
     pub fn new(now: Instant, net: &mut Net, options: &Options, sharing: Sharing) -> Self {
         let Sharing {
@@ -124,7 +125,7 @@ impl Succession {
         }
     }
 
-    /// True once the journal may be fenced. Until then `answered` takes the responses on the
+    /// True once the journal may be fenced. Until then `handle_response` takes the responses on the
     /// journal's connections.
     pub fn is_active(&self) -> bool {
         matches!(self.stage, Stage::Active)
@@ -146,7 +147,7 @@ impl Succession {
     }
 
     /// True if a standby could have taken over while the process was paused for this long.
-    pub fn is_long(&self, pause: Duration) -> bool {
+    pub fn is_long_pause(&self, pause: Duration) -> bool {
         pause >= self.member.session_timeout() / 4
     }
 
@@ -157,10 +158,10 @@ impl Succession {
             && !matches!(self.member.role(), Some((_, Role::Unchanged)))
     }
 
-    /// Why the start does not go on, if a broker has told.
-    pub fn obstacle(&self, now: Instant) -> Option<String> {
+    /// The reason why the start is held up, if a broker has given one.
+    pub fn pending_reason(&self, now: Instant) -> Option<String> {
         match &self.stage {
-            Stage::Checking(preflight) => preflight.obstacle(now),
+            Stage::Checking(preflight) => preflight.pending_reason(now),
             Stage::Waiting(_) if now.since(self.began_at) >= GROUP_WAIT => self
                 .member
                 .failure()
@@ -176,8 +177,11 @@ impl Succession {
     /// The host is ready for clients, who find it at `label`.
     pub fn admit(&mut self, now: Instant, label: String) {
         if self.is_asking() {
-            (self.member.status.is_active, self.member.status.label) = (true, label);
-            (self.stage, self.began_at, self.reason) = (Stage::Claiming, now, None);
+            self.member.status.is_active = true;
+            self.member.status.label = label;
+            self.stage = Stage::Claiming;
+            self.began_at = now;
+            self.reason = None;
             self.member.join();
         }
     }
@@ -188,8 +192,9 @@ impl Succession {
         if self.is_asking() && self.is_standby {
             self.member.status.is_active = false;
             self.member.status.declines = self.member.status.declines.saturating_add(1);
-            (self.stage, self.ask_at, self.reason) =
-                (Stage::Waiting(None), now + DECLINE_PAUSE, Some(reason));
+            self.stage = Stage::Waiting(None);
+            self.ask_at = now + DECLINE_PAUSE;
+            self.reason = Some(reason);
         }
     }
 
@@ -203,24 +208,24 @@ impl Succession {
     }
 
     /// Takes a response on the journal's connections.
-    pub fn answered(
+    pub fn handle_response(
         &mut self,
         now: Instant,
         net: &mut Net,
         tag: Tag,
-        answer: Answer,
-    ) -> Result<(), End> {
+        answer: RequestResult,
+    ) -> Result<(), FatalError> {
         match &mut self.stage {
             Stage::Checking(preflight) => {
-                let result = preflight.answered(now, net, tag, answer);
+                let result = preflight.handle_response(now, net, tag, answer);
                 self.warnings
                     .extend(std::iter::from_fn(|| preflight.pop_warning()));
                 result
             }
             Stage::Waiting(Some((_, candidacy))) => candidacy
-                .inquiry
+                .query
                 .as_mut()
-                .map_or(Ok(()), |inquiry| inquiry.answered(now, net, tag, answer)),
+                .map_or(Ok(()), |query| query.handle_response(now, net, tag, answer)),
             _ => Ok(()),
         }
     }
@@ -232,26 +237,26 @@ impl Succession {
         net: &mut Net,
         brokers: &mut Brokers,
         journal: &mut Journal,
-    ) -> Result<(), End> {
+    ) -> Result<(), FatalError> {
         if let Stage::Checking(preflight) = &mut self.stage
             && preflight.advance(now, net)?
         {
-            (self.stage, self.began_at) = (
-                if self.is_standby {
-                    Stage::Waiting(None)
-                } else {
-                    Stage::Asking
-                },
-                now,
-            );
+            self.stage = if self.is_standby {
+                Stage::Waiting(None)
+            } else {
+                Stage::Asking
+            };
+            self.began_at = now;
             if self.is_standby {
                 self.member.join();
             }
         }
+
         // Further attempts would only fill the brokers' log of denials.
         if self.is_refused && !self.was_member {
             return self.claim(now, journal);
         }
+
         self.member.advance(now, brokers);
         self.watch_membership()?;
         match self.stage {
@@ -264,14 +269,15 @@ impl Succession {
         }
     }
 
-    fn watch_membership(&mut self) -> Result<(), End> {
+    /// Reports that the group refuses this server, or that it has granted another session timeout.
+    fn watch_membership(&mut self) -> Result<(), FatalError> {
         if let Some(failure) = self.member.take_refusal() {
             let mut text = format!("Can't join the group {GROUP}: {failure}.");
             if failure == Failure::Code(ErrorCode::GroupAuthorizationFailed) {
                 text += &format!(" The user needs the permission Read on the group {GROUP}.");
             }
             if self.refuses_clients() {
-                return Err(End::Failed(text));
+                return Err(FatalError::Failed(text));
             }
             if !std::mem::replace(&mut self.is_refused, true) {
                 let effect = if self.was_member {
@@ -283,6 +289,7 @@ impl Succession {
                     .push_back(format!("{effect} this queue server. {text}"));
             }
         }
+
         let wanted = self.wanted_timeout.as_millis();
         let granted = self.member.session_timeout().as_millis();
         if self.member.is_known()
@@ -297,7 +304,8 @@ impl Succession {
         Ok(())
     }
 
-    fn claim(&mut self, now: Instant, journal: &mut Journal) -> Result<(), End> {
+    /// Makes a claiming server active, once the group knows it or has not answered in time.
+    fn claim(&mut self, now: Instant, journal: &mut Journal) -> Result<(), FatalError> {
         if matches!(self.stage, Stage::Claiming) {
             let is_settled = self.is_standby || self.member.is_known() || self.is_refused;
             if !is_settled && now.since(self.began_at) < GROUP_WAIT {
@@ -315,6 +323,7 @@ impl Succession {
             journal.set_in_group(!self.is_refused);
             self.stage = Stage::Active;
         }
+
         // A standby that was paused on its way must not fence the one that has taken its place.
         let Some(elected_in) = self.elected_in.filter(|_| self.is_active()) else {
             return Ok(());
@@ -324,15 +333,18 @@ impl Succession {
         } else if self.member.in_contact_since(now) != Some(elected_in)
             || matches!(self.member.role(), Some((_, Role::Follower(_))))
         {
-            return Err(End::Fenced);
+            return Err(FatalError::Fenced);
         }
         Ok(())
     }
 
+    /// Advances a standby. If it is next, it asks about its predecessor, and then decides whether
+    /// and when to take over.
     fn wait(&mut self, now: Instant, net: &mut Net) {
         let Stage::Waiting(next) = &mut self.stage else {
             return;
         };
+
         let contact = self.member.in_contact_since(now);
         let (generation, contact) = match (self.member.role(), contact) {
             (Some((generation, Role::Next)), Some(contact)) if !self.has_outsider => {
@@ -346,23 +358,27 @@ impl Succession {
                 );
             }
         };
+
         self.failing_since = None;
         next.take_if(|(own, _)| *own != generation);
         let (_, candidacy) = next.get_or_insert_with(|| (generation, Box::default()));
         if let Some(cleared_at) = candidacy.cleared_at {
             if self.member.was_confirmed_at(cleared_at) {
-                (self.stage, self.elected_in) = (Stage::Asking, Some(contact));
+                self.stage = Stage::Asking;
+                self.elected_in = Some(contact);
                 self.member.status.is_active = true;
             }
             return;
         }
+
         if candidacy.first.is_some_and(|(_, again_at)| again_at > now) || self.ask_at > now {
             return;
         }
-        let Some(found) = candidacy.inquiry.get_or_insert_default().advance(now, net) else {
+        let Some(found) = candidacy.query.get_or_insert_default().advance(now, net) else {
             return;
         };
-        candidacy.inquiry = None;
+        candidacy.query = None;
+
         let session_timeout = self.member.session_timeout();
         let again_at = match (candidacy.first, found) {
             (_, Predecessor::Outsider) => None,
@@ -382,6 +398,7 @@ impl Succession {
             (_, Predecessor::Member) => Some(contact + session_timeout),
             (_, Predecessor::Unknown { .. }) => Some(now + session_timeout),
         };
+
         match again_at {
             None => {
                 self.has_outsider = true;
@@ -463,8 +480,8 @@ impl Succession {
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
         let own = match &self.stage {
             Stage::Checking(preflight) => preflight.deadline(now),
-            Stage::Waiting(Some((_, candidacy))) => match &candidacy.inquiry {
-                Some(inquiry) => inquiry.deadline(now),
+            Stage::Waiting(Some((_, candidacy))) => match &candidacy.query {
+                Some(query) => query.deadline(now),
                 None => Some(
                     candidacy
                         .first

@@ -117,7 +117,8 @@ impl Cursor {
             StreamOffset::Offset(offset) => (Position::At(offset.min(found).max(0)), offset),
             _ => (Position::At(found), found),
         };
-        (self.position, self.given_to) = (position, given_to);
+        self.position = position;
+        self.given_to = given_to;
     }
 }
 
@@ -130,7 +131,7 @@ pub fn timestamp_of(start: StreamOffset) -> i64 {
     }
 }
 
-/// See the file's head.
+/// Reads all partitions of one topic, for a stream's consumer or a queue.
 #[derive(Debug, Clone)]
 pub struct Reader {
     /// The topic's name.
@@ -154,7 +155,7 @@ pub struct Reader {
     decoded: (i32, VecDeque<Record>),
 }
 
-/// `www/sdk/waits/progress.d.ts` describes the fields.
+/// How far a reader has got. `www/sdk/waits/progress.d.ts` describes the fields.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ReaderProgress<'a> {
@@ -165,6 +166,7 @@ pub struct ReaderProgress<'a> {
     positions: Vec<NextOffset>,
 }
 
+/// The next offset that is read in one partition.
 #[derive(Debug, Serialize)]
 struct NextOffset {
     partition: i32,
@@ -350,8 +352,8 @@ impl Reader {
                 Err(_) => {
                     cursor.batches.clear();
                     cursor.goal = Goal::Reached;
-                    (cursor.position, cursor.not_before) =
-                        (Position::At(base_offset), now + UNREADABLE_PAUSE);
+                    cursor.position = Position::At(base_offset);
+                    cursor.not_before = now + UNREADABLE_PAUSE;
                 }
             }
             has_freed |= cursor.batches.is_empty();

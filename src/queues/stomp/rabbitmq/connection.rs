@@ -17,6 +17,7 @@ use crate::frame::{Frame, Splitter, Version};
 /// RabbitMQ's `stomp.login_timeout`.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Whether a connection has logged in, or has closed.
 #[derive(Debug, Clone)]
 enum State {
     Connecting(Login),
@@ -293,7 +294,8 @@ impl Connection {
         let Some(end) = &session.end else { return };
         self.link.drain(self.flow.now);
         self.link.input.clear();
-        (self.stalled, self.flow.stall) = (None, None);
+        self.stalled = None;
+        self.flow.stall = None;
         if session.pending_replies() > 0 {
             return;
         }
@@ -313,7 +315,8 @@ impl Connection {
         ) {
             self.link.output.extend_from_slice(last_frame);
         }
-        (self.stalled, self.flow.stall) = (None, None);
+        self.stalled = None;
+        self.flow.stall = None;
         self.link.input.clear();
         self.link.close();
     }

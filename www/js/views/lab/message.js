@@ -71,7 +71,7 @@ async function ofLog(session, id) {
   const { record, facts } = await session.ask({ trace: { record: id } })
   if (!record) return null
   const { producer, number, key, content, hash, place, fate } = record
-  // As the Lab's producers write it (lab/src/actors/outlet.rs).
+  // As the Lab's producers write it (lab/src/actors/writer.rs).
   const value = producer && { plain: `${producer} #${number}`, poison: 'poison', tombstone: null }[content]
   const isHashed = producer && key !== null && place
   return {
@@ -92,7 +92,7 @@ async function ofLog(session, id) {
  * @returns {ReturnType<typeof ofLog>}
  */
 async function ofQueues(session, { id, queue, text }) {
-  const { scene, script } = /** @type {import('../../lab/session.js').Run} */ (session.run).sight
+  const { scene, script } = /** @type {import('../../lab/session.js').Run} */ (session.run).snapshot
   // After a restart, the server may not have the body in memory.
   const ready = scene.queues?.queues.find(({ name }) => name === queue)?.messages.find((one) => one.id === id)
   const number = Number(/^#(\d+)/.exec(text ?? '')?.[1]) || ready?.number

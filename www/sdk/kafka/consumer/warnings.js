@@ -1,6 +1,7 @@
-// Logs what a consumer copes with, but its program would not notice: skipped or repeated records, and long waits.
+// Logs the problems that a consumer handles by itself, and that its program would otherwise not notice: skipped or
+// repeated records, and long waits.
 import { takeNotices } from '../../tabmq.js'
-import { placeOf } from './batches-in-flight.js'
+import { partitionKey } from './batches-in-flight.js'
 
 /** How long eachBatch may get the same records without resolving one until the log says so, in ms. */
 const UNRESOLVED_QUIET_MS = 10_000
@@ -8,7 +9,7 @@ const UNRESOLVED_QUIET_MS = 10_000
 /**
  * A `ConsumerNotice` of the Rust consumer. It has only the fields that its kind needs.
  * @typedef {Object} Notice
- * @property {keyof typeof WORDS} kind
+ * @property {keyof typeof MESSAGES} kind
  * @property {string} topic
  * @property {number} partition
  * @property {string} offset
@@ -17,14 +18,14 @@ const UNRESOLVED_QUIET_MS = 10_000
  */
 
 /** @satisfies {Record<string, (notice: Notice, options: import('./consumer.js').ConsumerOptions) => string>} */
-const WORDS = {
+const MESSAGES = {
   offsetReset: (notice) => {
     const count = Number(notice.to) - Number(notice.offset)
-    const words = `Offset ${notice.offset} of ${placeOf(notice)} is out of range, so the consumer goes on at offset ${notice.to}`
+    const words = `Offset ${notice.offset} of ${partitionKey(notice)} is out of range, so the consumer goes on at offset ${notice.to}`
     return count > 0 ? `${words} and skips ${count}. Retention may have deleted the record` : words
   },
   overdue: (notice, { maxPollInterval, rebalanceTimeout }) =>
-    `The handler of ${placeOf(notice)} has taken longer than maxPollInterval (${maxPollInterval ?? rebalanceTimeout} ms), so the consumer has lost the partition, and its unfinished records are delivered again. Raise maxPollInterval if the handler needs that long`,
+    `The handler of ${partitionKey(notice)} has taken longer than maxPollInterval (${maxPollInterval ?? rebalanceTimeout} ms), so the consumer has lost the partition, and its unfinished records are delivered again. Raise maxPollInterval if the handler needs that long`,
   removed: ({ error }, { groupId }) =>
     `Group '${groupId}' has removed this consumer (${error}), so records that it has not committed are delivered again. Its session ends if it can't reach the coordinator, or if its thread is blocked`,
   noCoordinator: (_, { groupId }) =>
@@ -34,14 +35,15 @@ const WORDS = {
   pendingOffsets: (_, { groupId }) =>
     `The consumer waits for an open transaction that has sent offsets for group '${groupId}'. It ends at its transactionTimeout, or when a producer with the same transactionalId begins the next one`,
   noTopic: ({ topic }) => `The consumer waits for topic '${topic}', which does not exist`,
-  noLeader: (notice) => `The consumer waits for a leader of ${placeOf(notice)}. A broker may be down`,
-  fetchFails: (notice) => `The consumer can't read ${placeOf(notice)} (${notice.error}), and keeps trying`,
+  noLeader: (notice) => `The consumer waits for a leader of ${partitionKey(notice)}. A broker may be down`,
+  fetchFails: (notice) => `The consumer can't read ${partitionKey(notice)} (${notice.error}), and keeps trying`,
   commitFails: ({ error }, { groupId }) =>
     `The consumer can't commit the offsets of group '${groupId}' (${error}), and keeps trying`,
   openTransaction: (notice) =>
-    `The consumer waits at offset ${notice.offset} of ${placeOf(notice)} for an open transaction to commit or abort`,
+    `The consumer waits at offset ${notice.offset} of ${partitionKey(notice)} for an open transaction to commit or abort`,
 }
 
+/** The warnings of one run. */
 export class Warnings {
   #parts
   #host
@@ -68,8 +70,8 @@ export class Warnings {
     const notices = takeNotices(this.#host)
 
     for (const notice of notices) {
-      const { kind, ...facts } = notice
-      log.warn(WORDS[kind](notice, consumer), { groupId: consumer.groupId, ...facts })
+      const { kind, ...details } = notice
+      log.warn(MESSAGES[kind](notice, consumer), { groupId: consumer.groupId, ...details })
     }
   }
 
@@ -78,14 +80,14 @@ export class Warnings {
    * @param {import('./in-flight-batch.js').InHand} batch
    */
   resolvedNothing({ topic, partition, next: offset }) {
-    const place = placeOf({ topic, partition })
+    const place = partitionKey({ topic, partition })
     const now = performance.now()
-    const known = this.#unresolved.get(place)
+    const stuck = this.#unresolved.get(place)
 
-    if (known?.offset !== offset) {
+    if (stuck?.offset !== offset) {
       this.#unresolved.set(place, { offset, warnAt: now + UNRESOLVED_QUIET_MS })
-    } else if (known.warnAt <= now) {
-      known.warnAt = Infinity
+    } else if (stuck.warnAt <= now) {
+      stuck.warnAt = Infinity
       this.#parts.log.warn(
         `eachBatch gets offset ${offset} of ${place} again and again. Without eachBatchAutoResolve, it has to call resolveOffset before it returns`,
         { topic, partition, offset: String(offset) },

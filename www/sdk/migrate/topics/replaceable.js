@@ -9,23 +9,29 @@
 import { fieldsOf } from '../../base/index.js'
 import { BEFORE, MARKED } from './configs.js'
 
-/** All sources share it, because each snapshot of a cluster is another source. */
+/** All sources share this group, because each snapshot of a cluster is another source. */
 export const CONFIGS_GROUP = 'tabmq-migrate.configs'
 const VERSION = 1
 
 /**
- * @typedef {Record<string, string[] | undefined>} Replaceable
+ * For each config, the values that a migration may replace.
+ * @typedef {Record<string, string[] | undefined>} ReplaceableValues
+ */
+
+/**
+ * A topic of the target.
  * @typedef {object} Topic
  * @property {string} topic
  * @property {string | undefined} topicId
  */
 
 /**
- * Undefined if no run is known to have used the topic. Rejects if a newer tabmq has.
+ * Reads a topic's replaceable values. Resolves with undefined if no run is known to have used the topic, and rejects if
+ * a newer tabmq has written them.
  * @param {import('../admins.js').Admin} admin
  * @param {Topic} topic
  * @param {import('./configs.js').Configs} actual
- * @returns {Promise<Replaceable | undefined>}
+ * @returns {Promise<ReplaceableValues | undefined>}
  */
 export async function readReplaceable(admin, { topic, topicId }, actual) {
   const [{ partitions }] = await admin.fetchOffsets({ groupId: CONFIGS_GROUP, topics: [topic] })
@@ -42,7 +48,7 @@ export async function readReplaceable(admin, { topic, topicId }, actual) {
 /**
  * @param {import('../admins.js').Admin} admin
  * @param {Topic} topic
- * @param {Replaceable} values
+ * @param {ReplaceableValues} values
  */
 export function writeReplaceable(admin, { topic, topicId }, values) {
   const metadata = JSON.stringify({ version: VERSION, topic: topicId, values })

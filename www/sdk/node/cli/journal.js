@@ -30,6 +30,7 @@ const FOLLOWS = /^(another|the) queue server .*is active$/s
  * @property {(urls: JournalPorts['urls']) => string} hint what to try, as whole lines
  */
 
+/** One run of `npx tabmq --journal`. */
 export class JournalCommand {
   #settings
   #ports
@@ -151,7 +152,7 @@ export class JournalCommand {
     return this.#ports.close()
   }
 
-  /** @param {import('../../amqp/messages.js').Served} queues */
+  /** @param {import('../../amqp/messages.js').ServicePort} queues */
   async #serve(queues) {
     const { journal, refusesGuest, hint } = this.#settings
     if (this.#isServing) return

@@ -1,5 +1,7 @@
 // From the files of `--config-file` to what the command starts. It reads the files that they refer to, but runs none of
 // their commands and connects to none of their addresses.
+//
+// The whole plan is made before anything starts. The command validates its configs with the brokers' own wasm.
 import { dirname, resolve } from 'node:path'
 import { needsLogin } from '../ports/kafka/index.js'
 import { loadProject, within } from './compose/project.js'
@@ -29,9 +31,9 @@ const BROKERS_MAX = 9
 /** @typedef {import('./services/kafka.js').Warn} Warn */
 /**
  * What the command line has decided.
- * @typedef {Object} Given
+ * @typedef {Object} PlanOptions
  * @property {NodeJS.ProcessEnv} env
- * @property {import('./services/kafka.js').RefusalOf} refusalOf
+ * @property {import('./services/kafka.js').ConfigValidator} refusalOf
  * @property {string[]} [profiles]
  * @property {number} [brokers] of `--brokers`, or of the data folder
  * @property {boolean} [isStored] `brokers` is of the data folder
@@ -47,7 +49,7 @@ const BROKERS_MAX = 9
 /**
  * Throws an error that begins with a file's path.
  * @param {{ path: string, text: string }[]} files a later one overrides the earlier ones
- * @param {Given} given
+ * @param {PlanOptions} given
  * @param {Warn} warn may be called with the same sentence several times
  */
 export function planOf(files, given, warn) {
@@ -158,7 +160,7 @@ function queueServicesOf(roles, context) {
 
 /**
  * @param {import('./compose/project.js').ComposeFile[]} files
- * @param {Given} given
+ * @param {PlanOptions} given
  * @param {Warn} warn
  * @returns {ReturnType<typeof selectServices>}
  */
@@ -175,7 +177,7 @@ function servicesOf(files, { env, profiles }, warn) {
  * @param {Service[]} services
  * @param {Service[]} senders of commands
  * @param {{ path: string, configs?: Config[] }[]} files
- * @param {Given} given
+ * @param {PlanOptions} given
  * @param {Warn} warn
  * @returns {Broker[]}
  */

@@ -10,8 +10,8 @@ export const FILE = 'generation'
 const FILE_BYTES = 128
 
 /**
- * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} Stored
- *   tabmq.json
+ * @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }}
+ *   StoredManifest the contents of tabmq.json
  */
 
 /** @param {unknown} value */
@@ -40,7 +40,7 @@ export class Generations {
 
   /**
    * @param {string} path of the data folder
-   * @param {Stored | null} stored
+   * @param {StoredManifest | null} stored
    */
   constructor(path, stored) {
     this.#path = path

@@ -2,7 +2,7 @@
 import { UNKNOWN } from '../compose/shell.js'
 
 /** @typedef {import('../compose/service.js').Service} Service */
-/** @typedef {'all' | 'some' | 'none'} Applied */
+/** @typedef {'all' | 'some' | 'none'} AppliedExtent */
 
 /** These only mention a tool. */
 const PASSIVE = /^(echo|printf|which|type|test|\[\[?|ls|chmod|grep)$/
@@ -92,14 +92,15 @@ export const stepsOf = (services) =>
       .map((words) => ({ sender, words, isUndecided: !sure.has(words) }))
   })
 
+/** Tracks which setup commands tabmq has applied, so that it can warn of the others. */
 export class SetupCommands {
-  /** @type {Map<string[], Applied>} */
+  /** @type {Map<string[], AppliedExtent>} */
   #applied = new Map()
 
   /**
    * Notes how much of a command has an effect. Who leaves something out also warns.
    * @param {string[]} words
-   * @param {Applied} applied
+   * @param {AppliedExtent} applied
    */
   mark(words, applied = 'all') {
     this.#applied.set(words, applied)
@@ -112,7 +113,7 @@ export class SetupCommands {
   warningFor({ name, commands, inCases, assumed }) {
     /**
      * @param {string[][]} some
-     * @param {Applied} [how]
+     * @param {AppliedExtent} [how]
      */
     const namesOf = (some, how) =>
       [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')

@@ -25,7 +25,8 @@ export const PAGE_SOCKETS = {
   handleProtocols: (/** @type {Set<string>} */ offered) => (offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0]),
 }
 
-export class Entrance {
+/** The server that checks the token and the origin of a page, and accepts its WebSocket. */
+export class PageEndpoint {
   #command
   #host
   #origins

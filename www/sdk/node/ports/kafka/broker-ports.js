@@ -1,13 +1,14 @@
-// The brokers' TCP ports, which a thread of their own serves (gates-worker.js).
+// The brokers' TCP ports, which a thread of their own serves (broker-ports-worker.js).
 import { followAcceptors } from '../acceptors.js'
 import { PortsThread } from '../ports-thread.js'
 
-export class Gates {
-  /** @type {PortsThread<import('./gates-worker.js').GateCalls>} */
+/** Opens and closes the brokers' TCP ports, by calls to the thread that serves them. */
+export class BrokerPorts {
+  /** @type {PortsThread<import('./broker-ports-worker.js').BrokerPortCalls>} */
   #thread
   #unfollow = () => {}
 
-  /** @param {import('./gates-worker.js').Served[]} listeners */
+  /** @param {import('./broker-ports-worker.js').PortSettings[]} listeners */
   constructor(listeners) {
     this.#thread = new PortsThread('tabmq ports', { listeners })
   }
@@ -16,33 +17,33 @@ export class Gates {
    * The port of a broker on a listener.
    * @param {number} listener its number
    * @param {number} id
-   * @returns {import('../../../net/listeners.js').BrokerGate}
+   * @returns {import('../../../net/listeners.js').BrokerPortHandle}
    */
-  gateOf(listener, id) {
-    const gate = {
+  portOfBroker(listener, id) {
+    const brokerPort = {
       port: 0,
       isOpen: false,
       open: async (/** @type {number} */ port, patience = 0) => {
-        gate.isOpen = true
+        brokerPort.isOpen = true
         try {
-          gate.port = (await this.#thread.call('open', listener, id, port, patience)) ?? gate.port
+          brokerPort.port = (await this.#thread.call('open', listener, id, port, patience)) ?? brokerPort.port
         } catch (error) {
-          gate.isOpen = false
+          brokerPort.isOpen = false
           throw error
         }
       },
       shut: () => {
-        gate.isOpen = false
+        brokerPort.isOpen = false
         // When `kill` or `close` returns, the port refuses connections and is free.
         this.#thread.callNow('shut', listener, id)
       },
     }
-    return gate
+    return brokerPort
   }
 
   /**
    * Resolves when the ports pass their connections to the brokers.
-   * @param {import('../../../net/listeners.js').Door} door
+   * @param {import('../../../net/listeners.js').ListenerBackend} door
    */
   async serve(door) {
     /** @type {Promise<void> | undefined} */

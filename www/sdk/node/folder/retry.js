@@ -1,4 +1,6 @@
-/** Less than the wait for a lease, in ms. */
+// Retries a change to files that another program or thread briefly keeps busy.
+
+/** How long it retries, in ms. This is less than the wait for a lease. */
 const RETRY_MS = 5000
 const PAUSE_MS = 20
 
@@ -6,7 +8,7 @@ const PAUSE_MS = 20
  * Renames or deletes files. Windows refuses that while a virus scanner or an indexer has one of them open.
  * @param {() => void} change
  */
-export function patiently(change) {
+export function retryWhileBusy(change) {
   for (let waited = 0; ; waited += PAUSE_MS) {
     try {
       return change()

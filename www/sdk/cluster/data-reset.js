@@ -1,6 +1,8 @@
 // `reset({ keepDefinitions: true })`, where the brokers run. No topic or queue is replaced, and offsets go on where
 // they were. So whatever a client remembers stays true: metadata, positions, commits, sequence numbers and delivery
 // tags.
+//
+// It raises each log's start offset, and deletes the queues' entries. A consumer that is behind continues at the new start, because an out-of-range error could make it skip new records.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, KafkaJSTimeout, SCHEMAS_TOPIC } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { topicNames } from './logs.js'
@@ -10,6 +12,7 @@ import { abortTransactions, forEach, unless } from './reset.js'
 /** @import { LogStart } from '../messages.js' */
 
 /**
+ * What a reset needs of the queue server.
  * @typedef {Object} QueueServer
  * @property {boolean} isOpen true if a tab has opened the queues
  * @property {() => Promise<{ close: () => Promise<unknown> }>} open opens them in this tab
@@ -17,6 +20,7 @@ import { abortTransactions, forEach, unless } from './reset.js'
  */
 
 /**
+ * What a reset needs of the cluster.
  * @typedef {Object} Parts
  * @property {import('./logs.js').Logs} logs
  * @property {Admin} admin
@@ -28,8 +32,8 @@ import { abortTransactions, forEach, unless } from './reset.js'
 
 const TIMEOUT_MS = 30_000
 
-/** One call. */
-export class Emptying {
+/** One call of `reset({ keepDefinitions: true })`. */
+export class DataReset {
   #parts
   #queues
   /** Aborted when the time is over, or the cluster is closed. */
