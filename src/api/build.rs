@@ -43,7 +43,8 @@ fn main() {
     let is_needed = env::var("CARGO_CFG_TARGET_ARCH").is_ok_and(|arch| arch == "wasm32")
         && env::var_os("CARGO_FEATURE_WEB").is_some();
     let script = if is_needed { script() } else { String::new() };
-    // The attribute takes only a literal.
+
+    // The bindings are generated, because `inline_js` takes only a literal.
     let code = format!(
         "#[wasm_bindgen(inline_js = {script:?})] extern \"C\" {{
             #[wasm_bindgen(js_name = openCluster)]
@@ -65,6 +66,7 @@ fn script() -> String {
         if !seen.insert(path.clone()) {
             continue;
         }
+
         let module = parse(&path);
         script += &format!("'{path}'($load) {{\n");
         for (local, import) in module.imports {
@@ -103,6 +105,7 @@ fn parse(path: &str) -> Module {
         .find(|folder| Path::new(folder).is_dir())
         .expect("www/sdk is in the checkout");
     let text = read(&format!("{folder}/{path}"));
+
     let mut module = Module::default();
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
@@ -121,6 +124,7 @@ fn parse(path: &str) -> Module {
             .extend(bindings);
             continue;
         }
+
         if let Some(declaration) = line.strip_prefix("export ") {
             let name = declared_name(declaration)
                 .unwrap_or_else(|| panic!("{path}: the Rust API cannot load `{line}`"));
@@ -164,7 +168,7 @@ fn declared_name(declaration: &str) -> Option<&str> {
         .then_some(name)
 }
 
-/// `None` for an npm package.
+/// The path of the module that `importer` imports as `specifier`. `None` for an npm package.
 fn resolve(importer: &str, specifier: &str) -> Option<String> {
     let mut parts: Vec<&str> = importer.split('/').collect();
     parts.pop();
@@ -178,10 +182,11 @@ fn resolve(importer: &str, specifier: &str) -> Option<String> {
     specifier.starts_with('.').then(|| parts.join("/"))
 }
 
-/// A file without the comments that begin a line, which are a third of its size.
+/// Reads a file, and strips the comments that begin a line, which are a third of its size.
 fn read(path: &str) -> String {
     println!("cargo::rerun-if-changed={path}");
     let text = fs::read_to_string(path).unwrap_or_else(|error| panic!("{path}: {error}"));
+
     let mut code = String::new();
     let mut is_comment = false;
     for mut line in text.lines() {

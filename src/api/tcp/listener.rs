@@ -29,7 +29,8 @@ impl Listener {
                 {
                     Ok(Ok(())) => {}
                     Ok(Err(_)) => return,
-                    // Without free file descriptors, every call fails at once.
+                    // The pause avoids a busy loop: without free file descriptors, every call fails
+                    // at once.
                     Err(_) => thread::sleep(Duration::from_millis(10)),
                 }
             }

@@ -109,8 +109,9 @@ impl TcpClusterBuilder {
                 self.port, self.brokers
             )));
         }
-        // Before the channel, so that after an error it is closed first, and no listener waits for
-        // it.
+
+        // The listeners are declared before the channel. After an error the channel is therefore
+        // dropped first, and no listener stays blocked on it.
         let mut listeners = Vec::new();
         let mut configs = Vec::new();
         let (events, inbox) = sync_channel(EVENTS_MAX);
@@ -132,11 +133,13 @@ impl TcpClusterBuilder {
             listeners.push(listener);
             configs.push(config);
         }
+
         let to_brokers = events.clone();
         let brokers = thread::Builder::new()
             .name("tabmq".into())
             .spawn(move || Cluster::new(configs, self.has_test_profile, to_brokers).run(&inbox));
         let brokers = brokers.map_err(|cause| Error::new(ErrorKind::Start, cause))?;
+
         let cluster = TcpCluster {
             listeners,
             events,
@@ -146,11 +149,12 @@ impl TcpClusterBuilder {
         Ok(cluster)
     }
 
-    /// With the defaults of the npm package.
+    /// Builds a broker's config, with the same defaults as the npm package.
     fn config_of(&self, id: BrokerId) -> Result<BrokerConfig, Error> {
         let voters = (self.brokers.min(5) as i32 - 1) | 1;
         let mut config = BrokerConfig::new(self.profile, id, (1..=voters).map(BrokerId).collect());
         config.cluster_id = "tcp".to_owned();
+
         let replicas = self.brokers.min(3);
         let in_sync = self.brokers.min(2);
         let defaults = [
@@ -167,6 +171,7 @@ impl TcpClusterBuilder {
                 .set(name, &value.to_string())
                 .map_err(Error::of_config)?;
         }
+
         for (name, value) in TEST_PROFILE_CONFIGS
             .iter()
             .filter(|_| self.has_test_profile)
@@ -219,7 +224,7 @@ impl TcpCluster {
 
     fn ask<T>(&self, question: impl FnOnce(Sender<T>) -> Event) -> Result<T, Error> {
         let (answer, answered) = channel();
-        // A failure drops the sender, which the next line notices.
+        // A failed send drops the sender of the answer, so `recv_timeout` below reports it.
         let _ = self.events.send(question(answer));
         answered
             .recv_timeout(READY_WAIT)
@@ -247,8 +252,8 @@ impl Drop for TcpCluster {
     }
 }
 
-/// A config has no effect if its documentation says so, or that of the topic config that inherits
-/// it.
+/// Warns of given configs that have no effect. A config has no effect if its documentation says so,
+/// or that of the topic config that inherits it.
 fn warn_of_ignored(config: &BrokerConfig) {
     let entries = config
         .entries()

@@ -9,10 +9,10 @@ const EVENTS_MAX = 10_000
 /** The longest time for which `close` waits for sends, in ms. */
 const FLUSH_MS = 10_000
 /**
- * How long the app gets messages of one batch, in ms. Then other partitions get their turn, and the page its thread.
+ * How long the app gets messages of one batch, in ms. After that, other partitions and the page can run.
  */
 const TURN_MS = 40
-/** The most records of a batch. Those that are left after its turn were copied in vain. */
+/** The most records in a batch. It is small, because records that are left after `TURN_MS` were copied in vain. */
 const BATCH_RECORDS_MAX = 1000
 /** The errors with which a group refuses a commit because it has rebalanced. */
 const REBALANCED = ['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS']
@@ -42,7 +42,7 @@ class Clients {
   }
 
   /**
-   * See `pack` in producer.rs.
+   * Unpacks the records that `pack` in producer.rs has packed, and sends them.
    * @param {Uint8Array} bytes
    * @param {Float64Array} numbers
    * @param {string[]} names
@@ -110,14 +110,14 @@ class Clients {
     for (const reader of this.#readers) reader.abandon()
     if (how === 'close' && this.#sends.size > 0)
       await new Promise((resolve) => {
-        const late = setTimeout(resolve, FLUSH_MS)
-        Promise.allSettled(this.#sends).then(() => resolve(clearTimeout(late)))
+        const timer = setTimeout(resolve, FLUSH_MS)
+        Promise.allSettled(this.#sends).then(() => resolve(clearTimeout(timer)))
       })
     await this.#cluster[how]()
   }
 }
 
-/** Turns `eachBatch` into calls that pull. A rebalance waits only for the message that the app works on. */
+/** Lets the app pull the messages that `eachBatch` pushes. A rebalance waits only for the message in progress. */
 class Reader {
   #consumer
   #admin
@@ -128,7 +128,7 @@ class Reader {
   /** @type {{ payload: EachBatchPayload, taken: number, release: () => void } | null} */
   #held = null
   /** When the app took the first message of the batch. */
-  #turnBegan = 0
+  #turnBeganAt = 0
   /** True from the delivery of a message until the app commits it or asks for the next. */
   #isWorking = false
   #isAbandoned = false
@@ -165,8 +165,8 @@ class Reader {
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
       this.#assignment = payload.memberAssignment
       // A late commit would move the offset of the partition's new member back.
-      const own = new Set(this.assignment.map((place) => place.join('-')))
-      for (const key of this.#delivered?.keys() ?? []) if (!own.has(key)) this.#delivered?.delete(key)
+      const assigned = new Set(this.assignment.map((place) => place.join('-')))
+      for (const key of this.#delivered?.keys() ?? []) if (!assigned.has(key)) this.#delivered?.delete(key)
     })
     consumer.on(consumer.events.REBALANCING, () => {
       this.#assignment = {}
@@ -208,19 +208,19 @@ class Reader {
   async #commitEnds() {
     const assignment = this.#assignment
     const committed = await this.#admin.fetchOffsets({ groupId: this.#groupId, topics: Object.keys(assignment) })
-    const places = []
+    const endOffsets = []
     for (const { topic, partitions } of committed) {
-      const own = new Set(assignment[topic])
+      const assigned = new Set(assignment[topic])
       const missing = new Set(
-        partitions.flatMap((one) => (one.offset === '-1' && own.has(one.partition) ? one.partition : [])),
+        partitions.flatMap((one) => (one.offset === '-1' && assigned.has(one.partition) ? one.partition : [])),
       )
       if (missing.size === 0) continue
       for (const { partition, offset } of await this.#admin.fetchTopicOffsetsByTimestamp(topic, -1))
-        if (missing.has(partition)) places.push({ topic, partition, offset })
+        if (missing.has(partition)) endOffsets.push({ topic, partition, offset })
     }
-    if (places.length === 0) return
-    for (const place of places) this.#consumer.seek(place)
-    await this.#consumer.commitOffsets(places).catch((error) => {
+    if (endOffsets.length === 0) return
+    for (const end of endOffsets) this.#consumer.seek(end)
+    await this.#consumer.commitOffsets(endOffsets).catch((error) => {
       if (!REBALANCED.includes(error.type)) throw error
     })
   }
@@ -235,10 +235,10 @@ class Reader {
     if (!this.#held) return -1
     const { batch, resolveOffset } = this.#held.payload
     const { offset } = batch.messages[this.#held.taken]
-    if (this.#held.taken === 0) this.#turnBegan = performance.now()
+    if (this.#held.taken === 0) this.#turnBeganAt = performance.now()
     // Commits nothing, but shows the group that this member makes progress.
     resolveOffset(offset)
-    this.#noteDelivery(batch, this.#held.taken)
+    this.#trackDelivery(batch, this.#held.taken)
     this.#isWorking = true
     return this.#held.taken++
   }
@@ -247,7 +247,7 @@ class Reader {
    * @param {EachBatchPayload['batch']} batch
    * @param {number} index
    */
-  #noteDelivery(batch, index) {
+  #trackDelivery(batch, index) {
     if (!this.#delivered) return
     const key = `${batch.topic}-${batch.partition}`
     const at = Number(batch.messages[index].offset)
@@ -308,7 +308,7 @@ class Reader {
     if (this.#delivered) return
     this.#delivered = new Map()
     // A loop may ask for the committer when it has its first message.
-    if (this.#isWorking && this.#held?.taken) this.#noteDelivery(this.#held.payload.batch, this.#held.taken - 1)
+    if (this.#isWorking && this.#held?.taken) this.#trackDelivery(this.#held.payload.batch, this.#held.taken - 1)
   }
 
   /**
@@ -357,7 +357,7 @@ class Reader {
   #releaseIfDone() {
     if (!this.#held || this.#isWorking) return
     const { payload, taken, release } = this.#held
-    const hasTurn = taken === 0 || performance.now() - this.#turnBegan < TURN_MS
+    const hasTurn = taken === 0 || performance.now() - this.#turnBeganAt < TURN_MS
     if (hasTurn && taken < payload.batch.messages.length && !payload.isStale() && payload.isRunning()) return
     this.#held = null
     release()
@@ -380,7 +380,8 @@ class Reader {
 }
 
 /**
- * An object groups repeated names and puts numeric ones first, but the values are still in order in the batch's buffer.
+ * Lists the headers in the order in which they were sent. The object has lost that order, because it groups repeated
+ * names and puts numeric ones first, so they are sorted by the position of their values in the batch's buffer.
  * @param {EachBatchPayload['batch']['messages'][number]['headers']} headers
  */
 function inOrder(headers) {
@@ -388,7 +389,7 @@ function inOrder(headers) {
   let at = 0
   for (const name of Object.keys(headers))
     for (const value of [headers[name]].flat()) {
-      // The middle, because an empty value can begin where the next one does.
+      // A value is placed by its middle, because an empty value can begin where the next one does.
       if (value) at = value.byteOffset + value.length / 2
       list.push({ name, value, at })
     }

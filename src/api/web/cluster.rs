@@ -165,13 +165,13 @@ impl Cluster {
         }
     }
 
-    /// Returns a stream of elections, rebalances and other events. The first stream also gets those
-    /// from the start.
+    /// Returns a stream of elections, rebalances and other events. The first stream also gets the
+    /// events since the cluster started.
     pub fn events(&self) -> Events {
         Events::new(Arc::clone(&self.shared))
     }
 
-    /// Waits until a group has at least so many consumers, and they will get every record that is
+    /// Waits until a group has at least this many consumers, and they will get every record that is
     /// sent afterwards.
     pub fn wait_for(&self, group: impl Into<String>, consumers: u32) -> Wait {
         Wait::new(&self.shared, "waitFor", Some(consumers)).group(group)

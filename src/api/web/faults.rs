@@ -114,9 +114,9 @@ impl InjectedFault {
             .map(drop)
     }
 
-    /// Removes it.
+    /// Removes the fault.
     pub fn clear(&self) {
-        // It does not throw.
+        // The result is ignored, because `clear` does not throw.
         js::get(&self.fault, "clear")
             .unchecked_into::<Function>()
             .call0(&self.fault)

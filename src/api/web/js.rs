@@ -81,6 +81,7 @@ impl Shared {
                 "Cluster runs only in a browser. Native programs use TcpCluster.",
             ));
         }
+
         let inflate =
             Closure::<dyn Fn(Vec<u8>, f64) -> Result<Option<Vec<u8>>, JsValue>>::new(inflate);
         let options = to_js(options)?;
@@ -92,8 +93,10 @@ impl Shared {
                 options,
             )
         });
+
         let (sender, opened) = futures_channel::oneshot::channel();
-        // In a task, so that the cluster is closed again if the caller has stopped waiting.
+        // The result is awaited in a task, so that the cluster is closed again if the caller has
+        // stopped waiting.
         spawn_local(async move {
             let cluster = JsFuture::from(opening)
                 .await
@@ -130,7 +133,8 @@ impl Shared {
         }
     }
 
-    /// Once the cluster is closed, that is the cause of every failure.
+    /// Converts a thrown value. Once the cluster is closed, every failure is reported as
+    /// `ErrorKind::Closed`.
     pub fn error(&self, thrown: &JsValue) -> Error {
         self.check_open().err().unwrap_or_else(|| error(thrown))
     }
@@ -195,7 +199,8 @@ impl Waiter {
     }
 }
 
-/// For `Drop`, which has nobody to report a failure to.
+/// Ignores a promise's result, even a rejection. `Drop` uses this, because it has nobody to report
+/// a failure to.
 pub fn detach(promise: Promise) {
     drop(JsFuture::from(promise));
 }

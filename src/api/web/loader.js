@@ -183,7 +183,7 @@ function runBroker(makeLoader, modules, glue) {
 
 const here = new URL(import.meta.url)
 if (here.searchParams.has('hub')) loaderOf(MODULES, {})('hub.js')
-// Only a file name, so that nobody can make this script import code from elsewhere. wasm-bindgen puts it two folders
-// down.
+// Only a file name is accepted, so that nobody can make this script import code from elsewhere. wasm-bindgen puts this
+// script two folders below the glue.
 const glueName = /^[\w.-]+$/.exec(here.searchParams.get('broker') ?? '')
 if (glueName) runFromFile(new URL(`../../${glueName[0]}`, here).href).catch((error) => reportError(error))

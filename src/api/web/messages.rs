@@ -119,10 +119,12 @@ impl Messages {
             partition: i32,
             offset: f64,
         }
+
         let start_offset = |(partition, offset)| StartOffset {
             partition,
             offset: Number::MAX_SAFE_INTEGER.min(offset as f64),
         };
+
         let messages = Self::new(
             shared,
             &Options {
@@ -150,7 +152,7 @@ impl Messages {
             _ => {}
         }
         self.batch
-            .message()
+            .next_message()
             .map(Some)
             .ok_or_else(|| Error::new(ErrorKind::Other, "a fetched batch is incomplete"))
     }
@@ -224,25 +226,26 @@ impl From<PackedBatch> for Batch {
 }
 
 impl Batch {
-    fn message(&mut self) -> Option<Message> {
+    fn next_message(&mut self) -> Option<Message> {
         Some(Message {
             topic: self.topic.clone(),
             partition: self.partition,
             offset: self.numbers.next()? as i64,
             timestamp: self.numbers.next()? as i64,
-            key: self.piece()?,
-            value: self.piece()?,
+            key: self.next_bytes()?,
+            value: self.next_bytes()?,
             headers: (0..self.numbers.next()? as usize)
-                .map(|_| Some((self.names.next()?, self.piece()?)))
+                .map(|_| Some((self.names.next()?, self.next_bytes()?)))
                 .collect::<Option<_>>()?,
         })
     }
 
-    fn piece(&mut self) -> Option<Option<Bytes>> {
+    fn next_bytes(&mut self) -> Option<Option<Bytes>> {
         let start = self.numbers.next()?;
         let length = self.numbers.next()? as usize;
         let range = start as usize..start as usize + length;
-        // A copy, or each message that the app keeps would keep its whole batch in memory.
+        // The bytes are copied. Otherwise each message that the app keeps would keep its whole
+        // batch in memory.
         self.bytes
             .get(range)
             .map(|piece| (start >= 0.0).then(|| Bytes::copy_from_slice(piece)))

@@ -172,28 +172,28 @@ impl Producer {
 struct Packed {
     bytes: Vec<u8>,
     numbers: Vec<f64>,
-    /// Of topics and headers.
+    /// The names of topics and headers, each once. `numbers` refers to them by index.
     names: Array,
     indexes: BTreeMap<String, u32>,
 }
 
 impl Packed {
     fn pack(&mut self, record: &Record) {
-        self.name(&record.topic);
+        self.push_name(&record.topic);
         self.numbers
             .push(record.partition.map_or(f64::NAN, f64::from));
         self.numbers
             .push(record.timestamp.map_or(f64::NAN, |ms| ms as f64));
-        self.piece(record.key.as_deref());
-        self.piece(record.value.as_deref());
+        self.push_bytes(record.key.as_deref());
+        self.push_bytes(record.value.as_deref());
         self.numbers.push(record.headers.len() as f64);
         for (name, value) in &record.headers {
-            self.name(name);
-            self.piece(Some(value));
+            self.push_name(name);
+            self.push_bytes(Some(value));
         }
     }
 
-    fn name(&mut self, name: &str) {
+    fn push_name(&mut self, name: &str) {
         let index = self.indexes.get(name).copied().unwrap_or_else(|| {
             *self
                 .indexes
@@ -203,7 +203,7 @@ impl Packed {
         self.numbers.push(index.into());
     }
 
-    fn piece(&mut self, bytes: Option<&[u8]>) {
+    fn push_bytes(&mut self, bytes: Option<&[u8]>) {
         self.numbers
             .push(bytes.map_or(-1.0, |bytes| bytes.len() as f64));
         self.bytes.extend_from_slice(bytes.unwrap_or_default());

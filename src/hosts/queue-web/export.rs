@@ -28,7 +28,7 @@ pub struct JournalExport {
 
 #[wasm_bindgen]
 impl JournalExport {
-    /// An empty one.
+    /// An export without any batches yet.
     #[wasm_bindgen(constructor)]
     pub fn new() -> Self {
         Self::default()
@@ -45,7 +45,7 @@ impl JournalExport {
         .map(|next| next as f64)
     }
 
-    /// Ends loading, and returns what was made in place of lost definitions.
+    /// Ends loading, and returns what was created to replace lost definitions.
     pub fn loaded(&mut self) -> Result<Vec<String>, String> {
         if !self.markers.is_empty() {
             return Err("a migration into it has not finished. Run that one again first".into());

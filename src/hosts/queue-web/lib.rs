@@ -26,7 +26,7 @@ pub use rules::{BindingKeys, PolicyChooser};
 pub use sink::Sink;
 pub use tabmq_sasl_web::SaslLoginHost;
 
-/// Lets a panic throw its message. The instance is of no use afterwards.
+/// Lets a panic throw its message. The wasm instance can't be used afterwards.
 #[wasm_bindgen(js_name = throwPanics)]
 pub fn throw_panics() {
     std::panic::set_hook(Box::new(|panic| {
@@ -141,12 +141,13 @@ impl QueueServer {
         self.server.is_asking()
     }
 
-    /// Lets it take the journal. Standbys show `label` as the place of the active server.
+    /// Lets the server take the journal. Standbys show `label` as the location of the active
+    /// server.
     pub fn admit(&mut self, now: f64, label: String) {
         self.server.admit(instant(now), label);
     }
 
-    /// Lets a standby wait on, for this reason.
+    /// Keeps the server a standby. `reason` says why it waits.
     pub fn decline(&mut self, now: f64, reason: String) {
         self.server.decline(instant(now), reason);
     }
@@ -169,7 +170,7 @@ impl QueueServer {
         self.take(now, Input::Kafka(ClientInput::Opened(ConnId(conn as u64))));
     }
 
-    /// Bytes of a broker.
+    /// Bytes have arrived from a broker.
     #[wasm_bindgen(js_name = brokerBytes)]
     pub fn broker_bytes(&mut self, now: f64, conn: f64, bytes: Vec<u8>) {
         self.take(
@@ -200,8 +201,8 @@ impl QueueServer {
         self.take(now, Input::Kafka(ClientInput::Tick));
     }
 
-    /// A client has connected. `name` is the connection's in the management API. For `protocol`,
-    /// see `Peer::speaking`.
+    /// A client has connected. `name` is the connection's name in the management API. For
+    /// `protocol`, see `Peer::speaking`.
     pub fn accepted(
         &mut self,
         now: f64,
@@ -218,14 +219,15 @@ impl QueueServer {
         }
     }
 
-    /// The users of the port that a client came through, before its bytes.
+    /// Sets the users of the port that a client connected to. Call it before the client's first
+    /// bytes.
     #[wasm_bindgen(js_name = setPortUsers)]
     pub fn set_port_users(&mut self, socket: u32, names: Vec<String>, passwords: Vec<String>) {
         let users = PortUsers::new(names.into_iter().zip(passwords).collect());
         self.server.set_port_users(SocketId(socket), users);
     }
 
-    /// Bytes of a client.
+    /// Bytes have arrived from a client.
     pub fn bytes(&mut self, now: f64, socket: u32, bytes: Vec<u8>) {
         self.take(now, Input::Bytes(SocketId(socket), Bytes::from(bytes)));
     }
@@ -303,7 +305,7 @@ impl QueueServer {
         self.take(now, Input::ShutDown);
     }
 
-    /// Why the state stays `loading`, if a broker has told.
+    /// Why the state stays `loading`, if a broker has given a reason.
     pub fn obstacle(&self) -> Option<String> {
         self.server.obstacle()
     }
@@ -323,7 +325,8 @@ impl QueueServer {
     /// needed.
     pub fn turn(&mut self, now: f64) -> Option<f64> {
         self.server.turn(instant(now));
-        // First, so that a test knows of a hit when its client does.
+        // Triggered faults are reported first, so that a test knows of one before its client sees
+        // the effect.
         for hit in self.server.take_hits() {
             self.sink.hit(
                 hit.id,
@@ -332,8 +335,9 @@ impl QueueServer {
                 hit.exchange.as_deref(),
             );
         }
-        // A message between threads costs as much as a copy of many kB, so a socket gets one for
-        // each turn.
+
+        // A message between threads costs as much as a copy of many kB, so all bytes of a turn go
+        // to a socket in one message.
         let mut sends = SortedMap::<SocketId, Vec<Bytes>>::new();
         let mut closes = Vec::new();
         let mut states = Vec::new();
@@ -353,6 +357,7 @@ impl QueueServer {
                 Output::Wait(deadline) => break deadline,
             }
         };
+
         for (socket, pieces) in sends {
             match pieces.as_slice() {
                 [only] => self.sink.send(socket.0, only),
@@ -362,6 +367,7 @@ impl QueueServer {
         for socket in closes {
             self.sink.close(socket.0);
         }
+
         let damage = self.server.take_damage();
         if !damage.is_empty() {
             self.sink.damage(&json(&damage));
@@ -369,7 +375,9 @@ impl QueueServer {
         if !events.is_empty() {
             self.sink.events(&json(&events));
         }
-        // Last, because the host ends the worker of a server that has ended.
+
+        // States are reported last, because the host terminates the worker as soon as it learns
+        // that the server has ended.
         for state in states {
             self.sink.state(&json(&state));
         }
@@ -398,6 +406,7 @@ fn instant(ms: f64) -> Instant {
 }
 
 fn json(value: &impl serde::Serialize) -> String {
-    // Fails only for a map whose keys are no texts, and states and events have no maps.
+    // Serializing fails only for a map whose keys are not strings, and states and events have no
+    // maps.
     serde_json::to_string(value).unwrap_or_default()
 }

@@ -14,7 +14,7 @@ pub struct PolicyChooser(Vec<(Name, Policy)>);
 
 #[wasm_bindgen]
 impl PolicyChooser {
-    /// No policies.
+    /// Starts without policies.
     #[wasm_bindgen(constructor)]
     pub fn new() -> Self {
         Self::default()
@@ -77,7 +77,7 @@ impl BindingKeys {
         Some(Self(bindings))
     }
 
-    /// Those that a routing key matches.
+    /// The binding keys that a routing key matches.
     pub fn matching(&self, key: &[u8]) -> Vec<String> {
         let mut found = Vec::new();
         self.0.matches(key, std::iter::empty(), None, |binding| {

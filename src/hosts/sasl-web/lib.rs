@@ -15,7 +15,7 @@ use tabmq_sasl::{Mechanism, Secret};
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct SaslLoginHost(Login);
 
-/// What the host must do after bytes of the broker.
+/// What the host must do after bytes have arrived from the broker.
 #[cfg_attr(feature = "app", wasm_bindgen(getter_with_clone, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(getter_with_clone))]
 #[derive(Default)]
@@ -23,7 +23,7 @@ pub struct SaslLoginEvent {
     /// If set, derive the salted password and call `salted`. Otherwise close the connection.
     #[wasm_bindgen(readonly)]
     pub salt: Option<Vec<u8>>,
-    /// Belongs to `salt`.
+    /// The number of PBKDF2 iterations, if `salt` is set.
     #[wasm_bindgen(readonly)]
     pub iterations: u32,
     /// Why the login was refused, if it was.
@@ -37,9 +37,9 @@ pub struct SaslLoginEvent {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl SaslLoginHost {
-    /// `mechanism` is Kafka's name of one; any other name only asks for the broker's mechanisms.
-    /// SCRAM uses neither `password` nor `authorization_id`. `seed` has 32 new bytes from a
-    /// cryptographic random source.
+    /// `mechanism` is Kafka's name for a SASL mechanism; any other name only asks for the broker's
+    /// mechanisms. SCRAM uses neither `password` nor `authorization_id`. `seed` has 32 new bytes
+    /// from a cryptographic random source.
     #[wasm_bindgen(constructor)]
     pub fn new(
         mechanism: &str,

@@ -1,4 +1,4 @@
-//! The admin client for JavaScript, as `client` has the producer and the consumer.
+//! The JavaScript binding of the admin client.
 
 use std::rc::Rc;
 

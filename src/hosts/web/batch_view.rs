@@ -16,36 +16,36 @@ use super::packed;
 /// The most bytes of records that one call decodes before it begins another batch.
 const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Decodes the batches in a fetch response's bytes, each to
-/// `{ at, size, …header, bytes, numbers }`; for the last two see `packed`. A batch that can't be
-/// decoded has an `error` instead of records. An incomplete last batch is left out. Compressed
-/// batches after `DECODED_BYTES_MAX` have neither: pass each of them alone.
+/// Decodes the batches in a fetch response's bytes, each to `{ at, size, …header, bytes, numbers
+/// }`; for the last two see `packed`. A batch that can't be decoded has an `error` instead of
+/// records. An incomplete last batch is left out. Once `DECODED_BYTES_MAX` is reached, compressed
+/// batches get neither records nor an `error`: pass each of them in a call of its own.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = decodeBatches, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = decodeBatches))]
 pub fn decode_batches(bytes: &Uint8Array) -> Array {
     let bytes = Bytes::from(bytes.to_vec());
-    let found = Array::new();
-    let mut decoded = 0;
+    let objects = Array::new();
+    let mut decoded_bytes = 0;
     for (header, range) in batches(&bytes).map_while(Result::ok) {
         let object = Object::new();
         set(&object, "at", &(range.start as f64).into());
         set(&object, "size", &(range.len() as f64).into());
         set_header(&object, &header);
-        found.push(&object);
-        if decoded >= DECODED_BYTES_MAX && header.compression() != Some(Compression::None) {
+        objects.push(&object);
+        if decoded_bytes >= DECODED_BYTES_MAX && header.compression() != Some(Compression::None) {
             continue;
         }
         match records::decode_records(&bytes.slice(range)) {
             Ok(records) => {
                 let (bytes, numbers) = packed::pack(&records);
-                decoded += bytes.length() as usize + numbers.byte_length() as usize;
+                decoded_bytes += bytes.length() as usize + numbers.byte_length() as usize;
                 set(&object, "bytes", &bytes);
                 set(&object, "numbers", &numbers);
             }
             Err(error) => set(&object, "error", &error.to_string().into()),
         }
     }
-    found
+    objects
 }
 
 /// Decodes one whole batch to `{ …header, body, fieldEnds }`. `body`: the decompressed bytes of the
@@ -54,8 +54,8 @@ pub fn decode_batches(bytes: &Uint8Array) -> Array {
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = inspectBatch, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = inspectBatch))]
 pub fn inspect_batch(bytes: &Uint8Array) -> Result<JsValue, JsValue> {
-    let wrong = |error: BatchError| JsValue::from(super::client::coded_error(&error.coded()));
-    let inspected = records::inspect_batch(&Bytes::from(bytes.to_vec())).map_err(wrong)?;
+    let to_js_error = |error: BatchError| JsValue::from(super::client::coded_error(&error.coded()));
+    let inspected = records::inspect_batch(&Bytes::from(bytes.to_vec())).map_err(to_js_error)?;
     let object = Object::new();
     set_header(&object, &inspected.header);
     set(&object, "body", &Uint8Array::from(inspected.body.as_ref()));

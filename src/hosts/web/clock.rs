@@ -29,7 +29,7 @@ pub fn now() -> Instant {
     Instant(now_ms() as u64)
 }
 
-/// The same with fractions, as precise as the browser allows.
+/// The monotonic clock in ms, with fractions as precise as the browser allows.
 pub fn now_ms() -> f64 {
     Clock::origin() + Clock::since_origin()
 }
@@ -49,8 +49,8 @@ pub fn date(at: Instant) -> Instant {
 }
 
 /// Replaces `Date.now` by a function that a test's fake clock doesn't deceive (`www/sdk/clocks/`).
-/// It returns no number while the real date is unknown. A broker's own thread has none: whoever
-/// replaces `Date` there means the whole cluster.
+/// It returns no number while the real date is unknown. A broker's own thread gets no such
+/// function, because a test that fakes `Date` there wants the whole cluster to follow.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = useWallClock, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = useWallClock))]
 pub fn use_wall_clock(read: Function) {

@@ -31,7 +31,8 @@ pub struct ConsumerHost {
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl ConsumerHost {
-    /// Opens no connection yet. `tell(type, payload)` gets events such as rebalances and crashes.
+    /// Opens no connection yet. `tell(type, payload)` gets events such as rebalances and
+    /// crashes.
     #[wasm_bindgen(constructor)]
     pub fn new(
         client: &JsValue,
@@ -63,6 +64,7 @@ impl ConsumerHost {
             read_committed: field(config, "readCommitted")?,
             create_topics: field(config, "createTopics")?,
         };
+
         let concurrency: Option<usize> = field(config, "concurrency")?;
         let mut consumer = Consumer::new(options);
         consumer.set_concurrency(concurrency.unwrap_or(1));
@@ -72,10 +74,11 @@ impl ConsumerHost {
         if let Some(instance_id) = field(config, "groupInstanceId")? {
             consumer = consumer.with_instance_id(instance_id);
         }
+
         let engine = Engine::new(consumer, connect, move |notification| {
             if let Notification::Event(event) = notification {
                 let (kind, payload) = event_object(&event);
-                // An error in a listener is not the consumer's.
+                // An error that a listener throws is ignored: it must not stop the consumer.
                 let _ = tell.call2(&JsValue::NULL, &kind.into(), &payload);
             }
         });
@@ -262,7 +265,8 @@ pub(super) fn batch_object(batch: &FetchedBatch) -> JsValue {
     object.into()
 }
 
-/// Partitions as pairs: an object has no room for a topic named `__proto__`.
+/// Returns `[[topic, partitions], ...]`. These are pairs, because a topic named `__proto__` can't
+/// be a key of a plain object.
 fn by_topic(partitions: &SortedMap<TopicName, Vec<i32>>) -> JsValue {
     let pairs = partitions.iter().map(|(topic, partitions)| {
         let partitions: Array = partitions

@@ -79,7 +79,8 @@ impl CopierHost {
         })
     }
 
-    /// Resolves with a partition's offset `logStart`, `lastStable` or `highWatermark`.
+    /// Resolves with one of a partition's offsets. `at` is `logStart`, `lastStable` or
+    /// `highWatermark`.
     #[wasm_bindgen(js_name = listOffset)]
     pub fn list_offset(&self, topic: &str, partition: i32, at: &str) -> Promise {
         let bound = match at {

@@ -1,5 +1,5 @@
-//! `DeliveryControl` for JavaScript. These are functions, because `tabmq::` exports each method of
-//! `ConsumerHost` for good.
+//! `DeliveryControl` for JavaScript. These are functions, because every method of `ConsumerHost`
+//! becomes a permanent part of the crate `tabmq`'s API.
 
 use std::rc::Rc;
 
@@ -56,7 +56,7 @@ pub fn refresh_metadata(host: &ConsumerHost) {
     host.engine.turn();
 }
 
-/// Somebody begins or ceases to wait for the consumer's commits.
+/// Tells the consumer whether somebody is waiting for its commits.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = setPromptCommits, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = setPromptCommits))]
 pub fn set_prompt_commits(host: &ConsumerHost, is_prompt: bool) {
@@ -78,8 +78,8 @@ pub fn suspend_consumer(host: &ConsumerHost, is_suspended: bool) {
     host.engine.turn();
 }
 
-/// What is to be logged: `[{ kind, topic, partition, offset, to, error }, ...]`, each with the
-/// fields that it has.
+/// Takes the notices that are to be logged: `[{ kind, topic, partition, offset, to, error }, ...]`,
+/// each with the fields that it has.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = takeNotices, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = takeNotices))]
 pub fn take_notices(host: &ConsumerHost) -> Array {
@@ -89,7 +89,7 @@ pub fn take_notices(host: &ConsumerHost) -> Array {
 
 fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
     let object = Object::new();
-    let set_place = |tp: &TopicPartition| {
+    let set_partition = |tp: &TopicPartition| {
         set(&object, "topic", &tp.topic.as_str().into());
         set(&object, "partition", &tp.partition.0.into());
     };
@@ -101,13 +101,13 @@ fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
             from,
             to,
         } => {
-            set_place(partition);
+            set_partition(partition);
             set_offset("offset", from);
             set_offset("to", to);
             "offsetReset"
         }
         ConsumerNotice::Overdue(partition) => {
-            set_place(partition);
+            set_partition(partition);
             "overdue"
         }
         ConsumerNotice::Removed(error) => {
@@ -122,11 +122,11 @@ fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
             "noTopic"
         }
         ConsumerNotice::NoLeader(partition) => {
-            set_place(partition);
+            set_partition(partition);
             "noLeader"
         }
         ConsumerNotice::FetchFails(partition, error) => {
-            set_place(partition);
+            set_partition(partition);
             set(&object, "error", &wire_name(*error).into());
             "fetchFails"
         }
@@ -135,7 +135,7 @@ fn notice_object(notice: &ConsumerNotice) -> Option<JsValue> {
             "commitFails"
         }
         ConsumerNotice::OpenTransaction { partition, offset } => {
-            set_place(partition);
+            set_partition(partition);
             set_offset("offset", offset);
             "openTransaction"
         }

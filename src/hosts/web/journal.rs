@@ -1,5 +1,5 @@
-//! What the package needs of `files::journal`. Offsets and ids are doubles, which are exact up to
-//! 2^53.
+//! The JavaScript bindings of `files::journal`, which reads and checks the queue server's journal.
+//! Offsets and ids are doubles, which are exact up to 2^53.
 
 use bytes::Bytes;
 use js_sys::{Array, Object, Uint8Array};
@@ -34,7 +34,7 @@ pub struct JobsWithFiles(tabmq_files::journal::JobsWithFiles);
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 impl JobsWithFiles {
-    /// It has none yet.
+    /// Starts without jobs.
     #[wasm_bindgen(constructor)]
     pub fn new() -> Self {
         Self::default()
@@ -164,8 +164,8 @@ impl JournalIndex {
         )
     }
 
-    /// `{ missing, extra }`: the number of the source's keys that have not its value here, and the
-    /// keys that it lacks.
+    /// `{ missing, extra }`: the number of the source's keys whose value is absent or different
+    /// here, and the keys that only this index has.
     pub fn difference(&self, source: &JournalIndex) -> JsValue {
         let difference = self.0.difference(&source.0);
         let extra = Array::from_iter(difference.extra.iter().map(|key| bytes(key)));
@@ -217,7 +217,7 @@ pub fn journal_batch(records: Vec<JsValue>, timestamp_ms: f64) -> Result<JsValue
 pub fn check_journal_topic(partitions: usize, names: Vec<String>, values: Vec<String>) -> JsValue {
     match check_topic(partitions, |name| {
         values
-            .get(names.iter().position(|own| own == name)?)
+            .get(names.iter().position(|candidate| candidate == name)?)
             .cloned()
     }) {
         Ok(warnings) => object(&[(

@@ -1,5 +1,4 @@
-//! What an import, a snapshot and a restore need to know about .log files. The files stay in
-//! JavaScript's memory.
+//! Inspects .log files for imports, snapshots and restores. The files stay in JavaScript's memory.
 
 use std::ops::Range;
 
@@ -91,6 +90,7 @@ pub fn log_extent(
         .map(base_of)
         .zip(logs.into_iter().map(HostFile))
         .collect();
+
     let extent = Extent::of(&logs, checkpoint.as_deref(), is_dense).map_err(|missing| {
         let file = missing
             .before
@@ -100,6 +100,7 @@ pub fn log_extent(
         set(&error, "coded", &coded_object(&missing.coded(file)));
         error
     })?;
+
     let Extent {
         end,
         first_end,

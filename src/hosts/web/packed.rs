@@ -2,12 +2,12 @@
 //! because each call between the two costs as much as a small record.
 //! `www/sdk/kafka/common/packed.js` is the other side.
 //!
-//! A producer's numbers begin with 1 if more calls wait outside the wasm or else 0, the count of
-//! cancelled calls, and the number of each. Its new calls follow.
+//! A producer's numbers begin with a flag (1 if more calls wait outside the wasm, else 0), the
+//! count of cancelled calls, and the id of each. Its new calls follow.
 //!
-//! Numbers of a producer's call: number of the call, acks, codec (as in a batch), timeout in ms, ms
-//! since the program made the call, number of topics. For each topic: its index in the list of
-//! names, the number of records, and the numbers of these records.
+//! Numbers of a producer's call: its id, acks, codec (as in a batch), timeout in ms, ms since the
+//! program made the call, number of topics. For each topic: its index in the list of names, the
+//! number of records, and the numbers of these records.
 //!
 //! Numbers of a record: offset (consumer) or partition (producer), timestamp, length of the key,
 //! length of the value, number of headers, and for each header the lengths of name and value. The
@@ -23,7 +23,7 @@ use tabmq_client::{ProducerCall, ProducerRecord};
 use tabmq_protocol::records::{Record, RecordHeader};
 
 /// How many numbers a record without headers has.
-const NUMBERS: usize = 5;
+const NUMBERS_PER_RECORD: usize = 5;
 
 /// Unpacks a producer's calls.
 pub struct Calls {
@@ -31,13 +31,13 @@ pub struct Calls {
     names: Vec<TopicName>,
     /// True if more calls wait outside the wasm.
     pub has_backlog: bool,
-    /// The numbers of the calls that the program has cancelled.
+    /// The ids of the calls that the program has cancelled.
     pub cancelled: Vec<u64>,
 }
 
 /// An unpacked call.
 pub struct Call {
-    /// The number that JavaScript gave it.
+    /// The id that JavaScript gave the call.
     pub id: u64,
     /// How long ago the program made it.
     pub waited: Duration,
@@ -157,12 +157,13 @@ impl Reader {
 pub fn pack(records: &[Record]) -> (Uint8Array, Float64Array) {
     let mut writer = Writer {
         bytes: Vec::new(),
-        numbers: Vec::with_capacity(records.len() * NUMBERS),
+        numbers: Vec::with_capacity(records.len() * NUMBERS_PER_RECORD),
     };
     let sizes = records.iter().map(|record| {
         record.key.as_ref().map_or(0, Bytes::len) + record.value.as_ref().map_or(0, Bytes::len)
     });
     writer.bytes.reserve(sizes.sum());
+
     for record in records {
         writer
             .numbers

@@ -38,6 +38,7 @@ impl CopierHost {
             batch_bytes_max: field(given, "batchBytesMax")?,
             codec,
         };
+
         let log = Log::new(self, given, end)?;
         Ok(future_to_promise(async move {
             let fetched = log.fetch(start.source).await?;
@@ -93,7 +94,7 @@ impl CopierHost {
             let mut comparison = Comparison::new(start, end, goal, rules);
             let mut lost = None;
             // Both clusters prepare their next response while this thread compares.
-            let mut ahead = [
+            let mut pending_fetches = [
                 logs[0].fetch_ahead(start.source),
                 logs[1].fetch_ahead(start.target),
             ];
@@ -101,10 +102,10 @@ impl CopierHost {
                 comparison.step().map_err(|error| logs[0].damage(&error))?
             {
                 let at = usize::from(side == Side::Target);
-                let fetched = (&mut ahead[at])
+                let fetched = (&mut pending_fetches[at])
                     .await
                     .map_err(|_| "no fetch is under way")??;
-                ahead[at] = logs[at].fetch_ahead(fetched.offsets.end);
+                pending_fetches[at] = logs[at].fetch_ahead(fetched.offsets.end);
                 lost = lost.or(fetched.lost.filter(|_| side == Side::Source));
                 comparison.feed(side, fetched);
                 on_progress.call1(

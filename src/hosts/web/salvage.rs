@@ -55,7 +55,7 @@ pub async fn salvage_stored(brokers: JsValue, io: SalvageIo) -> Result<JsValue, 
         .run(serde_wasm_bindgen::from_value(brokers)?)
         .await
         .map_err(|Stopped| host.error.take())?;
-    // With maps, because a topic may be called `__proto__`.
+    // The report has `Map`s instead of objects, because a topic may be called `__proto__`.
     Ok(report.serialize(&serde_wasm_bindgen::Serializer::new())?)
 }
 

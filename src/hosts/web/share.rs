@@ -1,4 +1,4 @@
-//! The share consumer for JavaScript, as `client` has the others.
+//! The JavaScript binding of the share consumer.
 
 use std::rc::Rc;
 
@@ -49,7 +49,7 @@ impl ShareConsumerHost {
         let engine = Engine::new(ShareConsumer::new(options), connect, move |notification| {
             if let Notification::Event(event) = notification {
                 let (kind, payload) = event_object(&event);
-                // An error in a listener is not the consumer's.
+                // An error that a listener throws is ignored: it must not stop the consumer.
                 let _ = tell.call2(&JsValue::NULL, &kind.into(), &payload);
             }
         });

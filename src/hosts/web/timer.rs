@@ -15,14 +15,14 @@ const WAIT_MS_MAX: u128 = 60_000;
 /// Calls `action` after a delay. `Timeout::forget` would do so too, but never frees the closure.
 pub fn after(delay_ms: u32, action: impl FnOnce() + 'static) {
     let slot = Rc::new(Cell::new(None));
-    let own = Rc::clone(&slot);
+    let keep_alive = Rc::clone(&slot);
     slot.set(Some(Timeout::new(delay_ms, move || {
-        own.take();
+        keep_alive.take();
         action();
     })));
 }
 
-/// Calls `tick` at a deadline, or earlier. To drop it is to cancel it.
+/// Calls `tick` at a deadline, or earlier. Dropping the timer cancels it.
 pub struct Timer {
     /// The running timeout, and the deadline that it was set for.
     pending: RefCell<Option<(Instant, Timeout)>>,
@@ -43,12 +43,13 @@ impl Timer {
         })
     }
 
-    /// If the deadline moves back, the old timeout stays, and its tick leads to the next one:
-    /// cheaper than a new timeout in each turn.
+    /// Sets the deadline. If it is later than the running timeout's, that timeout stays, and its
+    /// early tick schedules the next one. That is cheaper than a new timeout in each turn.
     pub fn schedule(self: &Rc<Self>, deadline: Option<Instant>) {
         let mut pending = self.pending.borrow_mut();
-        let early = |(at, _): &(Instant, Timeout)| deadline.is_none_or(|deadline| *at <= deadline);
-        if pending.as_ref().is_some_and(early) {
+        let fires_in_time =
+            |(at, _): &(Instant, Timeout)| deadline.is_none_or(|deadline| *at <= deadline);
+        if pending.as_ref().is_some_and(fires_in_time) {
             return;
         }
         *pending = deadline.map(|at| {

@@ -42,9 +42,9 @@ impl CopierHost {
 
 /// The export of one partition, from its log start to the high watermark after the first read.
 ///
-/// If a read lacks offsets, compaction may have dropped their records for later ones. Those are
-/// committed below the high watermark after that read, which therefore becomes the end. So the
-/// export has a value for each key that is live at its end.
+/// If a read has an offset gap, compaction may have removed those records because later records
+/// have the same keys. The later records are below the high watermark after that read, so the
+/// export's end moves up to it. So the export has a value for each key that is live at its end.
 #[cfg_attr(feature = "app", wasm_bindgen(js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen)]
 pub struct PartitionExport {
@@ -86,8 +86,9 @@ impl PartitionExport {
         let BatchReply::Basic(CopierReply::Read(ReadBatches { bytes, from, .. })) = reply else {
             return Ok(None);
         };
+
         let known_end = self.end.get();
-        self.note_gaps(&bytes, from, known_end);
+        self.record_gaps(&bytes, from, known_end);
         let end = match known_end {
             Some(end) if !self.had_gap.get() => end,
             _ => self
@@ -96,6 +97,7 @@ impl PartitionExport {
                 .max(known_end.unwrap_or_default()),
         };
         self.end.set(Some(end));
+
         let mut writer = writer.unwrap_or_else(|| {
             let partition = PartitionIndex(self.partition);
             PartitionWriter::new(self.topic.clone(), partition, from, self.segment_bytes)
@@ -109,6 +111,7 @@ impl PartitionExport {
             );
             js_sys::Error::new(&format!("{place}: {error}"))
         })?;
+
         let start = self.read.get().map_or(from, |(start, _)| start);
         self.read.set(Some((start, writer.next_offset())));
         if writer.next_offset() >= end {
@@ -121,8 +124,8 @@ impl PartitionExport {
 }
 
 impl PartitionExport {
-    /// A new leader's fetch responses can have a high watermark below acknowledged records, but
-    /// ListOffsets can't (KIP-207).
+    /// Asks for the high watermark with ListOffsets. A new leader's fetch responses can have one
+    /// that is below acknowledged records, but ListOffsets can't (KIP-207).
     async fn high_watermark(&self) -> Result<Offset, JsValue> {
         let topic = self.topic.clone();
         let partition = self.partition;
@@ -137,9 +140,9 @@ impl PartitionExport {
         }
     }
 
-    /// Notes the offsets from `next` to `end` that have no record. A gap moves the end beyond this
-    /// read.
-    fn note_gaps(&self, fetched: &Bytes, mut next: Offset, end: Option<Offset>) {
+    /// Sets `had_gap` and `holes` for the offsets from `next` to `end` that have no record. After a
+    /// gap it looks past `end` too, because a gap moves the export's end beyond this read.
+    fn record_gaps(&self, fetched: &Bytes, mut next: Offset, end: Option<Offset>) {
         self.had_gap.set(false);
         for (header, _) in batches(fetched).map_while(Result::ok) {
             let expected = std::mem::replace(&mut next, header.next_offset());

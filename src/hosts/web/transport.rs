@@ -1,8 +1,8 @@
 //! The links between brokers: one MessagePort per pair of brokers carries all their connections.
 //!
 //! A message is `[tag, ArrayBuffer]`, with one whole Kafka frame. The tag is twice the number of
-//! the lane, plus one if the frame is a response. A boolean says whether its sender is idle
-//! (`host::sleep`).
+//! the lane, plus one if the frame is a response. A message that is only a boolean says whether its
+//! sender is idle (`host::sleep`).
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -18,7 +18,7 @@ use tabmq_effects::Lane;
 
 use super::timer;
 
-/// A smaller buffer is copied, which takes less time than to transfer it.
+/// A smaller buffer is copied, which is quicker than transferring it.
 const TRANSFER_BYTES: u32 = 2048;
 
 /// The faults that the page has set for one direction of a link.
@@ -38,16 +38,15 @@ pub struct PeerLink {
     faults: Cell<LinkFaults>,
     /// Delayed frames, in order.
     delayed: RefCell<VecDeque<Array>>,
-    /// What this end has last said of being idle, and what the other end has.
-    told_idle: Cell<bool>,
+    /// Whether this end last told its peer that it is idle.
+    reported_idle: Cell<bool>,
     is_peer_idle: Rc<Cell<bool>>,
     _on_message: Closure<dyn FnMut(MessageEvent)>,
 }
 
 impl PeerLink {
-    /// Opens a link on a port. Each frame that arrives goes to `receive(lane, answer, frame)`.
-    /// `answer`: true for a response. `idle_changed` is called when the peer says whether it is
-    /// idle.
+    /// Opens a link on a port. Each frame that arrives goes to `receive(lane, is_response, frame)`.
+    /// `idle_changed` is called when the peer says whether it is idle.
     pub fn open(
         port: MessagePort,
         receive: impl Fn(Lane, bool, Bytes) + 'static,
@@ -60,8 +59,8 @@ impl PeerLink {
             if let Some(is_idle) = data.as_bool() {
                 peer_idle.set(is_idle);
                 idle_changed();
-            } else if let Some((lane, answer, frame)) = read(&data) {
-                receive(lane, answer, frame);
+            } else if let Some((lane, is_response, frame)) = read(&data) {
+                receive(lane, is_response, frame);
             }
         });
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
@@ -69,7 +68,7 @@ impl PeerLink {
             port,
             faults: Cell::default(),
             delayed: RefCell::default(),
-            told_idle: Cell::new(false),
+            reported_idle: Cell::new(false),
             is_peer_idle,
             _on_message: on_message,
         })
@@ -91,7 +90,7 @@ impl PeerLink {
     }
 
     pub fn tell_idle(&self, is_idle: bool) {
-        if self.told_idle.replace(is_idle) != is_idle {
+        if self.reported_idle.replace(is_idle) != is_idle {
             // Cannot fail: a boolean can be cloned.
             let _ = self.port.post_message(&is_idle.into());
         }
@@ -102,18 +101,20 @@ impl PeerLink {
     }
 
     /// Sends a frame, subject to the faults.
-    pub fn send(self: &Rc<Self>, lane: Lane, answer: bool, frame: &[u8]) {
+    pub fn send(self: &Rc<Self>, lane: Lane, is_response: bool, frame: &[u8]) {
         let faults = self.faults.get();
         if faults.cut || (faults.loss_ratio > 0.0 && js_sys::Math::random() < faults.loss_ratio) {
             return;
         }
-        let tag = (lane as u8) * 2 + u8::from(answer);
+
+        let tag = (lane as u8) * 2 + u8::from(is_response);
         let buffer = Uint8Array::from(frame).buffer();
         let message = Array::of2(&JsValue::from(tag), &buffer);
         if faults.delay_ms == 0 && self.delayed.borrow().is_empty() {
             post(&self.port, &message);
             return;
         }
+
         self.delayed.borrow_mut().push_back(message);
         let link = Rc::clone(self);
         timer::after(faults.delay_ms, move || link.flush_delayed());

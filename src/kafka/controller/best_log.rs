@@ -45,11 +45,12 @@ pub(super) struct Choice {
     pub(super) is_complete: bool,
 }
 
-/// `None` if the election must wait. With `allows_unclean` it does not wait for brokers that are
-/// down.
+/// Chooses the replicas with the best log. Returns `None` if the election must wait for more
+/// answers. With `allows_unclean` it does not wait for brokers that are down.
 pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choice> {
     let answers = || replicas.iter().filter_map(|replica| replica.end);
     let absent = || replicas.iter().filter(|replica| replica.end.is_none());
+
     let mut candidates: Vec<LogEnd> = replicas
         .iter()
         .filter(|replica| replica.is_candidate)
@@ -59,17 +60,20 @@ pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choic
         .iter()
         .any(|end| end.condition == Condition::Intact);
     let is_complete = has_intact && candidates.len() > 1;
+
     if absent().any(|replica| replica.is_expected && (replica.is_candidate || !is_complete)) {
         return None;
     }
+
     let all_are_short = candidates
         .iter()
         .all(|end| end.condition == Condition::Short);
-    let may_lose =
+    let may_lose_records =
         candidates.is_empty() || absent().any(|replica| replica.is_candidate || all_are_short);
-    if may_lose && !is_complete && !allows_unclean {
+    if may_lose_records && !is_complete && !allows_unclean {
         return None;
     }
+
     candidates.retain(|end| !has_intact || end.condition != Condition::Damaged);
     let best = match latest(&candidates) {
         Some(best) if is_complete => best,
@@ -80,19 +84,23 @@ pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choic
         )?,
         None => latest(&answers().collect::<Vec<_>>())?,
     };
+
     let contents = |end: LogEnd| (end.epoch, end.offset, end.condition == Condition::Damaged);
-    let same = replicas
+    let with_best_log = replicas
         .iter()
         .filter(|replica| replica.end.map(contents) == Some(contents(best)));
-    // Damaged logs may differ in what they lack. Outside the ISR, the others combine their records
-    // with the leader's.
+    // Damaged logs may differ in what they lack, so only one of them enters the ISR. The others
+    // stay outside it, where they combine their records with the leader's.
     let count = if best.condition == Condition::Damaged {
         1
     } else {
         replicas.len()
     };
     Some(Choice {
-        isr: same.take(count).map(|replica| replica.id).collect(),
+        isr: with_best_log
+            .take(count)
+            .map(|replica| replica.id)
+            .collect(),
         is_complete,
     })
 }

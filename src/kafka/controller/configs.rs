@@ -44,23 +44,26 @@ impl Controller {
         request: &IncrementalAlterConfigsRequest,
     ) -> Decision {
         let mut decision = Decision::default();
-        let mut times = SortedMap::new();
-        for asked in &request.resources {
-            *times
-                .entry((asked.resource_type, asked.resource_name.to_string()))
+        let mut mentions = SortedMap::new();
+        for requested in &request.resources {
+            *mentions
+                .entry((requested.resource_type, requested.resource_name.to_string()))
                 .or_insert(0) += 1;
         }
+
         let mut responses = Vec::new();
-        for asked in &request.resources {
+        for requested in &request.resources {
             let response = AlterConfigsResourceResponse::default()
-                .with_resource_type(asked.resource_type)
-                .with_resource_name(asked.resource_name.clone())
+                .with_resource_type(requested.resource_type)
+                .with_resource_name(requested.resource_name.clone())
                 .with_error_message(None);
-            let planned = match times.get(&(asked.resource_type, asked.resource_name.to_string())) {
-                Some(1) if asked.resource_type == Resource::BROKER_LOGGER => {
-                    self.loggers_changed(asked)
+            let planned = match mentions
+                .get(&(requested.resource_type, requested.resource_name.to_string()))
+            {
+                Some(1) if requested.resource_type == Resource::BROKER_LOGGER => {
+                    self.plan_logger_changes(requested)
                 }
-                Some(1) => self.config_records(asked),
+                Some(1) => self.config_records(requested),
                 _ => Err((
                     ErrorCode::InvalidRequest,
                     "Each resource must appear at most once.".to_owned(),
@@ -81,6 +84,7 @@ impl Controller {
                 }
             });
         }
+
         let response = IncrementalAlterConfigsResponse::default().with_responses(responses);
         decision.response = Some(response.into());
         decision
@@ -103,7 +107,7 @@ impl Controller {
             let current = known
                 .map(|resource| self.image.configs(&resource))
                 .unwrap_or_default();
-            let others = current
+            let deletions = current
                 .into_keys()
                 .filter(|name| !named.contains(name.as_str()))
                 .map(|name| {
@@ -120,12 +124,14 @@ impl Controller {
             AlterConfigsResource::default()
                 .with_resource_type(asked.resource_type)
                 .with_resource_name(asked.resource_name.clone())
-                .with_configs(set.chain(others).collect())
+                .with_configs(set.chain(deletions).collect())
         });
+
         let incremental = IncrementalAlterConfigsRequest::default()
             .with_validate_only(request.validate_only)
             .with_resources(resources.collect());
         let mut decision = self.incremental_alter_configs(&incremental);
+
         if let Some(Response::IncrementalAlterConfigs(response)) = decision.response {
             let responses = response.responses.into_iter().map(|answer| {
                 alter_configs_response::AlterConfigsResourceResponse::default()
@@ -150,7 +156,7 @@ impl Controller {
         let current = self.image.configs(&resource);
         let mut next = current.clone();
         for config in &asked.configs {
-            match self.changed(&resource, config, current.get(config.name.as_str()))? {
+            match self.value_after(&resource, config, current.get(config.name.as_str()))? {
                 Some(value) => {
                     limits::check_value(&value)?;
                     next.insert(config.name.to_string(), value)
@@ -158,12 +164,14 @@ impl Controller {
                 None => next.remove(config.name.as_str()),
             };
         }
+
         self.check_configs(&resource, &current, &next)?;
         limits::check_config_count(current.len(), next.len())?;
         self.image.check_settings(
             configs_bytes(&resource, &current),
             configs_bytes(&resource, &next),
         )?;
+
         let names: SortedSet<&String> = current.keys().chain(next.keys()).collect();
         let changed = names
             .into_iter()
@@ -178,7 +186,7 @@ impl Controller {
     }
 
     /// The config's value after the operation `asked`; `None` if it is unset.
-    fn changed(
+    fn value_after(
         &self,
         resource: &Resource,
         asked: &AlterableConfig,
@@ -191,6 +199,7 @@ impl Controller {
             .map(StrBytes::as_str)
             .unwrap_or_default();
         limits::check_value(value)?;
+
         let known = self.config_kind(resource, name);
         let word = match asked.config_operation {
             DELETE => return Ok(None),
@@ -210,6 +219,7 @@ impl Controller {
             let message = format!("Can't {word} to key {name} because its type is not LIST.");
             return Err((ErrorCode::InvalidConfig, message));
         };
+
         let before = current.cloned().or(default).unwrap_or_default();
         let parts = |list: &str| -> Vec<String> {
             list.split(',')
@@ -218,6 +228,7 @@ impl Controller {
                 .map(str::to_owned)
                 .collect()
         };
+
         let mut list = parts(&before);
         if asked.config_operation == APPEND {
             let mut known: SortedSet<String> = list.iter().cloned().collect();
@@ -227,8 +238,8 @@ impl Controller {
                     .filter(|part| known.insert(part.clone())),
             );
         } else {
-            let gone: SortedSet<String> = parts(value).into_iter().collect();
-            list.retain(|part| !gone.contains(part));
+            let subtracted: SortedSet<String> = parts(value).into_iter().collect();
+            list.retain(|part| !subtracted.contains(part));
         }
         Ok(Some(list.join(",")))
     }
@@ -243,7 +254,7 @@ impl Controller {
         }
     }
 
-    /// Checks that the resource exists and that `next` are valid configs for it.
+    /// Checks that `next` are valid configs for the resource and, for a topic, that it exists.
     fn check_configs(
         &self,
         resource: &Resource,
@@ -287,7 +298,7 @@ impl Controller {
         before: Option<&String>,
         after: Option<&String>,
     ) -> Result<(), Refusal> {
-        let elr = self.image.feature(ELR_FEATURE) > 0;
+        let is_elr_enabled = self.image.feature(ELR_FEATURE) > 0;
         let message = match broker {
             Some(_) => "Broker-level min.insync.replicas cannot be altered while ELR is enabled.",
             None if after.is_none() => {
@@ -295,14 +306,14 @@ impl Controller {
             }
             None => return Ok(()),
         };
-        match elr && before != after {
+        match is_elr_enabled && before != after {
             true => Err((ErrorCode::InvalidConfig, message.to_owned())),
             false => Ok(()),
         }
     }
 
     /// Refuses changes of log levels (KIP-412): brokers here have no loggers.
-    fn loggers_changed(
+    fn plan_logger_changes(
         &self,
         asked: &AlterConfigsResource,
     ) -> Result<(Resource, Vec<MetadataRecord>), Refusal> {
@@ -314,6 +325,7 @@ impl Controller {
                 "Node id must be an integer, but it is: ".to_owned(),
             ));
         }
+
         let broker = self.resource_of(Resource::BROKER, name)?;
         match asked.configs.first() {
             None => Ok((broker, Vec::new())),
@@ -369,7 +381,7 @@ impl Controller {
     }
 }
 
-/// The error of a request that is invalid for any resource.
+/// Checks what is invalid for any kind of resource: a repeated config, or one without a value.
 fn check_request(asked: &AlterConfigsResource) -> Result<(), Refusal> {
     let names: SortedSet<&str> = asked
         .configs
@@ -382,15 +394,16 @@ fn check_request(asked: &AlterConfigsResource) -> Result<(), Refusal> {
             "Error due to duplicate config keys".to_owned(),
         ));
     }
-    let without = asked
+
+    let null_configs = asked
         .configs
         .iter()
         .filter(|c| c.config_operation != DELETE && c.value.is_none());
-    let without: Vec<&str> = without.map(|config| config.name.as_str()).collect();
-    match without.is_empty() {
+    let null_configs: Vec<&str> = null_configs.map(|config| config.name.as_str()).collect();
+    match null_configs.is_empty() {
         true => Ok(()),
         false => {
-            let message = format!("Null value not supported for : {}", without.join(", "));
+            let message = format!("Null value not supported for : {}", null_configs.join(", "));
             Err((ErrorCode::InvalidRequest, message))
         }
     }

@@ -35,7 +35,7 @@ pub struct CredentialRecord {
     pub user: String,
     /// The credential's mechanism.
     pub mechanism: ScramMechanism,
-    /// `None` leaves nothing stored.
+    /// The new credential or its deletion. `None` removes what was stored.
     pub change: Option<Change>,
 }
 
@@ -103,7 +103,7 @@ impl CredentialRecord {
         })
     }
 
-    /// About the size that this record leaves in a snapshot.
+    /// The approximate size that this record adds to a snapshot.
     pub(super) fn stored_bytes(&self) -> usize {
         match &self.change {
             Some(Change::Set(credential)) => FIXED_BYTES + self.user.len() + credential.salt.len(),

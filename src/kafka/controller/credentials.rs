@@ -1,4 +1,5 @@
-//! AlterUserScramCredentials 0 (KIP-554), with Kafka's errors.
+//! Creates, replaces and deletes SCRAM credentials: AlterUserScramCredentials 0 (KIP-554), with
+//! Kafka's errors.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_protocol::login::alter_user_scram_credentials_request::ScramCredentialUpsertion;
@@ -54,12 +55,13 @@ impl Controller {
                 Some((_, Err(_))) => {}
             }
         }
-        let mut count = users.with_credentials(self.image.credentials()).len();
+
+        let mut user_count = users.with_credentials(self.image.credentials()).len();
         let mut records = Vec::new();
         let mut results = Vec::new();
         for (name, record) in planned {
             let mut result = AlterUserScramCredentialsResult::default().with_user(name.clone());
-            match record.and_then(|record| self.apply_credential(record, users, &mut count)) {
+            match record.and_then(|record| self.apply_credential(record, users, &mut user_count)) {
                 Ok(record) => records.push(record),
                 Err((error, message)) => {
                     (result.error_code, result.error_message) =
@@ -90,7 +92,7 @@ impl Controller {
         records
     }
 
-    /// The record for an upsertion, or else for a deletion.
+    /// Validates a change and returns its record. Without `upsertion`, the change is a deletion.
     fn plan_credential(
         &self,
         name: &str,
@@ -110,6 +112,7 @@ impl Controller {
                 "Unknown SCRAM mechanism".to_owned(),
             ));
         };
+
         let change = match upsertion {
             Some(upsertion) => Some(Change::Set(
                 credential_of(mechanism, upsertion)
@@ -136,10 +139,10 @@ impl Controller {
         &mut self,
         record: CredentialRecord,
         users: &ConfiguredUsers,
-        count: &mut usize,
+        user_count: &mut usize,
     ) -> Result<CredentialRecord, Refusal> {
         let existed = users.has_credential(self.image.credentials(), &record.user);
-        if !existed && *count >= USERS_MAX {
+        if !existed && *user_count >= USERS_MAX {
             return Err((
                 ErrorCode::PolicyViolation,
                 format!("The limit of {USERS_MAX} users is reached"),
@@ -151,32 +154,33 @@ impl Controller {
         {
             self.image.check_settings(0, record.stored_bytes())?;
         }
+
         self.image.replay_credential(&record);
         let exists = users.has_credential(self.image.credentials(), &record.user);
-        *count = *count + usize::from(exists) - usize::from(existed);
+        *user_count = *user_count + usize::from(exists) - usize::from(existed);
         Ok(record)
     }
 }
 
 fn credential_of(
     mechanism: ScramMechanism,
-    asked: &ScramCredentialUpsertion,
+    upsertion: &ScramCredentialUpsertion,
 ) -> Result<Credential, String> {
-    let iterations = u32::try_from(asked.iterations).unwrap_or(0);
+    let iterations = u32::try_from(upsertion.iterations).unwrap_or(0);
     if iterations < ITERATIONS_MIN {
         Err("Too few iterations".to_owned())
     } else if iterations > ITERATIONS_MAX {
         Err("Too many iterations".to_owned())
-    } else if asked.salted_password.is_empty() {
+    } else if upsertion.salted_password.is_empty() {
         Err("The salted password must not be empty".to_owned())
-    } else if asked.name.len() > NAME_BYTES_MAX {
+    } else if upsertion.name.len() > NAME_BYTES_MAX {
         Err(format!("A username has at most {NAME_BYTES_MAX} bytes"))
-    } else if asked.salt.len() > SALT_BYTES_MAX {
+    } else if upsertion.salt.len() > SALT_BYTES_MAX {
         Err(format!("A salt has at most {SALT_BYTES_MAX} bytes"))
     } else {
-        let keys = mechanism.keys(&Secret::new(&asked.salted_password[..]));
+        let keys = mechanism.keys(&Secret::new(&upsertion.salted_password[..]));
         Ok(Credential {
-            salt: asked.salt.to_vec(),
+            salt: upsertion.salt.to_vec(),
             iterations,
             keys,
         })

@@ -81,8 +81,9 @@ impl Controller {
     /// and the newer ones in a cluster of an older build. Kafka leaves that to an operator, who
     /// knows when all brokers are upgraded; here they always have the same build.
     pub(super) fn begin_features(&mut self, decision: &mut Decision) {
-        // These two came together. So a cluster with a metadata version only has turned the other
-        // one off, and an older build has left that out of a snapshot.
+        // The metadata version and ELR were introduced together. So if a cluster has a metadata
+        // version but no ELR level, it has turned ELR off, and an older build has left that out of
+        // a snapshot. ELR must then stay off.
         let had_elr = self.image.feature(METADATA_VERSION) > 0;
         for Feature { name, max, .. } in FEATURES {
             let was_set = self.image.has_feature_level(name) || (name == ELR_FEATURE && had_elr);
@@ -125,6 +126,7 @@ impl Controller {
                     .with_results(results.collect())
             }
         };
+
         if response.error_code == 0 && !request.validate_only {
             for asked in &request.feature_updates {
                 let name = asked.feature.to_string();
@@ -152,6 +154,7 @@ impl Controller {
                 ))
             };
         }
+
         let Some(feature) = FEATURES.iter().find(|feature| feature.name == name) else {
             return refused(format!(
                 "Invalid update version {level} for feature {name}. The feature is unknown."
@@ -166,6 +169,7 @@ impl Controller {
         if ![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].contains(&asked.upgrade_type) {
             return refused("The controller does not support the given upgrade type.".to_owned());
         }
+
         let downgrade = level < self.image.feature(name);
         if downgrade && asked.upgrade_type == UPGRADE {
             return refused(format!(

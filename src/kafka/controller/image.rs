@@ -83,13 +83,13 @@ pub(super) struct Sizes {
 
 impl Sizes {
     fn replicas_changed(&mut self, topic: &TopicName, before: usize, after: usize) {
-        if has_limit(topic) {
+        if counts_toward_limits(topic) {
             self.replicas = self.replicas + after - before;
         }
     }
 }
 
-/// About the size of the record of a config or quota, from the lengths of its texts.
+/// Estimates the size of a config's or quota's record from the lengths of its strings.
 pub(super) fn setting_bytes(owner_bytes: usize, name: &str, value: &str) -> usize {
     owner_bytes + name.len() + value.len() + 32
 }
@@ -108,7 +108,7 @@ fn collision_key(name: &TopicName) -> String {
     name.as_str().replace('.', "_")
 }
 
-fn has_limit(name: &TopicName) -> bool {
+fn counts_toward_limits(name: &TopicName) -> bool {
     InternalTopic::named(name.as_str()).is_none()
 }
 
@@ -179,7 +179,7 @@ impl MetadataImage {
                 );
                 self.ids.insert(name.clone(), *id);
                 self.collisions.insert(collision_key(name), name.clone());
-                self.sizes.topics += usize::from(has_limit(name));
+                self.sizes.topics += usize::from(counts_toward_limits(name));
             }
             MetadataRecord::Partition {
                 topic,
@@ -242,14 +242,15 @@ impl MetadataImage {
             mechanism,
             change,
         } = record;
-        let own = self.credentials.entry(user.clone()).or_default();
+        let by_mechanism = self.credentials.entry(user.clone()).or_default();
         let before = match change {
-            Some(change) => own.insert(*mechanism, change.clone()),
-            None => own.remove(mechanism),
+            Some(change) => by_mechanism.insert(*mechanism, change.clone()),
+            None => by_mechanism.remove(mechanism),
         };
-        if own.is_empty() {
+        if by_mechanism.is_empty() {
             self.credentials.remove(user);
         }
+
         let before = CredentialRecord {
             user: user.clone(),
             mechanism: *mechanism,
@@ -267,8 +268,9 @@ impl MetadataImage {
         self.collisions.remove(&collision_key(&topic.name));
         let resource = Resource::Topic(topic.name.clone());
         let configs = self.configs.remove(&resource).unwrap_or_default();
+
         self.sizes.settings_bytes -= configs_bytes(&resource, &configs);
-        self.sizes.topics -= usize::from(has_limit(&topic.name));
+        self.sizes.topics -= usize::from(counts_toward_limits(&topic.name));
         self.sizes.replicas_changed(
             &topic.name,
             topic
@@ -290,6 +292,7 @@ impl MetadataImage {
         if quotas.is_empty() {
             self.quotas.remove(entity);
         }
+
         let added = usize::from(value.is_some());
         let removed = usize::from(before.is_some());
         let bytes = entity.setting_bytes(key);
@@ -319,6 +322,7 @@ impl MetadataImage {
         if configs.is_empty() {
             self.configs.remove(resource);
         }
+
         changes.configs |= matches!(resource, Resource::Broker(_) | Resource::Group(_));
         if let Resource::Topic(name) = resource
             && let Some(id) = self.ids.get(name)
@@ -454,14 +458,16 @@ impl MetadataImage {
         &self.credentials
     }
 
-    /// The records that make these changes.
+    /// The records from which `credentials` can be rebuilt.
     pub(super) fn credential_records(&self) -> impl Iterator<Item = CredentialRecord> {
-        self.credentials.iter().flat_map(|(user, own)| {
-            own.iter().map(|(&mechanism, change)| CredentialRecord {
-                user: user.clone(),
-                mechanism,
-                change: Some(change.clone()),
-            })
+        self.credentials.iter().flat_map(|(user, by_mechanism)| {
+            by_mechanism
+                .iter()
+                .map(|(&mechanism, change)| CredentialRecord {
+                    user: user.clone(),
+                    mechanism,
+                    change: Some(change.clone()),
+                })
         })
     }
 

@@ -281,19 +281,21 @@ impl Controller {
         };
 
         let state = self.image.partition(*topic, *partition);
-        let has_all =
+        let has_committed_records =
             |id, state: &PartitionState| state.isr.contains(&id) || state.elr.contains(&id);
         let elected = change.leader.flatten().zip(state);
-        // A replica that the record adds to the ISR is in sync.
-        let completes = change
+        // A record that empties `adding` or `removing` ends a reassignment. Its leader may be a
+        // replica that the same record adds to the ISR, and such a replica is in sync.
+        let completes_reassignment = change
             .adding
             .iter()
             .chain(&change.removing)
             .any(Vec::is_empty);
-        elected.is_some_and(|(id, state)| !completes && !has_all(id, state))
+        elected
+            .is_some_and(|(id, state)| !completes_reassignment && !has_committed_records(id, state))
     }
 
-    /// The events for a record that was just replayed.
+    /// The event for a record that was just replayed.
     fn event_of(
         &self,
         record: &MetadataRecord,

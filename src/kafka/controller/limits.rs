@@ -27,8 +27,8 @@ const REQUEST_PARTITIONS_MAX: usize = 10_000;
 const VALUE_BYTES_MAX: usize = i16::MAX as usize;
 /// The most configs of a resource. Only brokers accept unknown names, and can have that many.
 const CONFIGS_MAX: usize = 1000;
-/// The most bytes of all configs, quotas and credentials. With them, a snapshot of a full cluster
-/// stays below the quorum's limit.
+/// The most bytes of all configs, quotas and credentials. With this limit, a snapshot of a full
+/// cluster stays below the quorum's limit.
 const SETTINGS_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// See `session_grace`.
@@ -70,8 +70,8 @@ pub(super) fn check_config_count(before: usize, after: usize) -> Result<(), Refu
 
 impl MetadataImage {
     /// How long after the end of its session a broker is fenced. A broker sends no heartbeat while
-    /// it applies a change of all its replicas. Fencing it for that would cause the next such
-    /// change.
+    /// it applies a change of all its replicas. Fencing it for that silence would change all its
+    /// replicas again.
     pub(super) fn session_grace(&self) -> Duration {
         GRACE_PER_1000_REPLICAS * (self.sizes().replicas / 1000) as u32
     }

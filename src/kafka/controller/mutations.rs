@@ -30,8 +30,8 @@ pub(super) struct Bucket {
 
 impl Bucket {
     fn fill(&mut self, now: Instant, rate: f64) {
-        let come = rate * now.since(self.filled_at).as_secs_f64();
-        self.tokens = (self.tokens + come).min(rate * FULL_SECONDS);
+        let earned = rate * now.since(self.filled_at).as_secs_f64();
+        self.tokens = (self.tokens + earned).min(rate * FULL_SECONDS);
         self.filled_at = now;
     }
 
@@ -91,12 +91,14 @@ impl Controller {
         if self.mutations.len() > BUCKETS_MAX {
             self.mutations.clear();
         }
+
         let full = || Bucket {
             tokens: rate * FULL_SECONDS,
             filled_at: allowance.now,
         };
         let bucket = self.mutations.entry(entity.clone()).or_insert_with(full);
         bucket.fill(allowance.now, *rate);
+
         let is_refused = allowance.is_strict && bucket.tokens < 0.0;
         if !is_refused {
             bucket.tokens -= partitions as f64;

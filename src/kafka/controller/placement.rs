@@ -18,9 +18,11 @@ pub fn place(
     for partition in 0..partitions {
         let first = start + partition;
         if partition > 0 && partition % active.len() == 0 {
-            // In each further round, a leader gets other followers first.
+            // Each time the leaders wrap around, the followers shift, so that a leader does not
+            // always get the same ones.
             shift += 1;
         }
+
         let mut replicas = Vec::with_capacity(replication);
         replicas.extend(active.get(first % active.len()));
         let rest = active.len() - 1;

@@ -36,7 +36,7 @@ impl QuotaEntity {
         &self.0
     }
 
-    /// About the size of the record of one of this entity's quotas.
+    /// The approximate size of the record of one of this entity's quotas.
     pub(super) fn setting_bytes(&self, key: &str) -> usize {
         let texts = self
             .0
@@ -72,8 +72,8 @@ impl MetadataImage {
     }
 
     /// The value of the quota `key` that applies to a client, and the entity whose rate counts. The
-    /// most specific quota applies: that of the user and client id, of the user, of the client id;
-    /// for each of them the one with the name before the default.
+    /// most specific quota applies: first that of the user and client id together, then the user's,
+    /// then the client id's. At each level, a quota for the name wins over the default.
     pub fn quota_of_user(
         &self,
         user: &str,
@@ -83,6 +83,7 @@ impl MetadataImage {
         if self.quotas().is_empty() {
             return None;
         }
+
         let users = [Some(user.to_owned()), None].map(|name| (QuotaEntity::USER.to_owned(), name));
         let client = || {
             [Some(client_id.to_owned()), None].map(|name| (QuotaEntity::CLIENT_ID.to_owned(), name))
@@ -93,10 +94,12 @@ impl MetadataImage {
             levels.push(vec![user]);
         }
         levels.extend(client().map(|client| vec![client]));
+
         let (level, limit) = levels.into_iter().find_map(|level| {
             let quotas = self.quotas().get(&QuotaEntity::new(level.clone()))?;
             Some((level, quotas.get(key)?.get()))
         })?;
+
         // A default quota applies to each client separately.
         let named = level.into_iter().map(|(kind, _)| {
             let name = if kind == QuotaEntity::USER {
@@ -111,14 +114,14 @@ impl MetadataImage {
 }
 
 /// The quotas of users and clients, and whether their values must be whole numbers.
-const OF_CLIENTS: &[(&str, bool)] = &[
+const CLIENT_QUOTAS: &[(&str, bool)] = &[
     ("consumer_byte_rate", true),
     ("controller_mutation_rate", false),
     ("producer_byte_rate", true),
     ("request_percentage", false),
 ];
 /// The quotas of IP addresses, and whether their values must be whole numbers.
-const OF_IPS: &[(&str, bool)] = &[("connection_creation_rate", true)];
+const IP_QUOTAS: &[(&str, bool)] = &[("connection_creation_rate", true)];
 
 impl Controller {
     /// Sets and removes quotas. The changes of one entity are all made or all refused.
@@ -165,17 +168,18 @@ impl Controller {
         if !named.insert(entity.clone()) {
             return refused("Ignoring duplicate entity".to_owned());
         }
-        let known = if entity.parts()[0].0 == QuotaEntity::IP {
-            OF_IPS
+
+        let valid_keys = if entity.parts()[0].0 == QuotaEntity::IP {
+            IP_QUOTAS
         } else {
-            OF_CLIENTS
+            CLIENT_QUOTAS
         };
         let current = self.image.quotas().get(&entity);
         let mut next = SortedMap::new();
         for op in &asked.ops {
             let key = op.key.to_string();
             let value = (!op.remove).then_some(op.value);
-            match (known.iter().find(|(name, _)| *name == key), value) {
+            match (valid_keys.iter().find(|(name, _)| *name == key), value) {
                 (None, Some(_)) => return refused(format!("Invalid configuration key {key}")),
                 (Some((_, true)), Some(value)) if value.fract() != 0.0 => {
                     return refused(format!("Configuration {key} must be a Long value"));
@@ -189,6 +193,7 @@ impl Controller {
                 return refused(format!("Duplicate quota key {key}"));
             }
         }
+
         next.retain(|key, value| current.and_then(|current| current.get(key)) != value.as_ref());
         let is_new = |key: &&String| current.is_none_or(|current| !current.contains_key(*key));
         self.image.check_settings(
@@ -198,6 +203,7 @@ impl Controller {
                 .map(|key| entity.setting_bytes(key))
                 .sum(),
         )?;
+
         let record = |(key, value)| MetadataRecord::ClientQuota {
             entity: entity.clone(),
             key,

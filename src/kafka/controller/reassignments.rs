@@ -43,8 +43,9 @@ impl Controller {
                 let answer = ReassignablePartitionResponse::default()
                     .with_error_message(None)
                     .with_partition_index(asked.partition_index);
-                let made = self.reassignment(&name, asked, request.allow_replication_factor_change);
-                partitions.push(match made {
+                let planned =
+                    self.plan_reassignment(&name, asked, request.allow_replication_factor_change);
+                partitions.push(match planned {
                     Ok(record) => {
                         self.decide_all(record.into_iter().collect(), &mut decision);
                         answer
@@ -60,6 +61,7 @@ impl Controller {
                     .with_partitions(partitions),
             );
         }
+
         let response = AlterPartitionReassignmentsResponse::default()
             .with_error_message(None)
             .with_allow_replication_factor_change(request.allow_replication_factor_change)
@@ -68,11 +70,11 @@ impl Controller {
         decision
     }
 
-    fn reassignment(
+    fn plan_reassignment(
         &self,
         topic: &TopicName,
         asked: &ReassignablePartition,
-        other_number: bool,
+        allows_factor_change: bool,
     ) -> Result<Option<MetadataRecord>, Refusal> {
         let unknown = |what: String| (ErrorCode::UnknownTopicOrPartition, what);
         let index = PartitionIndex(asked.partition_index);
@@ -84,6 +86,7 @@ impl Controller {
             .partitions
             .get(&index)
             .ok_or_else(|| unknown(format!("Unable to find partition {topic}:{index}.")))?;
+
         let acceptable = |id: BrokerId| self.image.is_active(id);
         let mut change = Change::of(state, self.rules(topic), &acceptable, &self.sessions);
         match &asked.replicas {
@@ -92,7 +95,7 @@ impl Controller {
                 let target: Vec<BrokerId> = replicas.iter().map(|id| BrokerId(id.0)).collect();
                 self.check_assignment(&target)?;
                 let number = state.replicas.len() - state.adding.len();
-                if !other_number && target.len() != number {
+                if !allows_factor_change && target.len() != number {
                     let message = format!(
                         "The replication factor is changed from {number} to {}, which the request does not allow.",
                         target.len()
@@ -118,6 +121,7 @@ impl Controller {
                 .or_default()
                 .extend(asked.partition_indexes.iter().copied());
         }
+
         for (_, topic) in self.image.topics() {
             let asked = named.get(topic.name.as_str());
             let wanted = |index: &PartitionIndex| {
@@ -139,6 +143,7 @@ impl Controller {
                 );
             }
         }
+
         let response = ListPartitionReassignmentsResponse::default()
             .with_error_message(None)
             .with_topics(topics);
@@ -149,7 +154,7 @@ impl Controller {
     }
 }
 
-/// The lists of replicas during a reassignment to `target`.
+/// Sets the lists of replicas in `change` for a reassignment to `target`.
 fn begin(state: &PartitionState, target: Vec<BrokerId>, change: &mut Change<'_>) {
     change.removing = state
         .replicas
@@ -157,32 +162,40 @@ fn begin(state: &PartitionState, target: Vec<BrokerId>, change: &mut Change<'_>)
         .copied()
         .filter(|id| !target.contains(id))
         .collect();
-    let original = |id: &BrokerId| state.replicas.contains(id) && !state.adding.contains(id);
-    change.adding = target.iter().copied().filter(|id| !original(id)).collect();
+    let is_original = |id: &BrokerId| state.replicas.contains(id) && !state.adding.contains(id);
+    change.adding = target
+        .iter()
+        .copied()
+        .filter(|id| !is_original(id))
+        .collect();
     change.replicas = target;
+
     // An earlier reassignment may have been adding replicas that are not in the new target. They
-    // are removed at once.
-    let dropped = |id: &BrokerId| state.adding.contains(id);
-    let stays = |id: &BrokerId| !dropped(id) || !change.removing.contains(id);
+    // are removed at once, unless that would empty the ISR.
+    let was_being_added = |id: &BrokerId| state.adding.contains(id);
+    let stays = |id: &BrokerId| !was_being_added(id) || !change.removing.contains(id);
     let isr: Vec<BrokerId> = change.isr.iter().copied().filter(stays).collect();
     if !isr.is_empty() {
         change.isr = isr;
-        change.removing.retain(|id| !dropped(id));
+        change.removing.retain(|id| !was_being_added(id));
     }
     change.replicas.extend(&change.removing);
 }
 
-/// Restores the replicas from before the reassignment. If only added replicas are in sync,
-/// cancelling would elect a leader that lacks committed records.
+/// Restores the replicas from before the reassignment. If only added replicas are in sync, that
+/// elects a leader that lacks committed records, so it is refused unless unclean elections are
+/// allowed.
 fn cancel(state: &PartitionState, change: &mut Change<'_>) -> Result<(), Refusal> {
     if !state.is_reassigning() {
         let message = "No partition reassignment is in progress.".to_owned();
         return Err((ErrorCode::NoReassignmentInProgress, message));
     }
+
     change.replicas.retain(|id| !state.adding.contains(id));
     change.isr.retain(|id| !state.adding.contains(id));
     change.adding.clear();
     change.removing.clear();
+
     let eligible = state.elr.iter().chain(&state.last_known_elr);
     let unclean =
         change.isr.is_empty() && !eligible.into_iter().any(|id| change.replicas.contains(id));

@@ -187,6 +187,7 @@ impl MetadataRecord {
         Bytes::from(w.finish())
     }
 
+    /// The record's type number, and the version in which it is written.
     fn kind(&self) -> (u32, u32) {
         match self {
             MetadataRecord::RegisterBroker { .. } => (0, 1),
@@ -232,6 +233,7 @@ impl MetadataRecord {
                 w.i32(id.0);
                 w.uuid(*incarnation);
                 w.i64(epoch.0);
+                // The endpoints: only one listener.
                 w.array(&[()], |w, ()| {
                     w.string("PLAINTEXT");
                     w.string(host);
@@ -239,9 +241,11 @@ impl MetadataRecord {
                     w.i16(PLAINTEXT);
                     w.no_tags();
                 });
+                // The supported features: none.
                 w.array::<()>(&[], |_, ()| {});
                 w.nullable_string(rack.as_deref());
                 w.bool(*fenced);
+                // `InControlledShutdown`.
                 w.bool(false);
                 w.no_tags();
             }
@@ -269,6 +273,7 @@ impl MetadataRecord {
                 let tags: Vec<(u32, Writer)> =
                     elr.map(|(tag, ids)| (tag, ids_field(ids))).collect();
                 if !tags.is_empty() {
+                    // The version with ELR also has a directory id for each replica.
                     w.array(&state.replicas, |w, _| w.uuid(UNASSIGNED));
                 }
                 w.tagged(tags);
@@ -421,11 +426,12 @@ fn read_registration(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
     let epoch = BrokerEpoch(r.i64()?);
     let endpoints = r.array(|r| {
         r.string()?;
-        let place = (r.string()?, r.u16()?);
+        let address = (r.string()?, r.u16()?);
         r.i16()?;
         r.tagged()?;
-        Ok(place)
+        Ok(address)
     })?;
+    // Skips the supported features: each has a name, a lowest and a highest level.
     r.array(|r| {
         r.string()?;
         r.i16()?;
@@ -460,6 +466,7 @@ fn read_partition(r: &mut Reader<'_>, version: u32) -> Result<MetadataRecord, Ma
         ..PartitionState::default()
     };
     if version > 0 {
+        // Skips the replicas' directory ids.
         r.array(Reader::uuid)?;
     }
     for (tag, mut field) in r.tagged()? {
@@ -478,13 +485,15 @@ fn read_partition(r: &mut Reader<'_>, version: u32) -> Result<MetadataRecord, Ma
 
 fn read_config(r: &mut Reader<'_>) -> Result<MetadataRecord, Malformed> {
     let kind = r.i8()?;
-    let of = r.string()?;
+    let resource_name = r.string()?;
     let resource = match kind {
-        Resource::TOPIC => Resource::Topic(TopicName::from(of.as_str())),
-        Resource::BROKER if of.is_empty() => Resource::Broker(None),
-        Resource::BROKER => Resource::Broker(Some(BrokerId(of.parse().map_err(|_| Malformed)?))),
-        Resource::CLIENT_METRICS => Resource::ClientMetrics(of),
-        Resource::GROUP => Resource::Group(of),
+        Resource::TOPIC => Resource::Topic(TopicName::from(resource_name.as_str())),
+        Resource::BROKER if resource_name.is_empty() => Resource::Broker(None),
+        Resource::BROKER => Resource::Broker(Some(BrokerId(
+            resource_name.parse().map_err(|_| Malformed)?,
+        ))),
+        Resource::CLIENT_METRICS => Resource::ClientMetrics(resource_name),
+        Resource::GROUP => Resource::Group(resource_name),
         _ => return Err(Malformed),
     };
     Ok(MetadataRecord::Config {

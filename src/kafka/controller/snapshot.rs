@@ -9,7 +9,7 @@ use super::record::{MetadataRecord, Resource};
 
 /// Stands for no broker: as in Kafka, a snapshot does not record which broker got the last producer
 /// ids.
-const NOBODY: (BrokerId, BrokerEpoch) = (BrokerId(-1), BrokerEpoch(-1));
+const NO_BROKER: (BrokerId, BrokerEpoch) = (BrokerId(-1), BrokerEpoch(-1));
 
 impl MetadataImage {
     /// The records that build this image from an empty one, except for its credentials. See
@@ -27,6 +27,7 @@ impl MetadataImage {
             .chain(disabled)
             .map(feature)
             .collect();
+
         for (id, broker) in self.brokers() {
             let BrokerRegistration {
                 incarnation,
@@ -57,6 +58,7 @@ impl MetadataImage {
                 });
             }
         }
+
         for (id, topic) in self.topics() {
             records.push(MetadataRecord::Topic {
                 name: topic.name.clone(),
@@ -72,6 +74,7 @@ impl MetadataImage {
                 });
             }
         }
+
         let all_configs = self
             .all_configs()
             .filter(|_| !mutated(Mutation::SnapshotWithoutConfigs));
@@ -82,6 +85,7 @@ impl MetadataImage {
                 value: Some(value.clone()),
             }));
         }
+
         for (entity, quotas) in self.quotas() {
             records.extend(
                 quotas
@@ -93,7 +97,8 @@ impl MetadataImage {
                     }),
             );
         }
-        let (broker, epoch) = NOBODY;
+
+        let (broker, epoch) = NO_BROKER;
         if self.next_producer_id() != ProducerId::default() {
             records.push(MetadataRecord::ProducerIds {
                 broker,
@@ -109,15 +114,16 @@ impl Changes {
     /// Adds the differences between `before` and `after`.
     pub fn between(&mut self, before: &MetadataImage, after: &MetadataImage) {
         self.brokers |= !before.brokers().eq(after.brokers());
-        let watched = |image: &MetadataImage| -> Vec<_> {
-            let watched = image
+        let broker_and_group_configs = |image: &MetadataImage| -> Vec<_> {
+            let matching = image
                 .all_configs()
                 .filter(|(of, _)| matches!(of, Resource::Broker(_) | Resource::Group(_)));
-            watched
+            matching
                 .map(|(of, configs)| (of.clone(), configs.clone()))
                 .collect()
         };
-        self.configs |= watched(before) != watched(after);
+        self.configs |= broker_and_group_configs(before) != broker_and_group_configs(after);
+
         let configs = |image: &MetadataImage, topic: &super::Topic| {
             image.configs(&Resource::Topic(topic.name.clone()))
         };
@@ -126,13 +132,14 @@ impl Changes {
                 self.remove_topic(id, topic.clone());
             }
         }
+
         for (id, topic) in after.topics() {
-            let known = before.topic(id);
+            let previous = before.topic(id);
             let same_configs =
-                known.is_some_and(|known| configs(before, known) == configs(after, topic));
+                previous.is_some_and(|previous| configs(before, previous) == configs(after, topic));
             for (partition, state) in &topic.partitions {
-                let same =
-                    known.is_some_and(|known| known.partitions.get(partition) == Some(state));
+                let same = previous
+                    .is_some_and(|previous| previous.partitions.get(partition) == Some(state));
                 if !same || !same_configs {
                     self.partitions.insert((id, *partition));
                 }

@@ -1,4 +1,5 @@
-//! CreateTopics 2-7, DeleteTopics 1-6, CreatePartitions 0-3.
+//! Creates and deletes topics, and adds partitions to them: CreateTopics 2-7, DeleteTopics 1-6 and
+//! CreatePartitions 0-3.
 
 use tabmq_base::config::{METADATA_TOPIC, check_topic_configs, topic_config_kind, topic_entries};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -39,7 +40,7 @@ fn exceeded(error: ErrorCode) -> Refusal {
 }
 
 /// The message of a refusal; `None` if it is empty.
-fn words(message: String) -> Option<StrBytes> {
+fn message_or_none(message: String) -> Option<StrBytes> {
     (!message.is_empty()).then(|| StrBytes::from_string(message))
 }
 
@@ -57,9 +58,9 @@ impl Controller {
         mut allowance: Allowance,
     ) -> Decision {
         let mut decision = Decision::default();
-        let mut times = SortedMap::new();
+        let mut mentions = SortedMap::new();
         for topic in &request.topics {
-            *times.entry(topic.name.to_string()).or_insert(0) += 1;
+            *mentions.entry(topic.name.to_string()).or_insert(0) += 1;
         }
         let partitions = request
             .topics
@@ -69,15 +70,16 @@ impl Controller {
                 -1 => self.config.num_partitions() as usize,
                 count => count.max(0) as usize,
             });
-        let whole = limits::check_request(partitions.fold(0, usize::saturating_add));
-        let mut described = None;
+        let size_check = limits::check_request(partitions.fold(0, usize::saturating_add));
+
+        let mut last_described = None;
         let mut results = Vec::new();
         for topic in &request.topics {
             // A name that occurs more than once gets one result.
-            let Some(count) = times.remove(topic.name.as_str()) else {
+            let Some(count) = mentions.remove(topic.name.as_str()) else {
                 continue;
             };
-            let planned = whole.clone().and_then(|()| match count {
+            let planned = size_check.clone().and_then(|()| match count {
                 1 => self.plan(topic).and_then(|plan| {
                     self.spend(&mut allowance, plan.replicas.len())
                         .map_err(exceeded)?;
@@ -94,19 +96,22 @@ impl Controller {
             results.push(match planned {
                 Err((error, message)) => result
                     .with_error_code(error.code())
-                    .with_error_message(words(message))
+                    .with_error_message(message_or_none(message))
                     .with_num_partitions(-1)
                     .with_replication_factor(-1),
                 Ok(plan) => {
-                    // The topics of a request mostly have the same configs.
-                    described.take_if(|(configs, _)| *configs != plan.configs);
-                    let (_, configs) = described
-                        .get_or_insert_with(|| (plan.configs.clone(), self.described(&plan)));
+                    // The topics of a request mostly have the same configs, so the last topic's
+                    // description is reused.
+                    last_described.take_if(|(configs, _)| *configs != plan.configs);
+                    let (_, configs) = last_described.get_or_insert_with(|| {
+                        (plan.configs.clone(), self.describe_new_configs(&plan))
+                    });
                     let result = result.with_configs(Some(configs.clone()));
                     self.create(topic, plan, request.validate_only, result, &mut decision)
                 }
             });
         }
+
         let response = CreateTopicsResponse::default()
             .with_throttle_time_ms(allowance.throttle_time_ms())
             .with_topics(results);
@@ -114,8 +119,8 @@ impl Controller {
         decision
     }
 
-    /// All configs of a new topic.
-    fn described(&self, plan: &Plan) -> Vec<CreatableTopicConfigs> {
+    /// Lists all configs of a new topic, including the defaults, for the response.
+    fn describe_new_configs(&self, plan: &Plan) -> Vec<CreatableTopicConfigs> {
         let described = topic_entries(&self.config, &plan.configs)
             .into_iter()
             .map(|entry| {
@@ -140,6 +145,7 @@ impl Controller {
         let id = TopicId(self.rng.uuid());
         let partitions = plan.replicas.len();
         let replication = plan.replicas.first().map_or(0, Vec::len);
+
         if !validate_only {
             let event = ClusterEvent::TopicCreated {
                 topic: name.clone(),
@@ -226,11 +232,13 @@ impl Controller {
             let message = format!("Topic '{name}' collides with existing topic: {other}");
             return Err((ErrorCode::InvalidTopicException, message));
         }
+
         let configs = self.topic_configs(topic)?;
         let replicas = match topic.assignments.is_empty() {
-            true => self.automatic(topic.num_partitions, topic.replication_factor)?,
-            false => self.assigned(topic)?,
+            true => self.default_replicas(topic.num_partitions, topic.replication_factor)?,
+            false => self.manual_replicas(topic)?,
         };
+
         self.image.check_room(name.as_str(), 0, &replicas)?;
         self.image
             .check_settings(0, configs_bytes(&Resource::Topic(name), &configs))?;
@@ -239,15 +247,16 @@ impl Controller {
 
     /// The configs of a new topic, in their normal form.
     fn topic_configs(&self, topic: &CreatableTopic) -> Result<SortedMap<String, String>, Refusal> {
-        let without = topic.configs.iter().filter(|config| config.value.is_none());
-        let without: Vec<&str> = without.map(|config| config.name.as_str()).collect();
-        if !without.is_empty() {
+        let null_configs = topic.configs.iter().filter(|config| config.value.is_none());
+        let null_configs: Vec<&str> = null_configs.map(|config| config.name.as_str()).collect();
+        if !null_configs.is_empty() {
             let message = format!(
                 "Null value not supported for topic configs: {}",
-                without.join(",")
+                null_configs.join(",")
             );
             return Err((ErrorCode::InvalidConfig, message));
         }
+
         let mut configs = SortedMap::new();
         for config in &topic.configs {
             let name = config.name.as_str();
@@ -255,6 +264,7 @@ impl Controller {
             limits::check_value(value.unwrap_or_default())?;
             configs.insert(name.to_owned(), value.unwrap_or_default().to_owned());
         }
+
         check_topic_configs(&self.config, &configs)
             .map_err(|error| (ErrorCode::InvalidConfig, error.to_string()))?;
         for (name, value) in &mut configs {
@@ -267,7 +277,7 @@ impl Controller {
         Ok(configs)
     }
 
-    fn automatic(
+    fn default_replicas(
         &mut self,
         partitions: i32,
         replication: i16,
@@ -298,12 +308,12 @@ impl Controller {
         partitions: usize,
         replication: usize,
     ) -> Result<Vec<Vec<BrokerId>>, Refusal> {
-        let (active, others): (Vec<BrokerId>, Vec<BrokerId>) = self
+        let (active, inactive): (Vec<BrokerId>, Vec<BrokerId>) = self
             .image
             .brokers()
             .map(|(id, _)| id)
             .partition(|id| self.image.is_active(*id));
-        let registered = active.len() + others.len();
+        let registered = active.len() + inactive.len();
         if active.is_empty() {
             return Err((
                 ErrorCode::InvalidReplicationFactor,
@@ -320,16 +330,17 @@ impl Controller {
             partitions,
             replication,
             &active,
-            &others,
+            &inactive,
             &mut self.rng,
         ))
     }
 
-    fn assigned(&self, topic: &CreatableTopic) -> Result<Vec<Vec<BrokerId>>, Refusal> {
+    fn manual_replicas(&self, topic: &CreatableTopic) -> Result<Vec<Vec<BrokerId>>, Refusal> {
         if topic.num_partitions != -1 || topic.replication_factor != -1 {
             let message = "A manual partition assignment was specified, but numPartitions or replicationFactor was not set to -1.";
             return Err((ErrorCode::InvalidRequest, message.to_owned()));
         }
+
         let mut replicas = SortedMap::new();
         for assignment in &topic.assignments {
             let ids: Vec<BrokerId> = assignment
@@ -340,6 +351,7 @@ impl Controller {
             self.check_new(&ids)?;
             replicas.insert(assignment.partition_index, ids);
         }
+
         if replicas.len() != topic.assignments.len()
             || !replicas.keys().copied().eq(0..replicas.len() as i32)
         {
@@ -347,7 +359,7 @@ impl Controller {
             return Err((ErrorCode::InvalidReplicaAssignment, message.to_owned()));
         }
         let replicas: Vec<Vec<BrokerId>> = replicas.into_values().collect();
-        same_width(&replicas, replicas.first().map_or(0, Vec::len))?;
+        check_replication_factor(&replicas, replicas.first().map_or(0, Vec::len))?;
         Ok(replicas)
     }
 
@@ -389,17 +401,18 @@ impl Controller {
             .map(|name| DeleteTopicState::default().with_name(Some(name)))
             .chain(request.topics.iter().cloned())
             .collect();
-        let mut times: SortedMap<(Option<TopicName>, TopicId), usize> = SortedMap::new();
-        let mut found_times: SortedMap<TopicId, usize> = SortedMap::new();
+
+        let mut mentions: SortedMap<(Option<TopicName>, TopicId), usize> = SortedMap::new();
+        let mut mentions_by_id: SortedMap<TopicId, usize> = SortedMap::new();
         for state in &states {
-            *times.entry(key_of(state)).or_insert(0) += 1;
+            *mentions.entry(key_of(state)).or_insert(0) += 1;
         }
-        for (name, id) in times.keys() {
+        for (name, id) in mentions.keys() {
             let found = name
                 .as_ref()
                 .map_or(Some(*id), |name| self.image.topic_id(name));
             if let Some(found) = found {
-                *found_times.entry(found).or_insert(0) += 1;
+                *mentions_by_id.entry(found).or_insert(0) += 1;
             }
         }
         let mut decision = Decision::default();
@@ -407,13 +420,14 @@ impl Controller {
         for state in states {
             let key = key_of(&state);
             // A topic that is named more than once in the same way gets one result.
-            let Some(count) = times.remove(&key) else {
+            let Some(count) = mentions.remove(&key) else {
                 continue;
             };
-            let answer = DeletableTopicResult::default()
+            let result = DeletableTopicResult::default()
                 .with_name(state.name.clone())
                 .with_topic_id(state.topic_id)
                 .with_error_message(None);
+
             let refusal = match key {
                 (None, id) if id.0.is_nil() => Some("Neither topic name nor id were specified."),
                 (Some(_), id) if !id.0.is_nil() => {
@@ -425,20 +439,21 @@ impl Controller {
             };
             let deleted = match refusal {
                 Some(message) => Err((ErrorCode::InvalidRequest, message.to_owned())),
-                None => self.delete(&state, &found_times, &mut allowance, &mut decision),
+                None => self.delete(&state, &mentions_by_id, &mut allowance, &mut decision),
             };
             responses.push(match deleted {
                 Ok((id, name)) => {
                     let name = StrBytes::from_string(name.to_string());
-                    answer
+                    result
                         .with_topic_id(id.0)
                         .with_name(Some(tabmq_protocol::messages::TopicName(name)))
                 }
-                Err((error, message)) => answer
+                Err((error, message)) => result
                     .with_error_code(error.code())
-                    .with_error_message(words(message)),
+                    .with_error_message(message_or_none(message)),
             });
         }
+
         let response = DeleteTopicsResponse::default()
             .with_throttle_time_ms(allowance.throttle_time_ms())
             .with_responses(responses);
@@ -449,7 +464,7 @@ impl Controller {
     fn delete(
         &mut self,
         state: &DeleteTopicState,
-        found_times: &SortedMap<TopicId, usize>,
+        mentions_by_id: &SortedMap<TopicId, usize>,
         allowance: &mut Allowance,
         decision: &mut Decision,
     ) -> Result<(TopicId, TopicName), Refusal> {
@@ -474,10 +489,11 @@ impl Controller {
         let found = found.map(|(id, topic)| (id, topic.name.clone(), topic.partitions.len()));
         let (id, name, partitions) =
             found.ok_or_else(|| (unknown, "The topic does not exist.".to_owned()))?;
-        if found_times.get(&id).is_some_and(|count| *count > 1) {
+        if mentions_by_id.get(&id).is_some_and(|count| *count > 1) {
             let message = "The provided topic name maps to an ID that was already supplied.";
             return Err((ErrorCode::InvalidRequest, message.to_owned()));
         }
+
         self.spend(allowance, partitions).map_err(exceeded)?;
         self.decide(MetadataRecord::RemoveTopic { id }, decision);
         Ok((id, name))
@@ -490,30 +506,31 @@ impl Controller {
         mut allowance: Allowance,
     ) -> Decision {
         let mut decision = Decision::default();
-        let mut times: SortedMap<&str, usize> = SortedMap::new();
-        for asked in &request.topics {
-            *times.entry(asked.name.as_str()).or_insert(0) += 1;
+        let mut mentions: SortedMap<&str, usize> = SortedMap::new();
+        for requested in &request.topics {
+            *mentions.entry(requested.name.as_str()).or_insert(0) += 1;
         }
-        let partitions = request.topics.iter().filter_map(|asked| {
+
+        let partitions = request.topics.iter().filter_map(|requested| {
             let (_, topic) = self
                 .image
-                .topic_named(&TopicName::from(asked.name.as_str()))?;
-            usize::try_from(asked.count)
+                .topic_named(&TopicName::from(requested.name.as_str()))?;
+            usize::try_from(requested.count)
                 .ok()?
                 .checked_sub(topic.partitions.len())
         });
-        let whole = limits::check_request(partitions.fold(0, usize::saturating_add));
+        let size_check = limits::check_request(partitions.fold(0, usize::saturating_add));
         let mut results = Vec::new();
-        for asked in &request.topics {
+        for requested in &request.topics {
             // A name that occurs more than once gets one result.
-            let Some(count) = times.remove(asked.name.as_str()) else {
+            let Some(count) = mentions.remove(requested.name.as_str()) else {
                 continue;
             };
             let result = CreatePartitionsTopicResult::default()
-                .with_name(asked.name.clone())
+                .with_name(requested.name.clone())
                 .with_error_message(None);
-            let planned = whole.clone().and_then(|()| match count {
-                1 => self.more_partitions(asked).and_then(|planned| {
+            let planned = size_check.clone().and_then(|()| match count {
+                1 => self.plan_partitions(requested).and_then(|planned| {
                     self.spend(&mut allowance, planned.2.len())
                         .map_err(exceeded)?;
                     Ok(planned)
@@ -526,11 +543,11 @@ impl Controller {
             results.push(match planned {
                 Err((error, message)) => result
                     .with_error_code(error.code())
-                    .with_error_message(words(message)),
+                    .with_error_message(message_or_none(message)),
                 Ok((id, first, replicas)) => {
                     if !request.validate_only {
-                        let topic = TopicName::from(asked.name.as_str());
-                        let partitions = asked.count as usize;
+                        let topic = TopicName::from(requested.name.as_str());
+                        let partitions = requested.count as usize;
                         decision
                             .events
                             .push(ClusterEvent::PartitionsCreated { topic, partitions });
@@ -543,6 +560,7 @@ impl Controller {
                 }
             });
         }
+
         let response = CreatePartitionsResponse::default()
             .with_throttle_time_ms(allowance.throttle_time_ms())
             .with_results(results);
@@ -550,32 +568,34 @@ impl Controller {
         decision
     }
 
-    fn more_partitions(
+    fn plan_partitions(
         &mut self,
-        asked: &CreatePartitionsTopic,
+        requested: &CreatePartitionsTopic,
     ) -> Result<(TopicId, usize, Vec<Vec<BrokerId>>), Refusal> {
-        let name = TopicName::from(asked.name.as_str());
+        let name = TopicName::from(requested.name.as_str());
         let Some((id, topic)) = self.image.topic_named(&name) else {
             return Err((
                 ErrorCode::UnknownTopicOrPartition,
                 "The topic does not exist.".to_owned(),
             ));
         };
+
         let have = topic.partitions.len();
         let replication = topic
             .partitions
             .values()
             .next()
             .map_or(1, |state| state.replicas.len());
-        let want = usize::try_from(asked.count).unwrap_or(0);
+        let want = usize::try_from(requested.count).unwrap_or(0);
         if want <= have {
             let message = format!(
                 "The topic {name} currently has {have} partition(s); {} would not be an increase.",
-                asked.count
+                requested.count
             );
             return Err((ErrorCode::InvalidPartitions, message));
         }
-        let replicas = match &asked.assignments {
+
+        let replicas = match &requested.assignments {
             None => self.place(want - have, replication)?,
             Some(assignments) => {
                 if assignments.len() != want - have {
@@ -596,10 +616,11 @@ impl Controller {
                     self.check_new(&ids)?;
                     all.push(ids);
                 }
-                same_width(&all, replication)?;
+                check_replication_factor(&all, replication)?;
                 all
             }
         };
+
         self.image.check_room(name.as_str(), have, &replicas)?;
         Ok((id, have, replicas))
     }
@@ -617,7 +638,10 @@ fn key_of(state: &DeleteTopicState) -> (Option<TopicName>, TopicId) {
 }
 
 /// Checks that all partitions of a topic have the same number of replicas.
-fn same_width(assignments: &[Vec<BrokerId>], replication: usize) -> Result<(), Refusal> {
+fn check_replication_factor(
+    assignments: &[Vec<BrokerId>],
+    replication: usize,
+) -> Result<(), Refusal> {
     match assignments.iter().find(|ids| ids.len() != replication) {
         None => Ok(()),
         Some(other) => {

@@ -48,6 +48,7 @@ impl Role {
             .first()
             .filter(|_| !directory.is_nil() && id.0 >= 0);
         let listener = listener.ok_or(ErrorCode::InvalidRequest)?;
+
         let leadership = self.can_change_voters(node)?;
         if node.voters.directory(id).is_some() {
             return Err(ErrorCode::DuplicateVoter);
@@ -89,6 +90,7 @@ impl Role {
             // A quorum without voters can't elect a leader.
             return Err(ErrorCode::InvalidRequest);
         }
+
         voters.retain(|voter| voter.id != id);
         Ok(NewVoters {
             voters,
@@ -109,6 +111,7 @@ impl Role {
         }
         let listener = body.listeners.first().filter(|_| !directory.is_nil());
         let listener = listener.ok_or(ErrorCode::InvalidRequest)?;
+
         self.leading_in(node, LeaderEpoch(body.current_leader_epoch))?;
         self.can_change_voters(node)?;
         let mut voters = node.voters.list(node.own_voter());
@@ -124,7 +127,7 @@ impl Role {
         })
     }
 
-    /// The leadership, if a change can begin now.
+    /// Returns the leader's state if a change can begin now, or else the error for the request.
     fn can_change_voters(&self, node: &Node) -> Result<&LeaderState, ErrorCode> {
         let Role::Leader(leadership) = self else {
             return Err(ErrorCode::NotLeaderOrFollower);
@@ -145,11 +148,11 @@ impl Role {
         node: &mut Node,
         call: &mut Call<'_>,
         kind: Kind,
-        asked: Result<NewVoters, ErrorCode>,
+        requested: Result<NewVoters, ErrorCode>,
     ) {
         let turn = &mut call.turn;
         let token = call.token;
-        let begun = asked.and_then(
+        let begun = requested.and_then(
             |NewVoters {
                  voters,
                  timeout,
@@ -199,6 +202,7 @@ impl Role {
         {
             change.fail(node, turn, ErrorCode::RequestTimedOut);
         }
+
         if self.can_change_voters(node).is_ok()
             && let Some(own) = node.outdated_voter()
         {
@@ -207,26 +211,30 @@ impl Role {
                 .iter_mut()
                 .filter(|voter| voter.id == own.id)
                 .for_each(|voter| *voter = own.clone());
-            // The next tick tries again.
+            // If the append fails, the next tick tries again.
             let _ = self.append_voters(node, turn, voters);
         }
+
         self.replace_lost_voter(node, turn);
     }
 
-    /// Lets a voter that has lost its storage vote with the new one, once that has caught up.
+    /// Gives a voter that has lost its storage the directory id of its new storage, once that has
+    /// caught up.
     ///
-    /// The lost storage may have voted for a later leader. So the unchanged voters first commit a
-    /// record without it, which shows that no such leader was elected, or can be.
+    /// The lost storage may have voted for a later leader. So the leader first appends the set of
+    /// voters unchanged. If the other voters commit that record, no such leader was elected, or can
+    /// be.
     fn replace_lost_voter(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let Ok(leadership) = self.can_change_voters(node) else {
             return;
         };
-        let new_storage = node.voters.ids().find_map(|id| {
+
+        let replacement = node.voters.ids().find_map(|id| {
             let replica = leadership.replicas.get(&id)?;
             let is_new = !node.voters.votes(id, replica.directory);
             (is_new && replica.end >= node.high_watermark).then_some((id, *replica))
         });
-        let Some((id, replica)) = new_storage else {
+        let Some((id, replica)) = replacement else {
             return;
         };
         let mut voters = node.voters.list(node.own_voter());
@@ -239,6 +247,7 @@ impl Role {
                 .filter(|voter| voter.id == id)
                 .for_each(|voter| voter.directory = replica.directory);
         }
+
         if let (Ok(end), Role::Leader(leadership)) = (self.append_voters(node, turn, voters), self)
         {
             leadership.replicas.entry(id).or_default().seen_before = Some(end);

@@ -28,6 +28,7 @@ fn describe_quorum(
     if let Some(unknown) = unknown_partition(request) {
         return unknown;
     }
+
     let skew = turn.fx.skew();
     let error = (!node.is_leader()).then_some(ErrorCode::NotLeaderOrFollower);
     let mut voters = Vec::new();
@@ -49,6 +50,7 @@ fn describe_quorum(
             });
             nodes.extend(endpoint(voter));
         }
+
         if !node.is_voter() {
             observers.push(describe_self(node, turn.date()));
         }
@@ -56,6 +58,7 @@ fn describe_quorum(
         let others = replicas.filter(|(id, replica)| !node.voters.votes(**id, replica.directory));
         observers.extend(others.map(|(id, replica)| describe(*id, replica, skew)));
     }
+
     let partition = describe_quorum_response::PartitionData::default()
         .with_error_message(None)
         .with_partition_index(0)
@@ -76,15 +79,16 @@ fn describe_quorum(
 
 /// The response to a request for another partition than 0 of the metadata topic.
 fn unknown_partition(request: &DescribeQuorumRequest) -> Option<DescribeQuorumResponse> {
-    let asked = request.topics.iter().flat_map(|topic| {
+    let requested = request.topics.iter().flat_map(|topic| {
         topic
             .partitions
             .iter()
             .map(move |partition| (topic.topic_name.as_str(), partition.partition_index))
     });
-    if asked.clone().eq([(METADATA_TOPIC, 0)]) {
+    if requested.clone().eq([(METADATA_TOPIC, 0)]) {
         return None;
     }
+
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|partition| {
             describe_quorum_response::PartitionData::default()

@@ -17,7 +17,7 @@ use super::{RETRY, SnapshotId};
 #[derive(Debug, Clone)]
 pub(super) struct FollowerState {
     pub(super) leader: BrokerId,
-    /// The follower gives the leader up at this time if no fetch succeeds before.
+    /// The follower gives up on the leader at this time, unless a fetch succeeds first.
     pub(super) give_up_at: Instant,
     /// When to fetch next; `None` while a fetch is in flight or waits for storage.
     pub(super) fetch_at: Option<Instant>,
@@ -72,7 +72,7 @@ impl FollowerState {
     }
 
     /// Notes a response of the leader.
-    fn was_answered(&mut self, node: &Node, now: Instant) {
+    fn record_response(&mut self, node: &Node, now: Instant) {
         self.give_up_at = now + node.config.quorum_fetch_timeout();
         self.heard = true;
         self.fetch_at = Some(now);
@@ -136,7 +136,7 @@ impl FollowerState {
             return;
         }
 
-        self.was_answered(node, turn.now);
+        self.record_response(node, turn.now);
         if node.end_restart(turn) {
             return self.fetch(node, turn);
         }
@@ -197,7 +197,7 @@ impl FollowerState {
             return;
         }
 
-        self.was_answered(node, turn.now);
+        self.record_response(node, turn.now);
         match transfer.add(piece) {
             Err(transfer) => self.transfer = Some(transfer),
             Ok(Some(snapshot)) => node.snapshots.install(turn, &mut node.ios, snapshot),

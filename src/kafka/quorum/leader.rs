@@ -65,14 +65,14 @@ impl Replica {
     pub(super) fn fetched(
         &mut self,
         now: Instant,
-        before: Option<Instant>,
+        previous_fetch_at: Option<Instant>,
         end: Offset,
         log_end: Offset,
     ) {
         if end >= log_end {
             self.caught_up_at = Some(now);
-        } else if end >= self.log_end && before.is_some() {
-            self.caught_up_at = self.caught_up_at.max(before);
+        } else if end >= self.log_end && previous_fetch_at.is_some() {
+            self.caught_up_at = self.caught_up_at.max(previous_fetch_at);
         }
         self.end = end;
         self.log_end = log_end;
@@ -133,7 +133,8 @@ impl LeaderState {
         }
     }
 
-    /// Notes a request of replica `id`. A replica with a new directory id starts from nothing.
+    /// Notes a request of replica `id`. If its directory id has changed, the leader forgets its
+    /// progress.
     pub(super) fn heard(&mut self, now: Instant, id: BrokerId, directory: Uuid) -> &mut Replica {
         let replica = self.replicas.entry(id).or_default();
         if replica.directory != directory {
@@ -211,13 +212,13 @@ impl LeaderState {
         let now = turn.now;
         if self.check_at <= now {
             self.check_at = now + node.config.quorum_fetch_timeout() / 2;
-            let gone = |replica: &Replica| {
+            let is_silent = |replica: &Replica| {
                 replica
                     .fetched_at
                     .is_none_or(|at| at + OBSERVER_SESSION < now)
             };
             self.replicas
-                .retain(|id, replica| node.voters.directory(*id).is_some() || !gone(replica));
+                .retain(|id, replica| node.voters.directory(*id).is_some() || !is_silent(replica));
         }
 
         let due: Vec<BrokerId> = self

@@ -77,11 +77,11 @@ impl Node {
         epoch: LeaderEpoch,
         end: Offset,
     ) {
-        let own = self
+        let own_end = self
             .log
             .end_offset_for_epoch(epoch)
             .map_or(Offset::ZERO, |(_, end)| end);
-        let to = own.min(end);
+        let to = own_end.min(end);
         assert!(
             to >= self.high_watermark,
             "the quorum's leader lacks committed records from offset {to} on: a majority of the voters lost their storage"
@@ -100,15 +100,15 @@ impl Node {
         };
         let id = snapshot.id;
         let end = self.log.log_end_offset();
-        let behind = end < id.end || self.epoch_before(end) < id.epoch;
+        let is_behind = end < id.end || self.epoch_before(end) < id.epoch;
         self.high_watermark = self.high_watermark.max(id.end);
-        if behind {
+        if is_behind {
             self.voters.begin_at(id.end, snapshot.voters.clone());
             self.log.truncate_fully_and_start_at(id.end);
             self.snapshots.replace_log();
         }
         self.trim_log();
-        behind
+        is_behind
     }
 
     /// Deletes the records that the snapshot replaces. While the log is busy this does nothing, and

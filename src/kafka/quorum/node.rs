@@ -21,7 +21,8 @@ use super::stored::Stored;
 use super::voters::{Voters, find};
 use super::{QUORUM_STATE_KEY, QuorumState};
 
-/// The check after a pause (`recheck`), while it is under way.
+/// After a pause, a node asks the voters whether its epoch is still current. This is the state of
+/// that check (see `recheck`).
 #[derive(Debug, Clone)]
 pub(super) struct Recheck {
     /// Voters that have answered since the pause and were in this node's epoch.
@@ -37,11 +38,12 @@ pub(super) struct Restart {
     pub(super) is_fresh: bool,
     /// The epoch in which the node has started.
     pub(super) epoch_at_start: Option<LeaderEpoch>,
-    /// True while storage has damaged metadata, which the node does not use.
+    /// True while the stored metadata is damaged. The node does not use it.
     pub(super) is_damaged: bool,
     /// From this time on, the pre-votes of a majority are enough.
     pub(super) majority_suffices_at: Option<Instant>,
-    /// Voters that have answered from another storage than the one that they vote with.
+    /// Voters that have lost their storage: they answered with another directory id than the set of
+    /// voters has for them.
     pub(super) lost_voters: SortedSet<BrokerId>,
     /// The lost voters whose new storage is asked in this election.
     pub(super) replaced_voters: SortedSet<BrokerId>,
@@ -97,6 +99,7 @@ impl Node {
         for op in ops {
             ios.submit(turn, IoPurpose::Log, op);
         }
+
         let is_fresh = config.has_run || log.log_end_offset() > Offset::ZERO;
         let restart = Restart {
             is_fresh,
@@ -104,6 +107,7 @@ impl Node {
             epoch_at_start: Some(state.epoch),
             ..Restart::default()
         };
+
         let mut node = Self {
             id: config.node_id,
             config: config.clone(),
@@ -141,7 +145,7 @@ impl Node {
         self.leader == Some(self.id)
     }
 
-    /// True if this node's storage votes.
+    /// True if the set of voters has this node with its current directory id.
     pub(super) fn is_voter(&self) -> bool {
         self.voters.votes(self.id, self.state.directory)
     }
@@ -176,18 +180,19 @@ impl Node {
     /// two voters, when only the removed one has the record of its removal. Its log is longer, so
     /// it grants no vote to the other, and the other can't win without it.
     pub(super) fn may_start_election(&self) -> bool {
-        let open = self
+        let is_uncommitted = self
             .voters
             .latest()
             .is_some_and(|(offset, _)| offset >= self.high_watermark);
         !self.restart.is_damaged
             && (self.is_voter()
                 || self.restart.replaces_itself
-                || (open && self.voters.leaves_out(self.id, self.state.directory)))
+                || (is_uncommitted && self.voters.leaves_out(self.id, self.state.directory)))
     }
 
-    /// Counts a voter's response, which names `epoch`: it was sent after the pause, from the
-    /// storage that the voter votes with.
+    /// Counts a voter's response toward the check after a pause, if `epoch` is this node's. The
+    /// response must have been sent after the pause, with the directory id that the voter votes
+    /// with.
     pub(super) fn heard_since(&mut self, voter: BrokerId, epoch: i32) {
         if let Some(recheck) = &mut self.recheck
             && LeaderEpoch(epoch) == self.state.epoch
@@ -235,15 +240,16 @@ impl Node {
     pub(super) fn outdated_voter(&self) -> Option<Voter> {
         let (offset, voters) = self.voters.latest()?;
         let own = self.own_voter();
-        let known = find(voters, own.id, own.directory).filter(|_| offset < self.high_watermark)?;
-        (*known != own).then_some(own)
+        let committed =
+            find(voters, own.id, own.directory).filter(|_| offset < self.high_watermark)?;
+        (*committed != own).then_some(own)
     }
 
     /// Writes the epoch and the vote. Messages of the new epoch are held back until they are
     /// durable.
     pub(super) fn persist(&mut self, turn: &mut Turn<'_>) {
-        // Flushed to the disk, like the log's appends: Raft relies on nodes that forget neither
-        // their vote nor their log.
+        // The write is flushed to the disk, like the log's appends: Raft relies on nodes that
+        // forget neither their vote nor their log.
         let key = QUORUM_STATE_KEY.to_owned();
         let value = self.state.encode();
         self.ios.submit(
@@ -303,7 +309,7 @@ impl Node {
     }
 
     /// Sends the messages that were held back. Returns true if this node may lead now; the caller
-    /// then calls it again.
+    /// then calls this function again for the remaining messages.
     pub(super) fn release_held(&mut self, turn: &mut Turn<'_>) -> bool {
         while self.state_is_stored() {
             match self.outbox.held.pop_front() {

@@ -29,6 +29,7 @@ impl Quorum {
             // The only voter: no other leader can have been elected.
             return;
         }
+
         node.recheck = Some(Recheck {
             heard: SortedSet::new(),
             ask_at: turn.now,
@@ -36,6 +37,7 @@ impl Quorum {
         // A response that was queued during the pause is out of date. A granted vote stays valid.
         node.outbox
             .retain(|purpose| matches!(purpose, Purpose::PreVote | Purpose::Vote));
+
         let fetch_timeout = node.config.quorum_fetch_timeout();
         if let Role::Follower(following) = &mut self.role {
             following.begin_again(turn.now, fetch_timeout);
@@ -54,11 +56,12 @@ impl Quorum {
             Role::Follower(following) => following.high_watermark,
             _ => Offset::ZERO,
         };
-        let of_this_epoch = node.epoch_before(committed) == node.state.epoch
+        let has_committed_in_epoch = node.epoch_before(committed) == node.state.epoch
             || (mutated(Mutation::SureByNewLeader)
                 && node.leader.is_some_and(|id| node.has_heard(id)));
-        let sure = node.has_heard_majority() && of_this_epoch && replayed >= committed;
-        node.recheck.is_some() && !sure
+        let is_confirmed =
+            node.has_heard_majority() && has_committed_in_epoch && replayed >= committed;
+        node.recheck.is_some() && !is_confirmed
     }
 
     /// Ends the check.
@@ -94,8 +97,9 @@ impl Node {
         if !self.state_is_stored() {
             return;
         }
+
         for voter in self.voters.others(self.id) {
-            // A follower's next fetch asks the leader.
+            // The leader needs no extra request, because a follower's next fetch asks it.
             if self.leader == Some(voter) || self.has_heard(voter) {
                 continue;
             }

@@ -58,7 +58,8 @@ pub(super) fn send_begin_epoch(node: &mut Node, turn: &mut Turn<'_>, voter: Brok
     node.request(turn, voter, Lane::Quorum, body, Purpose::Begin);
 }
 
-/// Tells the other voters that this node leads no longer, and in which order to start an election.
+/// Tells the other voters that this node no longer leads, and in which order they should start an
+/// election.
 pub(super) fn send_end_epoch(node: &mut Node, turn: &mut Turn<'_>, successors: &[BrokerId]) {
     let candidate = |id: &BrokerId| {
         end_quorum_epoch_request::ReplicaInfo::default().with_candidate_id(messages::BrokerId(id.0))
@@ -137,6 +138,7 @@ pub(super) fn update_voter(node: &mut Node, turn: &mut Turn<'_>, leader: BrokerI
         return;
     };
     node.update_voter_at = turn.now + node.config.quorum_fetch_timeout();
+
     let (host, port) = own.endpoint.unwrap_or_default();
     let listener = update_raft_voter_request::Listener::default()
         .with_name(StrBytes::from_static_str("PLAINTEXT"))

@@ -66,22 +66,24 @@ impl Snapshot {
             head.push(ControlRecord::Voters(voters.clone()));
         }
         let mut bytes = BytesMut::from(control_batch(timestamp, &head).as_ref());
-        let empty = || {
+
+        let new_batch = || {
             BatchBuilder::new(BatchOptions {
                 leader_epoch: Some(id.epoch),
                 ..BatchOptions::default()
             })
         };
-        let mut batch = empty();
+        let mut batch = new_batch();
         for value in values {
             if batch.size_in_bytes() > CHUNK_BYTES_MAX {
-                bytes.extend_from_slice(&std::mem::replace(&mut batch, empty()).build());
+                bytes.extend_from_slice(&std::mem::replace(&mut batch, new_batch()).build());
             }
             batch.push(timestamp, None, Some(&value), &[]);
         }
         if !batch.is_empty() {
             bytes.extend_from_slice(&batch.build());
         }
+
         bytes.extend_from_slice(&control_batch(timestamp, &[ControlRecord::SnapshotFooter]));
         Snapshot {
             id,
@@ -90,32 +92,32 @@ impl Snapshot {
         }
     }
 
-    /// Reads a snapshot from bytes of storage or another node; `None` if it is not complete.
+    /// Reads a snapshot that comes from storage or from another node; `None` if it is not complete.
     pub(super) fn read(id: SnapshotId, bytes: Bytes) -> Option<Snapshot> {
         let mut voters = None;
-        let mut begun = false;
-        let mut ended = false;
+        let mut has_header = false;
+        let mut has_footer = false;
         for entry in batches(&bytes) {
             let (header, range) = entry.ok()?;
             let batch = bytes.slice(range);
-            if ended {
+            if has_footer {
                 return None;
             }
             if !header.is_control() {
-                decode_records(&batch).ok().filter(|_| begun)?;
+                decode_records(&batch).ok().filter(|_| has_header)?;
                 continue;
             }
             for (_, record) in read_control(&batch).ok()? {
                 match record {
-                    ControlRecord::SnapshotHeader { .. } if !begun => begun = true,
-                    ControlRecord::SnapshotFooter if begun => ended = true,
-                    ControlRecord::Voters(found) if begun => voters = Some(found),
-                    ControlRecord::KraftVersion(_) if begun => {}
+                    ControlRecord::SnapshotHeader { .. } if !has_header => has_header = true,
+                    ControlRecord::SnapshotFooter if has_header => has_footer = true,
+                    ControlRecord::Voters(found) if has_header => voters = Some(found),
+                    ControlRecord::KraftVersion(_) if has_header => {}
                     _ => return None,
                 }
             }
         }
-        ended.then_some(Snapshot { id, bytes, voters })
+        has_footer.then_some(Snapshot { id, bytes, voters })
     }
 }
 
@@ -151,6 +153,7 @@ pub(super) fn read_row(bytes: &[u8]) -> Result<(SnapshotId, i64, SnapshotId), Ma
     if !is_intact {
         return Err(Malformed);
     }
+
     let id = |r: &mut Reader<'_>| -> Result<SnapshotId, Malformed> {
         let end = Offset(r.i64()?);
         Ok(SnapshotId {
@@ -158,9 +161,9 @@ pub(super) fn read_row(bytes: &[u8]) -> Result<(SnapshotId, i64, SnapshotId), Ma
             epoch: LeaderEpoch(r.i32()?),
         })
     };
-    let first = id(&mut r)?;
+    let snapshot_id = id(&mut r)?;
     let size = r.i64()?;
-    Ok((first, size, id(&mut r)?))
+    Ok((snapshot_id, size, id(&mut r)?))
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! What a node does when a peer connects, so that a cluster that starts waits for no timer.
 //!
-//! Only the voter with the lowest id stands early, because several candidates would split the vote.
-//! It begins with pre-votes as always. If there is a leader already, the voters refuse them and
-//! name that leader.
+//! Only the voter with the lowest id starts an election early, because several candidates would
+//! split the vote. It begins with pre-votes as always. If there is a leader already, the voters
+//! refuse them and name that leader.
 
 use tabmq_base::time::Instant;
 use tabmq_base::types::{BrokerId, Offset};
@@ -14,7 +14,8 @@ use super::node::Node;
 use super::requests::ask_for_leader;
 use super::role::Role;
 
-/// For the broker. It is a trait so that the released `Quorum` gets no new method.
+/// The broker's calls while a cluster starts. They are in a trait so that the released `Quorum`
+/// gets no new method.
 pub trait Starting {
     /// Sends what has waited for a connection with `peer`. `is_connected` tells whether another
     /// node has one.
@@ -38,8 +39,8 @@ impl Starting for Quorum {
         is_connected: impl Fn(BrokerId) -> bool,
     ) {
         let Quorum { node, role, .. } = self;
-        // A later epoch shows that another voter stands, or has won.
-        let may_stand = node.restart.epoch_at_start == Some(node.state.epoch)
+        // A later epoch shows that another voter is a candidate, or has won.
+        let may_start_early = node.restart.epoch_at_start == Some(node.state.epoch)
             && node.is_lowest_voter()
             && node.voters.others(node.id).into_iter().all(is_connected);
 
@@ -47,11 +48,12 @@ impl Starting for Quorum {
             Role::Unattached {
                 election_at: Some(_),
                 ..
-            } if may_stand => role.start_election(node, turn),
+            } if may_start_early => role.start_election(node, turn),
             Role::Unattached { .. } if node.voters.to_ask(node.id).contains(&peer) => {
                 ask_for_leader(node, turn, peer);
             }
-            // The other voters keep their pauses, which end at different times.
+            // Only the lowest voter asks at once. The others wait for their retries, which are due
+            // at different times.
             Role::Prospective(candidacy) if node.is_lowest_voter() => {
                 candidacy.ask_now(peer, turn.now)
             }

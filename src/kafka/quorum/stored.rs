@@ -47,6 +47,7 @@ impl Stored {
             .unwrap_or_default()
             .into_stored();
         let snapshots = Snapshots::open(config, turn.now, snapshots);
+
         let mut opening = opened.logs.remove(&LogId::METADATA).unwrap_or_default();
         opening.scan(LogId::METADATA, Vec::new(), turn.date());
         let latest = snapshots.as_ref().and_then(Snapshots::latest);
@@ -58,9 +59,11 @@ impl Stored {
 
         let is_alone = voters.to_ask(config.node_id).is_empty();
         let is_empty = log.log_end_offset() == Offset::ZERO && latest.is_none();
-        // Partitions are created by committed records.
-        let is_missing = is_empty && !opened.logs.is_empty();
-        let Some(snapshots) = snapshots.filter(|found| is_whole && !is_missing && found.fit(&log))
+        // Only committed metadata records create partitions. So if there are partitions but no
+        // metadata, the metadata was lost.
+        let is_metadata_lost = is_empty && !opened.logs.is_empty();
+        let Some(snapshots) =
+            snapshots.filter(|found| is_whole && !is_metadata_lost && found.fit(&log))
         else {
             assert!(
                 !is_alone,
@@ -73,6 +76,7 @@ impl Stored {
             report(turn, Offset::ZERO, 0, why);
             return Stored::damaged(config, turn.now, state);
         };
+
         for fault in reports {
             report(turn, fault.end, fault.bytes_cut, fault.reason.coded());
         }
@@ -83,19 +87,22 @@ impl Stored {
             );
             report(turn, Offset::ZERO, 0, why);
         }
+
         let epoch = log
             .latest_epoch()
             .max(snapshots.latest().map(|snapshot| snapshot.id.epoch));
         if let Some(epoch) = epoch.filter(|epoch| *epoch > state.epoch) {
-            // The state is lost, and with it the vote. With a new directory id the node can't vote
-            // twice.
+            // The log has a later epoch than the stored state, so the state is lost, and with it
+            // the vote. The node takes a new directory id, so that it can't vote twice.
             state = QuorumState {
                 epoch,
                 ..QuorumState::default()
             };
         }
+
         if voters.ids().eq([config.node_id]) && is_alone {
-            // No leader could make it a voter again.
+            // The only node keeps the directory id that the voters list for it, because no other
+            // leader could make it a voter again.
             state.directory = voters
                 .directory(config.node_id)
                 .filter(|id| !id.is_nil())
@@ -115,7 +122,8 @@ impl Stored {
         let (log, ops, _) =
             PartitionLog::recover(LogId::METADATA, log_config(), LogOpening::default(), now);
         Stored {
-            // Under its directory id it has confirmed records that it no longer has.
+            // The node gives up its directory id, because under that id it has acknowledged records
+            // that it no longer has.
             state: QuorumState {
                 directory: Uuid::nil(),
                 ..state

@@ -44,7 +44,7 @@ impl Voters {
         voters.sets.extend(
             control
                 .iter()
-                .flat_map(named_in)
+                .flat_map(voter_sets_in)
                 .filter(|(offset, _)| *offset >= start),
         );
         voters.put_in_force();
@@ -74,9 +74,9 @@ impl Voters {
         self.put_in_force();
     }
 
-    /// Puts the voters that appended batches name in force.
+    /// If the appended batches contain sets of voters, puts the last one in force.
     pub(super) fn appended(&mut self, bytes: &Bytes) {
-        let named = named_in(bytes);
+        let named = voter_sets_in(bytes);
         if !named.is_empty() {
             self.sets.extend(named);
             self.put_in_force();
@@ -97,13 +97,13 @@ impl Voters {
 
     /// Removes the sets that are older than the one in force at `start`.
     pub(super) fn trim(&mut self, start: Offset) {
-        let gone = self
+        let obsolete_count = self
             .sets
             .iter()
             .take_while(|(offset, _)| *offset < start)
             .count()
             .saturating_sub(1);
-        self.sets.drain(..gone);
+        self.sets.drain(..obsolete_count);
     }
 
     /// The voters in force before offset `end`; `None` while they are the configuration's.
@@ -146,7 +146,8 @@ impl Voters {
 
     /// The other nodes that may know the leader: the voters in force, and the configuration's.
     pub(super) fn to_ask(&self, node: BrokerId) -> Vec<BrokerId> {
-        // The voters in this node's log may all have been replaced.
+        // The configured ones are included because the voters in this node's log may all have been
+        // replaced.
         let all: SortedSet<BrokerId> = self.ids().chain(self.configured.iter().copied()).collect();
         all.into_iter().filter(|id| *id != node).collect()
     }
@@ -170,7 +171,7 @@ impl Voters {
         if let Some((_, voters)) = self.latest() {
             return voters.to_vec();
         }
-        let unknown = |id: &BrokerId| match *id == own.id {
+        let entry_of = |id: &BrokerId| match *id == own.id {
             true => own.clone(),
             false => Voter {
                 id: *id,
@@ -178,7 +179,7 @@ impl Voters {
                 endpoint: None,
             },
         };
-        self.configured.iter().map(unknown).collect()
+        self.configured.iter().map(entry_of).collect()
     }
 }
 
@@ -192,7 +193,7 @@ pub(super) fn find(voters: &[Voter], id: BrokerId, directory: Uuid) -> Option<&V
 }
 
 /// The sets of voters in `bytes`, with the offsets of their records.
-fn named_in(bytes: &Bytes) -> Vec<(Offset, Vec<Voter>)> {
+fn voter_sets_in(bytes: &Bytes) -> Vec<(Offset, Vec<Voter>)> {
     let control = batches(bytes)
         .map_while(Result::ok)
         .filter(|(header, _)| header.is_control());

@@ -5,8 +5,8 @@
 //! that posts no number, every response counts as taken when it is posted.
 //!
 //! The broker posts bytes, and `null` when it closes the connection. To a client that came through
-//! TCP it also posts numbers: the bytes that it has read since the last one. It reads on when it
-//! has served the client's earlier requests.
+//! TCP it also posts numbers: the bytes that it has read since the last one. It posts such a number
+//! only when it has served the client's earlier requests.
 
 use std::cell::{Cell, RefCell};
 
@@ -28,7 +28,7 @@ use crate::transport::post_frame;
 /// The broker reports to a client that came through TCP after it has read this many bytes.
 const READ_REPORT_BYTES: usize = 64 * 1024;
 
-/// Lets all clients wait, except those with these ids. Without a list, the hold ends.
+/// Makes all clients wait, except those with these ids. Without a list, the hold ends.
 /// `is_unbounded` lifts the limit of a storage in memory.
 #[cfg_attr(feature = "app", wasm_bindgen(js_name = holdClients, js_namespace = __tabmq))]
 #[cfg_attr(not(feature = "app"), wasm_bindgen(js_name = holdClients))]
@@ -55,8 +55,9 @@ struct ClientPort {
     /// The client's tab or worker.
     host: String,
     /// True if the client reports the bytes that it has taken.
-    tells: Cell<bool>,
-    /// Bytes posted to a client that does not report, and not yet passed on to the broker.
+    reports_taken: Cell<bool>,
+    /// For a client that does not report: the bytes posted to it that the broker has not yet been
+    /// told are taken.
     taken: Cell<usize>,
     /// Bytes read, and not yet reported. `None` for a client that came another way than through
     /// TCP.
@@ -81,15 +82,17 @@ impl Clients {
     ) -> Conn {
         let number = self.last_number.get() + 1;
         self.last_number.set(number);
+
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             receive(number, &event.data())
         });
         // Setting the handler starts the port, but no message arrives before this function returns.
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
+
         let client = ClientPort {
             port,
             host,
-            tells: Cell::new(false),
+            reports_taken: Cell::new(false),
             taken: Cell::new(0),
             read: through_tcp.then(|| Cell::new(0)),
             _on_message: on_message,
@@ -136,7 +139,7 @@ impl Clients {
             })
         } else if let Some(bytes) = data.as_f64() {
             if let Some(client) = self.ports.borrow().get(&number) {
-                client.tells.set(true);
+                client.reports_taken.set(true);
             }
             Some(Input::Taken {
                 by: Conn::Client(number),
@@ -152,14 +155,16 @@ impl Clients {
         }
     }
 
-    /// Posts a response. Returns the `Taken` that a client which does not report is due.
+    /// Posts a response. For a client that does not report, returns a `Taken` on its behalf once
+    /// half the send buffer has been posted.
     pub fn send(&self, number: u64, bytes: &[u8]) -> Option<Input> {
         let ports = self.ports.borrow();
         let client = ports.get(&number)?;
         post_frame(&client.port, bytes);
-        if !client.tells.get() {
+        if !client.reports_taken.get() {
             client.taken.set(client.taken.get() + bytes.len());
         }
+
         let is_due = client.taken.get() >= SEND_BUFFER_BYTES / 2;
         is_due.then(|| Input::Taken {
             by: Conn::Client(number),

@@ -10,7 +10,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::Offset;
 use tabmq_broker::Broker;
 
-/// After a scan, the next one waits 1 ms for each of so many entries. This limits the share of time
+/// After a scan, the next one waits 1 ms for every this many entries. This limits the share of time
 /// that scans take.
 const ENTRIES_PER_MS: u64 = 50;
 
@@ -42,6 +42,7 @@ impl ConfigReport {
         {
             return None;
         }
+
         let image = broker.image();
         let mut configs = BTreeSet::new();
         let mut entries = image.quotas().len();
@@ -50,6 +51,7 @@ impl ConfigReport {
             configs.extend(values.keys().map(|name| (resource.kind(), name)));
         }
         last.pause_until = now + Duration::from_millis(entries as u64 / ENTRIES_PER_MS);
+
         let entities = image.quotas().keys().flat_map(|entity| entity.parts());
         let names = Names {
             configs: configs

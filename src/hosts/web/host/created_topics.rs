@@ -10,7 +10,7 @@ use super::page::Page;
 /// Tells the page of the topics that the broker creates automatically.
 #[derive(Default)]
 pub struct CreationReport {
-    /// Those that it was creating after the last turn.
+    /// The topics that the broker was creating after the last turn.
     known: RefCell<Vec<TopicName>>,
 }
 

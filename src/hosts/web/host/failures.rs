@@ -10,8 +10,8 @@ use super::store::Store;
 use crate::clock;
 use crate::indexed_db::Pending;
 
-/// A broker repeats failed writes every second. Its storage works again after this many ms without
-/// a failure.
+/// A broker repeats failed writes every second. Its storage counts as working again after this many
+/// ms without a failure.
 const QUIET_MS: u32 = 2000;
 /// A call that is pending for longer is a stall. A folder's calls block this thread: see
 /// `www/sdk/node/folder/stalls.js`.
@@ -33,24 +33,25 @@ impl Inner {
             match result {
                 IoResult::Failed(error @ IoError::Other(_)) => self.note_failure(error),
                 IoResult::Failed(_) => {}
-                _ => self.failures.update(|known| StorageHealth {
+                _ => self.failures.update(|health| StorageHealth {
                     succeeded_since_failure: true,
-                    ..known
+                    ..health
                 }),
             }
         }
     }
 
     fn note_failure(&self, error: &IoError) {
-        let known = self.failures.get();
+        let health = self.failures.get();
         self.failures.set(StorageHealth {
             is_failing: true,
             failed_since_check: true,
             succeeded_since_failure: false,
-            ..known
+            ..health
         });
-        if !known.is_failing {
-            // The broker itself reports neither reads nor checkpoints.
+        if !health.is_failing {
+            // The host reports the failure, because the broker itself reports neither failed reads
+            // nor failed checkpoints.
             let event = ClusterEvent::StorageFailed {
                 reason: error.to_string(),
             };
@@ -61,17 +62,17 @@ impl Inner {
     }
 
     fn check_recovery(&self) {
-        let known = self.failures.get();
-        if known.failed_since_check || !known.succeeded_since_failure {
+        let health = self.failures.get();
+        if health.failed_since_check || !health.succeeded_since_failure {
             self.failures.set(StorageHealth {
                 failed_since_check: false,
-                ..known
+                ..health
             });
             self.after(QUIET_MS, Inner::check_recovery);
         } else {
             self.failures.set(StorageHealth {
                 is_failing: false,
-                ..known
+                ..health
             });
             self.tell_recovery();
         }
@@ -79,11 +80,12 @@ impl Inner {
 
     /// Looks at the database's pending calls every second, while there is work for it.
     pub(super) fn watch_calls(&self) {
-        let known = self.failures.get();
-        if !known.is_watching && self.io.is_running() && matches!(self.store, Store::IndexedDb(_)) {
+        let health = self.failures.get();
+        if !health.is_watching && self.io.is_running() && matches!(self.store, Store::IndexedDb(_))
+        {
             self.failures.set(StorageHealth {
                 is_watching: true,
-                ..known
+                ..health
             });
             self.after(1000, Inner::check_calls);
         }
@@ -93,14 +95,14 @@ impl Inner {
         if self.fenced.get() {
             return;
         }
-        let known = self.failures.get();
+        let health = self.failures.get();
         let stall = Pending::tick().filter(|(_, age)| *age > STALL_SECONDS);
         self.failures.set(StorageHealth {
             is_watching: false,
             is_stalled: stall.is_some(),
-            ..known
+            ..health
         });
-        match (stall, known.is_stalled) {
+        match (stall, health.is_stalled) {
             (Some((call, _)), false) => {
                 let why = coded!(
                     "storageStalled",
@@ -121,8 +123,8 @@ impl Inner {
     }
 
     fn tell_recovery(&self) {
-        let known = self.failures.get();
-        if !known.is_failing && !known.is_stalled && !self.fenced.get() {
+        let health = self.failures.get();
+        if !health.is_failing && !health.is_stalled && !self.fenced.get() {
             self.page.flush_events();
             self.page.post_type("storageRecovered");
         }

@@ -1,5 +1,5 @@
-//! Injected faults: the names that a fault may have, and the way from a broker to the faults
-//! (www/sdk/broker/faults.js).
+//! Injected faults: checks the APIs and errors that a fault names, and lets a broker look up the
+//! faults that www/sdk/broker/faults.js keeps.
 
 use std::cell::RefCell;
 
@@ -15,7 +15,7 @@ extern "C" {
     /// The faults, as one broker sees them.
     #[wasm_bindgen(typescript_type = "object")]
     pub type BrokerFaults;
-    /// Undefined if there are none.
+    /// The rules that wait for a request of this API. Undefined if there are none.
     #[wasm_bindgen(method)]
     fn pending(this: &BrokerFaults, api: i16) -> Option<Vec<Rule>>;
     #[wasm_bindgen(method)]
@@ -31,7 +31,7 @@ extern "C" {
     type Rule;
     #[wasm_bindgen(method, getter)]
     fn id(this: &Rule) -> u32;
-    /// Of the error; 0 for none.
+    /// The error code; 0 for none.
     #[wasm_bindgen(method, getter)]
     fn code(this: &Rule) -> i16;
     #[wasm_bindgen(method, getter, js_name = delayMs)]

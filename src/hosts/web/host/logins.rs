@@ -18,7 +18,7 @@ extern "C" {
     fn get_random_values(bytes: &mut [u8]);
 }
 
-/// From the host's cryptographic generator: the core's seeded one can be predicted.
+/// A nonce from the host's cryptographic generator, because the core's seeded one can be predicted.
 pub(super) fn nonce() -> Nonce {
     let mut nonce = Nonce::default();
     get_random_values(&mut nonce);

@@ -27,7 +27,8 @@ pub struct HostReport {
 }
 
 impl HostReport {
-    /// A coordinator also emits this event for each transaction that it has loaded.
+    /// Reports the producer's host if `event` shows an open transaction. A coordinator also emits
+    /// that event for each transaction that it has loaded.
     pub fn follow(&self, event: &ClusterEvent, broker: &Broker, page: &Page) {
         if let ClusterEvent::TransactionState {
             id,

@@ -25,8 +25,8 @@ use crate::indexed_db::{IndexedDb, Reserve};
 use files::BrokerFiles;
 use metadata::StoredMetadata;
 
-/// The default of `memoryBytes`. A wasm has 4 GiB, of which requests and the broker's state need a
-/// part.
+/// The default of `memoryBytes`. A wasm instance can address 4 GiB, of which requests and the
+/// broker's state need a part.
 const MEMORY_BYTES: f64 = 3.0 * 1024.0 * 1024.0 * 1024.0;
 
 thread_local! {
@@ -56,6 +56,7 @@ impl Store {
         let files = Reflect::get(config, &"files".into()).unwrap_or_default();
         let is_only_voter = field::<Vec<i32>>(config, "voters").ok()
             == field(config, "nodeId").ok().map(|id| vec![id]);
+
         let store = if let Ok(name) = field::<String>(config, "database") {
             let db = match number("ownerEpoch") {
                 Some(epoch) => IndexedDb::open_as_owner(&name, epoch, reserve).await,
@@ -76,6 +77,7 @@ impl Store {
             set_unbounded(&mut memory.borrow_mut(), false);
             Store::Memory(memory)
         };
+
         let mut metadata = is_only_voter.then(StoredMetadata::default);
         let mut note = |log, chunks: &[_]| {
             metadata
@@ -90,11 +92,13 @@ impl Store {
         if let Store::IndexedDb(db) = &store {
             db.end_opening(&mut opened);
         }
+
         if metadata.is_some_and(|metadata| metadata.is_damaged(&opened)) {
             store.close();
             let why = "its metadata log is damaged; the data stays as it is";
             return Err(not_opened(IoError::Other(why.to_owned())));
         }
+
         if let Store::Folder(folder) = &store {
             let mark = identity::check(config, &opened).map_err(not_opened)?;
             folder.borrow_mut().repair().map_err(not_opened)?;
@@ -122,7 +126,7 @@ impl Store {
     }
 
     /// What is full, and the remedy. `None` for a browser's quota, for which the page has its own
-    /// words.
+    /// message.
     pub fn why_full(&self) -> Option<String> {
         match self {
             Store::Memory(memory) => Some(format!(
@@ -140,7 +144,8 @@ impl Store {
     pub fn expects_room(&self) -> bool {
         match self {
             Store::IndexedDb(db) => db.expects_room(),
-            // Looking costs next to nothing.
+            // These storages can check for free space at almost no cost, so it is always worth a
+            // try.
             _ => self.is_full(),
         }
     }

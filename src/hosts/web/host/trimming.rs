@@ -57,7 +57,7 @@ pub fn trim_logs(
 
 /// A call of `trim_logs` that has not finished.
 struct Call {
-    /// Those that are not done.
+    /// The trims that are not done yet.
     trims: Vec<Trim>,
     done: Function,
 }
@@ -69,12 +69,13 @@ pub struct PendingTrims {
 }
 
 impl PendingTrims {
-    /// Follows each input of the broker.
+    /// Continues the pending trims, and reports the calls that have finished. Call it after each
+    /// input of the broker.
     pub fn advance(&self, broker: &mut Broker, now: Instant) {
         self.calls.borrow_mut().retain_mut(|call| {
             tabmq_broker::trim_logs(broker, now, &mut call.trims);
             if call.trims.is_empty() {
-                // It only posts a message.
+                // The result is ignored, because `done` only posts a message.
                 let _ = call.done.call0(&JsValue::NULL);
             }
             !call.trims.is_empty()

@@ -28,8 +28,8 @@ const ENTRY_BYTES_MAX: usize = 8 << 10;
 /// The most bytes of all inline entries. Their bundle is then one row, and needs little room on a
 /// full disk.
 const BYTES_MAX: usize = 56 << 10;
-/// More than the entries of a bundle. A turn lacks its entry's number, so an opening goes on this
-/// far after the last row's.
+/// A turn does not store its entry's number. So an opening numbers the inline entries from this far
+/// after the last row's number, which is more than a bundle has entries.
 const NUMBERS_SKIPPED: i64 = 1000;
 
 /// The inline entries of this opening, oldest first.
@@ -87,7 +87,8 @@ impl InheritedEntries {
         })
     }
 
-    /// Puts them into the write-ahead log's store, once the requests have their results.
+    /// Puts the inherited entries into the write-ahead log's store, once the requests have their
+    /// results.
     pub fn put(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
         let cursor = self.last_row.result()?;
         let last = if cursor.is_null() {

@@ -19,7 +19,7 @@ struct Call {
 pub struct Pending(u64);
 
 impl Pending {
-    /// `name` is for users.
+    /// Registers a call. `name` is shown to users if the call stalls.
     pub fn begin(name: &'static str) -> Pending {
         CALLS.with_borrow_mut(|calls| {
             let number = calls.last().map_or(0, |last| last.number + 1);

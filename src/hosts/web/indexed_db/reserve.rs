@@ -36,7 +36,7 @@ extern "C" {
     #[wasm_bindgen(method, catch, js_name = releaseAny)]
     async fn release_any(this: &Reserve) -> Result<JsValue, JsValue>;
 
-    /// Gives false unless so many bytes of records fit beside the reserve.
+    /// Gives false unless this many bytes of records fit beside the reserve.
     #[wasm_bindgen(method, catch)]
     async fn admits(this: &Reserve, bytes: usize) -> Result<JsValue, JsValue>;
 
@@ -63,15 +63,15 @@ impl Reserve {
     /// space. `has_deleted` is true if rows may have been deleted since the last call.
     pub(super) async fn restore(&self, has_deleted: bool) -> Space {
         let space = self.space().await;
-        if space.is_full() && has_deleted && self.has_vacuumed().await {
+        if space.is_full() && has_deleted && self.try_vacuum().await {
             return self.space().await;
         }
         space
     }
 
-    /// The only call of the reserve that has no time limit: a write would wait for its transaction
-    /// in any case.
-    async fn has_vacuumed(&self) -> bool {
+    /// Frees the space of deleted rows, and returns false if that can't help. This is the only call
+    /// of the reserve without a time limit, because a write would wait for its transaction anyway.
+    async fn try_vacuum(&self) -> bool {
         let _pending = Pending::begin("IndexedDB write");
         self.vacuum().await == Ok(JsValue::TRUE)
     }

@@ -46,31 +46,32 @@ fn simple(
     counts: &SortedMap<TopicId, usize>,
     targets: &mut SortedMap<String, Target>,
 ) {
-    let mut turn = 0;
+    let mut first_member = 0;
     for (topic, count) in counts {
         let subscribers: Vec<&String> = members
             .iter()
             .filter(|(_, member)| member.topics.contains(topic))
             .map(|(id, _)| id)
             .collect();
-        let all: Vec<LogId> = places(*topic, *count).collect();
+        let all: Vec<LogId> = partitions_of(*topic, *count).collect();
         if subscribers.is_empty() || all.is_empty() {
             continue;
         }
+
         // Each topic begins with another member, so that topics of one partition do not all go to
         // the first.
         for at in 0..all.len().max(subscribers.len()) {
-            let id = subscribers.get((turn + at) % subscribers.len());
-            let place = all.get(at % all.len());
-            if let (Some(target), Some(place)) = (id.and_then(|id| targets.get_mut(*id)), place) {
-                target.insert(*place);
+            let id = subscribers.get((first_member + at) % subscribers.len());
+            let log = all.get(at % all.len());
+            if let (Some(target), Some(log)) = (id.and_then(|id| targets.get_mut(*id)), log) {
+                target.insert(*log);
             }
         }
-        turn += all.len();
+        first_member += all.len();
     }
 }
 
-fn places(topic_id: TopicId, count: usize) -> impl Iterator<Item = LogId> {
+fn partitions_of(topic_id: TopicId, count: usize) -> impl Iterator<Item = LogId> {
     (0..count as i32).map(move |index| LogId {
         topic_id,
         partition: index.into(),
@@ -78,22 +79,22 @@ fn places(topic_id: TopicId, count: usize) -> impl Iterator<Item = LogId> {
 }
 
 /// Gives each subscriber of a topic consecutive partitions, in the order of instance ids and then
-/// of member ids. Topics with as many partitions are divided in the same way, so that a member can
-/// join their records.
+/// of member ids. Topics with the same number of partitions are divided in the same way, so that a
+/// member can join their records.
 fn range(
     members: &SortedMap<String, Candidate>,
     counts: &SortedMap<TopicId, usize>,
     targets: &mut SortedMap<String, Target>,
 ) {
     let mut order: Vec<(&String, &Candidate)> = members.iter().collect();
-    let place = |(id, member): &(&String, &Candidate)| {
+    let sort_key = |(id, member): &(&String, &Candidate)| {
         (
             member.instance.is_none(),
             member.instance.clone(),
             (*id).clone(),
         )
     };
-    sort_short(&mut order, |a, b| place(a) < place(b));
+    sort_short(&mut order, |a, b| sort_key(a) < sort_key(b));
     for (topic, count) in counts {
         let subscribers: Vec<_> = order
             .iter()
@@ -103,11 +104,11 @@ fn range(
             0 => continue,
             subscribed => (count / subscribed, count % subscribed),
         };
-        let mut free = places(*topic, *count);
+        let mut unassigned = partitions_of(*topic, *count);
         for (at, (id, _)) in subscribers.into_iter().enumerate() {
             let quota = each + usize::from(at < extra);
             if let Some(target) = targets.get_mut(*id) {
-                target.extend(free.by_ref().take(quota));
+                target.extend(unassigned.by_ref().take(quota));
             }
         }
     }
@@ -120,25 +121,27 @@ fn uniform(
     counts: &SortedMap<TopicId, usize>,
     targets: &mut SortedMap<String, Target>,
 ) {
-    // Members count by their index.
+    // Here a member is identified by its index in `members`. Each starts with those of its previous
+    // partitions that still exist and that it still subscribes to.
     let mut owners: SortedMap<LogId, usize> = SortedMap::new();
     let mut loads = vec![0usize; members.len()];
-    let exists = |place: &LogId| {
-        let count = counts.get(&place.topic_id).copied().unwrap_or(0);
-        usize::try_from(place.partition.0).is_ok_and(|index| index < count)
+    let exists = |log: &LogId| {
+        let count = counts.get(&log.topic_id).copied().unwrap_or(0);
+        usize::try_from(log.partition.0).is_ok_and(|index| index < count)
     };
     for (id, member) in members.values().enumerate() {
-        for place in member
+        for log in member
             .before
             .iter()
-            .filter(|place| exists(place) && member.topics.contains(&place.topic_id))
+            .filter(|log| exists(log) && member.topics.contains(&log.topic_id))
         {
-            if !owners.contains_key(place) {
-                owners.insert(*place, id);
+            if !owners.contains_key(log) {
+                owners.insert(*log, id);
                 loads[id] += 1;
             }
         }
     }
+
     let subscribers = |topic: &TopicId| -> Vec<usize> {
         members
             .values()
@@ -147,39 +150,43 @@ fn uniform(
             .map(|(id, _)| id)
             .collect()
     };
-    // First the topics with the fewest subscribers, because their partitions have the least choice.
+    // The topics with the fewest subscribers come first, because their partitions have the least
+    // choice.
     let mut topics: Vec<_> = counts
         .iter()
         .map(|(topic, count)| (subscribers(topic), *topic, *count))
         .collect();
     topics.retain(|(subscribers, ..)| !subscribers.is_empty());
     sort_short(&mut topics, |a, b| (a.0.len(), a.1) < (b.0.len(), b.1));
+
     let mut unbalanced = true;
-    // Each round after the first moves a partition from a member to one that has at least two
-    // fewer.
+    // The first round assigns the partitions that have no owner. Every round also moves partitions
+    // to subscribers that have at least two fewer than the owner, until none can move.
     while unbalanced {
         unbalanced = false;
         for (subscribers, topic, count) in &topics {
-            for place in places(*topic, *count) {
-                let Some(least) = subscribers.iter().copied().min_by_key(|id| loads[*id]) else {
+            for log in partitions_of(*topic, *count) {
+                let Some(least_loaded) = subscribers.iter().copied().min_by_key(|id| loads[*id])
+                else {
                     continue;
                 };
-                let owner = owners.get(&place).copied();
-                if owner.is_some_and(|owner| loads[owner] <= loads[least] + 1) {
+                let owner = owners.get(&log).copied();
+                if owner.is_some_and(|owner| loads[owner] <= loads[least_loaded] + 1) {
                     continue;
                 }
                 unbalanced = true;
-                owners.insert(place, least);
-                loads[least] += 1;
+                owners.insert(log, least_loaded);
+                loads[least_loaded] += 1;
                 if let Some(owner) = owner {
                     loads[owner] -= 1;
                 }
             }
         }
     }
+
     let mut targets: Vec<&mut Target> = targets.values_mut().collect();
-    for (place, owner) in owners {
-        targets[owner].insert(place);
+    for (log, owner) in owners {
+        targets[owner].insert(log);
     }
 }
 
@@ -282,7 +289,7 @@ mod tests {
             for assignor in ASSIGNORS {
                 let targets = assign(assignor, &members, &counts);
                 for (topic, count) in &counts {
-                    for place in places(*topic, *count) {
+                    for place in partitions_of(*topic, *count) {
                         let owners = targets.iter().filter(|(_, target)| target.contains(&place));
                         let owners: Vec<_> = owners.map(|(id, _)| id).collect();
                         let wanted = members.values().any(|member| member.topics.contains(topic));

@@ -1,5 +1,5 @@
-//! Members of the classic protocol in a consumer group (KIP-848). JoinGroup, SyncGroup, Heartbeat
-//! and LeaveGroup mean for them:
+//! Members of the classic protocol in a consumer group (KIP-848). Their requests have these
+//! meanings:
 //!
 //! | request | in a consumer group |
 //! |---|---|
@@ -74,13 +74,13 @@ impl Shard {
                 let old = instance
                     .and_then(|instance| group.static_member(instance))?
                     .to_owned();
-                let changes = request.member_id.is_empty()
+                let becomes_classic = request.member_id.is_empty()
                     && group.is_classic_without(std::slice::from_ref(&old));
                 let is_classic = group
                     .members()
                     .get(&old)
                     .is_some_and(|member| member.classic.is_some());
-                (changes && !is_classic).then_some(old)
+                (becomes_classic && !is_classic).then_some(old)
             });
         if let Some(old) = replaced {
             // The last member of the consumer protocol comes back as a classic one.
@@ -96,20 +96,21 @@ impl Shard {
             );
             return self.join(turn, token, version, client, request);
         }
-        let asked = request.member_id.to_string();
-        match self.classic_joined(turn, version, client, request) {
+
+        let requested_id = request.member_id.to_string();
+        match self.try_classic_join(turn, version, client, request) {
             Err((error, id)) if error == ErrorCode::MemberIdRequired => {
                 turn.reply(token, join_error(&id, version, error));
             }
-            Err((error, _)) => turn.reply(token, join_error(&asked, version, error)),
+            Err((error, _)) => turn.reply(token, join_error(&requested_id, version, error)),
             Ok(response) => turn.then(move |_, turn, written| {
-                let failed = |error| join_error(&asked, version, append_error(error));
+                let failed = |error| join_error(&requested_id, version, append_error(error));
                 turn.reply(token, written.map_or_else(failed, |()| response));
             }),
         }
     }
 
-    fn classic_joined(
+    fn try_classic_join(
         &mut self,
         turn: &mut ShardTurn<'_>,
         version: i16,
@@ -121,6 +122,7 @@ impl Shard {
         if !turn.shared.settings.migrates {
             return refused(ErrorCode::InconsistentGroupProtocol, "");
         }
+
         let is_new = request.member_id.is_empty();
         let id = if is_new {
             turn.shared.rng.uuid().to_string()
@@ -128,12 +130,13 @@ impl Shard {
             request.member_id.to_string()
         };
         let instance = request.group_instance_id.as_deref();
-        let known = instance
+        let previous_id = instance
             .and_then(|instance| draft.group.static_member(instance))
             .map(str::to_owned);
-        if known.is_none() {
+        if previous_id.is_none() {
             draft.check_room(turn.shared, &id)?;
         }
+
         let supported = |group: &ConsumerGroup, name: &str| {
             let others = group
                 .members()
@@ -159,12 +162,14 @@ impl Shard {
         else {
             return refused(ErrorCode::InconsistentGroupProtocol, "");
         };
-        match (instance, known) {
+
+        match (instance, previous_id) {
             (None, _) if is_new && version >= 4 => return refused(ErrorCode::MemberIdRequired, id),
             (Some(instance), _) if !is_new => draft.check_static(&id, instance)?,
             (Some(_), Some(old)) => draft.rename(&old, &id),
             _ => {}
         }
+
         let owned = turn.shared.places(&decode_owned(&first.metadata));
         let protocol = first.name.clone();
         let rebalance_timeout_ms = match version {
@@ -189,9 +194,11 @@ impl Shard {
                     .collect(),
             }),
         };
+
         let resubscribed = draft.subscribe(&id, subscriber);
         draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, Some(&owned), resubscribed);
+
         let response = JoinGroupResponse::default()
             .with_member_id(wire(&id))
             .with_generation_id(draft.group.current(&id).epoch)
@@ -207,6 +214,7 @@ impl Shard {
                 id
             ),
         );
+
         turn.cancel_timer(&Timer::member(&name, &id, Wait::Rejoin));
         turn.set_timer(
             Timer::member(&name, &id, Wait::Session),
@@ -236,6 +244,7 @@ impl Shard {
             Ok(found) => found,
             Err(error) => return sync_error(error),
         };
+
         let protocol = classic.protocols.first().map(|(name, _)| name.as_str());
         if request
             .protocol_type
@@ -248,6 +257,7 @@ impl Shard {
         {
             return sync_error(ErrorCode::InconsistentGroupProtocol);
         }
+
         if group.target_epoch().epoch > current.epoch && current.state != MemberState::Revoking {
             turn.start_timer(
                 Timer::member(name, id, Wait::Rejoin),
@@ -255,6 +265,7 @@ impl Shard {
             );
             return sync_error(ErrorCode::RebalanceInProgress);
         }
+
         turn.cancel_timer(&Timer::member(name, id, Wait::Sync));
         turn.set_timer(
             Timer::member(name, id, Wait::Session),
@@ -283,6 +294,7 @@ impl Shard {
             Timer::member(name, id, Wait::Session),
             duration(classic.session_timeout_ms),
         );
+
         let is_free = |place| current.assigned.contains_key(place) || !group.is_owned(*place);
         // Without members of the new protocol, only a JoinGroup computes the next target
         // assignment.
@@ -295,13 +307,13 @@ impl Shard {
         } else {
             group.target_epoch().epoch
         };
-        let rejoins = match current.state {
+        let must_rejoin = match current.state {
             _ if current.epoch < epoch => true,
             MemberState::Revoking => true,
             MemberState::Waiting => group.target(id).iter().all(is_free),
             MemberState::Stable => false,
         };
-        if !rejoins {
+        if !must_rejoin {
             return Ok(());
         }
         turn.start_timer(
@@ -318,8 +330,8 @@ impl Shard {
         draft: Draft,
         leaving: &[MemberIdentity],
     ) -> Vec<MemberResponse> {
-        let mut gone = SortedSet::new();
-        let answers = leaving.iter().map(|identity| {
+        let mut removed = SortedSet::new();
+        let responses = leaving.iter().map(|identity| {
             let id = identity.member_id.as_str();
             let found = match identity.group_instance_id.as_deref() {
                 None => draft.check_member(id).map(|()| id.to_owned()),
@@ -329,15 +341,16 @@ impl Shard {
                 },
             };
             let error = found.as_ref().err().map(|(error, _)| *error);
-            gone.extend(found.ok());
+            removed.extend(found.ok());
             leave_result(identity, error)
         });
-        let answers = answers.collect();
-        if !gone.is_empty() {
-            let gone: Vec<String> = gone.into_iter().collect();
-            let reason = coded!("left", "{id} left", id = gone.join(", "));
-            self.remove_members(turn, draft, gone, reason);
+        let responses = responses.collect();
+
+        if !removed.is_empty() {
+            let removed: Vec<String> = removed.into_iter().collect();
+            let reason = coded!("left", "{id} left", id = removed.join(", "));
+            self.remove_members(turn, draft, removed, reason);
         }
-        answers
+        responses
     }
 }

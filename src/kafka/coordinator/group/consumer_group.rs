@@ -1,6 +1,6 @@
-//! A consumer group of KIP-848 or a share group of KIP-932, as its records define it. Nothing about
-//! it is only in memory but its timers. In a share group several members may have a partition, so a
-//! member gets its target at once.
+//! A consumer group of KIP-848 or a share group of KIP-932, as its records define it. All of its
+//! state is in the log, except its timers. In a share group several members may have a partition,
+//! so a member gets its target at once.
 //!
 //! Three epochs say how far a change has come:
 //!
@@ -90,7 +90,8 @@ pub struct Subscriber {
     pub client_host: String,
     /// The topics it subscribes to.
     pub topics: SortedSet<TopicName>,
-    /// It also subscribes to all topics that match this regular expression. Empty is none.
+    /// The member also subscribes to all topics that match this regular expression. An empty one
+    /// counts as none.
     pub pattern: Option<String>,
     /// The member has this long to give up partitions, in ms.
     pub rebalance_timeout_ms: i32,
@@ -109,7 +110,7 @@ pub struct ClassicClient {
     pub protocols: Vec<(String, Bytes)>,
 }
 
-/// How far a member is. Numbered as in Kafka.
+/// A member's progress toward its target assignment. The numbers are Kafka's.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum MemberState {
     /// It has all partitions of its target that were free.
@@ -140,7 +141,7 @@ pub struct Current {
     pub epoch: i32,
     /// The epoch before. A member that did not get the last response still sends it.
     pub previous_epoch: i32,
-    /// How far the member is.
+    /// The member's progress toward its target assignment.
     pub state: MemberState,
     /// The partitions it may read.
     pub assigned: Owned,
@@ -232,7 +233,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// What its members do.
+    /// Whether this is a consumer group or a share group.
     pub fn kind(&self) -> GroupKind {
         self.kind
     }
@@ -350,26 +351,26 @@ impl ConsumerGroup {
     }
 
     /// True if a member may read the partition, or has not given it up yet.
-    pub fn is_owned(&self, place: LogId) -> bool {
+    pub fn is_owned(&self, log: LogId) -> bool {
         self.current
             .values()
-            .any(|one| one.assigned.contains_key(&place) || one.revoking.contains_key(&place))
+            .any(|one| one.assigned.contains_key(&log) || one.revoking.contains_key(&log))
     }
 
     /// Kafka's name of the group's state.
     pub fn state(&self) -> &'static str {
-        let assigned = self.target_epoch().epoch;
-        let done = |id: &String| {
+        let assignment_epoch = self.target_epoch().epoch;
+        let is_reconciled = |id: &String| {
             let current = self.current(id);
-            current.state == MemberState::Stable && current.epoch == assigned
+            current.state == MemberState::Stable && current.epoch == assignment_epoch
         };
         if self.subscribers.is_empty() {
             "Empty"
         } else if self.kind == GroupKind::Share {
             "Stable"
-        } else if self.epoch().epoch > assigned {
+        } else if self.epoch().epoch > assignment_epoch {
             "Assigning"
-        } else if self.subscribers.keys().all(done) {
+        } else if self.subscribers.keys().all(is_reconciled) {
             "Stable"
         } else {
             "Reconciling"
@@ -428,7 +429,7 @@ impl ConsumerGroup {
             .map(|(name, _)| name)
     }
 
-    /// True if all members but `except` use the classic protocol.
+    /// True if there are members besides `except`, and all of them use the classic protocol.
     pub fn is_classic_without(&self, except: &[String]) -> bool {
         let mut rest = self
             .subscribers
@@ -442,14 +443,14 @@ impl ConsumerGroup {
 /// Hashes the topics that exist: their names, ids and numbers of partitions (FNV-1a). 0 without
 /// topics.
 pub fn hash_of(topics: &SortedSet<TopicName>, known: &SortedMap<TopicName, KnownTopic>) -> i64 {
-    let found: Vec<_> = topics
+    let existing: Vec<_> = topics
         .iter()
         .filter_map(|name| Some((name, known.get(name)?)))
         .collect();
-    if found.is_empty() {
+    if existing.is_empty() {
         return 0;
     }
-    let bytes = found.into_iter().flat_map(|(name, topic)| {
+    let bytes = existing.into_iter().flat_map(|(name, topic)| {
         let count = (topic.partitions as u64).to_be_bytes();
         [
             name.as_str().as_bytes(),
@@ -469,8 +470,8 @@ pub fn next_share(group: &ConsumerGroup, member: &str, topics: &SortedSet<TopicI
     let current = group.current(member);
     let epoch = group.target_epoch().epoch;
     let mut target = group.target(member);
-    target.retain(|place| topics.contains(&place.topic_id));
-    let assigned = target.iter().map(|place| (*place, epoch)).collect();
+    target.retain(|log| topics.contains(&log.topic_id));
+    let assigned = target.iter().map(|log| (*log, epoch)).collect();
     let previous_epoch = if epoch == current.epoch {
         current.previous_epoch
     } else {
@@ -497,37 +498,40 @@ pub fn next_assignment(
     resubscribed: bool,
 ) -> Current {
     let current = group.current(member);
-    let still_has = |places: &Owned| match owned {
-        Some(owned) => owned.iter().any(|place| places.contains_key(place)),
-        None => !places.is_empty(),
+    let still_has = |partitions: &Owned| match owned {
+        Some(owned) => owned.iter().any(|log| partitions.contains_key(log)),
+        None => !partitions.is_empty(),
     };
-    let waits = match current.state {
+    let stays_in_state = match current.state {
         MemberState::Stable => current.epoch == group.target_epoch().epoch,
         MemberState::Revoking => still_has(&current.revoking),
         MemberState::Waiting => false,
     };
-    if !waits {
+
+    if !stays_in_state {
         return toward_target(group, member, current, topics, still_has);
     }
+
     if !resubscribed
         || current
             .assigned
             .keys()
-            .all(|place| topics.contains(&place.topic_id))
+            .all(|log| topics.contains(&log.topic_id))
     {
         return current;
     }
-    // The member has left topics. It gives up their partitions, even before a new target is
-    // computed.
+    // The member has unsubscribed from topics. It gives up their partitions, even before a new
+    // target is computed.
     let mut assigned = Owned::new();
+
     let mut revoking = current.revoking.clone();
-    for (place, epoch) in &current.assigned {
-        let list = if topics.contains(&place.topic_id) {
+    for (log, epoch) in &current.assigned {
+        let list = if topics.contains(&log.topic_id) {
             &mut assigned
         } else {
             &mut revoking
         };
-        list.insert(*place, *epoch);
+        list.insert(*log, *epoch);
     }
     match still_has(&revoking) {
         true => Current {
@@ -552,17 +556,18 @@ fn toward_target(
 ) -> Current {
     let epoch = group.target_epoch().epoch;
     let mut target = group.target(member);
-    target.retain(|place| topics.contains(&place.topic_id));
+    target.retain(|log| topics.contains(&log.topic_id));
     let mut assigned = Owned::new();
     let mut revoked = Owned::new();
-    for (place, since) in &current.assigned {
-        let list = if target.contains(place) {
+    for (log, since) in &current.assigned {
+        let list = if target.contains(log) {
             &mut assigned
         } else {
             &mut revoked
         };
-        list.insert(*place, *since);
+        list.insert(*log, *since);
     }
+
     if still_has(&revoked) {
         return Current {
             state: MemberState::Revoking,
@@ -571,17 +576,18 @@ fn toward_target(
             ..current
         };
     }
+
     let mut state = MemberState::Stable;
-    for place in target
+    for log in target
         .iter()
-        .filter(|place| !current.assigned.contains_key(place))
+        .filter(|log| !current.assigned.contains_key(log))
     {
-        // What this member has just given up is free.
-        let is_owned = group.is_owned(*place) && !mutated(Mutation::AssignBeforeRevoked);
-        if is_owned && !current.revoking.contains_key(place) {
+        // A partition that only this member was revoking is free, because it has just given it up.
+        let is_owned = group.is_owned(*log) && !mutated(Mutation::AssignBeforeRevoked);
+        if is_owned && !current.revoking.contains_key(log) {
             state = MemberState::Waiting;
         } else {
-            assigned.insert(*place, epoch);
+            assigned.insert(*log, epoch);
         }
     }
     let previous_epoch = if epoch == current.epoch {
@@ -598,19 +604,20 @@ fn toward_target(
     }
 }
 
-/// Partitions by topic.
+/// Groups partitions by topic.
 pub fn by_topic<'a>(places: impl IntoIterator<Item = &'a LogId>) -> SortedMap<TopicId, Vec<i32>> {
     let mut topics: SortedMap<TopicId, Vec<i32>> = SortedMap::new();
-    for place in places {
+    for log in places {
         topics
-            .entry(place.topic_id)
+            .entry(log.topic_id)
             .or_default()
-            .push(place.partition.0);
+            .push(log.partition.0);
     }
     topics
 }
 
-/// The partitions in lists by topic.
+/// Flattens a message's lists of partitions by topic. `parts` returns an entry's topic id and
+/// partition numbers.
 pub fn places<T>(topics: Vec<T>, parts: impl Fn(T) -> (uuid::Uuid, Vec<i32>)) -> SortedSet<LogId> {
     let mut places = SortedSet::new();
     for (topic, partitions) in topics.into_iter().map(parts) {

@@ -1,8 +1,8 @@
 //! The names of groups that were deleted, so that their former members are told to join again.
 //!
 //! Kafka answers such a member with GROUP_ID_NOT_FOUND, which is fatal in Java's client and in
-//! librdkafka. It seldom has to, because only an empty group can be deleted. But `reset` removes
-//! the members of a running app first.
+//! librdkafka. That is rare in Kafka, because only an empty group can be deleted. But `reset`
+//! removes the members of a running app first.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,8 @@ use super::schema::GroupRecord;
 /// The most names that a partition remembers.
 const NAMES_MAX: usize = 1000;
 
-/// It follows the log's tombstones, so the next coordinator knows the same names.
+/// The names of recently deleted groups. They come from the log's tombstones, so the next
+/// coordinator knows the same names.
 #[derive(Debug, Clone, Default)]
 pub(super) struct DeletedGroups {
     /// Oldest first.
@@ -39,7 +40,7 @@ impl DeletedGroups {
         self.names.push_back(record.group().to_owned());
     }
 
-    /// Also true if another group has the name by now.
+    /// True if a group of this name was deleted, even if a new group has the name by now.
     pub fn contains(&self, group: &str) -> bool {
         self.names.iter().any(|name| name == group)
     }

@@ -80,21 +80,23 @@ impl GroupCoordinator {
                 .fx
                 .reply(token, ListGroupsResponse::default().with_error_code(error));
         }
+
         let [states, types] = [request.states_filter, request.types_filter].map(|filter| {
             filter
                 .iter()
                 .map(|one| one.to_ascii_lowercase())
                 .collect::<SortedSet<String>>()
         });
-        let wanted = |filter: &SortedSet<String>, value: &str| {
+        let passes = |filter: &SortedSet<String>, value: &str| {
             filter.is_empty() || filter.contains(&value.to_ascii_lowercase())
         };
+
         let mut groups = Vec::new();
         for partition in partitions {
             self.read(partition, |shard, _| {
                 for (name, written) in shard.hard.groups() {
                     let (kind, state, protocol_type) = match (written, shard.groups.get(name)) {
-                        // Their protocol types are Kafka's names of their kinds, too.
+                        // The protocol type of a consumer or share group is the name of its kind.
                         (StoredGroup::Consumer(group), _) => {
                             (group.kind().name(), group.state(), group.kind().name())
                         }
@@ -105,7 +107,7 @@ impl GroupCoordinator {
                         ),
                         (_, None) => continue,
                     };
-                    if wanted(&states, state) && wanted(&types, kind) {
+                    if passes(&states, state) && passes(&types, kind) {
                         let listed = ListedGroup::default()
                             .with_group_id(wire(name).into())
                             .with_protocol_type(wire(protocol_type))
@@ -129,7 +131,7 @@ impl GroupCoordinator {
         let mut results = Vec::new();
         let mut by_partition: SortedMap<PartitionIndex, Vec<usize>> = SortedMap::new();
         for (slot, name) in request.groups_names.iter().enumerate() {
-            let placed = self.partition_of(name).and_then(|partition| {
+            let deletable = self.partition_of(name).and_then(|partition| {
                 let shard = self.shard(partition).ok_or(ErrorCode::NotCoordinator)?;
                 let is_empty = match (
                     shard.groups.get(name.as_str()),
@@ -145,16 +147,18 @@ impl GroupCoordinator {
                     Err(ErrorCode::NonEmptyGroup)
                 }
             });
-            results.push(deleted(name, placed.err()));
-            if let Ok(partition) = placed {
+            results.push(deleted(name, deletable.err()));
+            if let Ok(partition) = deletable {
                 by_partition.entry(partition).or_default().push(slot);
             }
         }
+
         if by_partition.is_empty() {
             return turn
                 .fx
                 .reply(token, DeleteGroupsResponse::default().with_results(results));
         }
+
         self.shared.partial_responses.insert(
             token,
             PartialResponse::Delete {
@@ -203,6 +207,7 @@ impl GroupCoordinator {
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };
+
             let committed = self.read(partition, |shard, _| {
                 (
                     shard.hard.consumer_group(name).cloned(),
@@ -235,7 +240,7 @@ impl Shared {
         described: consumer_group_describe_response::DescribedGroup,
         group: &ConsumerGroup,
     ) -> consumer_group_describe_response::DescribedGroup {
-        // Without the topics that have been deleted.
+        // An assignment is described without the topics that have been deleted.
         let assignment = |places: Vec<LogId>| {
             let topics = by_topic(&places)
                 .into_iter()
@@ -247,6 +252,7 @@ impl Shared {
                 });
             Assignment::default().with_topic_partitions(topics.collect())
         };
+
         let members = group.members().iter().map(|(id, member)| {
             let current = group.current(id);
             Member::default()
@@ -305,6 +311,7 @@ impl Shard {
             for (topic, partition) in self.hard.pending_of(name) {
                 records.push(tombstone(name, topic, partition));
             }
+
             if let Some(mut group) = classic {
                 group.dissolve(turn, ErrorCode::GroupIdNotFound);
                 records.push(GroupRecord::Group {
@@ -317,6 +324,7 @@ impl Shard {
                 group.announce_as(turn, name, "Dead", coded!("deleted", "deleted"));
             }
         }
+
         turn.write(records);
         turn.then(move |_, turn, written| {
             turn.shared.add_delete_part(
@@ -341,6 +349,7 @@ fn describe(version: i16, name: &GroupId, group: Option<&ClassicGroup>) -> Descr
             _ => described,
         };
     };
+
     let protocol = group
         .protocol
         .as_deref()

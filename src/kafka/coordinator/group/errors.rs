@@ -8,7 +8,8 @@ use super::Settings;
 
 /// The most protocols (assignors) of a member. Each is compared with those of all other members.
 const PROTOCOLS_MAX: usize = 100;
-/// The record of each offset repeats the group id. The most bytes of these copies in one commit.
+/// The most bytes that copies of the group id may take in one commit. The record of each offset
+/// repeats the id.
 const GROUP_ID_COPIES_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The group that a request is for. `None` for requests that can name several.
@@ -75,7 +76,8 @@ pub(super) fn unservable(
             let texts = names
                 .chain([&join.protocol_type])
                 .chain(&join.group_instance_id);
-            // A member id is the instance id and 37 more characters.
+            // The limit leaves room for a member id, which is the instance id and 37 more
+            // characters.
             let fit = texts
                 .into_iter()
                 .all(|text| fits_schema(text) && text.len() < 30_000);
@@ -102,8 +104,8 @@ pub(super) fn unservable(
     }
 }
 
-/// The error that a client gets when a write has failed. At these errors clients look for the
-/// coordinator again, or retry.
+/// The error that a client gets when a write has failed. The log's errors are mapped to ones that
+/// make clients retry, or look for the coordinator again.
 pub(super) fn append_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::UnknownTopicOrPartition

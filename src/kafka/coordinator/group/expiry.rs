@@ -19,36 +19,38 @@ impl Shard {
             Timer::Expiry,
             turn.shared.settings.offsets_retention_check_interval,
         );
+
         let retention = turn.shared.settings.offsets_retention;
         let now = turn.date().as_timestamp();
         let mut records = Vec::new();
-        let mut gone = Vec::new();
+        let mut dead_groups = Vec::new();
         for (name, group) in &self.groups {
-            let mut all = true;
+            let mut all_expired = true;
             let subscribed = group.subscribed_topics();
             for (topic, partitions) in self.hard.offsets_of(name).into_iter().flatten() {
-                let unused = match &subscribed {
+                let is_unsubscribed = match &subscribed {
                     Some(topics) => !topics.contains(topic.as_str()),
                     None => !group.is_consumer_group(),
                 };
                 for (partition, value) in partitions {
                     let pending = self.hard.is_pending(name, topic, *partition);
-                    if unused && !pending && expired(group, value, now, retention) {
+                    if is_unsubscribed && !pending && expired(group, value, now, retention) {
                         records.push(tombstone(name, topic, *partition));
                     } else {
-                        all = false;
+                        all_expired = false;
                     }
                 }
             }
-            if all
+            if all_expired
                 && !self.hard.has_pending(name)
                 && group.state() == State::Empty
                 && group.pending_join.is_empty()
             {
-                gone.push(name.clone());
+                dead_groups.push(name.clone());
             }
         }
-        for name in gone {
+
+        for name in dead_groups {
             records.push(GroupRecord::Group {
                 group: name.clone(),
                 value: None,
@@ -61,13 +63,15 @@ impl Shard {
                 );
             }
         }
+
         self.expire_consumer_groups(turn, &mut records);
         if !records.is_empty() {
             turn.write(records);
         }
     }
 
-    /// The same for consumer groups, whose offsets expire a time after their commit.
+    /// Adds the tombstones for groups of KIP-848. Their offsets expire when the retention time has
+    /// passed since the commit, unless a member subscribes to the topic.
     fn expire_consumer_groups(&self, turn: &mut ShardTurn<'_>, records: &mut Vec<GroupRecord>) {
         let now = turn.date().as_timestamp();
         let retention = turn.shared.settings.offsets_retention.as_millis() as i64;
@@ -79,7 +83,7 @@ impl Shard {
             else {
                 continue;
             };
-            let mut all = true;
+            let mut all_expired = true;
             let subscribed = group.topics();
             for (topic, partitions) in self.hard.offsets_of(name).into_iter().flatten() {
                 for (partition, value) in partitions {
@@ -90,11 +94,12 @@ impl Shard {
                     {
                         records.push(tombstone(name, topic, *partition));
                     } else {
-                        all = false;
+                        all_expired = false;
                     }
                 }
             }
-            if all && group.members().is_empty() && !self.hard.has_pending(name) {
+
+            if all_expired && group.members().is_empty() && !self.hard.has_pending(name) {
                 records.extend(deletion(name, group));
                 group.announce_as(
                     turn,

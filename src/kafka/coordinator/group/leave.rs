@@ -85,14 +85,18 @@ pub fn remove_member(
     });
 }
 
-/// The reason of the rebalance after members have left: each with the reason that it gave.
-fn left(gone: &[(String, &str)]) -> Coded {
+/// The reason for the rebalance after members have left. It names each member, with the reason that
+/// the member gave.
+fn left(departed: &[(String, &str)]) -> Coded {
     let left = |id: &str, why| coded!("left", "{id} left", id).noting(why);
-    let sentences: Vec<String> = gone.iter().map(|(id, why)| left(id, why).text).collect();
-    let ids: Vec<&str> = gone.iter().map(|(id, _)| id.as_str()).collect();
+    let sentences: Vec<String> = departed
+        .iter()
+        .map(|(id, why)| left(id, why).text)
+        .collect();
+    let ids: Vec<&str> = departed.iter().map(|(id, _)| id.as_str()).collect();
     Coded {
         text: sentences.join("; "),
-        ..left(&ids.join(", "), gone[0].1)
+        ..left(&ids.join(", "), departed[0].1)
     }
 }
 
@@ -102,21 +106,21 @@ impl ClassicGroup {
         turn: &mut ShardTurn<'_>,
         leaving: &[MemberIdentity],
     ) -> Vec<MemberResponse> {
-        let mut gone = Vec::new();
+        let mut departed = Vec::new();
         let mut responses = Vec::new();
         for identity in leaving {
             let left = self.member_leaving(identity);
             if let Ok(id) = &left {
                 self.remove_waiting(turn, id);
-                gone.push((id.clone(), identity.reason.as_deref().unwrap_or_default()));
+                departed.push((id.clone(), identity.reason.as_deref().unwrap_or_default()));
             }
             responses.push(leave_result(identity, left.err()));
         }
 
-        if !gone.is_empty() {
+        if !departed.is_empty() {
             match self.state() {
                 State::Stable | State::CompletingRebalance => {
-                    self.rebalance_or_complete_join(turn, left(&gone));
+                    self.rebalance_or_complete_join(turn, left(&departed));
                 }
                 State::PreparingRebalance => self.complete_join_if_all_joined(turn),
                 State::Empty => {}

@@ -1,4 +1,4 @@
-//! A live group changes its type, while its members go on (KIP-848, "Online Migration").
+//! Changes the type of a group while its members keep running (KIP-848, "Online Migration").
 //!
 //! A classic group becomes a consumer group when a member joins with ConsumerGroupHeartbeat. It
 //! becomes a classic group again when the last such member has left.
@@ -26,7 +26,7 @@ use super::schema::{GroupRecord, GroupValue, MemberValue, deletion};
 use super::shard::Shard;
 use super::{ShardTurn, Shared};
 
-/// A classic group as a consumer group. Its epoch begins with the generation.
+/// Converts a classic group into a consumer group, whose first epoch is the classic generation.
 pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<Draft, Refusal> {
     let name = classic.id();
     let mut draft = Draft::new(name, Rc::default());
@@ -34,15 +34,18 @@ pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<D
         group: name.to_owned(),
         value: None,
     });
+
     let epoch = classic.generation.0;
     if classic.size() == 0 {
-        // No epoch means two assignments.
+        // Even an empty group continues from its generation, so that no epoch stands for two
+        // different assignments.
         draft.change(GroupChange::Epoch(Some(Epoch {
             epoch,
             topics_hash: 0,
         })));
         return Ok(draft);
     }
+
     let cannot = |reason: &str| {
         let message =
             format!("Cannot upgrade classic group {name} to consumer group because {reason}.");
@@ -57,6 +60,7 @@ pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<D
     if classic.size() > turn.shared.settings.consumer_group_size_max {
         return cannot("the group size exceeds the consumer group maximum size");
     }
+
     let mut assignments = Vec::new();
     for member in classic.members() {
         let protocols = member
@@ -81,6 +85,7 @@ pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<D
                  assignor before re-attempting the upgrade",
             );
         }
+
         let subscriber = Subscriber {
             instance: member.instance.clone(),
             rack: None,
@@ -98,7 +103,9 @@ pub(super) fn upgraded(turn: &ShardTurn<'_>, classic: &ClassicGroup) -> Result<D
         draft.change(GroupChange::Subscriber(member.id.clone(), Some(subscriber)));
         assignments.push((member.id.clone(), turn.shared.places(&assigned)));
     }
-    // The members have reached the generation, with the assignment of their leader.
+
+    // Every member starts as stable in this epoch, with the assignment that the classic leader gave
+    // it.
     let topics_hash = turn
         .shared
         .topics
@@ -163,8 +170,8 @@ impl Shared {
 }
 
 impl Shard {
-    /// Makes a group classic whose members are all classic once `leaving` have left. Then they
-    /// rebalance.
+    /// Converts a consumer group back into a classic group, which then rebalances. All members
+    /// except those in `leaving` must use the classic protocol.
     pub(super) fn downgrade(
         &mut self,
         turn: &mut ShardTurn<'_>,
@@ -178,6 +185,7 @@ impl Shard {
             mut records,
         } = draft;
         records.extend(deletion(&name, &group));
+
         let staying = || {
             group
                 .members()
@@ -198,6 +206,7 @@ impl Shard {
                 .map(|(name, _)| name)
                 .find(shared)
         });
+
         let members = staying().map(|(id, member)| {
             let metadata = protocols(member)
                 .into_iter()
@@ -224,14 +233,15 @@ impl Shard {
             state_timestamp: Some(turn.date().as_timestamp()),
             members: members.collect(),
         };
+
         let mut classic = ClassicGroup::written(name.clone(), Some(&value));
         for member in classic.members_mut() {
-            let told = group
+            let supported_protocols = group
                 .members()
                 .get(&member.id)
                 .map(protocols)
                 .unwrap_or_default();
-            member.protocols = told
+            member.protocols = supported_protocols
                 .into_iter()
                 .map(|(name, metadata)| Protocol { name, metadata })
                 .collect();
@@ -240,6 +250,7 @@ impl Shard {
             group: name.clone(),
             value: Some(value),
         });
+
         turn.write(records);
         classic.restored(turn, reason);
         self.groups.insert(name, classic);

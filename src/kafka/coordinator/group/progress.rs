@@ -95,7 +95,8 @@ pub fn group_progress(
         add_new_matches(member, &mut groups.shared);
     }
 
-    // A commit that is still being written may be undone.
+    // Offsets are read from the committed state, because a commit that is still being written may
+    // be undone.
     groups.read(partition, |shard, shared| {
         all.iter_mut()
             .for_each(|group| add_commits(group, shard, shared))
@@ -172,8 +173,8 @@ fn modern(name: &str, group: &ConsumerGroup, shared: &Shared) -> GroupProgress {
     progress
 }
 
-/// A group learns of a new topic that matches a member's pattern only at that member's next
-/// heartbeat.
+/// Adds the topics that match the member's pattern now. The group itself learns of a new matching
+/// topic only at that member's next heartbeat.
 fn add_new_matches(member: &mut Member, shared: &mut Shared) {
     if let Some(pattern) = &member.pattern
         && let Ok(matches) = shared.matching_topics(pattern)

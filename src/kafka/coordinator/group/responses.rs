@@ -27,7 +27,7 @@ pub(super) fn wire(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// The response to `request` with `error` in every place where the version has an error code.
+/// The response to `request` with `error` in every error code field that the version has.
 pub(super) fn error_response(request: &GroupRequest, version: i16, error: ErrorCode) -> Response {
     match request {
         // Loading is no reason for a member to act, so its heartbeat succeeds, as in Kafka.
@@ -69,8 +69,8 @@ pub(super) fn leave_result(identity: &MemberIdentity, error: Option<ErrorCode>) 
         .with_error_code(error.map_or(0, |error| error.code()))
 }
 
-/// Adapts a LeaveGroup response to its version. Before 3 there is one member, and its error is that
-/// of the response.
+/// Adapts a LeaveGroup response to its version. Before version 3 a request has one member, whose
+/// error becomes the response's.
 pub(super) fn for_leave_version(
     mut response: LeaveGroupResponse,
     version: i16,

@@ -15,7 +15,8 @@
 //! | 10 to 14 | as 5, 3, 6, 7 and 8 | 0 | the same of a share group (KIP-932) |
 //! | 15 | group | 0 | the topics of a share group (`share_topics`) |
 //!
-//! This code writes these versions, as Kafka does, and reads all. A null value is a tombstone.
+//! This code writes the versions in the table, as Kafka does, and reads all versions. A null value
+//! is a tombstone.
 
 use bytes::Bytes;
 
@@ -70,7 +71,7 @@ pub enum GroupRecord {
     Consumer {
         /// The group.
         group: String,
-        /// Which of the two it is.
+        /// Whether it is a consumer group or a share group.
         kind: GroupKind,
         /// The part of the group that changes.
         change: GroupChange,
@@ -110,7 +111,8 @@ pub struct OffsetValue {
     pub commit_timestamp: i64,
     /// Time of expiry, in ms since the Unix epoch, if the commit set one (OffsetCommit 2-4).
     pub expire_timestamp: Option<i64>,
-    /// The offset does not apply to a later topic of the same name. `None` below version 4.
+    /// The topic's id, so that the offset does not apply to a later topic of the same name. `None`
+    /// below version 4.
     pub topic_id: Option<TopicId>,
 }
 
@@ -281,14 +283,17 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// Reads a value that may be a tombstone. The outer `None` if it is malformed.
+/// Reads a value that may be a tombstone. Returns `Some(None)` for a tombstone, and `None` if the
+/// value is malformed.
 fn read<M: tabmq_protocol::Message, T>(
     value: Option<&Bytes>,
-    newest: i16,
+    newest_version: i16,
     decode: impl FnOnce(M) -> T,
 ) -> Option<Option<T>> {
     match value {
-        Some(value) => decode_numbered(value.clone(), newest).map(|value| Some(decode(value))),
+        Some(value) => {
+            decode_numbered(value.clone(), newest_version).map(|value| Some(decode(value)))
+        }
         None => Some(None),
     }
 }
@@ -386,20 +391,20 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
                 .with_part(text(part)),
         )
     };
-    let shares = kind == GroupKind::Share;
+    let is_share = kind == GroupKind::Share;
     match change {
-        GroupChange::Epoch(value) if shares => {
+        GroupChange::Epoch(value) if is_share => {
             let value = value.as_ref().map(|value| {
                 let message = ShareGroupMetadataValue::default().with_epoch(value.epoch);
                 encode_numbered(0, message.with_metadata_hash(value.topics_hash))
             });
             (group_key(11, group), value)
         }
-        GroupChange::Subscriber(member, value) if shares => (
+        GroupChange::Subscriber(member, value) if is_share => (
             part(10, member),
             value.as_ref().map(encode_share_subscriber),
         ),
-        GroupChange::Current(member, value) if shares => {
+        GroupChange::Current(member, value) if is_share => {
             (part(14, member), value.as_ref().map(encode_share_current))
         }
         GroupChange::Epoch(value) => {
@@ -416,13 +421,13 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
                     .with_assignment_timestamp(value.computed_at);
                 encode_numbered(0, message)
             });
-            (group_key(if shares { 12 } else { 6 }, group), value)
+            (group_key(if is_share { 12 } else { 6 }, group), value)
         }
         GroupChange::Subscriber(member, value) => {
             (part(5, member), value.as_ref().map(encode_subscriber))
         }
         GroupChange::Target(member, value) => (
-            part(if shares { 13 } else { 7 }, member),
+            part(if is_share { 13 } else { 7 }, member),
             value.as_ref().map(encode_target),
         ),
         GroupChange::Current(member, value) => {
@@ -570,7 +575,7 @@ fn decode_share_current(value: ShareGroupCurrentMemberAssignmentValue) -> Curren
         epoch,
         previous_epoch: value.previous_member_epoch,
         state: MemberState::of(value.state),
-        assigned: assigned.iter().map(|place| (*place, epoch)).collect(),
+        assigned: assigned.iter().map(|log| (*log, epoch)).collect(),
         revoking: Owned::new(),
     }
 }
@@ -604,9 +609,9 @@ fn encode_current(value: &Current) -> Bytes {
 
 fn encode_owned(owned: &Owned) -> Vec<TopicPartitions> {
     let mut topics: SortedMap<TopicId, (Vec<i32>, Vec<i32>)> = SortedMap::new();
-    for (place, epoch) in owned {
-        let (partitions, epochs) = topics.entry(place.topic_id).or_default();
-        partitions.push(place.partition.0);
+    for (log, epoch) in owned {
+        let (partitions, epochs) = topics.entry(log.topic_id).or_default();
+        partitions.push(log.partition.0);
         epochs.push(*epoch);
     }
     let topics = topics.into_iter().map(|(topic, (partitions, epochs))| {
@@ -629,17 +634,17 @@ fn decode_current(value: ConsumerGroupCurrentMemberAssignmentValue) -> Current {
     }
 }
 
-/// `member_epoch`: that of partitions without an epoch of their own, which older brokers write.
+/// Older brokers write partitions without an epoch of their own. Those get `member_epoch`.
 fn decode_owned(topics: Vec<TopicPartitions>, member_epoch: i32) -> Owned {
     let mut owned = Owned::new();
     for topic in topics {
         let epochs = topic.assignment_epochs.unwrap_or_default();
         for (at, index) in topic.partitions.into_iter().enumerate() {
-            let place = LogId {
+            let log = LogId {
                 topic_id: TopicId(topic.topic_id),
                 partition: PartitionIndex(index),
             };
-            owned.insert(place, epochs.get(at).copied().unwrap_or(member_epoch));
+            owned.insert(log, epochs.get(at).copied().unwrap_or(member_epoch));
         }
     }
     owned

@@ -87,8 +87,8 @@ impl runtime::Shard for Shard {
             partition = turn.partition
         );
         let mut consumer_groups = Vec::new();
-        for (name, written) in self.hard.groups() {
-            match written.classic(name) {
+        for (name, stored) in self.hard.groups() {
+            match stored.classic(name) {
                 Some(group) => drop(self.groups.insert(name.clone(), group)),
                 None => consumer_groups.push(name.clone()),
             }
@@ -101,7 +101,8 @@ impl runtime::Shard for Shard {
             self.restore_consumer_group(turn, &name, reason.clone());
         }
 
-        // A page that was opened after a commit has no other way to learn of it.
+        // All offsets are reported again, because a page that was opened after a commit has no
+        // other way to learn of it.
         for (group, topics) in self.hard.offsets() {
             for (topic, partitions) in topics {
                 for (partition, value) in partitions {
@@ -154,14 +155,14 @@ impl runtime::Shard for Shard {
                 }
             }
             // A classic group could not be deleted, or could not become a consumer group.
-            (Some(written), None) => {
-                if let Some(mut group) = written.classic(name) {
+            (Some(stored), None) => {
+                if let Some(mut group) = stored.classic(name) {
                     group.restored(turn, coded!("unchanged", "it could not be changed"));
                     self.groups.insert(name.to_owned(), group);
                 }
             }
-            (Some(StoredGroup::Classic(written)), Some(group)) => {
-                group.restore_static_members(turn, written, append_error(error));
+            (Some(StoredGroup::Classic(stored)), Some(group)) => {
+                group.restore_static_members(turn, stored, append_error(error));
             }
             (Some(StoredGroup::Offsets), Some(_)) | (None, None) => {}
         }

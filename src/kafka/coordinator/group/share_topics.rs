@@ -38,7 +38,7 @@ impl Draft {
         }
     }
 
-    /// Writes `topics`, and those of the known ones that stay.
+    /// Writes `topics`, together with the topics recorded earlier for which `stays` is true.
     fn set_first_partitions(
         &mut self,
         mut topics: FirstPartitions,
@@ -64,10 +64,10 @@ impl GroupCoordinator {
             .partition_of(name)
             .ok()
             .and_then(|at| self.shard(at)?.hard.share_group(name));
-        let lacks = |topic: &TopicPartitionsInfo| {
+        let was_added_to = |topic: &TopicPartitionsInfo| {
             topic.topic_id == log.topic_id.0 && log.partition.0 >= topic.partitions.len() as i32
         };
-        group.is_some_and(|group| group.first_partitions().iter().any(lacks))
+        group.is_some_and(|group| group.first_partitions().iter().any(was_added_to))
     }
 
     /// The offsets of some topics were deleted: these topics are new to the share group again.

@@ -41,13 +41,13 @@ pub(super) struct Class {
 }
 
 impl Class {
-    /// `cases`: a character and then its other cases. No class contains the end of a name, which
-    /// has none.
+    /// True if the class contains a character. `cases` is that character, followed by its other
+    /// cases. It is empty at the end of a name, which no class contains.
     pub(super) fn contains(&self, cases: &[u32]) -> bool {
-        let Some(own) = cases.get(..1) else {
+        let Some(exact_case) = cases.get(..1) else {
             return false;
         };
-        let cases = if self.ignores_case { cases } else { own };
+        let cases = if self.ignores_case { cases } else { exact_case };
         let has = |member: &Member| {
             let within = |code: &u32| {
                 let at = member.ranges.partition_point(|(_, last)| last < code);

@@ -20,7 +20,7 @@ struct Group {
     alternative: usize,
     /// The jumps from the ends of earlier alternatives to the end of the group.
     exits: Vec<usize>,
-    /// The flags after the group.
+    /// The flags to restore when the group ends.
     flags: Flags,
 }
 
@@ -72,7 +72,7 @@ impl Compiler<'_> {
     fn token(&mut self, previous: Token) -> Result<Option<Token>, Invalid> {
         let flags = self.scanner.flags;
         if let Some(member) = self.scanner.named_class()? {
-            self.take_one(member, false)?;
+            self.match_member(member, false)?;
             return Ok(Some(Token::Other));
         }
         if let Some((_, assertion)) = ASSERTIONS.iter().find(|(text, _)| self.scanner.skip(text)) {
@@ -82,6 +82,7 @@ impl Compiler<'_> {
         let Some(character) = self.scanner.pop() else {
             return Ok(None);
         };
+
         match character {
             '*' => self.repeat(Count { min: 0, max: None }, previous)?,
             '+' => self.repeat(Count { min: 1, max: None }, previous)?,
@@ -107,10 +108,13 @@ impl Compiler<'_> {
             '$' if flags.multiline => self.atom(Instruction::Assert(Assertion::LineEnd))?,
             '$' => self.atom(Instruction::Assert(Assertion::TextEnd))?,
             '.' if flags.dot_takes_newline => {
-                self.take_one(Member::range(0, char::MAX.into()), false)?
+                self.match_member(Member::range(0, char::MAX.into()), false)?
             }
-            '.' => self.take_one(Member::range('\n'.into(), '\n'.into()), true)?,
-            '[' => self.scanner.class().and_then(|class| self.take(class))?,
+            '.' => self.match_member(Member::range('\n'.into(), '\n'.into()), true)?,
+            '[' => self
+                .scanner
+                .class()
+                .and_then(|class| self.match_class(class))?,
             '\\' if self.scanner.skip("Q") => {
                 self.scanner
                     .quoted()
@@ -140,13 +144,13 @@ impl Compiler<'_> {
         self.emit(&[instruction])
     }
 
-    fn take(&mut self, class: Class) -> Result<(), Invalid> {
+    fn match_class(&mut self, class: Class) -> Result<(), Invalid> {
         self.classes.push(class);
         self.atom(Instruction::Take(self.classes.len() as u32 - 1))
     }
 
-    fn take_one(&mut self, member: Member, negated: bool) -> Result<(), Invalid> {
-        self.take(Class {
+    fn match_member(&mut self, member: Member, negated: bool) -> Result<(), Invalid> {
+        self.match_class(Class {
             members: vec![member],
             negated,
             ignores_case: self.scanner.flags.ignores_case,
@@ -154,15 +158,17 @@ impl Compiler<'_> {
     }
 
     fn literal(&mut self, code: u32) -> Result<(), Invalid> {
-        self.take_one(Member::range(code, code), false)
+        self.match_member(Member::range(code, code), false)
     }
 
     fn repeat(&mut self, Count { min, max }: Count, previous: Token) -> Result<(), Invalid> {
-        // A lazy repetition matches the same whole names.
+        // The `?` of a lazy repetition is ignored: a pattern must match the whole name, so laziness
+        // changes nothing.
         self.scanner.skip("?");
         if previous == Token::Repetition {
             return Err("invalid nested repetition operator");
         }
+
         let operand = self.program.split_off(
             self.operand
                 .ok_or("missing argument to repetition operator")?,
@@ -174,11 +180,12 @@ impl Compiler<'_> {
         if min > 0 && max.is_none() {
             return self.emit(&[Instruction::Fork(-length)]);
         }
-        // Each optional copy can skip all the rest, so that a name takes one thread through the
+
+        // Each optional copy can skip all the rest, so that matching needs only one thread in the
         // copies.
-        for left in (1..=max.map_or(1, |max| max - min) as i32).rev() {
+        for copies_left in (1..=max.map_or(1, |max| max - min) as i32).rev() {
             self.emit(&[Instruction::Fork(
-                left * (length + 1) + i32::from(max.is_none()),
+                copies_left * (length + 1) + i32::from(max.is_none()),
             )])?;
             self.emit(&operand)?;
         }

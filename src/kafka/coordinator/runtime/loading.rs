@@ -60,7 +60,7 @@ pub trait Coordinator {
         log: &mut dyn Log,
     );
 
-    /// A read that `Log::read` began has ended.
+    /// Delivers the result of a read that `Log::read` has left to storage.
     fn read_done(
         &mut self,
         turn: &mut Turn<'_>,
@@ -131,7 +131,7 @@ impl<S: Shard> Coordinator for Runtime<S> {
                 retry_at: None,
             },
         );
-        self.go_on_loading(turn, partition, log);
+        self.continue_loading(turn, partition, log);
     }
 
     fn resigned(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex) {
@@ -168,8 +168,8 @@ impl<S: Shard> Coordinator for Runtime<S> {
         load.reading = false;
         match found {
             Ok(bytes) => {
-                self.take_batches(partition, &bytes);
-                self.go_on_loading(turn, partition, log);
+                self.replay_batches(partition, &bytes);
+                self.continue_loading(turn, partition, log);
             }
             Err(_) => load.retry_at = Some(turn.now + RETRY),
         }
@@ -183,7 +183,7 @@ impl<S: Shard> Coordinator for Runtime<S> {
         };
         let due: Vec<PartitionIndex> = self.loads.iter_mut().filter_map(due).collect();
         for partition in due {
-            self.go_on_loading(turn, partition, log);
+            self.continue_loading(turn, partition, log);
         }
     }
 
@@ -255,7 +255,12 @@ impl<S: Shard> Coordinator for Runtime<S> {
 }
 
 impl<S: Shard> Runtime<S> {
-    fn go_on_loading(&mut self, turn: &mut Turn<'_>, partition: PartitionIndex, log: &mut dyn Log) {
+    fn continue_loading(
+        &mut self,
+        turn: &mut Turn<'_>,
+        partition: PartitionIndex,
+        log: &mut dyn Log,
+    ) {
         while let Some(load) = self.loads.get_mut(&partition) {
             match log.read(turn, partition, load.next, LOAD_BYTES) {
                 Ok(None) => {
@@ -264,7 +269,7 @@ impl<S: Shard> Runtime<S> {
                 }
                 Ok(Some(bytes)) => {
                     let epoch = load.epoch;
-                    if !self.take_batches(partition, &bytes) {
+                    if !self.replay_batches(partition, &bytes) {
                         self.loads.remove(&partition);
                         let (_, high_watermark) = log.bounds(partition);
                         return self.loaded(turn, partition, epoch, high_watermark);
@@ -279,7 +284,7 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// Replays batches. False if there are none.
-    fn take_batches(&mut self, partition: PartitionIndex, bytes: &Bytes) -> bool {
+    fn replay_batches(&mut self, partition: PartitionIndex, bytes: &Bytes) -> bool {
         let last = batches(bytes).filter_map(Result::ok).last();
         let Some(((header, _), load)) = last.zip(self.loads.get_mut(&partition)) else {
             return false;

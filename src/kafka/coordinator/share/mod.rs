@@ -1,4 +1,4 @@
-//! The share coordinator (KIP-932): how far each share group is in each partition, kept on
+//! The share coordinator (KIP-932): each share group's progress in each partition, kept on
 //! `__share_group_state`.
 //!
 //! The leader of a partition gives its records to the members of share groups (`tabmq_share`). It
@@ -61,7 +61,7 @@ impl fmt::Display for ShareKey {
     }
 }
 
-/// How far a share group is in a partition.
+/// A share group's progress in a partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShareState {
     /// The group's epoch when its offset was last altered. A leader that has read an earlier state

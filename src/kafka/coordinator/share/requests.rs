@@ -1,7 +1,7 @@
 //! InitializeShareGroupState 0, ReadShareGroupState 0, WriteShareGroupState 0-1,
 //! DeleteShareGroupState 0 and ReadShareGroupStateSummary 0-1. As in Kafka, a partition's leader
-//! reads or writes the state of one partition. The other requests may name all partitions that have
-//! their state in one partition of the topic.
+//! reads or writes the state of one partition. The other requests may name several partitions, if
+//! one partition of the share state topic holds all their states.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, PartitionIndex, TopicId};
@@ -36,7 +36,7 @@ fn key(group: &str, topic: uuid::Uuid, partition: i32) -> ShareKey {
 }
 
 /// Answers when the writes of this turn are committed.
-fn answer<R: Refuse + Clone + 'static>(
+fn reply_when_committed<R: Refuse + Clone + 'static>(
     turn: &mut ShardTurn<'_>,
     token: ReplyToken,
     request: R,
@@ -72,7 +72,7 @@ impl ShareCoordinator {
         call: Call<'_>,
         exists: &dyn Fn(LogId) -> bool,
     ) {
-        // `partition_of` has the error for a negative number.
+        // A negative index passes here, because `partition_of` refuses it with its own error.
         let is_unknown = |topic, index| {
             index >= 0
                 && !exists(LogId {
@@ -93,6 +93,7 @@ impl ShareCoordinator {
                 }
             };
         }
+
         match &request {
             ShareRequest::ReadShareGroupState(asked) => refuse_unknown!(asked, InvalidRequest),
             ShareRequest::WriteShareGroupState(asked) => refuse_unknown!(asked, InvalidRequest),
@@ -109,7 +110,8 @@ impl ShareCoordinator {
         request.serve_by(self, call);
     }
 
-    /// The partition that has the states of all `keys`.
+    /// The partition of the share state topic that holds the states of all `keys`. Fails if they
+    /// are not all in the same one.
     fn partition_of_all(&self, keys: &SortedSet<ShareKey>) -> Result<PartitionIndex, ErrorCode> {
         let mut all = keys.iter().map(|key| self.partition_of(key));
         let first = all.next().unwrap_or(Err(ErrorCode::InvalidRequest))?;
@@ -131,6 +133,7 @@ impl Serve<ReadShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
             return call.reply(ReadShareGroupStateResponse::default());
         };
         let key = key(&request.group_id, topic_id, asked.partition);
+
         let epoch = asked.leader_epoch;
         let index = asked.partition;
         let partition = match self.partition_of(&key) {
@@ -160,7 +163,7 @@ impl Serve<ReadShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
                         .with_topic_id(topic_id)
                         .with_partitions(vec![result]);
                     let response = ReadShareGroupStateResponse::default().with_results(vec![topic]);
-                    answer(turn, token, request, response);
+                    reply_when_committed(turn, token, request, response);
                 }
             }
         });
@@ -176,12 +179,14 @@ impl Serve<WriteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
         let Some((topic_id, asked)) = one else {
             return call.reply(WriteShareGroupStateResponse::default());
         };
+
         let result = written::PartitionResult::default().with_partition(asked.partition);
         let topic = written::WriteStateResult::default()
             .with_topic_id(topic_id)
             .with_partitions(vec![result]);
         let done = WriteShareGroupStateResponse::default().with_results(vec![topic]);
         let key = key(&request.group_id, topic_id, asked.partition);
+
         let batches = asked.state_batches.iter().map(|batch| super::StateBatch {
             first: batch.first_offset,
             last: batch.last_offset,
@@ -205,7 +210,7 @@ impl Serve<WriteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
         self.on_shard(&mut turn, partition, |shard, turn| {
             match shard.write(turn, &key, state) {
                 Err(error) => turn.reply(token, request.refuse(0, error, "")),
-                Ok(()) => answer(turn, token, request, done),
+                Ok(()) => reply_when_committed(turn, token, request, done),
             }
         });
     }
@@ -222,6 +227,7 @@ impl Serve<DeleteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
                 .with_partitions(results.collect())
         });
         let done = DeleteShareGroupStateResponse::default().with_results(topics.collect());
+
         let keys = keys!(request);
         let partition = match self.partition_of_all(&keys) {
             Ok(partition) => partition,
@@ -232,7 +238,7 @@ impl Serve<DeleteShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator {
         } = call;
         self.on_shard(&mut turn, partition, |shard, turn| {
             shard.delete(turn, |key| keys.contains(key));
-            answer(turn, token, request, done);
+            reply_when_committed(turn, token, request, done);
         });
     }
 }
@@ -262,7 +268,7 @@ impl Serve<InitializeShareGroupStateRequest, Call<'_>, ()> for ShareCoordinator 
                 results.push(result.with_partitions(partitions.collect()));
             }
             let done = InitializeShareGroupStateResponse::default().with_results(results);
-            answer(turn, token, request, done);
+            reply_when_committed(turn, token, request, done);
         });
     }
 }

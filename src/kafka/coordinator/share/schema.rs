@@ -33,6 +33,7 @@ impl ShareRecord {
             .with_group_id(StrBytes::from_string(self.key.group.clone()))
             .with_topic_id(self.key.log.topic_id.0)
             .with_partition(self.key.log.partition.0);
+
         let value = self.value.as_ref().map(|state| {
             let batches = state.batches.iter().map(|batch| {
                 Batch::default()
@@ -59,6 +60,7 @@ impl ShareRecord {
         if i16::from_be_bytes(*key.first_chunk()?) != KEY_TYPE {
             return None;
         }
+
         let key: ShareSnapshotKey = decode_numbered(key.clone(), KEY_TYPE)?;
         let log = LogId {
             topic_id: TopicId(key.topic_id),
@@ -75,6 +77,7 @@ impl ShareRecord {
                 written_at: 0,
             });
         };
+
         let value: ShareSnapshotValue = decode_numbered(value.clone(), VALUE_VERSION)?;
         let batches = value.state_batches.into_iter().map(|batch| StateBatch {
             first: batch.first_offset,

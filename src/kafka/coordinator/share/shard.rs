@@ -105,8 +105,8 @@ impl Shard {
         Ok(())
     }
 
-    /// Lets the group continue at another offset; -1: where a new group would begin. `epoch`: the
-    /// group's.
+    /// Resets the state, so that the group continues at `start`. -1 means where a new group would
+    /// begin. `epoch` is the group epoch.
     pub(super) fn initialize(
         &self,
         turn: &mut ShardTurn<'_>,
@@ -142,10 +142,14 @@ impl Shard {
         }]);
     }
 
-    /// Deletes states.
-    pub(super) fn delete(&self, turn: &mut ShardTurn<'_>, gone: impl Fn(&ShareKey) -> bool) {
+    /// Deletes the states whose keys `should_delete` selects.
+    pub(super) fn delete(
+        &self,
+        turn: &mut ShardTurn<'_>,
+        should_delete: impl Fn(&ShareKey) -> bool,
+    ) {
         let written_at = turn.date().as_timestamp();
-        let records = self.states.keys().filter(|key| gone(key));
+        let records = self.states.keys().filter(|key| should_delete(key));
         let records: Vec<ShareRecord> = records
             .map(|key| ShareRecord {
                 key: key.clone(),

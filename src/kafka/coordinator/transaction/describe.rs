@@ -80,6 +80,7 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
             return call
                 .reply(response.with_error_code(ErrorCode::CoordinatorLoadInProgress.code()));
         }
+
         let (known, unknown): (Vec<_>, Vec<_>) = request
             .state_filters
             .into_iter()
@@ -91,15 +92,16 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
         let producers: SortedSet<i64> = request.producer_id_filters.iter().map(|id| id.0).collect();
         let statuses: SortedSet<&str> = known.iter().map(StrBytes::as_str).collect();
         let wanted = |txn: &Transaction| {
-            let of_state =
+            let has_state =
                 known.is_empty() && unknown.is_empty() || statuses.contains(txn.status.name());
-            let of_producer = producers.is_empty() || producers.contains(&txn.producer_id.0);
-            // As in Kafka, an id that never had a transaction counts as one since 1970.
+            let has_producer = producers.is_empty() || producers.contains(&txn.producer_id.0);
+            // As in Kafka, an id that never had a transaction counts as having begun one in 1970.
             let began = txn.started_at.unwrap_or(-1);
-            let long =
+            let is_long_enough =
                 request.duration_filter < 0 || now.saturating_sub(began) > request.duration_filter;
-            of_state && of_producer && long
+            has_state && has_producer && is_long_enough
         };
+
         let mut states = Vec::new();
         for partition in partitions {
             self.read(partition, |shard, _| {
@@ -112,6 +114,7 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
                 }));
             });
         }
+
         if let Some(pattern) = pattern {
             let matching = Matcher::new(&pattern)
                 .and_then(|matcher| matcher.filter(states, |state| &state.transactional_id));

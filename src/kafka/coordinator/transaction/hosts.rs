@@ -8,7 +8,8 @@ use tabmq_protocol::messages::InitProducerIdRequest;
 use super::TransactionCoordinator;
 use crate::runtime::partition_for;
 
-/// A trait, so that the released `TransactionCoordinator` gets no new method.
+/// The calls that tie producers to their hosts. They are in a trait so that the released
+/// `TransactionCoordinator` gets no new method.
 pub trait ProducerHosts {
     /// Serves InitProducerId for a producer that can't outlive `host`.
     fn init_producer(

@@ -43,8 +43,8 @@ pub use state::{Status, Transaction};
 
 /// The time before a failed attempt is repeated.
 const RETRY: Duration = Duration::from_millis(100);
-/// How long the record that completes a transaction waits for that of the next one. No client waits
-/// for it.
+/// How long the record that completes a transaction is held back, so that it can be appended
+/// together with the next transaction's record. No client waits for it.
 const COMPLETE_LINGER: Duration = Duration::from_millis(10);
 
 /// The coordinator of the transactional ids whose partition this broker leads.
@@ -61,7 +61,7 @@ pub struct Shared {
     /// The number of partitions of `__consumer_offsets`.
     offsets_partitions: usize,
     partial_responses: SortedMap<ReplyToken, PartialResponse>,
-    /// A producer id that no producer has.
+    /// An unused producer id, for the next request that needs one.
     spare: Option<ProducerId>,
     orders: VecDeque<MarkerOrder>,
     ended_hosts: SortedSet<String>,

@@ -1,6 +1,6 @@
-//! One partition of `__transaction_state`: the state of its transactional ids. A decided
-//! transaction's markers are ordered when the decision is committed, and again after each election,
-//! until `markers_written` reports them.
+//! One partition of `__transaction_state`: the state of its transactional ids. The shard asks the
+//! broker to write a decided transaction's markers (`MarkerOrder`) when the decision is committed,
+//! and again after each election, until `markers_written` reports them.
 
 use bytes::Bytes;
 
@@ -19,13 +19,14 @@ use super::{MarkerOrder, ShardTurn, Shared, Timer, runtime};
 #[derive(Debug, Clone, Default)]
 pub struct Shard {
     pub(super) transactions: SortedMap<String, Transaction>,
-    /// By transactional id, the host that its producer can't outlive.
+    /// The host of each transactional id's producer: a tab or worker that the producer can't
+    /// outlive.
     pub(super) hosts: SortedMap<String, String>,
-    /// Of each open transaction, the date of its start and the time of its timeout. A jump of the
-    /// date does not move that.
+    /// For each open transaction, its start by the wall clock and its deadline by the monotonic
+    /// clock, so that a jump of the wall clock does not move the deadline.
     timeouts: SortedMap<String, (i64, Instant)>,
-    /// An id does not age while the computer sleeps, because its expiry would fence a producer that
-    /// has slept too.
+    /// The wall clock's skew when the partition was loaded. Expiry uses it so that an id does not
+    /// age while the computer sleeps, because its expiry would fence a producer that has slept too.
     skew_at_load: Skew,
 }
 
@@ -80,14 +81,14 @@ impl runtime::Shard for Shard {
             .collect();
         for (id, txn) in known {
             if !(mutated(Mutation::MarkersNotResumed) && txn.status.is_prepared()) {
-                self.follow(turn, &id, &txn);
+                self.act_on_state(turn, &id, &txn);
             }
         }
     }
 
     fn committed(&mut self, turn: &mut ShardTurn<'_>, HostedRecord { record, .. }: &HostedRecord) {
         match &record.value {
-            Some(txn) => self.follow(turn, &record.id, txn),
+            Some(txn) => self.act_on_state(turn, &record.id, txn),
             None => {
                 turn.cancel_timer(&Timer::Timeout {
                     id: record.id.clone(),
@@ -105,17 +106,19 @@ impl runtime::Shard for Shard {
         }
     }
 
-    /// No client repeats the writes that a timeout or the last marker has caused.
+    /// Schedules a retry of a failed write that a timeout or the last marker has caused, because no
+    /// client will repeat it.
     fn undone(&mut self, turn: &mut ShardTurn<'_>, hosted: &HostedRecord, _: ErrorCode) {
         let TxnRecord { id, value } = &hosted.record;
-        let Some(lost) = value else { return };
-        let timer = match lost.status {
+        let Some(failed) = value else { return };
+        let timer = match failed.status {
             Status::PrepareCommit | Status::PrepareAbort => Timer::Timeout { id: id.clone() },
             Status::CompleteCommit | Status::CompleteAbort => {
-                // Not the current state: a later write may have changed it, and fail next.
+                // The producer comes from the failed write, not from the current state: a later
+                // write may have changed that state, and is undone next.
                 Timer::Complete {
                     id: id.clone(),
-                    producer: (lost.producer_id, lost.epoch),
+                    producer: (failed.producer_id, failed.epoch),
                 }
             }
             Status::Empty | Status::Ongoing => return,
@@ -132,7 +135,7 @@ impl runtime::Shard for Shard {
     fn due(&mut self, turn: &mut ShardTurn<'_>, timer: Timer) {
         match timer {
             Timer::Timeout { .. } if mutated(Mutation::TimeoutAbortsNothing) => {}
-            Timer::Timeout { id } => self.abort_late(turn, id),
+            Timer::Timeout { id } => self.abort_timed_out(turn, id),
             Timer::Complete { id, producer } => {
                 if let Some(txn) = self
                     .transactions
@@ -148,8 +151,9 @@ impl runtime::Shard for Shard {
 }
 
 impl Shard {
-    /// Does what follows from a committed state.
-    fn follow(&mut self, turn: &mut ShardTurn<'_>, id: &str, txn: &Transaction) {
+    /// Acts on a committed state: reports it, sets or cancels the timeout, and asks for the markers
+    /// of a decided transaction.
+    fn act_on_state(&mut self, turn: &mut ShardTurn<'_>, id: &str, txn: &Transaction) {
         turn.fx.event(ClusterEvent::TransactionState {
             id: id.to_owned(),
             state: txn.status.name(),
@@ -159,12 +163,13 @@ impl Shard {
             started_at: txn.started_at,
             timeout_ms: txn.timeout_ms.unsigned_abs(),
         });
-        // The retry of an earlier write would complete an older client's next transaction, which
-        // has the same epoch.
+        // A pending retry of an earlier write is cancelled, because it would complete an older
+        // client's next transaction, which has the same epoch.
         turn.cancel_timer(&Timer::Complete {
             id: id.to_owned(),
             producer: txn.next_producer(),
         });
+
         let timer = Timer::Timeout { id: id.to_owned() };
         if txn.status != Status::Ongoing {
             self.timeouts.remove(id);
@@ -197,14 +202,19 @@ impl Shard {
             return Duration::ZERO;
         }
 
-        let begun = txn.started_at.unwrap_or(txn.updated_at);
-        if let Some((_, at)) = self.timeouts.get(id).filter(|(known, _)| *known == begun) {
+        let started_at = txn.started_at.unwrap_or(txn.updated_at);
+        if let Some((_, at)) = self
+            .timeouts
+            .get(id)
+            .filter(|(known, _)| *known == started_at)
+        {
             return at.since(turn.now);
         }
-        let age = turn.date().since(Instant(begun.max(0) as u64));
+
+        let age = turn.date().since(Instant(started_at.max(0) as u64));
         let left = Duration::from_millis(txn.timeout_ms.max(0) as u64).saturating_sub(age);
         self.timeouts
-            .insert(id.to_owned(), (begun, turn.now + left));
+            .insert(id.to_owned(), (started_at, turn.now + left));
         left
     }
 
@@ -246,7 +256,7 @@ impl Shard {
     }
 
     /// Aborts a transaction that has taken longer than its timeout.
-    fn abort_late(&mut self, turn: &mut ShardTurn<'_>, id: String) {
+    fn abort_timed_out(&mut self, turn: &mut ShardTurn<'_>, id: String) {
         let Some(txn) = self
             .transactions
             .get(&id)
@@ -257,7 +267,7 @@ impl Shard {
         };
         if !self.time_left(turn, &id, &txn).is_zero() {
             // The timer was set for an earlier transaction.
-            return self.follow(turn, &id, &txn);
+            return self.act_on_state(turn, &id, &txn);
         }
         self.fence(turn, id);
     }
@@ -271,9 +281,10 @@ impl Shard {
         else {
             return;
         };
+
         let date = turn.date().as_timestamp();
         let Some(fenced) = turn.shared.with_new_id(|new_id| txn.fenced(date, new_id)) else {
-            // The broker gets more producer ids soon.
+            // Fencing needs a new producer id, and there is none. The broker gets more soon.
             return turn.set_timer(Timer::Timeout { id }, super::RETRY);
         };
         self.write_next(turn, &id, fenced);
@@ -282,18 +293,23 @@ impl Shard {
     /// Deletes transactional ids that were not used for `transactional.id.expiration.ms`.
     fn expire(&mut self, turn: &mut ShardTurn<'_>) {
         turn.set_timer(Timer::Expiry, turn.shared.settings.expiry_interval);
+
         let date = turn.date().min(self.skew_at_load.date(turn.now));
-        let unused = |at: i64| date.since(Instant(at.max(0) as u64)) >= turn.shared.settings.expiry;
-        let idle = |txn: &Transaction| !txn.status.is_prepared() && txn.status != Status::Ongoing;
+        let is_expired =
+            |at: i64| date.since(Instant(at.max(0) as u64)) >= turn.shared.settings.expiry;
+        let is_idle =
+            |txn: &Transaction| !txn.status.is_prepared() && txn.status != Status::Ongoing;
         let expired = self
             .transactions
             .iter()
-            .filter(|(_, txn)| idle(txn) && unused(txn.updated_at));
+            .filter(|(_, txn)| is_idle(txn) && is_expired(txn.updated_at));
         let records: Vec<HostedRecord> = expired
             .map(|(id, _)| HostedRecord::tombstone(id.clone()))
             .collect();
+
         for record in records {
-            // All in one batch could exceed `max.message.bytes`.
+            // Each tombstone is a batch of its own, because all together could exceed
+            // `max.message.bytes`.
             turn.write(vec![record]);
         }
     }

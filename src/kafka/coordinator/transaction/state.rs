@@ -19,10 +19,10 @@ pub(super) const EPOCH_PER_TRANSACTION: i16 = 2;
 /// The largest epoch that a producer gets. One more is left, to fence the producer.
 const EPOCH_MAX: ProducerEpoch = ProducerEpoch(i16::MAX - 1);
 
-/// How far the last transaction of a transactional id is. The numbers are those of the log.
+/// The status of a transactional id's last transaction. The numbers are stored in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Status {
-    /// There was none since the producer started.
+    /// There has been no transaction since the producer started.
     Empty = 0,
     /// It is open.
     Ongoing = 1,
@@ -83,16 +83,17 @@ pub struct Transaction {
     pub producer_id: ProducerId,
     /// Its epoch. A producer with a lower one is fenced.
     pub epoch: ProducerEpoch,
-    /// The epoch before, if a producer may repeat the request that changed it (KIP-360). It is not
-    /// in the log.
+    /// The previous epoch, if a producer may repeat the request that changed it (KIP-360). It is
+    /// not in the log.
     pub last_epoch: Option<ProducerEpoch>,
-    /// The producer id of the last transaction, if it was another.
+    /// The producer id that was last in use. It differs from `producer_id` after the epochs were
+    /// used up.
     pub previous_id: Option<ProducerId>,
     /// The producer id from the next transaction on, because the epochs of this one are used up.
     pub next_id: Option<ProducerId>,
-    /// The coordinator aborts a transaction that takes longer, ms.
+    /// The transaction timeout, in ms. The coordinator aborts a transaction that takes longer.
     pub timeout_ms: i32,
-    /// How far the last transaction is.
+    /// The status of the last transaction.
     pub status: Status,
     /// The partitions in which the transaction has records, or may have.
     pub partitions: SortedSet<TopicPartition>,
@@ -155,11 +156,16 @@ impl Transaction {
         let Some(known) = known else {
             return Ok(Init::Ready(Self::new(new_id(), timeout_ms, now)));
         };
-        let repeats_last = |(id, epoch)| known.previous_id == Some(id) && epoch >= EPOCH_MAX;
-        let is_own = |id| id == known.producer_id || Some(id) == known.next_id;
-        if expected.is_some_and(|expected| !is_own(expected.0) && !repeats_last(expected)) {
+
+        let retries_with_previous_id =
+            |(id, epoch)| known.previous_id == Some(id) && epoch >= EPOCH_MAX;
+        let is_current_or_next_id = |id| id == known.producer_id || Some(id) == known.next_id;
+        if expected.is_some_and(|expected| {
+            !is_current_or_next_id(expected.0) && !retries_with_previous_id(expected)
+        }) {
             return Err(ErrorCode::ProducerFenced);
         }
+
         match known.status {
             Status::PrepareCommit | Status::PrepareAbort => Err(ErrorCode::ConcurrentTransactions),
             Status::Ongoing => Ok(Init::Aborts(known.fenced(now, new_id))),
@@ -180,6 +186,7 @@ impl Transaction {
                         ..idle
                     }));
                 }
+
                 let (epoch, last_epoch) = match expected {
                     None if mutated(Mutation::InitKeepsEpoch) => (known.epoch, None),
                     None => (known.epoch.next(), None),
@@ -244,6 +251,7 @@ impl Transaction {
                 ..self.clone()
             },
         };
+
         if mutated(Mutation::AddForgetsPartitions) {
             next.partitions.clear();
         }
@@ -279,18 +287,19 @@ impl Transaction {
             true => (Status::PrepareCommit, Status::CompleteCommit),
             false => (Status::PrepareAbort, Status::CompleteAbort),
         };
+
         let epoch_per_transaction = version >= EPOCH_PER_TRANSACTION;
-        let repeats = epoch_per_transaction && self.is_repeated(producer);
-        if !repeats {
+        let is_retry = epoch_per_transaction && self.is_repeated(producer);
+        if !is_retry {
             self.check_producer(producer)?;
         }
         match self.status {
-            Status::Ongoing if repeats => Err(ErrorCode::ProducerFenced),
+            Status::Ongoing if is_retry => Err(ErrorCode::ProducerFenced),
             Status::Ongoing => Ok(End::Write(self.prepared(prepare, version, now, new_id))),
             // A producer that has not sent the first records yet may abort: the new epoch fences
             // what is still under way.
             Status::Empty | Status::CompleteCommit | Status::CompleteAbort
-                if epoch_per_transaction && !repeats && !commit =>
+                if epoch_per_transaction && !is_retry && !commit =>
             {
                 let begun = Transaction {
                     started_at: Some(now),
@@ -299,14 +308,14 @@ impl Transaction {
                 };
                 Ok(End::Write(begun.prepared(prepare, version, now, new_id)))
             }
-            status if status == complete && (repeats || !epoch_per_transaction) => Ok(End::Done),
-            // With an epoch per transaction, the current epoch means the next transaction. It can
-            // end after the markers.
-            Status::PrepareCommit | Status::PrepareAbort if epoch_per_transaction && !repeats => {
+            status if status == complete && (is_retry || !epoch_per_transaction) => Ok(End::Done),
+            // With an epoch per transaction, a request with the current epoch is about the next
+            // transaction, which can end only after this one's markers are written.
+            Status::PrepareCommit | Status::PrepareAbort if epoch_per_transaction && !is_retry => {
                 Err(ErrorCode::ConcurrentTransactions)
             }
             status if status == prepare => Err(ErrorCode::ConcurrentTransactions),
-            Status::Empty if repeats => Err(ErrorCode::ProducerFenced),
+            Status::Empty if is_retry => Err(ErrorCode::ProducerFenced),
             _ => Err(ErrorCode::InvalidTxnState),
         }
     }

@@ -18,16 +18,16 @@ const KEY: &str = "identity";
 pub fn check(config: &JsValue, opened: &Opened) -> Result<Option<IoOp>, IoError> {
     let broker: i32 = field(config, "nodeId").unwrap_or_default();
     let cluster: String = field(config, "clusterId").unwrap_or_default();
-    let own = format!("broker {broker} of cluster {cluster}");
+    let identity = format!("broker {broker} of cluster {cluster}");
     match opened.meta.get(KEY) {
         None => Ok(Some(IoOp::WriteMeta {
             key: KEY.to_owned(),
-            value: Bytes::from(own),
+            value: Bytes::from(identity),
             flush: false,
         })),
-        Some(stored) if *stored == own => Ok(None),
+        Some(stored) if *stored == identity => Ok(None),
         Some(stored) => Err(IoError::Other(format!(
-            "its folder belongs to {}, not to {own}; the files stay as they are",
+            "its folder belongs to {}, not to {identity}; the files stay as they are",
             String::from_utf8_lossy(stored)
         ))),
     }

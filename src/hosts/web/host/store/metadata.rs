@@ -12,7 +12,7 @@ use tabmq_log::io::Chunk;
 #[derive(Default)]
 pub struct StoredMetadata {
     log: Vec<Bytes>,
-    /// In one piece, since its chunks may end within a record.
+    /// The snapshot is kept in one piece, since its chunks may end within a record.
     snapshot: Vec<u8>,
 }
 
@@ -29,8 +29,8 @@ impl StoredMetadata {
         }
     }
 
-    /// True if the log has a fault, or has never heard of a stored topic. Only the latter shows
-    /// that its last rows are lost.
+    /// True if the log has a fault, or if the id of a stored topic occurs nowhere in the metadata.
+    /// Only the second check can show that the log's last rows are lost.
     pub fn is_damaged(&self, opened: &Opened) -> bool {
         let topics = opened
             .logs
@@ -38,7 +38,9 @@ impl StoredMetadata {
             .filter(|(log, found)| log.topic_id != TopicId::METADATA && found.has_rows());
         let mut unknown: SortedSet<[u8; 16]> =
             topics.map(|(log, _)| *log.topic_id.0.as_bytes()).collect();
-        // The first two bytes rule out nearly every position.
+
+        // The ids are searched for in the raw bytes. A table of their first two bytes rules out
+        // nearly every position.
         let prefix = |id: &[u8]| usize::from(u16::from_be_bytes([id[0], id[1]]));
         let mut prefixes = vec![false; 1 << 16];
         unknown.iter().for_each(|id| prefixes[prefix(id)] = true);
