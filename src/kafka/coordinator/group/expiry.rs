@@ -1,6 +1,7 @@
-//! Deletes expired offsets: `OFFSETS_RETENTION` after the group became empty (KIP-211), or after
-//! the commit if the offsets belong to no group; or together with their topic. A group without
-//! members and offsets is deleted, too.
+//! Deletes offsets that have expired, and those of deleted topics. An offset expires
+//! `offsets.retention.minutes` after its group became empty (KIP-211), or that long after its
+//! commit if no member subscribes to its topic. A group without members and offsets is deleted,
+//! too.
 
 use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;

@@ -32,8 +32,8 @@ pub(super) struct Harness {
     epoch: LeaderEpoch,
     /// Records written since the last call of `records`.
     records: Vec<GroupRecord>,
-    /// Writes that are not committed yet.
-    taken: Vec<PendingWrite>,
+    /// Writes that were taken from the coordinator, and are not appended yet.
+    unappended: Vec<PendingWrite>,
 }
 
 impl Harness {
@@ -54,7 +54,7 @@ impl Harness {
             end: Offset::ZERO,
             epoch: LeaderEpoch(0),
             records: Vec::new(),
-            taken: Vec::new(),
+            unappended: Vec::new(),
         };
         harness.elect();
         harness
@@ -113,7 +113,7 @@ impl Harness {
             None,
             "timers of a partition not led"
         );
-        self.taken.clear();
+        self.unappended.clear();
         self.elect();
     }
 
@@ -134,7 +134,7 @@ impl Harness {
         let config = BrokerConfig::new(Profile::Lab, BrokerId(2), vec![BrokerId(1)]);
         self.coordinator = GroupCoordinator::new(&config, Rng::new(8));
         self.fx.events.clear();
-        self.taken.clear();
+        self.unappended.clear();
         self.elect();
     }
 
@@ -217,14 +217,14 @@ impl Harness {
                 self.records
                     .push(GroupRecord::decode(key, value.as_ref()).unwrap());
             }
-            self.taken.push(write);
+            self.unappended.push(write);
         }
     }
 
     /// Appends all writes without committing them.
     pub(super) fn append(&mut self) {
         self.take();
-        for write in std::mem::take(&mut self.taken) {
+        for write in std::mem::take(&mut self.unappended) {
             let mut batch = write.batch().to_vec();
             set_base_offset(&mut batch, self.end);
             self.log.extend_from_slice(&batch);
@@ -254,7 +254,7 @@ impl Harness {
                 self.end,
             );
             self.take();
-            if self.taken.is_empty() {
+            if self.unappended.is_empty() {
                 break;
             }
         }
@@ -263,7 +263,7 @@ impl Harness {
     /// Refuses all writes.
     pub(super) fn refuse(&mut self, error: ErrorCode) {
         self.take();
-        for write in std::mem::take(&mut self.taken) {
+        for write in std::mem::take(&mut self.unappended) {
             self.coordinator.appended(
                 &mut Turn {
                     now: self.now,
@@ -313,7 +313,7 @@ impl Harness {
         join_of(self.answer(token).unwrap()).member_id.to_string()
     }
 
-    /// Storage has failed: removes the writes that are not committed.
+    /// Empties the log, as after a storage failure that has lost all its writes.
     pub(super) fn cut_log(&mut self) {
         self.end = Offset::ZERO;
         self.log.clear();
