@@ -1,9 +1,9 @@
-// tabmq/jobs: background jobs on the queue server. Importing this file does nothing else.
+// tabmq/jobs: background jobs on the queue server. Importing this file has no side effects.
 import { openQueues } from './amqp.js'
 import { Jobs } from './jobs/index.js'
 
 /**
- * @param {unknown} source
+ * @param {unknown} source a cluster, or what `openQueues` or `clientOf` has returned
  * @param {unknown} name
  * @param {unknown} [defaults]
  */

@@ -21,13 +21,13 @@ import { ServerFiles } from './server-files.js'
 import { warnOnce } from './warnings.js'
 import { webSocketClass } from './websocket.js'
 
-/** The most characters of a connection's name. */
+/** The maximum length of a connection's name. */
 const NAME_LENGTH_MAX = 255
 /** The longest wait of `openQueues` for earlier calls, whose definitions may be blocked, in ms. */
 const EARLIER_WAIT_MS = 10000
 
 /**
- * What each call takes and gives is declared there.
+ * The public interface. amqp.d.ts declares the parameters and results of its methods.
  * @typedef {import('../amqp.js').Queues} Api
  */
 /** @typedef {import('./messages.js').StateChange} StateChange */
@@ -46,7 +46,7 @@ export class Queues {
   #connections = new Connections()
   #lastConnection = 0
   /** @type {StateChange} */
-  #change = { state: 'loading', reason: undefined }
+  #currentState = { state: 'loading', reason: undefined }
   /** @type {Set<(change: StateChange) => void>} */
   #stateListeners = new Set()
   /** @type {Set<(events: import('../amqp.js').TraceEvent[]) => void>} */
@@ -55,43 +55,43 @@ export class Queues {
   #damageListeners = new Set()
 
   /**
-   * By message.
+   * The damage to the journal that was reported, by the report's message, so that each is emitted once.
    * @type {Map<string, JournalDamage>}
    */
   #damage = new Map()
 
   /**
-   * Those given to `openQueues`, as JSON.
+   * The definitions that were given to `openQueues`, as JSON.
    * @type {Set<string>}
    */
   #definitions = new Set()
 
-  /** The calls of `openQueues` that are under way or have succeeded. */
-  #users = 0
+  /** The number of `openQueues` calls that are under way or have succeeded. */
+  #openCount = 0
 
   /**
    * Resolves when those calls have settled.
    * @type {Promise<unknown> | undefined}
    */
-  #opens
+  #opensSettled
 
   /** @type {Promise<void> | undefined} */
   #closing
 
   /**
-   * With a shared journal, what follows the last load.
+   * With a shared journal, the run of `activate` that follows the server's last load.
    * @type {Promise<void> | undefined}
    */
   #activation
 
   /**
-   * Lets the process end, which a standby keeps alive until it runs.
+   * A standby keeps the process alive until it becomes active. This function lets the process end again.
    * @type {(() => void) | undefined}
    */
   #stopWaiting
 
   #closed = closingForMany()
-  #clusterClosed = () => void this.#close(false)
+  #onClusterClosed = () => void this.#close(false)
 
   /**
    * @param {import('./messages.js').Link} link
@@ -104,10 +104,10 @@ export class Queues {
     const settings = { ...options, files: this.#files }
     this.#route = new Route(link, settings, {
       greet: () => {
-        this.#hello()
+        this.#sendHello()
         for (const body of this.#definitions) this.#route.post({ type: 'definitions', body })
       },
-      state: (change) => this.#closing ?? this.#set(change),
+      state: (change) => this.#closing ?? this.#setState(change),
       trace: (json) => emit(this.#traceListeners, this.#traceListeners.size > 0 ? JSON.parse(json) : []),
       damage: (damage) => {
         if (this.#damage.has(damage.message)) return
@@ -116,12 +116,12 @@ export class Queues {
       },
       lost: () => this.#connections.hangUp(),
     })
-    link.closed.addEventListener('abort', this.#clusterClosed)
-    recordersOf(link.closed).changed = () => this.#wishesChanged()
+    link.closed.addEventListener('abort', this.#onClusterClosed)
+    recordersOf(link.closed).changed = () => this.#updateSubscriptions()
   }
 
   /**
-   * The queues of a link, when their server runs and has the definitions.
+   * Resolves with the queues of a link once their server runs and has the definitions.
    * @param {import('./messages.js').Link} link
    * @param {import('./options.js').Options} options
    * @returns {Promise<Queues>}
@@ -130,15 +130,17 @@ export class Queues {
     while (link.queues && link.queues.#closing) await link.queues.#closing
     link.closed.throwIfAborted()
     options.signal?.throwIfAborted()
+
     const queues = (link.queues ??= new Queues(link, options))
     for (const name of lateOptions(queues.#options, options))
       warnOnce(link, `ignored '${name}' of openQueues. The queues are already open with another value.`)
     const isNode = storageRule.default === 'memory'
     if (isNode && options.workerUrl) warnOnce(link, "ignored 'workerUrl' of openQueues. It has no effect in Node.")
     link.stompDialect = options.stompDialect ?? link.stompDialect
-    queues.#users++
-    const prepared = queues.#prepare(options, queues.#opens)
-    queues.#opens = Promise.allSettled([queues.#opens, prepared]).then(() => {})
+
+    queues.#openCount++
+    const prepared = queues.#prepare(options, queues.#opensSettled)
+    queues.#opensSettled = Promise.allSettled([queues.#opensSettled, prepared]).then(() => {})
     try {
       await prepared
       options.signal?.throwIfAborted()
@@ -148,8 +150,8 @@ export class Queues {
     } catch (error) {
       // An earlier caller has closed them, as the clean-up of an effect does while the effect runs again.
       if (queues.#closing) return Queues.open(link, options)
-      // A clean end leaves the group, whose next rebalance would wait for this member.
-      if (--queues.#users === 0) await queues.#close(Boolean(link.sharing))
+      // With a shared journal, a clean close leaves the group. Otherwise its next rebalance would wait for this member.
+      if (--queues.#openCount === 0) await queues.#close(Boolean(link.sharing))
       throw error
     }
   }
@@ -159,23 +161,24 @@ export class Queues {
    * @param {Promise<unknown> | undefined} earlier the earlier calls
    */
   async #prepare(options, earlier) {
-    await this.#loaded(options)
+    await this.#waitUntilLoaded(options)
     const mayTakeOver = storageRule.default !== 'memory' && !this.#link.neverHosts
     if (mayTakeOver && !this.#files.isRetried) {
       await asking(() => within(options.timeout, this.#files.load(), Error).catch(() => {}), options.signal)
       // The host may have changed meanwhile.
-      await this.#loaded(options)
+      await this.#waitUntilLoaded(options)
     }
     if (this.#link.sharing) await this.#activation
     else if (options.definitions !== undefined) await this.#define(options.definitions)
+
     if (!earlier) return
-    // Their callers get the queues first, and a task in which to close them.
+    // The earlier callers get the queues first, and then one task in which they may close them.
     await asking(() => within(EARLIER_WAIT_MS, earlier, Error).catch(() => {}), options.signal)
     await new Promise((resolve) => inNextTask(() => resolve(undefined)))
   }
 
   get state() {
-    return this.#change.state
+    return this.#currentState.state
   }
 
   get stompDialect() {
@@ -187,13 +190,13 @@ export class Queues {
   }
 
   get reason() {
-    return this.#change.reason
+    return this.#currentState.reason
   }
 
   /** @type {Api['connect']} */
   connect(name, protocol = 'amqp') {
     if (!Object.hasOwn(PORTS, protocol))
-      throw this.#public(
+      throw this.#toPublicError(
         new TabmqOptionError('protocol', "must be 'amqp', 'stomp', 'rabbitmq-stomp', 'openwire' or 'activemq-amqp'"),
       )
     // A name is usually that of a socket, whose other end may be anywhere.
@@ -201,7 +204,7 @@ export class Queues {
     if (name === undefined)
       name = `${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:${PORTS[protocol]}`
     if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
-      throw this.#public(new TabmqOptionError('name', `must be a text of 1 to ${NAME_LENGTH_MAX} characters`))
+      throw this.#toPublicError(new TabmqOptionError('name', `must be a text of 1 to ${NAME_LENGTH_MAX} characters`))
     return this.#connect(name, protocol, isInProcess)
   }
 
@@ -246,7 +249,7 @@ export class Queues {
     try {
       request = checkRequest(given)
     } catch (error) {
-      throw this.#public(error)
+      throw this.#toPublicError(error)
     }
     return this.#route.call({ type: 'request', ...request })
   }
@@ -261,17 +264,18 @@ export class Queues {
       Object.entries({ state: this.#stateListeners, trace: this.#traceListeners, damage: this.#damageListeners }),
     ).get(name)
     if (!listeners)
-      throw this.#public(
+      throw this.#toPublicError(
         new TabmqOptionError('name', `there is no event '${name}', only 'damage', 'state' and 'trace'`),
       )
-    if (typeof listener !== 'function') throw this.#public(new TabmqOptionError('listener', 'must be a function'))
-    const changed = () => void (name === 'trace' && this.#wishesChanged())
+    if (typeof listener !== 'function')
+      throw this.#toPublicError(new TabmqOptionError('listener', 'must be a function'))
+    const changed = () => void (name === 'trace' && this.#updateSubscriptions())
     listeners.add(listener)
     changed()
     return () => void (listeners.delete(listener) && changed())
   }
 
-  /** For tabmq's page, which can't import the function. */
+  /** Offers `recordTraffic` to tabmq's page, which can't import it. */
   [Symbol.for('tabmq.recordTraffic')]() {
     return recordTraffic(this.#link.closed)
   }
@@ -282,7 +286,7 @@ export class Queues {
 
   async start() {
     await this.#command('start')
-    await this.#loaded({ timeout: this.#options.timeout })
+    await this.#waitUntilLoaded({ timeout: this.#options.timeout })
   }
 
   close() {
@@ -297,7 +301,8 @@ export class Queues {
   async #command(type) {
     this.#checkOpen()
     const response = await this.#route.call({ type })
-    if (response.status >= 300) throw this.#public(new KafkaJSNonRetriableError(`${type}: ${reasonOf(response)}`))
+    if (response.status >= 300)
+      throw this.#toPublicError(new KafkaJSNonRetriableError(`${type}: ${reasonOf(response)}`))
   }
 
   /**
@@ -316,8 +321,8 @@ export class Queues {
   async #define(body) {
     const response = await this[DEFINE_QUEUES](body)
     if (response.status === 503)
-      throw this.#public(new TabmqStartError(`The definitions were not imported: ${reasonOf(response)}`))
-    if (response.status >= 300) throw this.#public(new TabmqOptionError('definitions', reasonOf(response)))
+      throw this.#toPublicError(new TabmqStartError(`The definitions were not imported: ${reasonOf(response)}`))
+    if (response.status >= 300) throw this.#toPublicError(new TabmqOptionError('definitions', reasonOf(response)))
     const { ignored = [] } = JSON.parse(response.body || '{}')
     for (const sentence of ignored) warnOnce(this.#link, `definitions: ignored ${sentence}`)
   }
@@ -326,9 +331,9 @@ export class Queues {
    * Waits while the server loads.
    * @param {{ timeout: number, signal?: AbortSignal | undefined }} options
    */
-  async #loaded({ timeout, signal }) {
+  async #waitUntilLoaded({ timeout, signal }) {
     if (this.state === 'loading') {
-      const done = stayAlive()
+      const letProcessEnd = stayAlive()
       await new Promise((resolve) => {
         const end = () => {
           timer.stop()
@@ -341,59 +346,62 @@ export class Queues {
         signal?.addEventListener('abort', end)
         this.#stateListeners.add(changed)
       })
-      done()
+      letProcessEnd()
     }
     signal?.throwIfAborted()
     this.#checkOpen()
-    if (this.state === 'failed') throw this.#public(startError(String(this.reason)))
+    if (this.state === 'failed') throw this.#toPublicError(startError(String(this.reason)))
     if (this.state !== 'loading') return
+
     const why = this.#route.hasHost
       ? (this.#link.storageProblem?.() ??
         this.reason ??
         'its journal is still being loaded, or too few brokers are running')
       : 'the tab that runs the cluster does not answer. If it has an older tabmq, reload it'
-    throw this.#public(new TabmqStartError(`The queue server was not ready within ${timeout / 1000} s: ${why}`))
+    throw this.#toPublicError(new TabmqStartError(`The queue server was not ready within ${timeout / 1000} s: ${why}`))
   }
 
   /** @param {boolean} cleanly */
   #close(cleanly) {
     const { reason } = this.#link.closed
     if (reason?.name === 'TabmqStorageDeletedError') this.#closed.abort(reason)
-    this.#closed.abort(this.#public(new KafkaJSNonRetriableError('The cluster or its queues are closed')))
+    this.#closed.abort(this.#toPublicError(new KafkaJSNonRetriableError('The cluster or its queues are closed')))
     return (this.#closing ??= this.#route.close({ cleanly }).then(() => {
-      this.#link.closed.removeEventListener('abort', this.#clusterClosed)
+      this.#link.closed.removeEventListener('abort', this.#onClusterClosed)
       this.#link.queues = undefined
       this.#files.close()
-      this.#set({ state: 'closed', reason: undefined })
+      this.#setState({ state: 'closed', reason: undefined })
     }))
   }
 
   #checkOpen() {
     this.#link.closed.throwIfAborted()
-    if (this.#closing) throw this.#public(new KafkaJSNonRetriableError('The queues are closed: call openQueues again'))
+    if (this.#closing)
+      throw this.#toPublicError(new KafkaJSNonRetriableError('The queues are closed: call openQueues again'))
   }
 
-  #wishesChanged() {
-    if (this.#route.hasHost && !this.#closing) this.#hello()
+  #updateSubscriptions() {
+    if (this.#route.hasHost && !this.#closing) this.#sendHello()
   }
 
-  #hello() {
+  #sendHello() {
     const records = recordersOf(this.#link.closed).count > 0
     this.#route.post({ type: 'hello', traces: this.#traceListeners.size > 0, records })
   }
 
   /** @param {StateChange} change */
-  #set(change) {
+  #setState(change) {
     // A new host does not know why the last server has ended.
     if (change.state === this.state && (change.reason ?? this.reason) === this.reason) return
     const wasLoading = this.state === 'loading'
-    this.#change = change
+    this.#currentState = change
     if (this.#link.sharing) this.#followSharing(this.#link.sharing, wasLoading)
     emit(this.#stateListeners, { ...change })
   }
 
   /**
-   * Comes before the listeners, so that their clients find the definitions.
+   * Activates a server that has loaded a shared journal, and keeps the process alive for a standby. It runs before the
+   * state listeners, so that the clients which they open find the definitions.
    * @param {{ isStandby: boolean, hasStarted: boolean }} sharing
    * @param {boolean} wasLoading
    */
@@ -405,16 +413,18 @@ export class Queues {
       // It rejects only if the queues are closed meanwhile.
       this.#activation = activate(this, this.#link, definitions).catch(() => {})
     }
+
     sharing.hasStarted ||= isActive || state === 'standby'
     if (state === 'standby' || (state === 'loading' && sharing.isStandby)) this.#stopWaiting ??= stayAlive()
     else this.#stopWaiting = void this.#stopWaiting?.()
   }
 
   /**
-   * This bundle has copies of the error classes. A program checks for those of 'tabmq'.
+   * Converts an error to the class that 'tabmq' exports. This bundle has its own copies of the error classes, for which
+   * a program's `instanceof` would fail.
    * @param {Error} error
    */
-  #public(error) {
+  #toPublicError(error) {
     return this.#link.restored(flattened(error))
   }
 
@@ -424,7 +434,7 @@ export class Queues {
 }
 
 /**
- * A listener that throws is reported as uncaught, and the others go on.
+ * Calls each listener. If one throws, its error is reported as uncaught, and the others are still called.
  * @template T
  * @param {Set<(value: T) => void>} listeners
  * @param {T} value

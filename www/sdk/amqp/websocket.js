@@ -40,7 +40,7 @@ export function webSocketClass(connect) {
     }
 
     /**
-     * Returns a function that undoes it.
+     * Makes the global `WebSocket` use this class for `url`. Returns a function that undoes that.
      * @param {string | URL} [url]
      */
     static install(url = DEFAULT_URL) {
@@ -53,13 +53,13 @@ export function webSocketClass(connect) {
 }
 
 /**
- * @param {new (url: string, protocols?: string | string[]) => object} Ours
+ * @param {new (url: string, protocols?: string | string[]) => object} QueueSocket
  * @param {string} href
  */
-function install(Ours, href) {
-  const before = globalThis.WebSocket
+function install(QueueSocket, href) {
+  const original = globalThis.WebSocket
   let isInstalled = true
-  const isOurs = (/** @type {string} */ url) => {
+  const isQueueUrl = (/** @type {string} */ url) => {
     try {
       return isInstalled && urlOf(url) === href
     } catch {
@@ -67,16 +67,17 @@ function install(Ours, href) {
     }
   }
   // Node 20 has no WebSocket.
-  const Other = before ?? /** @type {typeof WebSocket} */ (Object.defineProperties(MissingWebSocket, STATES))
-  const routing = new Proxy(Other, {
+  const Fallback = original ?? /** @type {typeof WebSocket} */ (Object.defineProperties(MissingWebSocket, STATES))
+  const routing = new Proxy(Fallback, {
     construct: (target, [url, ...rest], newTarget) =>
-      isOurs(url) ? new Ours(url, ...rest) : Reflect.construct(target, [url, ...rest], newTarget),
+      isQueueUrl(url) ? new QueueSocket(url, ...rest) : Reflect.construct(target, [url, ...rest], newTarget),
   })
+
   globalThis.WebSocket = routing
   return () => {
     isInstalled = false
-    // A later replacement still calls this one, which now passes everything on.
-    if (globalThis.WebSocket === routing) globalThis.WebSocket = before
+    // If someone has replaced the global since, it stays. It still calls this proxy, which now passes everything on.
+    if (globalThis.WebSocket === routing) globalThis.WebSocket = original
   }
 }
 
@@ -122,9 +123,9 @@ class PortWebSocket extends EventTarget {
    * Settles when the last Blob and all after it are in the stream.
    * @type {Promise<void> | undefined}
    */
-  #blobs
+  #pendingBlobs
 
-  #closing = { code: NORMAL, reason: '' }
+  #closeStatus = { code: NORMAL, reason: '' }
 
   /**
    * The `on…` properties, by event.
@@ -204,12 +205,13 @@ class PortWebSocket extends EventTarget {
     if (this.#state === CONNECTING) throw new DOMException('The WebSocket is still connecting', 'InvalidStateError')
     const given = data instanceof Blob ? data : bytesOf(data)
     const size = given instanceof Blob ? given.size : given.length
-    if (this.#state === OPEN && !this.#blobs && !(given instanceof Blob)) return this.#stream?.write(given)
+    if (this.#state === OPEN && !this.#pendingBlobs && !(given instanceof Blob)) return this.#stream?.write(given)
+
     this.#heldBytes += size
     if (this.#state !== OPEN) return
-    const kept = given instanceof Blob ? given : given.slice()
+    const copy = given instanceof Blob ? given : given.slice()
     this.#afterBlobs(async () => {
-      const bytes = kept instanceof Blob ? new Uint8Array(await kept.arrayBuffer()) : kept
+      const bytes = copy instanceof Blob ? new Uint8Array(await copy.arrayBuffer()) : copy
       this.#heldBytes -= size
       this.#stream?.write(bytes)
     })
@@ -226,18 +228,18 @@ class PortWebSocket extends EventTarget {
       throw new DOMException(`The reason must have at most ${REASON_BYTES_MAX} bytes`, 'SyntaxError')
     if (this.#state >= CLOSING) return
     this.#state = CLOSING
-    this.#closing = { code: code ?? (reason ? NORMAL : NO_CODE), reason }
-    if (this.#blobs) this.#afterBlobs(async () => this.#stream?.end())
+    this.#closeStatus = { code: code ?? (reason ? NORMAL : NO_CODE), reason }
+    if (this.#pendingBlobs) this.#afterBlobs(async () => this.#stream?.end())
     else this.#stream?.end()
   }
 
   /** @param {() => Promise<void>} step */
   #afterBlobs(step) {
-    const blobs = (this.#blobs ?? Promise.resolve())
+    const blobs = (this.#pendingBlobs ?? Promise.resolve())
       .then(step)
       .catch(() => this.#stream?.destroy())
-      .then(() => void (this.#blobs === blobs && (this.#blobs = undefined)))
-    this.#blobs = blobs
+      .then(() => void (this.#pendingBlobs === blobs && (this.#pendingBlobs = undefined)))
+    this.#pendingBlobs = blobs
   }
 
   /**
@@ -259,11 +261,11 @@ class PortWebSocket extends EventTarget {
           this.#stream?.markRead(bytes.byteLength)
           if (this.#state === OPEN) this.dispatchEvent(new MessageEvent('message', { data, origin }))
         },
-        // Like a socket's, the end of a port does not say whether the server has meant it.
-        closed: (isOwn) => this.#closed(isOwn ? this.#closing : { code: ABNORMAL, reason: '' }),
+        // As with a TCP socket, the end of a port does not say whether the server has closed it on purpose.
+        closed: (isOwn) => this.#onClosed(isOwn ? this.#closeStatus : { code: ABNORMAL, reason: '' }),
       })
     } catch (error) {
-      return this.#closed({ code: ABNORMAL, reason: '' }, error)
+      return this.#onClosed({ code: ABNORMAL, reason: '' }, error)
     }
     this.#protocol = subprotocol
     this.#state = OPEN
@@ -274,7 +276,7 @@ class PortWebSocket extends EventTarget {
    * @param {{ code: number, reason: string }} how
    * @param {Error} [error] why the socket has never opened
    */
-  #closed({ code, reason }, error) {
+  #onClosed({ code, reason }, error) {
     this.#state = CLOSED
     if (error) this.dispatchEvent(Object.assign(new Event('error'), { error, message: error.message }))
     const fields = { code, reason, wasClean: code !== ABNORMAL }

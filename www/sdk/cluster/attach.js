@@ -5,59 +5,60 @@ import { ListenerPorts, dial, relay } from '../net/index.js'
 
 /**
  * Opens a port for each broker. Resolves when all are open.
- * @param {import('../net/listeners.js').ListenerBackend} door
- * @param {string} url that the command has printed
- * @param {(reason: unknown) => void} detached is called when the command, or the connection with it, has ended
- *   after that
+ * @param {import('../net/listeners.js').ListenerBackend} backend
+ * @param {string} url the URL that the command has printed
+ * @param {(reason: unknown) => void} detached is called if the command, or the connection with it, ends after this
+ *   function has resolved
  */
-export async function attach(door, url, detached) {
+export async function attach(backend, url, detached) {
   /**
-   * Ports that the command is opening.
+   * The resolvers of the calls that the command has not answered yet, by call number.
    * @type {Map<number, (answer: any) => void>}
    */
   const calls = new Map()
-  let next = 0
+  let lastCall = 0
   /**
    * Why the command is gone.
    * @type {Error | undefined}
    */
-  let ended
+  let endError
   let isAttached = false
   /**
    * Takes the connections and requests of RabbitMQ's clients.
    * @type {(message: any) => void}
    */
-  let forQueues = () => {}
+  let handleQueueMessage = () => {}
+
   const { tunnel, hello, hangUp } = await dial(
     'attach',
     url,
     (message) => {
-      if (message.type === 'connect') connected(message)
-      else if (message.type === 'amqp' || message.type === 'request') forQueues(message)
+      if (message.type === 'connect') acceptClient(message)
+      else if (message.type === 'amqp' || message.type === 'request') handleQueueMessage(message)
       else calls.get(message.call)?.(message)
     },
     (reason) => {
       const error = new KafkaJSConnectionError(coded('ended', '{cause} (npx tabmq attach)', { cause: reason }))
-      ended = error
+      endError = error
       for (const answer of [...calls.values()]) answer({ error })
       listening.end()
-      door.closed.removeEventListener('abort', over)
+      backend.closed.removeEventListener('abort', onClusterClosed)
       if (isAttached) detached(reason)
     },
   )
   /**
-   * By broker.
+   * The function that connects a client with each broker, by the broker's id.
    * @type {Map<number, import('../net/listeners.js').Connect>}
    */
-  const connects = new Map()
+  const connectByBroker = new Map()
 
   /**
    * Resolves with the command's answer, or with `{ error }`.
    * @param {object} message
    */
   async function call(message) {
-    if (ended) return { error: ended }
-    const call = ++next
+    if (endError) return { error: endError }
+    const call = ++lastCall
     const answer = await new Promise((resolve) => {
       calls.set(call, resolve)
       tunnel.say({ ...message, call })
@@ -67,13 +68,13 @@ export async function attach(door, url, detached) {
   }
 
   /**
-   * A client has reached a broker's port.
+   * Relays the connection of a client that has reached a broker's port.
    * @param {{ id: number, broker: number, client: string, reached: string }} message
    */
-  function connected({ id, broker, client, reached }) {
+  function acceptClient({ id, broker, client, reached }) {
     const line = tunnel.line(id)
     try {
-      const port = /** @type {import('../net/listeners.js').Connect} */ (connects.get(broker))(client, reached)
+      const port = /** @type {import('../net/listeners.js').Connect} */ (connectByBroker.get(broker))(client, reached)
       relay(line, port)
     } catch {
       // The broker has just ended.
@@ -87,41 +88,41 @@ export async function attach(door, url, detached) {
    * @returns {import('../net/listeners.js').BrokerPortHandle}
    */
   function newBrokerPort(id, connect) {
-    connects.set(id, connect)
-    const gate = {
+    connectByBroker.set(id, connect)
+    const brokerPort = {
       port: 0,
       isOpen: false,
       /** @param {number} port */
       async open(port, patience = 0) {
-        gate.isOpen = true
+        brokerPort.isOpen = true
         const { error, ...answer } = await call({ type: 'open', broker: id, port, patience })
-        if (!error) return void (gate.port = answer.port)
-        gate.isOpen = false
+        if (!error) return void (brokerPort.port = answer.port)
+        brokerPort.isOpen = false
         throw error instanceof Error ? error : new TabmqListenError(hello.host, port, error)
       },
       shut() {
-        gate.isOpen = false
+        brokerPort.isOpen = false
         tunnel.say({ type: 'shut', broker: id })
       },
     }
-    return gate
+    return brokerPort
   }
 
   const plan = { host: hello.host, portOf: consecutivePorts(hello.port), advertisedOf: () => ({}) }
-  const listening = new ListenerPorts(door, plan, newBrokerPort)
-  const over = () => hangUp(door.closed.reason)
-  door.closed.addEventListener('abort', over)
+  const listening = new ListenerPorts(backend, plan, newBrokerPort)
+  const onClusterClosed = () => hangUp(backend.closed.reason)
+  backend.closed.addEventListener('abort', onClusterClosed)
   try {
     await listening.open()
     if (hello.queues) {
-      const { module, tab } = await door.loadQueues().catch((cause) => {
+      const { module, tab } = await backend.loadQueues().catch((cause) => {
         throw new TabmqStartError(
           'tabmq/amqp could not be loaded: call openQueues(cluster) first, in the tab that owns the cluster',
           { cause },
         )
       })
       const { serveAttached } = /** @type {typeof module & typeof import('../net/queue-tunnel.js')} */ (module)
-      forQueues = serveAttached(tunnel, await module.openQueues(tab))
+      handleQueueMessage = serveAttached(tunnel, await module.openQueues(tab))
       const { error } = await call({ type: 'queues' })
       if (error) throw error
       listening.urls = hello.queues
@@ -130,6 +131,7 @@ export async function attach(door, url, detached) {
     tunnel.close(error.message)
     throw error
   }
+
   isAttached = true
   tunnel.say({ type: 'ready' })
   return { listening, detach: () => hangUp(coded('detached', 'disconnected on this page')) }

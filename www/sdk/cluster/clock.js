@@ -19,12 +19,12 @@ export class Clock {
   #link
   #retention = new Retention()
   /** @type {Promise<unknown>} */
-  #last = Promise.resolve()
+  #lastCall = Promise.resolve()
 
   /**
    * @param {Pick<import('./cluster.js').Cluster, 'logs' | 'spareQueueServer'>} cluster
    * @param {Admin} admin
-   * @param {Link} link has the sum of all steps
+   * @param {Link} link its `aheadMs` is the sum of all advances
    */
   constructor(cluster, admin, link) {
     this.#cluster = cluster
@@ -48,7 +48,8 @@ export class Clock {
 
     const work = async () => {
       ended.signal.throwIfAborted()
-      // What the queue server stores of this call is no request of the app. The brokers hear of it before the list.
+      // What the queue server stores during this call is not a request of the app. The brokers are told so before the
+      // logs are listed.
       ended.signal.addEventListener('abort', this.#cluster.spareQueueServer())
       const list = await this.#cluster.logs.listLed(ended.signal, (why) => {
         reason = `the time has not changed, because ${why}`
@@ -64,9 +65,11 @@ export class Clock {
       await this.#deleteOldRecords(list, ended.signal)
     }
 
-    const late = () => new KafkaJSTimeout(`advanceTime has not finished within ${timeout} ms: ${reason}`)
-    const advancing = asking(() => within(timeout, this.#last.then(work), late), signal).finally(() => ended.abort())
-    this.#last = Promise.allSettled([this.#last, advancing]).then(() => {})
+    const timeoutError = () => new KafkaJSTimeout(`advanceTime has not finished within ${timeout} ms: ${reason}`)
+    const advancing = asking(() => within(timeout, this.#lastCall.then(work), timeoutError), signal).finally(() =>
+      ended.abort(),
+    )
+    this.#lastCall = Promise.allSettled([this.#lastCall, advancing]).then(() => {})
     return advancing
   }
 
@@ -103,7 +106,7 @@ export class Clock {
   }
 
   /**
-   * One request serves all partitions of a topic.
+   * Returns a lookup of offsets by time, in which one request serves all partitions of a topic.
    * @param {AbortSignal} ended
    * @returns {OffsetForTime}
    */
@@ -132,8 +135,8 @@ export class Clock {
     for (;;) {
       ended.throwIfAborted()
       try {
-        const found = await this.#admin.fetchTopicOffsetsByTimestamp(topic, time)
-        return new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))
+        const offsets = await this.#admin.fetchTopicOffsetsByTimestamp(topic, time)
+        return new Map(offsets.map(({ partition, offset }) => [partition, Number(offset)]))
       } catch (error) {
         if (error.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
       }

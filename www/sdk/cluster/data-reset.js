@@ -2,7 +2,8 @@
 // they were. So whatever a client remembers stays true: metadata, positions, commits, sequence numbers and delivery
 // tags.
 //
-// It raises each log's start offset, and deletes the queues' entries. A consumer that is behind continues at the new start, because an out-of-range error could make it skip new records.
+// It raises each log's start offset, and deletes the queues' entries. A consumer that is behind continues at the new
+// start, because an out-of-range error could make it skip new records.
 import { JOURNAL_TOPIC, KafkaJSNonRetriableError, KafkaJSTimeout, SCHEMAS_TOPIC } from '../base/index.js'
 import { asking } from '../platform/index.js'
 import { topicNames } from './logs.js'
@@ -38,8 +39,8 @@ export class DataReset {
   #queues
   /** Aborted when the time is over, or the cluster is closed. */
   #ended = new AbortController()
-  /** What it waits for. */
-  #reason = ''
+  /** What the current step waits for, for the error of a timeout. */
+  #pendingReason = ''
 
   /**
    * @param {Parts} parts
@@ -52,8 +53,9 @@ export class DataReset {
 
   async run() {
     const { closed } = this.#parts
-    const late = () => new KafkaJSTimeout(`reset has not finished within ${TIMEOUT_MS} ms, because ${this.#reason}`)
-    const timer = setTimeout(() => this.#ended.abort(late()), TIMEOUT_MS)
+    const timeoutError = () =>
+      new KafkaJSTimeout(`reset has not finished within ${TIMEOUT_MS} ms, because ${this.#pendingReason}`)
+    const timer = setTimeout(() => this.#ended.abort(timeoutError()), TIMEOUT_MS)
     const close = () => this.#ended.abort(closed.reason)
     closed.addEventListener('abort', close)
 
@@ -87,13 +89,13 @@ export class DataReset {
   }
 
   /**
-   * Messages move from queues into the topics of streams, and from topics into queues. So the queues come first and
-   * last. Already the first time, the server must skip the old records, or it would fill the room that it has made with
-   * them.
+   * Messages move from queues into the topics of streams, and from topics into queues. So the queues are emptied both
+   * before and after the topics. The server must skip the topics' old records the first time too, or they would refill
+   * the queues that it has just emptied.
    */
   async #emptyWithQueues() {
     const reason = 'the queue server has not deleted its messages'
-    const ends = await this.#ends()
+    const ends = await this.#endOffsets()
     await this.#step(reason, () => this.#queues.empty(ends))
 
     const starts = await this.#emptyTopics()
@@ -111,7 +113,7 @@ export class DataReset {
         Promise.all([abortTransactions(admin), deleteAbandonedGroups(admin)]),
       )
 
-      const ends = await this.#ends()
+      const ends = await this.#endOffsets()
       await this.#step('some replicas have not caught up with their leaders', () => logs.trim(ends, { isReset: true }))
       for (const topic of new Set(ends.filter(({ hadRecords }) => hadRecords).map(({ topic }) => topic))) emptied(topic)
       return ends
@@ -124,9 +126,9 @@ export class DataReset {
    * The end of each partition that is to be emptied.
    * @returns {Promise<(LogStart & { hadRecords: boolean })[]>}
    */
-  async #ends() {
+  async #endOffsets() {
     const { partitions } = await this.#step('the brokers do not answer', () =>
-      this.#parts.logs.listLed(this.#ended.signal, (reason) => (this.#reason = reason)),
+      this.#parts.logs.listLed(this.#ended.signal, (reason) => (this.#pendingReason = reason)),
     )
     return partitions
       .filter(({ topic, log }) => topic !== SCHEMAS_TOPIC && log.end > 0)
@@ -145,7 +147,7 @@ export class DataReset {
    * @param {() => Promise<T>} work
    */
   #step(reason, work) {
-    this.#reason = reason
+    this.#pendingReason = reason
     return asking(work, this.#ended.signal)
   }
 }

@@ -17,7 +17,7 @@ import { resetCredentials } from './credentials.js'
 /** Opens and closes the ports through which clients outside this process reach one cluster. */
 export class ExternalListener {
   /**
-   * Set by `listen` and `attach`.
+   * The ports that `listen` or `attach` has opened, or is opening.
    * @type {Promise<OpenPorts> | null}
    */
   #listening = null
@@ -58,12 +58,12 @@ export class ExternalListener {
 
   /** @param {unknown} options */
   async listen(options) {
-    return this.#open(listen(this.#door, options))
+    return this.#open(listen(this.#backend, options))
   }
 
   /** @param {string} url */
   async attach(url) {
-    const attaching = attach(this.#door, url, (reason) => {
+    const attaching = attach(this.#backend, url, (reason) => {
       this.#listening = null
       this.#feed.emit({ type: 'detached', broker: null, ...because(reason) })
     })
@@ -81,7 +81,7 @@ export class ExternalListener {
    * What a listener needs of this cluster.
    * @returns {import('../net/listeners.js').ListenerBackend}
    */
-  get #door() {
+  get #backend() {
     if (this.#listening)
       throw new KafkaJSNonRetriableError(
         'The cluster listens already, through `listen` or `attach`; `detach` ends the latter',

@@ -1,4 +1,4 @@
-// `cluster.injectFault`: checks a fault, writes it where the brokers and the queue server look, and reports its hits.
+// `cluster.injectFault`: checks a fault, makes it known to the brokers and the queue server, and reports its hits.
 import { apiKeyNamed, errorCodeNamed, faultCanMatch } from '../tabmq.js'
 import {
   DAY_MS,
@@ -45,8 +45,8 @@ const NAME_MAX = 255
 const COUNT_MAX = 1_000_000
 const CLIENT_ID_MAX = 255
 const GROUP_ID_MAX = 1000
-/** How often a wait looks at the shared memory. Its timer also keeps the process alive. */
-const LOOK_MS = 2
+/** How often a wait polls the shared memory. Its timer also keeps the process alive. */
+const POLL_MS = 2
 /**
  * How long a wait gives a broker to write the details of a hit that it has counted. It may have been killed in between.
  */
@@ -73,11 +73,14 @@ const WAIT_OPTIONS = { count: by(whole(1, COUNT_MAX), 1), timeout: by(whole(0, D
 
 /** The injected faults of one cluster, on the owner's side. */
 export class Faults {
-  /** For the threads of Node. A page has no shared memory, and posts its faults to the workers. */
+  /**
+   * The memory in which Node's threads share the faults. A page has no shared memory, and posts its faults to the
+   * workers.
+   */
   buffer = storageRule.default === 'memory' ? new SharedArrayBuffer(FAULTS_BYTES) : undefined
 
   /**
-   * From the first fault on.
+   * Holds the faults. It is created when the first one is injected.
    * @type {FaultSlots | undefined}
    */
   #slots
@@ -87,10 +90,11 @@ export class Faults {
   #lastId = 0
 
   /**
-   * For each slot, a function that takes its last fault's hits out of it.
+   * For each slot, a function that copies the status of its last fault into that fault's handle, before the slot is
+   * reused.
    * @type {(() => void)[]}
    */
-  #release = []
+  #saveFinalStatus = []
 
   /**
    * @param {unknown} given
@@ -101,18 +105,21 @@ export class Faults {
   add(given, brokers, closed, hasQueuesElsewhere) {
     const { key, code, fault } = checkFault(given, brokers)
     if (key === QUEUES_KEY && hasQueuesElsewhere) refuse('api', 'is of the queue server, which runs in another tab')
+
     const slots = (this.#slots ??= new FaultSlots(this.buffer ?? new ArrayBuffer(FAULTS_BYTES)))
     const slot = slots.freeSlot() ?? refuse('count', `at most ${FAULTS_MAX} faults can be pending`)
-    this.#release[slot]?.()
+    this.#saveFinalStatus[slot]?.()
     slots.write(slot, { ...fault, id: ++this.#lastId, key, code })
-    this.#changed()
+    this.#notifyFollowers()
+
     /** @type {FaultStatus | undefined} */
-    let final
-    this.#release[slot] = () => (final = slots.status(slot))
-    const status = () => (final ? { ...final, hits: final.hits.map((hit) => ({ ...hit })) } : slots.status(slot))
+    let finalStatus
+    this.#saveFinalStatus[slot] = () => (finalStatus = slots.status(slot))
+    const status = () =>
+      finalStatus ? { ...finalStatus, hits: finalStatus.hits.map((hit) => ({ ...hit })) } : slots.status(slot)
     const clear = () => {
-      if (!final) slots.clear(slot)
-      this.#changed()
+      if (!finalStatus) slots.clear(slot)
+      this.#notifyFollowers()
     }
     const handle = new InjectedFault(fault, { status, clear, closed })
     return /** @type {InjectedFault & void} */ (handle)
@@ -128,7 +135,7 @@ export class Faults {
 
   clear() {
     this.#slots?.clearAll()
-    this.#changed()
+    this.#notifyFollowers()
   }
 
   /**
@@ -140,7 +147,7 @@ export class Faults {
   }
 
   /**
-   * Does that now and after each change, until the returned function is called.
+   * Gives a worker the pending faults now and after each change, until the returned function is called.
    * @param {Follower} post
    */
   follow(post) {
@@ -149,18 +156,24 @@ export class Faults {
     return () => void this.#followers.delete(post)
   }
 
-  /** @param {import('../messages.js').FaultHasHit} message */
+  /**
+   * Counts a hit that a worker has reported.
+   * @param {import('../messages.js').FaultHasHit} message
+   */
   heard({ found, hit }) {
     this.#slots?.claim(found, hit, true)
-    if (!this.#slots?.isPending(found.slot)) this.#changed()
+    if (!this.#slots?.isPending(found.slot)) this.#notifyFollowers()
   }
 
-  #changed() {
+  #notifyFollowers() {
     for (const post of this.#followers) this.tell(post)
   }
 }
 
-/** It has no `then` and no fields, so awaiting it or sending it to another thread has no effect. */
+/**
+ * The handle that `injectFault` returns. It has no `then` and no public fields, so awaiting it or sending it to another
+ * thread has no effect.
+ */
 class InjectedFault {
   #fault
   #slot
@@ -190,6 +203,7 @@ class InjectedFault {
     const { closed } = this.#slot
     const api = queue === undefined ? this.#fault.api : `${this.#fault.api} in queue '${queue}'`
     if (limit !== 'always' && count > Number(limit)) refuse('count', `must be at most ${limit}, the count of the fault`)
+
     const deadline = performance.now() + timeout
     for (;;) {
       signal?.throwIfAborted()
@@ -200,7 +214,7 @@ class InjectedFault {
       if (!pending) throw new KafkaJSNonRetriableError(`The fault for ${api} was cleared when ${progress}`)
       if (performance.now() >= deadline)
         throw new KafkaJSTimeout(`The wait for the fault for ${api} ended after ${timeout} ms, when ${progress}`)
-      await sleep(LOOK_MS, closed)
+      await sleep(POLL_MS, closed)
     }
   }
 
@@ -210,7 +224,7 @@ class InjectedFault {
     for (;;) {
       const status = this.status()
       if (!lacksDetails(status) || closed.aborted || performance.now() >= deadline) return status
-      await sleep(LOOK_MS, closed)
+      await sleep(POLL_MS, closed)
     }
   }
 
@@ -228,14 +242,14 @@ function checkFault(given, brokers) {
   const { count = 1, loseResponse, ...rest } = check(given, OPTIONS)
   const fault = { ...rest, loseResponse: loseResponse || undefined, count }
   const { api, clientId, error, delayMs } = fault
-  const numbers = QUEUE_APIS.has(api) ? checkForQueues(fault) : checkForKafka(fault, brokers)
+  const protocolCodes = QUEUE_APIS.has(api) ? checkForQueues(fault) : checkForKafka(fault, brokers)
   if (clientId !== undefined && (typeof clientId !== 'string' || clientId.length > CLIENT_ID_MAX))
     refuse('clientId', `must be a text of at most ${CLIENT_ID_MAX} characters`)
   if (count !== 'always' && !whole(1, COUNT_MAX).check(count))
     refuse('count', `must be a whole number from 1 to ${COUNT_MAX}, or 'always'`)
   if ([error !== undefined, delayMs !== undefined, loseResponse].filter(Boolean).length !== 1)
     refuse('error', 'a fault has exactly one of error, delayMs and loseResponse')
-  return { ...numbers, fault }
+  return { ...protocolCodes, fault }
 }
 
 /** @param {Fault} fault */
@@ -268,6 +282,7 @@ function checkForKafka({ api, topic, partition, groupId, broker, error, queue, e
   if (topic !== undefined) topicOf(topic)
   if (groupId !== undefined && (typeof groupId !== 'string' || groupId === '' || groupId.length > GROUP_ID_MAX))
     refuse('groupId', `must be a text of 1 to ${GROUP_ID_MAX} characters`)
+
   if (topic !== undefined && !faultCanMatch(key, false, true, false))
     refuse('topic', `can't match, because ${api} requests name no topic`)
   if (partition !== undefined && !faultCanMatch(key, false, false, true))
@@ -279,6 +294,7 @@ function checkForKafka({ api, topic, partition, groupId, broker, error, queue, e
   for (const [option, name] of Object.entries({ queue, exchange }))
     if (name !== undefined) refuse(option, `does not apply to ${api}, which is an API of Kafka`)
   if (broker !== undefined && !brokers.includes(broker)) refuse('broker', `there is no broker ${broker}`)
+
   const code = error === undefined ? 0 : text.check(error) && errorCodeNamed(OLD_NAMES.get(error) ?? error)
   if (error !== undefined && !code) refuse('error', "must be the name of a Kafka error, such as 'NOT_ENOUGH_REPLICAS'")
   return { key, code: Number(code) }

@@ -33,7 +33,7 @@ export class Logs {
   #feed
 
   /**
-   * The starts of the last reset.
+   * The log start offsets that the last reset has set.
    * @type {LogStart[]}
    */
   #resetStarts = []
@@ -56,7 +56,7 @@ export class Logs {
   }
 
   /**
-   * The partitions by the newest metadata, each with what its leader says. Undefined if no broker can tell.
+   * The partitions by the newest metadata, each with what its leader says. Undefined if no broker has the metadata.
    * @returns {Promise<LogList | undefined>}
    */
   async list() {
@@ -75,7 +75,7 @@ export class Logs {
   }
 
   /**
-   * As `list`, when a broker can tell. One that is starting can't.
+   * Like `list`, but waits until a broker has the metadata. A broker that is starting does not have it yet.
    * @param {AbortSignal} signal
    */
   async listWhenReady(signal) {
@@ -88,9 +88,9 @@ export class Logs {
   }
 
   /**
-   * As `list`, when each partition has a leader. It leaves out the queue server's journal.
+   * Like `list`, but waits until each partition has a leader. It leaves out the queue server's journal.
    * @param {AbortSignal} signal
-   * @param {(reason: string) => void} waitsFor is told what it waits for
+   * @param {(reason: string) => void} waitsFor is called with the reason of each wait
    */
   async listLed(signal, waitsFor) {
     for (;;) {
@@ -137,7 +137,8 @@ export class Logs {
   }
 
   /**
-   * Resolves with null if the broker ends first, or is no longer awaited.
+   * Sends a message to a broker's worker, and resolves with its answer. Resolves with null if the broker ends first, or
+   * is no longer awaited.
    * @param {number} id
    * @param {ToBroker} message
    * @param {(id: number) => boolean} isAwaited

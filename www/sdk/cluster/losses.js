@@ -4,7 +4,7 @@ import { allAccepted, covers, lossLines, unaccepted } from '../events/index.js'
 
 /** @typedef {import('../events/losses.js').StoredLoss} StoredLoss */
 
-/** A partition's further losses are merged with its earlier ones. */
+/** How many ranges a partition's losses may have. With one more, they are all merged into one range. */
 const RANGES_MAX = 100
 const RETRY_MS = 5000
 
@@ -14,18 +14,18 @@ export class Losses {
   #list = []
 
   /**
-   * Those that were announced.
+   * The losses that were announced.
    * @type {WeakSet<StoredLoss>}
    */
-  #told = new WeakSet()
+  #announced = new WeakSet()
 
   /**
    * What single replicas lack, by log and broker.
    * @type {Map<string, Map<number, StoredLoss[]>>}
    */
-  #lacking = new Map()
+  #missingByReplica = new Map()
 
-  #isChanged = false
+  #isWriteDue = false
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #retry
   #catalog
@@ -45,7 +45,7 @@ export class Losses {
     this.#closed = closed
     this.#options = options
     // Brokers that start one after another repair each other in between.
-    const unwatch = feed.watch((event) => event.facts?.state === 'starting' && this.#lacking.clear())
+    const unwatch = feed.watch((event) => event.facts?.state === 'starting' && this.#missingByReplica.clear())
     closed.addEventListener('abort', () => {
       unwatch()
       clearTimeout(this.#retry)
@@ -59,12 +59,13 @@ export class Losses {
   }
 
   /**
+   * Takes a broker's report that its replica lacks a range of records. They are lost if all replicas lack them.
    * @param {number} broker
    * @param {{ topic: string, partition: number, coded: import('../events.js').Coded }} report
    */
   note(broker, { topic, partition, coded: { values } }) {
     const { log, from, to, copies, stays } = values
-    const own = {
+    const reported = {
       log,
       topic,
       partition,
@@ -72,12 +73,14 @@ export class Losses {
       to: to === '-1' ? null : Number(to),
       stays: stays === 'true',
     }
-    if (copies === '1') return this.#add(own)
+    if (copies === '1') return this.#add(reported)
+
     /** @type {Map<number, StoredLoss[]>} */
-    const replicas = this.#lacking.get(log) ?? new Map()
-    this.#lacking.set(log, replicas.set(broker, [...(replicas.get(broker) ?? []), own]))
+    const replicas = this.#missingByReplica.get(log) ?? new Map()
+    this.#missingByReplica.set(log, replicas.set(broker, [...(replicas.get(broker) ?? []), reported]))
     if (replicas.size < Number(copies)) return
-    let lost = [own]
+
+    let lost = [reported]
     for (const [other, ranges] of replicas)
       if (other !== broker) lost = lost.flatMap((one) => ranges.flatMap((range) => overlap(one, range)))
     for (const loss of lost) this.#add(loss)
@@ -92,43 +95,47 @@ export class Losses {
     const meanwhile = this.#list.filter((loss) => !before.includes(loss) && !loss.accepted)
     this.#list = [...allAccepted(before), ...meanwhile]
     this.#feed.emit({ type: 'lossAccepted', broker: null })
-    this.#told = new WeakSet()
-    if (meanwhile.length > 0) this.#changed()
+    this.#announced = new WeakSet()
+    if (meanwhile.length > 0) this.#saveAndAnnounce()
     return losses
   }
 
   /** @param {StoredLoss} loss */
   #add(loss) {
-    const known = this.#list.filter(({ log }) => log === loss.log)
-    if (known.some((one) => covers(one, loss) && (!one.accepted || loss.stays))) return
+    const ofSameLog = this.#list.filter(({ log }) => log === loss.log)
+    if (ofSameLog.some((one) => covers(one, loss) && (!one.accepted || loss.stays))) return
     const touches = (/** @type {StoredLoss} */ one) =>
       covers(loss, one) ||
       (!one.accepted && one.stays === loss.stays && one.from <= endOf(loss) && loss.from <= endOf(one))
-    const merged = known.length < RANGES_MAX ? known.filter(touches) : known
+
+    const merged = ofSameLog.length < RANGES_MAX ? ofSameLog.filter(touches) : ofSameLog
     const from = Math.min(loss.from, ...merged.map((one) => one.from))
     const end = Math.max(...[loss, ...merged].map(endOf))
-    this.#list = [...this.#list.filter((one) => !merged.includes(one)), ranged(loss, from, end)]
-    this.#changed()
+    this.#list = [...this.#list.filter((one) => !merged.includes(one)), withRange(loss, from, end)]
+    this.#saveAndAnnounce()
   }
 
-  /** The reports of one message share a write. */
-  async #changed() {
-    if (this.#isChanged) return
-    this.#isChanged = true
+  /**
+   * Stores the list, and announces its new losses. It yields first, so that the reports of one message share a write.
+   */
+  async #saveAndAnnounce() {
+    if (this.#isWriteDue) return
+    this.#isWriteDue = true
     await undefined
-    this.#isChanged = false
+    this.#isWriteDue = false
     clearTimeout(this.#retry)
     this.#catalog.keepLosses(this.#list).catch(() => {
       // The storage may be full, which its broker reports.
-      if (!this.#closed.aborted) this.#retry = setTimeout(() => this.#changed(), RETRY_MS)
+      if (!this.#closed.aborted) this.#retry = setTimeout(() => this.#saveAndAnnounce(), RETRY_MS)
     })
     this.#announce()
   }
 
   #announce() {
-    const losses = unaccepted(this.#list.filter((loss) => !this.#told.has(loss)))
-    this.#told = new WeakSet(this.#list)
+    const losses = unaccepted(this.#list.filter((loss) => !this.#announced.has(loss)))
+    this.#announced = new WeakSet(this.#list)
     for (const loss of losses) this.#feed.emit({ type: 'dataLost', broker: null, ...loss })
+
     const { dataDir, temporary } = this.#options
     if (losses.length === 0 || temporary) return
     const how = dataDir
@@ -146,7 +153,7 @@ const endOf = ({ to }) => to ?? Infinity
  * @param {number} from
  * @param {number} end
  */
-const ranged = (loss, from, end) => ({ ...loss, from, to: end === Infinity ? null : end })
+const withRange = (loss, from, end) => ({ ...loss, from, to: end === Infinity ? null : end })
 
 /**
  * @param {StoredLoss} one
@@ -155,5 +162,5 @@ const ranged = (loss, from, end) => ({ ...loss, from, to: end === Infinity ? nul
 function overlap(one, other) {
   const from = Math.max(one.from, other.from)
   const end = Math.min(endOf(one), endOf(other))
-  return from < end ? [ranged(one.stays ? one : other, from, end)] : []
+  return from < end ? [withRange(one.stays ? one : other, from, end)] : []
 }

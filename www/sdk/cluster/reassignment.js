@@ -20,51 +20,56 @@ const AGREE_WAIT_MS = 10000
  * All partitions, also of internal topics, with their replicas after the reassignments in progress.
  * @param {Admin} admin
  */
-async function read(admin) {
+async function readPartitions(admin) {
   const [{ topics }, { topics: moving }] = await Promise.all([
     admin.fetchTopicMetadata(),
     admin.listPartitionReassignments(),
   ])
+
   const leaving = new Map()
   for (const { topic, partitions } of moving) {
     for (const { partition, removingReplicas } of partitions) leaving.set(`${topic}-${partition}`, removingReplicas)
   }
+
   return topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionId, leader, replicas }) => {
-      const out = leaving.get(`${name}-${partitionId}`) ?? []
+      const removing = leaving.get(`${name}-${partitionId}`) ?? []
       return {
         topic: name,
         partition: partitionId,
         leader,
         all: replicas,
-        replicas: replicas.filter((id) => !out.includes(id)),
-        out,
+        replicas: replicas.filter((id) => !removing.includes(id)),
+        out: removing,
       }
     }),
   )
 }
 
 /**
- * As `read`, but waits until the answering broker, the controller and the page's model agree. Outdated metadata would
+ * Like `readPartitions`, but waits until the answering broker, the controller and the page's model agree. Outdated
+ * metadata would
  * lead to a plan with replicas that no longer exist.
  * @param {Admin} admin
  * @param {import('../events/model.js').ClusterModel} model
  */
-async function partitionsOf(admin, model) {
+async function agreedPartitions(admin, model) {
   const deadline = performance.now() + AGREE_WAIT_MS
   for (;;) {
-    const partitions = await read(admin)
-    const apart = partitions.find(({ topic, partition, all, out }) => {
-      const known = model.topics.get(topic)?.[partition]
-      return !known || known.replicas.join() !== all.join() || (out.length === 0 && known.removing.length > 0)
+    const partitions = await readPartitions(admin)
+    const disputed = partitions.find(({ topic, partition, all, out: removing }) => {
+      const inModel = model.topics.get(topic)?.[partition]
+      return (
+        !inModel || inModel.replicas.join() !== all.join() || (removing.length === 0 && inModel.removing.length > 0)
+      )
     })
-    if (!apart) return partitions
+    if (!disputed) return partitions
     if (performance.now() > deadline) {
       throw new KafkaJSNonRetriableError(
         coded(
           'replicasUnclear',
           'The brokers do not agree on the replicas of {topic}-{partition}; call it again to continue',
-          { topic: apart.topic, partition: apart.partition },
+          { topic: disputed.topic, partition: disputed.partition },
         ),
       )
     }
@@ -110,26 +115,31 @@ function checkRoom(id, partitions, others) {
  * @returns {Promise<{ topic: string, partition: number }[]>} the partitions that are on it
  */
 export async function moveAway(admin, model, id, others) {
-  const partitions = await partitionsOf(admin, model)
-  const held = partitions.filter(({ all }) => all.includes(id))
-  const planned = held.filter(({ replicas }) => replicas.includes(id))
+  const partitions = await agreedPartitions(admin, model)
+  const hosted = partitions.filter(({ all }) => all.includes(id))
+  const planned = hosted.filter(({ replicas }) => replicas.includes(id))
   checkRoom(id, planned, others)
+
   const load = new Map(others.map((other) => [other, 0]))
   const loadOf = (/** @type {number} */ other) => load.get(other) ?? 0
-  const count = (/** @type {number} */ other, /** @type {number} */ by) => {
-    if (load.has(other)) load.set(other, loadOf(other) + by)
+  const addLoad = (/** @type {number} */ other, /** @type {number} */ change) => {
+    if (load.has(other)) load.set(other, loadOf(other) + change)
   }
-  for (const { replicas } of partitions) for (const other of replicas) count(other, 1)
+  for (const { replicas } of partitions) for (const other of replicas) addLoad(other, 1)
+
   /** @type {Map<string, { partition: number, replicas: number[] }[]>} */
   const topics = new Map()
   for (const { topic, partition, replicas } of planned) {
-    const free = others.filter((other) => !replicas.includes(other)).sort((a, b) => loadOf(a) - loadOf(b) || a - b)
-    const stay = replicas.filter((other) => other !== id)
-    count(free[0], 1)
+    const candidates = others
+      .filter((other) => !replicas.includes(other))
+      .sort((a, b) => loadOf(a) - loadOf(b) || a - b)
+    const staying = replicas.filter((other) => other !== id)
+    addLoad(candidates[0], 1)
     const assigned = topics.get(topic) ?? []
     topics.set(topic, assigned)
-    assigned.push({ partition, replicas: [...stay, free[0]] })
+    assigned.push({ partition, replicas: [...staying, candidates[0]] })
   }
+
   if (topics.size > 0) {
     await admin.alterPartitionReassignments({
       topics: [...topics].map(([topic, partitionAssignment]) => ({ topic, partitionAssignment })),
@@ -142,5 +152,5 @@ export async function moveAway(admin, model, id, others) {
       })),
     })
   }
-  return held
+  return hosted
 }

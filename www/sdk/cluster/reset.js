@@ -1,4 +1,4 @@
-// Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
+// Empties a running cluster within milliseconds, for tests that share one. Its clients stay open for the next reset.
 import {
   ConfigResourceTypes,
   ConfigSource,
@@ -16,7 +16,7 @@ import { removeQuotas } from './quotas.js'
 const PAUSE_MS = 1
 /** The longest wait for an event, which a failover can lose, in ms. */
 const EVENT_MS = 1000
-/** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
+/** How many calls run at the same time. For each response, the admin client scans all calls that are waiting. */
 const CALLS_MAX = 50
 /** Kafka's number for subscriptions to clients' metrics, among resources and among the sources of a config. */
 const CLIENT_METRICS = 16
@@ -35,7 +35,7 @@ export class Reset {
    * A client for each broker, which asks only this broker.
    * @type {Map<number, Admin>}
    */
-  #each = new Map()
+  #adminByBroker = new Map()
 
   /**
    * @param {import('../kafka/kafka.js').ClusterEnd} end
@@ -53,14 +53,14 @@ export class Reset {
     this.#admin = new Kafka(end, { clientId: 'tabmq-reset' }).admin()
   }
 
-  get #running() {
+  get #runningIds() {
     return [...this.#model.brokers.values()].filter(({ state }) => state === 'running').map(({ id }) => id)
   }
 
   /** @param {number} id */
   #adminOf(id) {
-    const admin = this.#each.get(id) ?? Admin.ofBroker(this.#admin, { host: HOST_PREFIX + id, port: PORT })
-    this.#each.set(id, admin)
+    const admin = this.#adminByBroker.get(id) ?? Admin.ofBroker(this.#admin, { host: HOST_PREFIX + id, port: PORT })
+    this.#adminByBroker.set(id, admin)
     return admin
   }
 
@@ -78,7 +78,8 @@ export class Reset {
       await this.#noteDeleted(topics.map(({ name, partitions }) => ({ name, partitions: partitions.length })))
       return fill()
     }
-    // The check has found room for the records. What brokers store beside them can't be known before.
+    // After a check, the storage limit is lifted: the check has found room for the records, but can't know in advance
+    // what else the brokers will store with them.
     const replace = () => this.#holdClients(refill, check !== undefined)
     const hasQueues = hasJournal || (await this.#listTopics()).some(({ name }) => name === JOURNAL_TOPIC)
     return hasQueues ? this.#holdQueues('stop', replace) : replace()
@@ -87,18 +88,20 @@ export class Reset {
   /** @param {{ topicId: string, name: string }[]} topics */
   async #empty(topics) {
     const { groups } = await this.#admin.listGroups()
-    // A later commit would write its offsets for the topics of the next test.
+    // An open transaction that is committed later would write its offsets for the topics of the next test.
     await abortTransactions(this.#admin)
     await Promise.all([
       forEach(groups, ({ groupId }) => this.#deleteGroup(groupId)),
       this.#deleteTopics(topics),
       this.#deleteConfigs(),
-      this.#untilEach('removed the quotas', (id) => removeQuotas(() => this.#end.connect(HOST_PREFIX + id, PORT))),
+      this.#waitForEachBroker('removed the quotas', (id) =>
+        removeQuotas(() => this.#end.connect(HOST_PREFIX + id, PORT)),
+      ),
     ])
     // A broker that was paused is fenced until its next heartbeat.
-    await this.#untilEach('seen all running brokers', async (id) => {
+    await this.#waitForEachBroker('seen all running brokers', async (id) => {
       const { brokers } = await this.#adminOf(id).describeCluster()
-      return this.#running.every((running) => brokers.some(({ nodeId }) => nodeId === running))
+      return this.#runningIds.every((running) => brokers.some(({ nodeId }) => nodeId === running))
     })
   }
 
@@ -113,32 +116,35 @@ export class Reset {
 
   /** Asks each broker: one that was paused does not know which topics were created or deleted since. */
   async #listTopics() {
-    return (await Promise.all(this.#running.map((id) => this.#topicsOf(id)))).flat()
+    return (await Promise.all(this.#runningIds.map((id) => this.#topicsOf(id)))).flat()
   }
 
   /** @param {{ topicId: string, name: string }[]} listed */
   async #deleteTopics(listed) {
-    // By id, because a client that still runs may create a topic again at once.
+    // The topics are tracked by id, because a client that still runs may create one of the same name at once.
     const names = new Map(listed.map(({ topicId, name }) => [topicId, name]))
     if (names.size === 0) return
     const topics = [...new Set(names.values())]
     await Promise.all([
-      topics.includes(SCHEMAS_TOPIC) && this.#schemasForgotten(),
+      topics.includes(SCHEMAS_TOPIC) && this.#waitForSchemasDeleted(),
       this.#admin.deleteTopics({ topics }).catch(unless('UNKNOWN_TOPIC_OR_PARTITION')),
     ])
     // A broker that still has a topic would accept records for it, and lose them.
-    await this.#untilEach('deleted the topics', async (id) =>
+    await this.#waitForEachBroker('deleted the topics', async (id) =>
       (await this.#topicsOf(id)).every(({ topicId }) => !names.has(topicId)),
     )
   }
 
-  /** Registries answer from memory until they get this event, and brokers send events later than responses. */
-  async #schemasForgotten() {
-    const heard = new AbortController()
+  /**
+   * Waits for the event that the schemas' topic was deleted. Registries answer from memory until they get this event,
+   * and brokers send events later than responses.
+   */
+  async #waitForSchemasDeleted() {
+    const eventArrived = new AbortController()
     const unwatch = this.#end.watch?.(
-      ({ type, topic }) => type === 'topicDeleted' && topic === SCHEMAS_TOPIC && heard.abort(),
+      ({ type, topic }) => type === 'topicDeleted' && topic === SCHEMAS_TOPIC && eventArrived.abort(),
     )
-    await sleep(EVENT_MS, heard.signal)
+    await sleep(EVENT_MS, eventArrived.signal)
     unwatch?.()
   }
 
@@ -152,7 +158,7 @@ export class Reset {
   /** Deletes the dynamic configs. As in Kafka, those of a group stay when the group is deleted. */
   async #deleteConfigs() {
     const { BROKER, GROUP } = ConfigResourceTypes
-    await this.#untilEach('deleted the dynamic configs', async (id) => {
+    await this.#waitForEachBroker('deleted the dynamic configs', async (id) => {
       const admin = this.#adminOf(id)
       /**
        * @param {number} type
@@ -167,13 +173,15 @@ export class Reset {
           await Promise.all([listed(GROUP, ConfigSource.GROUP_CONFIG), listed(CLIENT_METRICS, CLIENT_METRICS_CONFIG)])
         ).flat(),
       ]
+
       let isClean = true
       await forEach(resources, async ({ type, name, source }) => {
-        const [found] = (await admin.describeConfigs({ resources: [{ type, name }], includeSynonyms: false })).resources
-        const own = found.configEntries.filter(({ configSource }) => configSource === source)
-        if (own.length === 0) return
+        const [described] = (await admin.describeConfigs({ resources: [{ type, name }], includeSynonyms: false }))
+          .resources
+        const dynamicEntries = described.configEntries.filter(({ configSource }) => configSource === source)
+        if (dynamicEntries.length === 0) return
         isClean = false
-        const configEntries = own.map(({ configName }) => ({ name: configName, value: null }))
+        const configEntries = dynamicEntries.map(({ configName }) => ({ name: configName, value: null }))
         await this.#admin.alterConfigs({ resources: [{ type, name, configEntries }] })
       })
       return isClean
@@ -181,14 +189,14 @@ export class Reset {
   }
 
   /**
-   * Waits for each running broker.
-   * @param {string} what
-   * @param {(id: number) => Promise<boolean>} has
+   * Waits until `isDone` is true for each running broker.
+   * @param {string} what completes "Broker 1 has not …" in the error of a timeout
+   * @param {(id: number) => Promise<boolean>} isDone
    */
-  async #untilEach(what, has) {
-    const waits = this.#running.map(async (id) => {
+  async #waitForEachBroker(what, isDone) {
+    const waits = this.#runningIds.map(async (id) => {
       // The first call may have made a change, which the second confirms. Only a broker that lags is polled.
-      if (!(await has(id)) && !(await askUntil(() => has(id), PAUSE_MS)))
+      if (!(await isDone(id)) && !(await askUntil(() => isDone(id), PAUSE_MS)))
         throw new KafkaJSTimeout(coded('unanswered', `Broker {id} has not ${what} in time`, { id }))
     })
     await Promise.all(waits)

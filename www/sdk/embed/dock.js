@@ -1,6 +1,6 @@
 // The resizable panel at the bottom of the window, and the button that replaces it while it is hidden.
 
-/** In percent of the window's height. */
+/** The panel's default height, its limits, and the step of an arrow key, in percent of the window's height. */
 const HEIGHT = 55
 const HEIGHT_MIN = 20
 const HEIGHT_MAX = 95
@@ -45,6 +45,7 @@ export function createDock(root, { lang, open, onToggle }) {
     const title = LABELS[lang === 'ko' ? 'ko' : 'en'][className]
     return Object.assign(document.createElement(tag), { className, title, ariaLabel: title })
   }
+
   const show = control('button', 'show')
   const hide = control('button', 'hide')
   const handle = control('div', 'resize')
@@ -62,6 +63,7 @@ export function createDock(root, { lang, open, onToggle }) {
     show.hidden = isOpen
     onToggle(panel, isOpen)
   }
+
   show.onclick = hide.onclick = () => {
     const isOpen = !show.hidden
     remember('open', isOpen)
@@ -106,6 +108,7 @@ function makeResizable(panel, space, handle) {
     space.style.height = `${height}vh`
     handle.ariaValueNow = String(Math.round(height))
   }
+
   Object.assign(handle, { role: 'separator', tabIndex: 0 })
   handle.onpointerdown = (event) => {
     event.preventDefault()

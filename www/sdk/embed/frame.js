@@ -66,13 +66,14 @@ export class PageFrame {
       return this.fail(error.message)
     }
     const { frame, signal, loaded } = this.#create(title)
-    const closed = () => {
+    const onClusterClosed = () => {
       this.clear()
-      this.#say('The cluster is closed.')
+      this.#showAlert('The cluster is closed.')
     }
-    link?.cluster.closed.addEventListener('abort', closed, { signal })
-    // In a later task, as a browser does, so that the page can finish its handler.
+    link?.cluster.closed.addEventListener('abort', onClusterClosed, { signal })
+    // A reload happens in a later task, as in a browser, so that the page can finish its handler.
     const reload = () => void setTimeout(() => signal.aborted || this.run(new URL(url.href), title, cluster))
+
     frame.onload = async () => {
       // The browser unloads the frame if an ancestor is removed, and loads it again if the ancestor is put back.
       frame.onload = reload
@@ -86,6 +87,7 @@ export class PageFrame {
         const hashChanged = () => window.setTimeout(() => window.dispatchEvent(new window.Event('hashchange')))
         const { location, history } = memoryLocation(url, { hashChanged, reload })
         this.navigate = location.replace
+
         await Promise.all([this.#parts.sdk(), this.#parts.page()])
         loaded()
         const resize = (/** @type {number} */ height) => setHeight(frame, height)
@@ -114,9 +116,10 @@ export class PageFrame {
       setHeight(frame, data.height)
     }
     addEventListener('message', resize, { signal })
+
     frame.onload = () => {
       this.navigate = (next) => frame.contentWindow?.location.replace(next)
-      // Null for another origin.
+      // The document is null if the page is of another origin.
       const page = frame.contentDocument
       if (!page) return
       const script = /** @type {HTMLScriptElement | null} */ (page.querySelector('script[src$="js/main.js"]'))
@@ -145,7 +148,7 @@ export class PageFrame {
    */
   fail(reason) {
     this.clear()
-    this.#report(reason)
+    this.#reportLoadError(reason)
   }
 
   /** Removes the page, and ends everything that it has started. */
@@ -161,8 +164,10 @@ export class PageFrame {
     const { signal } = (this.#shown = new AbortController())
     const frame = Object.assign(document.createElement('iframe'), { title, height: HEIGHT, allow: 'clipboard-write' })
     frame.style.cssText = `display: block; width: 100%; border: 0; ${this.#mode === 'devtools' ? 'height: 100%' : 'border-radius: 10px'}`
-    const late = () => frame.isConnected && this.#report(`${source} did not respond within ${LOAD_WAIT_MS / 1000} s`)
-    const timer = setTimeout(late, LOAD_WAIT_MS)
+
+    const onTimeout = () =>
+      frame.isConnected && this.#reportLoadError(`${source} did not respond within ${LOAD_WAIT_MS / 1000} s`)
+    const timer = setTimeout(onTimeout, LOAD_WAIT_MS)
     const loaded = () => {
       clearTimeout(timer)
       if (!signal.aborted) this.#alert.remove()
@@ -176,13 +181,13 @@ export class PageFrame {
   }
 
   /** @param {string} reason */
-  #report(reason) {
-    this.#say(`tabmq could not be loaded: ${reason}`)
+  #reportLoadError(reason) {
+    this.#showAlert(`tabmq could not be loaded: ${reason}`)
     console.error(this.#alert.textContent)
   }
 
   /** @param {string} text */
-  #say(text) {
+  #showAlert(text) {
     this.#alert.textContent = text
     this.#parent.prepend(this.#alert)
   }

@@ -14,7 +14,8 @@ export async function runPage(parts, placement) {
   signal.throwIfAborted()
   const lease = link && leaseCluster(link, parts.amqp, signal)
   if (lease) {
-    // The app may use another build of the package. This gives ours the cluster's wasm, to decode records.
+    // The app may use another build of the package. Opening a client gives this build the cluster's wasm, which it
+    // needs to decode records.
     const { port, end } = lease.cluster.lend()
     const clients = await sdk.clientOf(port).finally(end)
     // A Rust app can't lend its own wasm, so it lends ours to the page's workers.
@@ -49,7 +50,7 @@ export async function runPage(parts, placement) {
       const module = await parts.registry()
       return {
         ...module,
-        // An app's cluster outlives the page.
+        // The registry is closed with the page, because an app's cluster outlives it.
         async openRegistry(...args) {
           const registry = await module.openRegistry(...args)
           if (signal.aborted) await registry.close()

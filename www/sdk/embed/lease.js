@@ -25,7 +25,7 @@ export function checkCluster(cluster) {
  */
 export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
   /** @type {AddCleanup} */
-  const own = (end) => {
+  const addCleanup = (end) => {
     const listener = () => Promise.resolve(end()).catch(() => {})
     if (signal.aborted) listener()
     else signal.addEventListener('abort', listener)
@@ -34,14 +34,14 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
   /** @type {Pick<import('../amqp/messages.js').Link, 'module'> & { queues?: import('../amqp.js').Queues }} */
   const queueLink = Reflect.get(cluster, QUEUE_LINK)
   const openedQueues = () => (queueLink.queues?.state === 'closed' ? undefined : queueLink.queues)
-  own(recordTraffic(cluster.closed))
+  addCleanup(recordTraffic(cluster.closed))
   let listeners = 0
   return {
     cluster: override(cluster, {
-      on: (_name, listener) => owned(own, observe(isolated(listener), listeners++ === 0)),
+      on: (_name, listener) => withCleanup(addCleanup, observe(isolated(listener), listeners++ === 0)),
       lend() {
         const { port, end } = cluster.lend()
-        return { port, end: owned(own, end) }
+        return { port, end: withCleanup(addCleanup, end) }
       },
       kafka(options) {
         const kafka = cluster.kafka(options)
@@ -52,7 +52,7 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
          * @param {T} client
          */
         const track = (client) => {
-          own(() => client.disconnect())
+          addCleanup(() => client.disconnect())
           return client
         }
         kafka.producer = (given) => track(producer(given))
@@ -64,8 +64,8 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
     async openQueues() {
       const { openQueues } = queueLink.module ?? (await loadAmqp())
       signal.throwIfAborted()
-      // A call of openQueues would open them again if the app is just closing them.
-      return leaseQueues(openedQueues() ?? (await openQueues(cluster)), own)
+      // The app's queues are used if it has any, because `openQueues` would reopen them while the app is closing them.
+      return leaseQueues(openedQueues() ?? (await openQueues(cluster)), addCleanup)
     },
   }
 }
@@ -84,23 +84,24 @@ const isolated = (listener) => (/** @type {T} */ event) => {
 }
 
 /**
- * The queues stay open, because the app shares them.
+ * Wraps the queues, so that the page's listeners and connections end with the page. The queues themselves stay open,
+ * because the app shares them.
  * @param {import('../amqp.js').Queues} queues
- * @param {AddCleanup} own
+ * @param {AddCleanup} addCleanup
  */
-function leaseQueues(queues, own) {
+function leaseQueues(queues, addCleanup) {
   return override(queues, {
-    on: (/** @type {unknown[]} */ ...args) => owned(own, Reflect.apply(queues.on, queues, args)),
+    on: (/** @type {unknown[]} */ ...args) => withCleanup(addCleanup, Reflect.apply(queues.on, queues, args)),
     connect(...args) {
       const port = queues.connect(...args)
-      own(() => port.postMessage(null))
+      addCleanup(() => port.postMessage(null))
       return port
     },
     WebSocket: new Proxy(queues.WebSocket, {
       construct(Socket, args) {
         const socket = Reflect.construct(Socket, args)
-        const release = own(() => socket.close())
-        socket.addEventListener('close', release)
+        const unregister = addCleanup(() => socket.close())
+        socket.addEventListener('close', unregister)
         return socket
       },
     }),
@@ -110,13 +111,13 @@ function leaseQueues(queues, own) {
 /**
  * Registers a clean-up that the page may also call earlier.
  * @template T
- * @param {AddCleanup} own
+ * @param {AddCleanup} addCleanup
  * @param {(options?: T) => void} end
  */
-function owned(own, end) {
-  const release = own(end)
+function withCleanup(addCleanup, end) {
+  const unregister = addCleanup(end)
   return (/** @type {T | undefined} */ options = undefined) => {
-    release()
+    unregister()
     end(options)
   }
 }

@@ -40,12 +40,12 @@ const NO_PROGRESS = Object.freeze({
  * A group of which only offsets are known.
  * @type {Omit<Group, 'committed' | 'shared'>}
  */
-const UNHEARD = Object.freeze({ kind: 'classic', state: 'Empty', generation: 0, members: [] })
+const EMPTY_GROUP = Object.freeze({ kind: 'classic', state: 'Empty', generation: 0, members: [] })
 
 /** Reports of a broker on one of its replicas. */
-const OF_REPLICAS = new Set(['partitionRole', 'partitionProgress', 'logSegments', 'logCompacting'])
+const REPLICA_EVENTS = new Set(['partitionRole', 'partitionProgress', 'logSegments', 'logCompacting'])
 /** The most reports that are kept for a deleted topic. */
-const LATE_MAX = 200
+const LATE_REPORTS_MAX = 200
 
 /** The brokers, topics, groups and transactions, which `apply` updates with each event. */
 export class ClusterModel {
@@ -54,7 +54,7 @@ export class ClusterModel {
    * replicas, before it learns of the deletion. Or the topic was created again, and its followers report first.
    * @type {Map<string, any[]>}
    */
-  #late = new Map()
+  #lateReports = new Map()
 
   constructor() {
     /** @type {Map<number, Broker>} */
@@ -69,7 +69,7 @@ export class ClusterModel {
     this.transactions = new Map()
     /** @type {Map<string, { cut: boolean, delayMs: number, lossRatio: number }>} Faults of links, by `from>to`. */
     this.links = new Map()
-    /** @type {import('../events.js').Loss[]} Those that the user has not accepted. */
+    /** @type {import('../events.js').Loss[]} The losses that the user has not accepted. */
     this.losses = []
     /**
      * The addresses of the brokers for clients outside the browser, through `npx tabmq attach`; null without it.
@@ -81,7 +81,7 @@ export class ClusterModel {
   /** Forgets everything except the list of brokers. */
   forget() {
     this.controller = null
-    this.#late.clear()
+    this.#lateReports.clear()
     this.topics.clear()
     this.groups.clear()
     this.transactions.clear()
@@ -90,7 +90,10 @@ export class ClusterModel {
     this.attached = null
   }
 
-  /** Says which broker's storage fails or does not answer, for the errors of clients. A full one tells them itself. */
+  /**
+   * Says which broker's storage fails or does not answer, for the errors of clients. A broker whose storage is full
+   * tells its clients itself.
+   */
   storageProblem() {
     const broker = [...this.brokers.values()].find(({ storageProblem, storageFull }) => storageProblem && !storageFull)
     return broker && `Broker ${broker.id}: ${broker.storageProblem?.replace(/\.?$/, '.')}`
@@ -98,7 +101,7 @@ export class ClusterModel {
 
   /** @param {any} event */
   apply(event) {
-    if (this.#isLate(event)) return
+    if (this.#deferIfLate(event)) return
     const broker = this.brokers.get(event.broker)
     switch (event.type) {
       case 'workerState':
@@ -140,7 +143,7 @@ export class ClusterModel {
         break
       case 'dataLost': {
         const { topic, partition, from, to } = event
-        this.losses = [...this.losses.filter((known) => !covers(event, known)), { topic, partition, from, to }]
+        this.losses = [...this.losses.filter((current) => !covers(event, current)), { topic, partition, from, to }]
         break
       }
       case 'lossAccepted':
@@ -153,8 +156,8 @@ export class ClusterModel {
       case 'quorumVoters':
         // Each node reports the voters in its own log. The leader's log is ahead of the others.
         if (broker?.quorumRole === 'leader' || this.controller === null) {
-          for (const one of this.brokers.values())
-            one.roles = event.voters.includes(one.id) ? ['broker', 'controller'] : ['broker']
+          for (const node of this.brokers.values())
+            node.roles = event.voters.includes(node.id) ? ['broker', 'controller'] : ['broker']
         }
         break
       case 'controllerActive':
@@ -175,33 +178,33 @@ export class ClusterModel {
       case 'topicDeleted':
         this.#forgetOffsets(event.topic)
         this.topics.delete(event.topic)
-        this.#late.set(event.topic, [])
-        // Without this topic, the coordinators have forgotten them.
+        this.#lateReports.set(event.topic, [])
+        // Without this topic, the coordinators have forgotten all transactions.
         if (event.topic === '__transaction_state') this.transactions.clear()
         break
       case 'partitionChanged':
       case 'partitionRole':
-        this.#partition(event)
+        this.#applyPartitionChange(event)
         break
       case 'partitionProgress': {
         const { logStart, highWatermark, lastStable, logEnd, bytes } = event
-        this.#replica(event, { logStart, highWatermark, lastStable, logEnd, bytes })
+        this.#updateReplica(event, { logStart, highWatermark, lastStable, logEnd, bytes })
         break
       }
       case 'logSegments':
-        this.#replica(event, { segments: event.segments })
+        this.#updateReplica(event, { segments: event.segments })
         break
       case 'logCompacting':
-        this.#replica(event, { compacting: event.permille })
+        this.#updateReplica(event, { compacting: event.permille })
         break
       case 'logCompacted':
       case 'logCompactionStopped':
-        this.#replica(event, { compacting: null })
+        this.#updateReplica(event, { compacting: null })
         break
       case 'consumerFetched': {
         // An event of a replica may arrive after its topic was deleted.
-        const known = this.topics.get(event.topic)?.[event.partition]
-        if (known) known.readers.set(event.clientId, { offset: event.offset, at: event.at })
+        const current = this.topics.get(event.topic)?.[event.partition]
+        if (current) current.readers.set(event.clientId, { offset: event.offset, at: event.at })
         break
       }
       case 'groupState': {
@@ -216,10 +219,10 @@ export class ClusterModel {
       case 'sharedRecords': {
         const { leaderEpoch, start, end, finished, acquired, held, returned } = event
         const { shared } = this.#group(event.group)
-        const place = `${event.topic}-${event.partition}`
+        const key = `${event.topic}-${event.partition}`
         // The last report of a former leader may arrive after the first one of its successor.
-        if (leaderEpoch >= (shared[place]?.leaderEpoch ?? 0))
-          shared[place] = { leaderEpoch, start, end, finished, acquired, held, returned }
+        if (leaderEpoch >= (shared[key]?.leaderEpoch ?? 0))
+          shared[key] = { leaderEpoch, start, end, finished, acquired, held, returned }
         break
       }
       case 'transactionState': {
@@ -236,30 +239,31 @@ export class ClusterModel {
    * @param {string} topic
    */
   #forgetOffsets(topic) {
-    const known = this.topics.get(topic)
-    const ofKnown = known && Array.from(known.keys(), (partition) => `${topic}-${partition}`)
-    /** @param {string} place */
-    const isOfTopic = (place) => place.slice(0, place.lastIndexOf('-')) === topic
+    const current = this.topics.get(topic)
+    const partitionKeys = current && Array.from(current.keys(), (partition) => `${topic}-${partition}`)
+    /** @param {string} key */
+    const isOfTopic = (key) => key.slice(0, key.lastIndexOf('-')) === topic
     for (const { committed, shared } of this.groups.values()) {
-      for (const places of [committed, shared])
-        for (const place of ofKnown ?? Object.keys(places).filter(isOfTopic)) delete places[place]
+      for (const byPartition of [committed, shared])
+        for (const key of partitionKeys ?? Object.keys(byPartition).filter(isOfTopic)) delete byPartition[key]
     }
   }
 
   /**
-   * Keeps a report on a deleted topic, or applies those that belong to the new topic.
+   * Sets aside a replica's report on a deleted topic, and returns true if it has. When the topic is created again,
+   * applies the reports that belong to the new topic.
    * @param {any} event
    */
-  #isLate(event) {
-    const late = this.#late.get(event.topic)
+  #deferIfLate(event) {
+    const late = this.#lateReports.get(event.topic)
     if (!late) return false
-    if (OF_REPLICAS.has(event.type)) {
-      if (late.length < LATE_MAX) late.push(event)
+    if (REPLICA_EVENTS.has(event.type)) {
+      if (late.length < LATE_REPORTS_MAX) late.push(event)
       return true
     }
     // Only the controller reports these.
     if (event.type === 'topicCreated' || event.type === 'partitionChanged') {
-      this.#late.delete(event.topic)
+      this.#lateReports.delete(event.topic)
       for (const report of late) if (report.at >= event.at) this.apply(report)
     }
     return false
@@ -279,7 +283,7 @@ export class ClusterModel {
 
   /** @param {string} id */
   #group(id) {
-    const group = this.groups.get(id) ?? { ...UNHEARD, committed: {}, shared: {} }
+    const group = this.groups.get(id) ?? { ...EMPTY_GROUP, committed: {}, shared: {} }
     this.groups.set(id, group)
     return group
   }
@@ -288,7 +292,7 @@ export class ClusterModel {
    * @param {string} topic
    * @param {number} partition
    */
-  #at(topic, partition) {
+  #partitionAt(topic, partition) {
     const partitions = this.topics.get(topic) ?? []
     this.topics.set(topic, partitions)
     partitions[partition] ??= {
@@ -307,21 +311,22 @@ export class ClusterModel {
   }
 
   /** @param {any} event `partitionChanged` or `partitionRole` */
-  #partition(event) {
-    const known = this.#at(event.topic, event.partition)
+  #applyPartitionChange(event) {
+    const current = this.#partitionAt(event.topic, event.partition)
     // Brokers report a change when they replay it, so an older change can arrive later.
-    if (event.partitionEpoch >= known.partitionEpoch) {
+    if (event.partitionEpoch >= current.partitionEpoch) {
       const { leader, leaderEpoch, partitionEpoch, replicas, isr } = event
-      Object.assign(known, { leader: leader ?? null, leaderEpoch, partitionEpoch, replicas, isr })
+      Object.assign(current, { leader: leader ?? null, leaderEpoch, partitionEpoch, replicas, isr })
       if (event.type === 'partitionChanged')
-        Object.assign(known, { adding: event.adding, removing: event.removing, elr: event.elr })
+        Object.assign(current, { adding: event.adding, removing: event.removing, elr: event.elr })
       // Removes the progress of replicas that no longer exist.
-      for (const id of Object.keys(known.progress).map(Number)) if (!replicas.includes(id)) delete known.progress[id]
+      for (const id of Object.keys(current.progress).map(Number))
+        if (!replicas.includes(id)) delete current.progress[id]
     }
     if (event.type === 'partitionRole') {
-      known.progress[event.broker] = {
+      current.progress[event.broker] = {
         ...NO_PROGRESS,
-        ...known.progress[event.broker],
+        ...current.progress[event.broker],
         role: event.role,
         leaderEpoch: event.leaderEpoch,
       }
@@ -333,10 +338,10 @@ export class ClusterModel {
    * @param {any} event
    * @param {Partial<Replica>} facts
    */
-  #replica({ topic, partition, broker }, facts) {
-    const known = this.#at(topic, partition)
-    if (known.partitionEpoch >= 0 && !known.replicas.includes(broker)) return
-    known.progress[broker] = { ...NO_PROGRESS, ...known.progress[broker], ...facts }
+  #updateReplica({ topic, partition, broker }, facts) {
+    const current = this.#partitionAt(topic, partition)
+    if (current.partitionEpoch >= 0 && !current.replicas.includes(broker)) return
+    current.progress[broker] = { ...NO_PROGRESS, ...current.progress[broker], ...facts }
   }
 
   get [Symbol.toStringTag]() {

@@ -8,13 +8,17 @@ import { COMMON, TIMEOUT_MS, checkName, joined, withClients } from './topic-file
 /** Kafka's default of segment.bytes. */
 const SEGMENT_BYTES_DEFAULT = 1 << 30
 /**
- * Beyond the end that a partition had at first, an export reads at most this many bytes plus this many times its size.
+ * Beyond the end that a partition had when its export began, the export reads at most `FOLLOW_BYTES` plus
+ * `FOLLOW_TIMES` times the partition's size.
  */
 const FOLLOW_BYTES = 256 << 20
 const FOLLOW_TIMES = 4
-/** A read counts as at least this many bytes, so that small ones end too. */
+/** A read counts as at least this many bytes, so that a stream of small reads also uses up that budget. */
 const READ_BYTES_MIN = 256 << 10
-/** So often an export that retention overtakes gets a new end. After that, it only saves what is left below its end. */
+/**
+ * How often an export starts over with a new end offset when retention overtakes it. After that, it only saves what is
+ * left below its last end offset.
+ */
 const FRESH_STARTS = 3
 /** The pause after a read that has brought nothing, in ms. */
 const PAUSE_MS = 100
@@ -37,6 +41,7 @@ const PAUSE_MS = 100
 export async function exportTopic(cluster, topic, given) {
   const { onProgress, ...options } = check(given, COMMON)
   checkName(topic)
+
   /** @type {Record<string, Uint8Array>} */
   const files = {}
   let bytes = 0
@@ -76,7 +81,7 @@ export const endUnknown = (name) => (/** @type {Error & { type?: string }} */ er
 }
 
 /**
- * @param {string} what has these topics
+ * @param {string} what the export or snapshot that has these topics, as the warning names it
  * @param {string[]} topics
  */
 export function warnOfOutlasted(what, topics) {
@@ -87,8 +92,8 @@ export function warnOfOutlasted(what, topics) {
 }
 
 /**
- * Reads one partition after the other, and resolves with the holes in them and with
- * whether it has outlasted delete.retention.ms.
+ * Reads one partition after the other, and resolves with their holes and with `isOutlasted`. That is true if reading a
+ * compacted topic took longer than its delete.retention.ms, so that tombstones may have been missed.
  * @param {Cluster} cluster
  * @param {string} topic
  * @param {{ timeout?: number, signal?: AbortSignal, fileBytesMax?: number }} options
@@ -98,7 +103,7 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
   return withClients(cluster, { timeout }, async (admin, copier) => {
     const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
     const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic }] })
-    const configs = Object.fromEntries(resources[0].configEntries.map((one) => [one.configName, one.configValue]))
+    const configs = Object.fromEntries(resources[0].configEntries.map((entry) => [entry.configName, entry.configValue]))
     const fileBytes = Math.min(Number(configs['segment.bytes'] ?? SEGMENT_BYTES_DEFAULT), fileBytesMax)
     const isTable = topic === JOURNAL_TOPIC || Boolean(configs['cleanup.policy']?.includes('compact'))
     /** @type {import('./holes.js').Hole[]} */
@@ -107,9 +112,9 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
     for (let partition = 0; partition < partitions.length; partition++) {
       const source = copier.export(topic, partition, fileBytes)
       const sink = sinkOf(partition, partitions.length)
-      const found = await readPartition(source, sink, { name: `${topic}-${partition}`, isTable, timeout, signal })
-      for (const [from, to] of found.holes) holes.push({ topic, partition, from, to })
-      followedMs = Math.max(followedMs, found.followedMs)
+      const result = await readPartition(source, sink, { name: `${topic}-${partition}`, isTable, timeout, signal })
+      for (const [from, to] of result.holes) holes.push({ topic, partition, from, to })
+      followedMs = Math.max(followedMs, result.followedMs)
       source.free()
     }
     // Tombstones and markers that the cleaner has removed leave no trace, so no reader can rule this out.
@@ -118,8 +123,8 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
 }
 
 /**
- * `followedMs` is the time from the first read to the last one that lacked offsets, by the wall clock, as tombstones
- * age.
+ * Reads one partition into `sink`. The result's `followedMs` is the time from the first read to the last one that had a
+ * gap in its offsets. It is measured by the wall clock, because tombstones expire by that.
  * @param {import('../tabmq.js').PartitionExport} source
  * @param {Sink} sink
  * @param {{ name: string, isTable: boolean, timeout: number, signal?: AbortSignal }} reading isTable: later records
@@ -127,17 +132,18 @@ export function readTopic(cluster, topic, { timeout = TIMEOUT_MS, signal, fileBy
  */
 async function readPartition(source, sink, { name, isTable, timeout, signal }) {
   /** @type {{ start: number, next: number, end: number, hadGap: boolean, holes: number[][] } | undefined} */
-  let at
+  let progress
   /** @type {number[][]} */
   const holes = []
   /** @type {unknown} */
   let outOfRange
   let firstEnd = Infinity
   let budget = FOLLOW_BYTES
-  let began = Infinity
-  let movedAt = 0
+  let firstReadAt = Infinity
+  let lastProgressAt = 0
   let followedMs = 0
-  let starts = 0
+  let restarts = 0
+
   for (;;) {
     const askedAt = performance.now()
     const date = Date.now()
@@ -150,23 +156,26 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
       outOfRange = error
       // Without the tombstones and markers that followed them, the records so far would be wrong.
       sink.discard()
-      const isFresh = ++starts <= FRESH_STARTS
+      const isFresh = ++restarts <= FRESH_STARTS
       exportAgain(source, !isFresh && !isTable)
       if (isFresh) firstEnd = Infinity
-      began = Infinity
+      firstReadAt = Infinity
       followedMs = 0
       continue
     }
+
     if (!pieces) break
-    const from = at?.next ?? -1
-    at = /** @type {NonNullable<typeof at>} */ (exportProgress(source))
-    // The log has lost its end, not its start.
-    if (outOfRange && at.start <= from) throw outOfRange
+    const from = progress?.next ?? -1
+    progress = /** @type {NonNullable<typeof progress>} */ (exportProgress(source))
+    // If the log's start has not passed the position, retention was not the cause: the log has lost its end.
+    if (outOfRange && progress.start <= from) throw outOfRange
     outOfRange = undefined
-    holes.push(...at.holes)
-    if (at.hadGap) followedMs = Math.max(followedMs, Date.now() - began)
-    began = Math.min(began, date)
-    firstEnd = Math.min(firstEnd, at.end)
+
+    holes.push(...progress.holes)
+    if (progress.hadGap) followedMs = Math.max(followedMs, Date.now() - firstReadAt)
+    firstReadAt = Math.min(firstReadAt, date)
+    firstEnd = Math.min(firstEnd, progress.end)
+
     const bytes = Math.max(
       READ_BYTES_MIN,
       pieces.reduce((sum, [, { length }]) => sum + length, 0),
@@ -176,11 +185,14 @@ async function readPartition(source, sink, { name, isTable, timeout, signal }) {
       throw new KafkaJSError(
         coded('exportOutrun', '{name} changes faster than it can be read. Try again with fewer writes.', { name }),
       )
+
     await sink.append(pieces)
-    if (at.next > from) movedAt = performance.now()
-    else if (askedAt - movedAt > timeout) throw new KafkaJSTimeout(`${name} gives no records from offset ${from} on`)
+    if (progress.next > from) lastProgressAt = performance.now()
+    else if (askedAt - lastProgressAt > timeout)
+      throw new KafkaJSTimeout(`${name} gives no records from offset ${from} on`)
     else await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
   }
-  await sink.end({ start: Number(at?.start), end: Number(at?.next) })
+
+  await sink.end({ start: Number(progress?.start), end: Number(progress?.next) })
   return { holes, followedMs }
 }

@@ -7,7 +7,7 @@ import { checkSize } from '../zip/index.js'
 import { jobFilePath } from './manifest.js'
 import { piecesOf } from './segments.js'
 
-/** Of a message's body. */
+/** The queue server's limit for a message's body. */
 const BODY_BYTES_MAX = 16 << 20
 
 /** @typedef {import('./manifest.js').JobFile} JobFile */
@@ -26,23 +26,25 @@ const BODY_BYTES_MAX = 16 << 20
  */
 export async function saveJobFiles(cluster, add, { signal, zipBytes, tokens, savesAll, unreadable }) {
   const stored = new JobFiles(cluster)
-  const failed = (/** @type {unknown} */ error) => void unreadable(jobFilesDatabase(cluster), error)
-  const all = (await stored.places().catch(failed)) ?? []
+  const reportUnreadable = (/** @type {unknown} */ error) => void unreadable(jobFilesDatabase(cluster), error)
+  const all = (await stored.places().catch(reportUnreadable)) ?? []
   const wanted = all.filter(([, , token]) => tokens.has(token))
   if (wanted.filter(([, , token]) => tokens.get(token)).length < [...tokens.values()].filter(Boolean).length)
     unreadable('a job that list() shows with this error, or that was moved to another queue,', new LostFileError())
-  const places = savesAll ? all : wanted
-  const blobs = (await stored.get(places).catch(failed)) ?? []
+
+  const fileIds = savesAll ? all : wanted
+  const blobs = (await stored.get(fileIds).catch(reportUnreadable)) ?? []
   if (zipBytes !== undefined) checkRoom(blobs.reduce((sum, blob) => sum + (blob?.size ?? 0), zipBytes))
+
   /** @type {JobFile[]} */
   const jobFiles = []
-  for (const [at, [name, id, token]] of places.entries()) {
-    const checkGoesOn = () => signal?.throwIfAborted()
-    checkGoesOn()
-    const buffer = await checkFiles(blobs[at], token, checkGoesOn)
+  for (const [at, [name, id, token]] of fileIds.entries()) {
+    const throwIfAborted = () => signal?.throwIfAborted()
+    throwIfAborted()
+    const buffer = await checkFiles(blobs[at], token, throwIfAborted)
       .then((blob) => blob.arrayBuffer())
       .catch((error) => {
-        checkGoesOn()
+        throwIfAborted()
         // The files of a job that has ended may be deleted meanwhile.
         if (tokens.get(token) !== false) unreadable(`job '${id}' of '${name}'`, error)
       })
@@ -67,7 +69,7 @@ export class JobTokens {
     this.#jobs = new JobsWithFiles()
   }
 
-  /** Returns them, each with true if its job is known to be in a queue, and clears them. */
+  /** Returns the tokens, and clears them. Each maps to true if its job is known to be in a queue. */
   take() {
     /** @type {{ token: string, bodyBytes: number }[]} */
     const listed = this.#jobs.all()
@@ -93,10 +95,10 @@ function checkRoom(bytes) {
  * @param {boolean} areInJournal true if the cluster keeps them there
  */
 export function checkJobFiles(journal, all, areInJournal) {
-  const { jobs, found, lacking } = jobsIn(journal, all)
+  const { jobs, found: jobsWithFiles, lacking } = jobsIn(journal, all)
   jobs.free()
   if (lacking > 0) console.warn(`tabmq: the snapshot lacks the files of ${lacking} of its jobs, which will fail`)
-  const large = areInJournal && found.find(({ bodyBytes, bytes }) => bodyBytes + bytes > BODY_BYTES_MAX)
+  const large = areInJournal && jobsWithFiles.find(({ bodyBytes, bytes }) => bodyBytes + bytes > BODY_BYTES_MAX)
   if (!large) return lacking
   const detail = `job '${large.id}' of '${large.name}' has more than 16 MiB, which only a cluster on IndexedDB takes. Finish or cancel it there, and take another snapshot`
   throw new TabmqSnapshotError('large', { detail })
@@ -114,12 +116,12 @@ function jobsIn({ files, facts }, all) {
     for (const { from, to } of piecesOf(path, files[path])) jobs.read(files[path].subarray(from, to))
   /** @type {{ message: number, token: string, bodyBytes: number }[]} */
   const listed = jobs.all()
-  const found = listed.flatMap((job) => {
+  const jobsWithFiles = listed.flatMap((job) => {
     const saved = byToken.get(job.token)
     return saved ? { ...saved, ...job } : []
   })
   const lacking = listed.filter(({ token, bodyBytes }) => bodyBytes > 0 && !byToken.has(token)).length
-  return { jobs, found, lacking }
+  return { jobs, found: jobsWithFiles, lacking }
 }
 
 /**
@@ -140,7 +142,7 @@ export function withJobFiles(cluster, all, work, signal) {
       }
       return await work()
     } catch (error) {
-      // A journal that could not be removed still needs them.
+      // If the restored journal could not be removed, its jobs still need their files.
       if (error?.why !== 'leftOver') await undo()
       throw error
     }
@@ -155,10 +157,10 @@ export function withJobFiles(cluster, all, work, signal) {
  * @param {{ time: number, signal?: AbortSignal }} options time: of the records
  */
 export async function putIntoJournal(cluster, journal, all, { time, signal }) {
-  const { jobs, found } = jobsIn(journal, all)
+  const { jobs, found: jobsWithFiles } = jobsIn(journal, all)
   const producer = cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
   try {
-    for (const { message, file } of found) {
+    for (const { message, file } of jobsWithFiles) {
       for (const record of jobs.records(message, file.subarray(0, file.length))) {
         signal?.throwIfAborted()
         const messages = [{ ...record, partition: 0, timestamp: String(time) }]

@@ -10,7 +10,8 @@ import { checkRoom, tooLarge } from './room.js'
 
 const RESERVED = ['__cluster_metadata', '__consumer_offsets', '__transaction_state', '__share_group_state']
 /**
- * Those of src/kafka/controller/limits.rs. The controller can't be asked, because it counts what the reset will delete.
+ * A copy of the limits in src/kafka/controller/limits.rs. The controller can't be asked to check them, because it would
+ * also count the topics that the reset will delete.
  */
 const LIMITS = { topics: 20_000, 'partitions of a topic': 10_000, 'replicas of partitions': 60_000 }
 
@@ -32,21 +33,25 @@ export async function checkRestorable(cluster, admin, snapshot, { memoryBytes, s
   checkNames(topics, startTopics)
   const brokers = runningBrokers(cluster)
   checkCounts(topics, [...startTopics, ...unfinished.ownTopics], brokers)
+
   const placed = await checkRoom(cluster, snapshot, await memoryBytes())
-  const batchBytes = topics.reduce((most, { facts }) => Math.max(most, facts.batchBytesMax), 0)
+  const batchBytes = topics.reduce((max, { facts }) => Math.max(max, facts.batchBytesMax), 0)
   if (batchBytes >= (await brokersLimit(cluster, admin, 'socket.request.max.bytes')))
     throw tooLarge(`a batch of ${batchBytes} bytes needs a larger socket.request.max.bytes`)
-  // The brokers don't check the configs of a topic that exists.
-  let unused = 'tabmq-config-check'
-  while (cluster.model.topics.has(unused)) unused += '-2'
+
+  // The configs are validated under a name that is not in use, because the brokers don't check them for a topic that
+  // exists.
+  let unusedName = 'tabmq-config-check'
+  while (cluster.model.topics.has(unusedName)) unusedName += '-2'
   for (const configEntries of distinctConfigs(topics)) {
-    const spec = { topic: unused, numPartitions: 1, replicationFactor: 1, configEntries }
+    const spec = { topic: unusedName, numPartitions: 1, replicationFactor: 1, configEntries }
     await admin.createTopics({ topics: [spec], validateOnly: true })
   }
   for (const configEntries of distinctConfigs(groups.filter(({ configs }) => Object.keys(configs).length > 0))) {
     const resource = { type: ConfigResourceTypes.GROUP, name: groups[0].group, configEntries }
     await admin.alterConfigs({ resources: [resource], validateOnly: true })
   }
+
   await checkCommits(cluster, admin, groups)
   // This creates the coordinators' topic if it is missing.
   if (groups.length > 0) await admin.describeGroups([groups[0].group])
@@ -61,7 +66,7 @@ export async function checkRestorable(cluster, admin, snapshot, { memoryBytes, s
  */
 function checkCounts(topics, others, brokers) {
   /**
-   * The least partitions and copies, by topic.
+   * The minimum numbers of partitions and of replicas, by topic.
    * @type {Map<string, [number, number]>}
    */
   const sizes = new Map()
@@ -69,33 +74,34 @@ function checkCounts(topics, others, brokers) {
     sizes.set(topic, [Math.max(1, numPartitions), Math.max(1, replicationFactor)])
   for (const { topic, facts, replicationFactor } of topics)
     sizes.set(topic, [facts.partitions.length, replicationFactor])
+
   const all = [...sizes.values()]
   /** @type {Record<string, number>} */
   const counts = {
     topics: all.length,
-    'partitions of a topic': all.reduce((most, [partitions]) => Math.max(most, partitions), 0),
+    'partitions of a topic': all.reduce((max, [partitions]) => Math.max(max, partitions), 0),
     'replicas of partitions': all.reduce(
       (sum, [partitions, copies]) => sum + partitions * Math.min(copies, brokers),
       0,
     ),
   }
-  for (const [what, most] of Object.entries(LIMITS))
-    if (counts[what] > most) throw tooLarge(`the cluster would have ${counts[what]} ${what}, and may have ${most}`)
+  for (const [what, max] of Object.entries(LIMITS))
+    if (counts[what] > max) throw tooLarge(`the cluster would have ${counts[what]} ${what}, and may have ${max}`)
 }
 
 /**
- * Kafka takes `.` and `_` in a name for the same.
+ * Throws if a topic's name is reserved or collides with another. Kafka treats `.` and `_` in a name as the same.
  * @param {Topic[]} topics
  * @param {{ topic: string }[]} startTopics
  */
 function checkNames(topics, startTopics) {
-  const plain = (/** @type {string} */ name) => name.replaceAll('.', '_')
-  const taken = new Map([...RESERVED, ...startTopics.map(({ topic }) => topic)].map((name) => [plain(name), name]))
+  const normalized = (/** @type {string} */ name) => name.replaceAll('.', '_')
+  const taken = new Map([...RESERVED, ...startTopics.map(({ topic }) => topic)].map((name) => [normalized(name), name]))
   for (const { topic } of topics) {
-    const other = taken.get(plain(topic)) ?? topic
+    const other = taken.get(normalized(topic)) ?? topic
     if (other !== topic || RESERVED.includes(topic))
       throw new TabmqSnapshotError('wrong', { place: topic, detail: `its name collides with the topic ${other}` })
-    taken.set(plain(topic), topic)
+    taken.set(normalized(topic), topic)
   }
 }
 
@@ -106,7 +112,7 @@ function checkNames(topics, startTopics) {
  */
 async function checkCommits(cluster, admin, groups) {
   const texts = groups.flatMap(({ metadata }) => Object.values(metadata).flatMap((one) => Object.values(one)))
-  const longest = texts.reduce((most, { length }) => Math.max(most, length), 0)
+  const longest = texts.reduce((max, { length }) => Math.max(max, length), 0)
   if (longest === 0) return
   const config = 'offset.metadata.max.bytes'
   if (longest > (await brokersLimit(cluster, admin, config)))
@@ -120,20 +126,21 @@ async function checkCommits(cluster, admin, groups) {
  */
 export function brokersLimit({ model }, admin, config) {
   const broker = [...model.brokers.values()].find(({ state }) => state === 'running')
-  return numberOf(admin, { type: ConfigResourceTypes.BROKER, name: String(broker?.id), configNames: [config] })
+  return numericConfig(admin, { type: ConfigResourceTypes.BROKER, name: String(broker?.id), configNames: [config] })
 }
 
 /**
  * @param {Admin} admin
  * @param {{ type: number, name: string, configNames: [string] }} resource
  */
-async function numberOf(admin, resource) {
+async function numericConfig(admin, resource) {
   const { resources } = await admin.describeConfigs({ resources: [resource], includeSynonyms: false })
   return Number(resources[0].configEntries[0].configValue)
 }
 
 /**
- * Their topics outlast a reset, and keep their replicas on the brokers that are down.
+ * Rejects if the coordinators' topics have too few running replicas for a write. These topics outlast a reset, so they
+ * keep their replicas on the brokers that are down.
  * @param {Cluster} cluster
  * @param {Admin} admin
  */
@@ -141,8 +148,12 @@ async function checkCoordinators({ model }, admin) {
   const isRunning = (/** @type {number} */ id) => model.brokers.get(id)?.state === 'running'
   for (const { name, internal, partitions } of (await admin.describeTopics()).topics) {
     if (!internal || name === JOURNAL_TOPIC) continue
-    const least = await numberOf(admin, { type: ConfigResourceTypes.TOPIC, name, configNames: ['min.insync.replicas'] })
-    if (partitions.some(({ replicas }) => replicas.filter(isRunning).length < Math.min(least, replicas.length)))
+    const minInSync = await numericConfig(admin, {
+      type: ConfigResourceTypes.TOPIC,
+      name,
+      configNames: ['min.insync.replicas'],
+    })
+    if (partitions.some(({ replicas }) => replicas.filter(isRunning).length < Math.min(minInSync, replicas.length)))
       throw new TabmqSnapshotError('fewBrokers', { names: [name] })
   }
 }

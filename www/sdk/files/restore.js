@@ -36,7 +36,8 @@ import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js
 
 const { TOPIC, GROUP } = ConfigResourceTypes
 /**
- * With these a topic takes each record as it was stored, and keeps it. It gets its own configs when it has all records.
+ * The configs that a topic has while it is written, so that it accepts each record as it was stored, and keeps it. The
+ * topic gets its own configs when it has all records.
  */
 const WHILE_WRITING = {
   ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
@@ -47,11 +48,11 @@ const WHILE_WRITING = {
   'message.timestamp.before.max.ms': FOREVER,
   'message.timestamp.after.max.ms': FOREVER,
 }
-/** So many positions are far less than a batch. */
+/** How many queue positions one send carries. Their records are far smaller than the largest batch. */
 const POSITIONS_AT_ONCE = 5000
 /** The longest wait for a broker to learn of new configs, and the pause between two polls, in ms. */
-const LEARN_MS = 2000
-const LOOK_MS = 1
+const CONFIG_WAIT_MS = 2000
+const POLL_MS = 1
 
 /**
  * What a reset does around its deletion. `check` may still refuse, and `fill` writes the new data.
@@ -92,11 +93,14 @@ export async function restore(cluster, file, given, target) {
    * @param {Admin} admin
    * @param {{ topics: { topic: string }[], groups: GroupEntry[] }} manifest
    */
-  async function inTheWay(admin, { topics, groups }) {
+  async function checkConflicts(admin, { topics, groups }) {
     const existing = new Set(await admin.listTopics())
-    const both = new Set(topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
-    const replaced = await unwritten(admin, await replaceableTopics(cluster, admin, startTopics, both, followsReset))
-    const taken = [...both].filter((name) => !replaced.some(({ topic }) => topic === name))
+    const inBoth = new Set(topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
+    const replaced = await neverWritten(
+      admin,
+      await replaceableTopics(cluster, admin, startTopics, inBoth, followsReset),
+    )
+    const taken = [...inBoth].filter((name) => !replaced.some(({ topic }) => topic === name))
     if (taken.length) throw new TabmqSnapshotError('topicsExist', { names: taken })
     const hasMembers = (/** @type {string} */ group) => Boolean(cluster.model.groups.get(group)?.members.length)
     const busy = followsReset ? [] : groups.map(({ group }) => group).filter(hasMembers)
@@ -109,7 +113,8 @@ export async function restore(cluster, file, given, target) {
     const { manifest, files, jobFiles } = read(file[FILES] ?? (await unzipped(file, signal)))
     const { storedAs } = cluster[QUEUE_LINK]
     const needsFiles = (/** @type {string} */ topic) => topic === JOURNAL_TOPIC && !storedAs && jobFiles.length > 0
-    let replaced = resets ? [] : await inTheWay(admin, manifest)
+    let replaced = resets ? [] : await checkConflicts(admin, manifest)
+
     const count = manifest.topics.length
     /** @type {Topic[]} */
     const topics = []
@@ -132,28 +137,30 @@ export async function restore(cluster, file, given, target) {
       topics.push({ ...entry, configs: configsToRestore({ ...entry, facts }), files: files[topic], facts })
       if (topic === JOURNAL_TOPIC) jobsWithoutFiles = checkJobFiles(topics[index], jobFiles, !storedAs)
     }
+
     const began = Date.now()
     /** @type {import('./room.js').PlacedLog[]} */
     let placed = []
     const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
     const change = async (/** @type {() => Promise<void>} */ commit) => {
-      const restoring = new RestoreWriter(cluster, admin, followsReset, signal)
+      const writer = new RestoreWriter(cluster, admin, followsReset, signal)
       try {
-        await restoring.makeRoom(replaced)
+        await writer.makeRoom(replaced)
         for (const [index, topic] of topics.entries()) {
           tell('writing', topic.topic, count + index, 2 * count)
-          await restoring.topic(
+          await writer.topic(
             topic,
             placed.filter((one) => one.topic === topic.topic),
           )
           if (needsFiles(topic.topic)) await putIntoJournal(cluster, topic, jobFiles, { time: began, signal })
         }
-        await restoring.positions(manifest.positions, began)
-        await restoring.groups(manifest.groups)
-        const summary = await restoring.finish()
+        await writer.positions(manifest.positions, began)
+        await writer.groups(manifest.groups)
+        const summary = await writer.finish()
         await commit()
-        const kept = topics.filter(({ configs }) => !configs['retention.ms']).map(({ topic }) => topic)
-        if (kept.length > 0) given[KEPT_FOREVER]?.(kept)
+
+        const keptForever = topics.filter(({ configs }) => !configs['retention.ms']).map(({ topic }) => topic)
+        if (keptForever.length > 0) given[KEPT_FOREVER]?.(keptForever)
         if (manifest.salvaged) given[SALVAGED]?.()
         const { missing = [], outlasted } = manifest
         warnOfHoles('the snapshot', missing)
@@ -165,19 +172,21 @@ export async function restore(cluster, file, given, target) {
           ...(jobsWithoutFiles > 0 && { jobsWithoutFiles }),
         }
       } catch (error) {
-        await restoring.undo(error)
+        await writer.undo(error)
         throw error
       } finally {
-        restoring.free()
+        writer.free()
       }
     }
+
     const hasJournal = topics.some(({ topic }) => topic === JOURNAL_TOPIC)
     const fill = async (isEmpty = true) => {
-      // The clients were served since the first check.
-      if (followsReset) replaced = await inTheWay(admin, manifest)
+      // Clients were served since the first check, and may have created topics.
+      if (followsReset) replaced = await checkConflicts(admin, manifest)
       if (hasJournal) await makeRoomForJournal(admin, isEmpty)
       return storedAs && jobFiles.length > 0 ? withJobFiles(storedAs, jobFiles, write, signal) : write()
     }
+
     if (resets) {
       let isChecked = false
       const check = async () => {
@@ -189,8 +198,9 @@ export async function restore(cluster, file, given, target) {
         throw isChecked ? afterReset(error, signal) : error
       })
     }
-    const held = (isEmpty = true) => (holdClients ? holdClients(() => fill(isEmpty)) : fill(isEmpty))
-    return hasJournal ? holdQueues('replace', held) : held()
+
+    const fillWithClientsHeld = (isEmpty = true) => (holdClients ? holdClients(() => fill(isEmpty)) : fill(isEmpty))
+    return hasJournal ? holdQueues('replace', fillWithClientsHeld) : fillWithClientsHeld()
   }
 }
 
@@ -223,8 +233,8 @@ async function planOf(admin, topics, groups, began) {
   const existing = new Set((await admin.listGroups()).groups.map(({ groupId }) => groupId))
   for (const { group, configs } of groups) {
     const names = Object.keys(configs)
-    const own = names.length > 0 ? await ownConfigs(admin, GROUP, group) : {}
-    const before = Object.fromEntries(names.map((name) => [name, own[name] ?? null]))
+    const ownEntries = names.length > 0 ? await ownConfigs(admin, GROUP, group) : {}
+    const before = Object.fromEntries(names.map((name) => [name, ownEntries[name] ?? null]))
     steps.push({ group, isNew: !existing.has(group), configs: before })
   }
   return steps
@@ -235,7 +245,7 @@ async function planOf(admin, topics, groups, began) {
  * @param {Admin} admin
  * @param {import('../index.js').TopicSpec[]} topics
  */
-async function unwritten(admin, topics) {
+async function neverWritten(admin, topics) {
   const offsets = await Promise.all(topics.map(({ topic }) => admin.fetchTopicOffsets(topic)))
   return topics.filter((_, at) => offsets[at].every(({ high }) => high === '0'))
 }
@@ -286,7 +296,7 @@ class RestoreWriter {
   #configuredLast
 
   /**
-   * The brokers' default.
+   * The brokers' default for `segment.bytes`.
    * @type {number | undefined}
    */
   #segmentBytes
@@ -319,23 +329,23 @@ class RestoreWriter {
    * @param {Topic} entry
    * @param {import('./room.js').PlacedLog[]} placed empty if the controller chooses the brokers
    */
-  async topic({ topic, replicationFactor, configs: own, partitions, files, facts }, placed) {
+  async topic({ topic, replicationFactor, configs: ownEntries, partitions, files, facts }, placed) {
     const admin = this.#admin
-    const alive = runningBrokers(this.#cluster)
-    const configs = { ...neededConfigs(facts), ...own }
+    const runningCount = runningBrokers(this.#cluster)
+    const configs = { ...neededConfigs(facts), ...ownEntries }
     this.#segmentBytes ??= await brokersLimit(this.#cluster, admin, 'log.segment.bytes')
     // The topic's configs may have changed since it took its records.
-    const roomy = facts.batchBytesMax > Number(configs['segment.bytes'] ?? this.#segmentBytes) && {
+    const largerSegments = facts.batchBytesMax > Number(configs['segment.bytes'] ?? this.#segmentBytes) && {
       'segment.bytes': String(facts.batchBytesMax),
     }
-    const meanwhile = { ...WHILE_WRITING, ...roomy }
+    const temporaryConfigs = { ...WHILE_WRITING, ...largerSegments }
     const write = () =>
       writeTopic(this.#cluster, topic, files, facts, {
         signal: this.#signal,
         // A coordinator may write a marker twice, and then the offsets of groups would not fit.
         committedOnly: true,
-        configs: { ...configs, ...meanwhile },
-        replicationFactor: Math.min(replicationFactor, alive),
+        configs: { ...configs, ...temporaryConfigs },
+        replicationFactor: Math.min(replicationFactor, runningCount),
         replicaAssignment: placed.map(({ partition, replicas }) => ({ partition, replicas })),
         created: () => this.#changes.push([topic, () => admin.deleteTopics({ topics: [topic] })]),
       })
@@ -345,19 +355,25 @@ class RestoreWriter {
       await admin.deleteTopics({ topics: [topic] })
       return write()
     })
+
     /** @type {Renumbering[]} */
-    const known = []
+    const renumberings = []
     const newOffset = (/** @type {number} */ partition, /** @type {number} */ offset) =>
-      offsetsKept ? offset : (known[partition] ??= this.#renumber(files, facts.partitions[partition])).newOffset(offset)
+      offsetsKept
+        ? offset
+        : (renumberings[partition] ??= this.#renumber(files, facts.partitions[partition])).newOffset(offset)
     this.#newOffsets.set(topic, newOffset)
-    // Files have whole batches, so they may begin with deleted records.
+
+    // Segment files hold whole batches, so they may begin with deleted records.
     const deleted = partitions.flatMap(({ start }, partition) => {
       const offset = start > facts.partitions[partition].start ? newOffset(partition, start) : 0
       return offset > 0 ? [{ partition, offset: String(offset) }] : []
     })
     if (deleted.length > 0) await admin.deleteTopicRecords({ topic, partitions: deleted })
-    await this.#configure(TOPIC, topic, Object.keys(meanwhile), configs)
+
+    await this.#configure(TOPIC, topic, Object.keys(temporaryConfigs), configs)
     this.#configuredLast = { topic, configs }
+
     if (topic === JOURNAL_TOPIC) return
     this.#summary.topics++
     this.#summary.records += deleted.reduce((rest, { offset }) => rest - Number(offset), records)
@@ -381,7 +397,7 @@ class RestoreWriter {
   }
 
   /**
-   * Deleting the journal undoes them.
+   * Writes the queues' positions to the journal. No undo is recorded, because deleting the journal undoes them.
    * @param {import('./positions.js').Position[]} positions
    * @param {number} time of their records
    */
@@ -401,6 +417,7 @@ class RestoreWriter {
         timestamp: String(time),
       })
     }
+
     const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
     try {
       while (records.length > 0) {
@@ -413,7 +430,7 @@ class RestoreWriter {
   }
 
   /**
-   * Deleting the topics undoes the offsets.
+   * Sets the groups' configs and offsets. The offsets need no undo, because they are deleted with their topics.
    * @param {GroupEntry[]} groups
    */
   async groups(groups) {
@@ -428,6 +445,7 @@ class RestoreWriter {
         this.#changes.push([group, () => this.#configure(GROUP, group, names, before)])
       }
       if (!existing.has(group)) this.#changes.push([group, () => admin.deleteGroups([group])])
+
       for (const [topic, committed] of Object.entries(offsets)) {
         const partitions = Object.entries(committed).map(([partition, offset]) => ({
           partition: Number(partition),
@@ -448,17 +466,17 @@ class RestoreWriter {
   async finish() {
     if (this.#configuredLast) {
       const { topic, configs } = this.#configuredLast
-      const learns = async (/** @type {{ host: string, port: number }} */ broker) => {
-        const signal = AbortSignal.timeout(LEARN_MS)
+      const waitForConfigs = async (/** @type {{ host: string, port: number }} */ broker) => {
+        const signal = AbortSignal.timeout(CONFIG_WAIT_MS)
         const admin = Admin.ofBroker(this.#admin, broker, signal)
         while (!signal.aborted) {
-          const found = await ownConfigs(admin, TOPIC, topic).catch(() => null)
-          if (found && Object.keys(WHILE_WRITING).every((name) => found[name] === configs[name])) break
-          await sleep(LOOK_MS, signal)
+          const applied = await ownConfigs(admin, TOPIC, topic).catch(() => null)
+          if (applied && Object.keys(WHILE_WRITING).every((name) => applied[name] === configs[name])) break
+          await sleep(POLL_MS, signal)
         }
         await admin.disconnect().catch(() => {})
       }
-      await Promise.all((await this.#admin.describeCluster()).brokers.map(learns))
+      await Promise.all((await this.#admin.describeCluster()).brokers.map(waitForConfigs))
     }
     this.#signal?.throwIfAborted()
     return this.#summary
@@ -466,25 +484,26 @@ class RestoreWriter {
 
   /** @param {unknown} reason */
   async undo(reason) {
-    const gone = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND']
+    const notFoundTypes = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND']
     /** @type {Set<string>} */
-    const left = new Set()
+    const notUndone = new Set()
     let isReachable = true
     for (const [name, undo] of this.#changes.reverse()) {
-      if (!isReachable) left.add(name)
+      if (!isReachable) notUndone.add(name)
       else
         await undo().catch((error) => {
-          if (gone.includes(error.type)) return
-          left.add(name)
+          if (notFoundTypes.includes(error.type)) return
+          notUndone.add(name)
           // Each further call would wait for its timeout, too.
           isReachable = !error.retriable
         })
     }
-    if (left.size > 0) throw new TabmqSnapshotError('leftOver', { names: [...left], detail: messageOf(reason) })
+    if (notUndone.size > 0)
+      throw new TabmqSnapshotError('leftOver', { names: [...notUndone], detail: messageOf(reason) })
   }
 
   /**
-   * Unsets those of the names that `configs` lacks.
+   * Sets each config of `names` to its value in `configs`, and unsets those that have no value there.
    * @param {number} type
    * @param {string} name
    * @param {string[]} names

@@ -21,14 +21,14 @@ import { countBelow, piecesOf } from './segments.js'
  * @typedef {Log & { replicas: number[] }} PlacedLog
  */
 
-/** What each batch takes beside itself, in bytes: see src/kafka/log/seal.rs. */
+/** The size of the trailer that is stored with each batch, in bytes: see src/kafka/log/seal.rs. */
 const SEAL_BYTES = 4
 /** What each write takes of a broker's memory, in bytes: see src/kafka/storage/bounded.rs. */
 const CHUNK_BYTES = 104
 
 /**
- * Rejects unless they fit. Resolves with brokers for the partitions, if the controller's random choice might overfill
- * one.
+ * Rejects unless the snapshot's records fit. If the controller's random assignment might overfill a broker, resolves
+ * with the brokers for each partition, and otherwise with an empty list.
  * @param {ClusterTab} cluster
  * @param {{ topics: Topic[], groups: GroupEntry[], jobFiles: { bytes: number }[], signal?: AbortSignal }} snapshot
  * @param {number | undefined} memoryBytes of each broker, if the cluster is in memory
@@ -39,6 +39,7 @@ export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, m
   const running = cluster.brokers().flatMap(({ id, state }) => (state === 'running' ? id : []))
   const jobBytes = sum(jobFiles.map(({ bytes }) => bytes))
   const pause = breaks(signal)
+
   /** @type {Log[]} */
   const logs = []
   for (const { topic, replicationFactor, files, facts } of topics)
@@ -57,18 +58,19 @@ export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, m
   // A browser that does not tell its quota gives 0.
   if (!quota) return []
   const brokers = cluster.brokers()
-  const deleted = sum(running.map((id) => cluster.model.storageBytes(id) - outlastingBytes(cluster, id)))
+  const deleted = sum(running.map((id) => cluster.model.storageBytes(id) - internalTopicBytes(cluster, id)))
   if (!storedAs) {
     const { needed, room } = folderRoom({ logs, topics: topics.length, groups }, brokers, { usage, quota, deleted })
     checkTotal(needed, room)
     return []
   }
+
   const records = sum(logs.map(({ bytes, copies }) => bytes * copies))
   const batches = sum(logs.map(({ batches, copies }) => batches * copies))
   const fits = (/** @type {number} */ share) =>
     fitsQuota(storedAs, brokers, { bytes: records * share + jobBytes, batches, deleted })
   // Browsers compress their databases.
-  if ((await fits(1)) || (await fits(await packedShare(topics, pause)))) return []
+  if ((await fits(1)) || (await fits(await compressedShare(topics, pause)))) return []
   throw tooLarge(
     `the records and their replicas need ${records + jobBytes} bytes, for which the browser's quota has no room`,
   )
@@ -84,7 +86,7 @@ export async function checkRoom(cluster, { topics, groups, jobFiles, signal }, m
 function placeInMemory(cluster, plain, running, memoryBytes) {
   // A leader writes each batch alone, and a follower many at once.
   const logs = plain.map((log) => ({ ...log, bytes: log.bytes + Math.floor((log.batches * CHUNK_BYTES) / log.copies) }))
-  const rooms = new Map(running.map((id) => [id, Math.max(0, memoryBytes - outlastingBytes(cluster, id))]))
+  const rooms = new Map(running.map((id) => [id, Math.max(0, memoryBytes - internalTopicBytes(cluster, id))]))
   if (sum(logs.map(({ bytes }) => bytes)) <= Math.min(...rooms.values())) return []
   checkTotal(sum(logs.map(({ bytes, copies }) => bytes * copies)), sum([...rooms.values()]))
   const placed = place(logs, rooms, true) ?? place(logs, rooms, false)
@@ -107,7 +109,7 @@ function checkTotal(needed, room) {
 }
 
 /**
- * A function for each piece, which reads it.
+ * Returns a function for each piece of the segment files, which reads that piece.
  * @param {Topic['files']} files
  * @param {string[]} paths
  */
@@ -118,7 +120,7 @@ function piecesIn(files, paths) {
 }
 
 /**
- * Counts those that a restore writes.
+ * Adds the batches of `piece` that a restore will write to the totals of `log`.
  * @param {Log} log
  * @param {Uint8Array} piece
  * @param {Float64Array} leftOut
@@ -136,17 +138,19 @@ function addBatches(log, piece, leftOut) {
 }
 
 /**
- * What the coordinators' topics take of a broker. A reset keeps them.
+ * The bytes that the coordinators' internal topics take on a broker. A reset does not free them.
  * @param {ClusterTab} cluster
  * @param {number} id
  */
-function outlastingBytes({ model }, id) {
+function internalTopicBytes({ model }, id) {
   const names = ['__consumer_offsets', '__transaction_state', '__share_group_state']
-  return sum(names.flatMap((name) => model.topics.get(name) ?? []).map((one) => one?.progress[id]?.bytes ?? 0))
+  return sum(
+    names.flatMap((name) => model.topics.get(name) ?? []).map((partition) => partition?.progress[id]?.bytes ?? 0),
+  )
 }
 
 /**
- * Undefined if a broker gets too much.
+ * Assigns the replicas of each log to brokers. Returns undefined if a broker gets more than it has room for.
  * @param {Log[]} logs
  * @param {Map<number, number>} rooms in bytes, by broker
  * @param {boolean} bySize true gives the largest logs to the emptiest brokers, and false lets the brokers take turns
@@ -170,18 +174,18 @@ function place(logs, rooms, bySize) {
  * @param {Topic[]} topics
  * @param {() => unknown} pause
  */
-async function packedShare(topics, pause) {
+async function compressedShare(topics, pause) {
   let plain = 0
-  let packed = 0
+  let compressed = 0
   for (const { files, facts } of topics)
     for (const piece of facts.partitions.flatMap(({ logs }) => piecesIn(files, logs))) {
       await pause()
       const blob = new Blob([/** @type {BlobPart} */ (piece())])
       plain += blob.size
-      packed += (await new Response(blob.stream().pipeThrough(new CompressionStream('deflate'))).arrayBuffer())
+      compressed += (await new Response(blob.stream().pipeThrough(new CompressionStream('deflate'))).arrayBuffer())
         .byteLength
     }
-  return plain > 0 ? Math.min(1, (3 * packed) / plain + 1 / 20) : 1
+  return plain > 0 ? Math.min(1, (3 * compressed) / plain + 1 / 20) : 1
 }
 
 const sum = (/** @type {number[]} */ numbers) => numbers.reduce((total, number) => total + number, 0)

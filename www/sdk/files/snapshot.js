@@ -28,18 +28,18 @@ import { SavedPartition } from './saved-partition.js'
 import { CURRENT, joined } from './topic-files.js'
 import { RESTORE_TOPIC } from './unfinished.js'
 
-/** An export of a small topic mostly waits. */
+/** How many topics are exported together. The export of a small topic spends most of its time waiting. */
 const TOPICS_AT_ONCE = 16
 /** Topics with more bytes than this take turns, because each holds a file in memory. */
 const SMALL_BYTES = 256 << 10
-/** Of a file in a streamed snapshot. */
+/** The largest size of a file in a streamed snapshot. */
 const FILE_BYTES_MAX = 2 << 20
 const NAME = 'the snapshot'
-const COORDINATED = ['__consumer_offsets', '__transaction_state']
+const COORDINATOR_TOPICS = ['__consumer_offsets', '__transaction_state']
 export const OPTIONS = { signal: abortSignal, onProgress: func }
 /** The time in which a committed transaction must have its markers, and the pause between two polls, in ms. */
 const MARKERS_MS = 30000
-const LOOK_MS = 2
+const POLL_MS = 2
 
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
@@ -59,7 +59,7 @@ const LOOK_MS = 2
  */
 
 /**
- * Runs `work` with an admin, and tells the caller about each topic.
+ * Runs `work` with an admin client, and with `tell`, which reports the progress to the caller's `onProgress`.
  * @template T
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {any} given
@@ -92,7 +92,10 @@ export async function withAdmin(cluster, given, work) {
  */
 export function takeSnapshot(cluster, given, holdQueues, restores) {
   const { signal } = check(given, OPTIONS)
-  return restores.undisturbed((own) => saveCluster(cluster, { ...given, signal: own }, holdQueues), signal)
+  return restores.undisturbed(
+    (combinedSignal) => saveCluster(cluster, { ...given, signal: combinedSignal }, holdQueues),
+    signal,
+  )
 }
 
 /**
@@ -101,17 +104,18 @@ export function takeSnapshot(cluster, given, holdQueues, restores) {
  * @param {HoldQueues} holdQueues
  */
 function saveCluster(cluster, given, holdQueues) {
-  return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
+  return withAdmin(cluster, given, async ({ admin, signal, tell: reportProgress }) => {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
     checkNoRestore([...ids.keys()])
-    const committed = () => markersWritten(admin, signal ?? cluster.closed)
+    const awaitMarkers = () => markersWritten(admin, signal ?? cluster.closed)
     // Each part is saved before those that it refers to: offsets, then the journal, then records, then their schemas.
     const groups = await fromAllCoordinators(admin, async () => {
-      await committed()
-      const found = await groupsOf(admin)
-      await committed()
-      return found
+      await awaitMarkers()
+      const result = await groupsOf(admin)
+      await awaitMarkers()
+      return result
     })
+
     /** @type {Uint8Array[]} */
     const parts = []
     const isStreamed = WRITE in given
@@ -119,6 +123,7 @@ function saveCluster(cluster, given, holdQueues) {
     const checkLimits = () => withinLimits(() => (isStreamed ? checkCount : checkSize)(NAME, zip.size, zip.count))
     /** @type {Output['add']} */
     const add = (path, bytes) => zip.add(path, bytes).then(checkLimits)
+
     /** @type {Promise<unknown>} */
     let lastLarge = Promise.resolve()
     /**
@@ -138,8 +143,9 @@ function saveCluster(cluster, given, holdQueues) {
       const saving = saveTopic(cluster, which, { add, grow, readers, signal })
       return saving
     }
-    // The journal has positions in topics, as groups do. The server waits, because it can trim its journal faster than
-    // an export follows.
+
+    // The journal has positions in topics, as groups do. The queue server is paused meanwhile, because it can trim
+    // its journal faster than an export reads it.
     const positions = new Positions(ids)
     /** @type {import('./manifest.js').JobFile[]} */
     let jobFiles = []
@@ -154,30 +160,33 @@ function saveCluster(cluster, given, holdQueues) {
       return result
     }
     const results = ids.has(JOURNAL_TOPIC) ? [await holdQueues('pause', saveQueues)] : []
+
     const listed = await admin.listTopics()
     checkNoRestore(listed)
     const names = listed.filter((topic) => topic !== SCHEMAS_TOPIC).sort()
     for (let first = 0; first < names.length; first += TOPICS_AT_ONCE) {
       const exports = names.slice(first, first + TOPICS_AT_ONCE).map(async (topic, at) => {
-        tell('exporting', topic, first + at, listed.length)
+        reportProgress('exporting', topic, first + at, listed.length)
         return save(topic)
       })
-      // No export goes on after a failure has been reported.
+      // All exports end first, so that none is still running when a failure is reported.
       await Promise.allSettled(exports)
       results.push(...(await Promise.all(exports)))
     }
+
     // The first schema may have been registered meanwhile.
     if ((await admin.listTopics()).includes(SCHEMAS_TOPIC)) {
       names.push(SCHEMAS_TOPIC)
-      tell('exporting', SCHEMAS_TOPIC, names.length - 1, names.length)
-      await fromAllCoordinators(admin, committed)
-      // A restore writes them first, so that consumers find the schema of each record.
+      reportProgress('exporting', SCHEMAS_TOPIC, names.length - 1, names.length)
+      await fromAllCoordinators(admin, awaitMarkers)
+      // The schemas are listed first, and so restored first, so that consumers find the schema of each record.
       results.splice(Number(ids.has(JOURNAL_TOPIC)), 0, await save(SCHEMAS_TOPIC))
     }
     signal?.throwIfAborted()
     const saved = new Set(names)
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
+
     const topics = results.map(({ entry }) => entry)
     // The cluster also remembers holes that its logs were trimmed beyond.
     const missing = merged([...results.flatMap(({ holes }) => holes), ...cluster.losses()])
@@ -190,10 +199,12 @@ function saveCluster(cluster, given, holdQueues) {
       jobFiles,
       ...(outlasted.length > 0 && { outlasted }),
     }
+
     const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, ...contents })
     for (const [path, bytes] of Object.entries(manifest)) await add(path, bytes.slice())
     await zip.end()
     checkLimits()
+
     warnOfHoles(NAME, missing)
     warnOfOutlasted(NAME, outlasted)
     given[OUTLASTED]?.(outlasted)
@@ -216,7 +227,7 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
     /** @type {Required<import('./manifest.js').TopicEntry>} */
     const entry = { topic, replicationFactor, ...(await configsToSave(admin, topic)), partitions: [], discarded: [] }
     const sinkOf = () => new SavedPartition(entry, output)
-    const found = await readTopic(cluster, topic, { signal: output.signal, fileBytesMax }, sinkOf).catch((error) => {
+    const result = await readTopic(cluster, topic, { signal: output.signal, fileBytesMax }, sinkOf).catch((error) => {
       if (error?.type === 'CORRUPT_MESSAGE')
         error.message += '. Start the brokers that are down, which may have these records'
       throw error
@@ -225,7 +236,7 @@ function saveTopic(cluster, { topic, id, fileBytesMax }, output) {
       throw new KafkaJSError(
         coded('deletedMeanwhile', "Topic '{topic}' was deleted during the snapshot: take another one", { topic }),
       )
-    return { entry, ...found }
+    return { entry, ...result }
   })
 }
 
@@ -239,7 +250,7 @@ function unreadable(what, error) {
 }
 
 /**
- * A part of a restore must not be saved as a whole.
+ * Throws while a restore is unfinished, because a snapshot would save its partial data as if it were complete.
  * @param {string[]} names of the topics
  */
 function checkNoRestore(names) {
@@ -253,8 +264,9 @@ function checkNoRestore(names) {
 }
 
 /**
+ * Runs a check of the ZIP format's limits, and turns its failure into a snapshot error.
  * @template T
- * @param {() => T} work with the .zip
+ * @param {() => T} work
  */
 function withinLimits(work) {
   try {
@@ -272,39 +284,41 @@ function withinLimits(work) {
 export async function markersWritten(admin, signal) {
   const until = performance.now() + MARKERS_MS
   const committing = async () =>
-    (await admin.listTransactions({ states: ['PrepareCommit'] })).transactions.map((one) => one.transactionalId)
+    (await admin.listTransactions({ states: ['PrepareCommit'] })).transactions.map(
+      (transaction) => transaction.transactionalId,
+    )
   let ids = await committing()
   while (ids.length > 0) {
     if (performance.now() > until) throw new KafkaJSTimeout(`The commit of '${ids[0]}' has not ended in time`)
-    await sleep(LOOK_MS, signal)
+    await sleep(POLL_MS, signal)
     signal.throwIfAborted()
     ids = (await committing()).filter((id) => ids.includes(id))
   }
 }
 
 /**
- * A broker lists only the groups and transactions that it coordinates, so `list` would miss those of a partition that
- * has no leader or gets another one.
+ * Repeats `list` until the coordinators were the same before and after it. A broker lists only the groups and
+ * transactions that it coordinates, so `list` would miss those of a partition that has no leader or gets another one.
  * @template T
  * @param {Admin} admin
  * @param {() => Promise<T>} list
  */
 async function fromAllCoordinators(admin, list) {
   const leaders = async () => {
-    const topics = (await admin.describeTopics()).topics.filter(({ name }) => COORDINATED.includes(name))
+    const topics = (await admin.describeTopics()).topics.filter(({ name }) => COORDINATOR_TOPICS.includes(name))
     for (const { name } of topics) await admin.listOffsets({ topic: name }).catch(endUnknown(name))
     return String(topics.flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))
   }
   for (let before = await leaders(); ;) {
-    const found = await list()
+    const result = await list()
     const after = await leaders()
-    if (after === before) return found
+    if (after === before) return result
     before = after
   }
 }
 
 /**
- * Also the groups that have only configs.
+ * Lists all groups with their offsets and configs, including the groups that have only configs.
  * @param {Admin} admin
  */
 async function groupsOf(admin) {
@@ -313,8 +327,8 @@ async function groupsOf(admin) {
   for (const { groupId, protocolType } of (await admin.listGroups()).groups) {
     const type = protocolType === 'share' ? 'share' : 'consumer'
     /** @type {{ topic: string, partitions: Commit[] }[]} */
-    const found = await (type === 'share' ? admin.fetchShareOffsets({ groupId }) : admin.fetchOffsets({ groupId }))
-    const commits = found.map(({ topic, partitions }) => ({
+    const result = await (type === 'share' ? admin.fetchShareOffsets({ groupId }) : admin.fetchOffsets({ groupId }))
+    const commits = result.map(({ topic, partitions }) => ({
       topic,
       partitions: partitions.filter(({ offset }) => Number(offset) >= 0),
     }))
@@ -322,10 +336,11 @@ async function groupsOf(admin) {
       group: groupId,
       type,
       configs: await ownConfigs(admin, ConfigResourceTypes.GROUP, groupId),
-      offsets: byPlace(commits, ({ offset }) => Number(offset)),
-      metadata: byPlace(commits, ({ metadata }) => metadata || undefined),
+      offsets: byTopicAndPartition(commits, ({ offset }) => Number(offset)),
+      metadata: byTopicAndPartition(commits, ({ metadata }) => metadata || undefined),
     })
   }
+
   const listed = new Set(groups.map(({ group }) => group))
   for (const group of await admin.listConfigResources({ type: ConfigResourceTypes.GROUP })) {
     if (listed.has(group)) continue
@@ -336,17 +351,17 @@ async function groupsOf(admin) {
 }
 
 /**
- * One part of each commit that has it, by topic and partition.
+ * Collects one field of each commit, by topic and partition. Commits without the field are left out.
  * @template T
  * @param {{ topic: string, partitions: Commit[] }[]} commits
- * @param {(commit: Commit) => T | undefined} partOf
+ * @param {(commit: Commit) => T | undefined} fieldOf
  * @returns {Record<string, Record<string, T>>}
  */
-function byPlace(commits, partOf) {
+function byTopicAndPartition(commits, fieldOf) {
   return Object.fromEntries(
     commits.flatMap(({ topic, partitions }) => {
       const parts = partitions
-        .map((commit) => [commit.partition, partOf(commit)])
+        .map((commit) => [commit.partition, fieldOf(commit)])
         .filter(([, part]) => part !== undefined)
       return parts.length > 0 ? [[topic, Object.fromEntries(parts)]] : []
     }),

@@ -6,19 +6,20 @@ import { Admin, KEEP, askUntil, decodeBatches } from '../kafka/index.js'
 import { exportTopic } from './export.js'
 
 export const RESTORE_TOPIC = '__tabmq_restore'
-/** Of each record, with the version of the format. */
+/** The key of each record. It ends with the version of the format. */
 const KEY = 'tabmq restore 1'
-/** Whatever the brokers' defaults are, the topic takes its records and keeps them. */
+/** With these configs, the topic accepts its records whatever the brokers' defaults are. */
 const CONFIGS = { 'min.insync.replicas': '1', 'max.message.bytes': '1048576' }
 const STEPS_AT_ONCE = 1000
 /** A tab that was just closed may keep its lock for this long, in ms. */
 const LOCK_WAIT_MS = 2000
 /** The longest wait for a broker to learn of a deletion, and the pause between two polls, in ms. */
-const LEARN_MS = 2000
-const LOOK_MS = 1
+const DELETION_WAIT_MS = 2000
+const POLL_MS = 1
 
 /**
- * `newest`: no restored record of the topic has a later timestamp. `configs`: the group's values before the restore.
+ * A step of a restore. `newest`: no restored record of the topic has a later timestamp.
+ * `configs`: the group's values before the restore.
  * @typedef {{ topic: string, newest: number } | { group: string, isNew: boolean, configs: Record<string, string | null>
  *   } | { done: true }} RestoreLogEntry
  */
@@ -31,7 +32,7 @@ export class UnfinishedRestores {
   #isRecorded
   #isShared
   /** @type {Promise<unknown>} */
-  #last = Promise.resolve()
+  #lastTurn = Promise.resolve()
   #isRunning = false
   /** @type {Set<AbortController>} */
   #snapshots = new Set()
@@ -59,11 +60,11 @@ export class UnfinishedRestores {
     return this.#isRecorded ? [{ topic: RESTORE_TOPIC, replicationFactor: 3 }] : []
   }
 
-  get #lock() {
+  get #lockName() {
     return `tabmq/${this.#cluster.name}/restore`
   }
 
-  get #isMarked() {
+  get #hasRestoreTopic() {
     return this.#cluster.model.topics.has(RESTORE_TOPIC)
   }
 
@@ -73,11 +74,11 @@ export class UnfinishedRestores {
       this.#feed.watch((event) => {
         const isCreation =
           event.type === 'partitionChanged' && event.topic === RESTORE_TOPIC && event.partitionEpoch === 0
-        if (isCreation) this.#undoInTurn(true)
+        if (isCreation) this.#undoExclusively(true)
       })
-    if (!this.#isMarked) return
+    if (!this.#hasRestoreTopic) return
     let hasTurn = false
-    const undone = this.#undoInTurn(false, () => (hasTurn = true))
+    const undone = this.#undoExclusively(false, () => (hasTurn = true))
     if (this.#isShared) await Promise.race([undone, sleep(LOCK_WAIT_MS, this.#cluster.closed)])
     // Otherwise another tab is still restoring.
     if (hasTurn || !this.#isShared) await undone
@@ -90,12 +91,12 @@ export class UnfinishedRestores {
    * @param {{ signal?: AbortSignal, resets: boolean }} how `resets`: it deletes what is left over by itself
    */
   alone(restore, { signal, resets }) {
-    const abortSnapshots = () => this.#snapshots.forEach((snapshot) => snapshot.abort(disturbed()))
-    // One of them may hold the lock.
+    const abortSnapshots = () => this.#snapshots.forEach((snapshot) => snapshot.abort(restoreUnderWayError()))
+    // A running snapshot may hold the lock, so it is aborted before this call waits for its turn.
     if (!signal?.aborted) abortSnapshots()
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       signal?.throwIfAborted()
-      if (this.#isMarked && !resets) await this.#undo(false)
+      if (this.#hasRestoreTopic && !resets) await this.#undo(false)
       this.#isRunning = true
       abortSnapshots()
       return restore().finally(() => (this.#isRunning = false))
@@ -110,15 +111,16 @@ export class UnfinishedRestores {
    */
   async undisturbed(snapshot, signal) {
     signal?.throwIfAborted()
-    if (this.#isRunning) throw disturbed()
+    if (this.#isRunning) throw restoreUnderWayError()
     const own = new AbortController()
     const abort = () => own.abort(signal?.reason)
     signal?.addEventListener('abort', abort)
     this.#snapshots.add(own)
+
     const run = () => snapshot(own.signal)
-    // It takes turns with the resets and restores of other tabs.
+    // The snapshot takes turns with the resets and restores of other tabs.
     const saving = this.#isShared
-      ? navigator.locks.request(this.#lock, { mode: 'shared', signal: own.signal }, run)
+      ? navigator.locks.request(this.#lockName, { mode: 'shared', signal: own.signal }, run)
       : run()
     return saving.finally(() => {
       signal?.removeEventListener('abort', abort)
@@ -142,13 +144,15 @@ export class UnfinishedRestores {
       { topic: RESTORE_TOPIC, numPartitions: 1, replicationFactor: Math.min(running.length, 3), configEntries },
     ]
     if (!(await admin.createTopics({ topics }))) throw new TabmqSnapshotError('topicsExist', { names: [RESTORE_TOPIC] })
+
     const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer({ allowAutoTopicCreation: false })
-    const write = (/** @type {RestoreLogEntry[]} */ some) =>
+    const write = (/** @type {RestoreLogEntry[]} */ entries) =>
       producer.send({
         topic: RESTORE_TOPIC,
         acks: -1,
-        messages: some.map((step) => ({ key: KEY, value: JSON.stringify(step) })),
+        messages: entries.map((step) => ({ key: KEY, value: JSON.stringify(step) })),
       })
+
     let isLeftOver = false
     try {
       while (steps.length > 0) await write(steps.splice(0, STEPS_AT_ONCE))
@@ -159,7 +163,7 @@ export class UnfinishedRestores {
     } finally {
       await producer.disconnect().catch(() => {})
       // If the topic stays, the next start deletes it.
-      if (!isLeftOver) await this.#delete(admin, [RESTORE_TOPIC]).catch(() => {})
+      if (!isLeftOver) await this.#deleteTopics(admin, [RESTORE_TOPIC]).catch(() => {})
     }
   }
 
@@ -168,10 +172,10 @@ export class UnfinishedRestores {
    * @param {() => Promise<T>} work
    * @returns {Promise<T>}
    */
-  #inTurn(work, signal = this.#cluster.closed) {
-    if (this.#isShared) return navigator.locks.request(this.#lock, { signal }, work)
-    const turn = this.#last.then(work)
-    this.#last = turn.then(
+  #exclusively(work, signal = this.#cluster.closed) {
+    if (this.#isShared) return navigator.locks.request(this.#lockName, { signal }, work)
+    const turn = this.#lastTurn.then(work)
+    this.#lastTurn = turn.then(
       () => {},
       () => {},
     )
@@ -179,14 +183,14 @@ export class UnfinishedRestores {
   }
 
   /**
-   * Never rejects.
+   * Undoes an interrupted restore once no other restore runs. It logs a failure, and never rejects.
    * @param {boolean} isRecent see `#undo`
-   * @param {() => void} [begins]
+   * @param {() => void} [onTurn]
    */
-  async #undoInTurn(isRecent, begins) {
+  async #undoExclusively(isRecent, onTurn) {
     const name = `tabmq: a restore into the cluster '${this.#cluster.name}' was interrupted`
     try {
-      const removed = await this.#inTurn(() => (begins?.(), this.#undo(isRecent)))
+      const removed = await this.#exclusively(() => (onTurn?.(), this.#undo(isRecent)))
       if (removed.length > 0)
         console.warn(`${name}, so its topics were removed: ${removed.join(', ')}. Load the snapshot again.`)
     } catch (error) {
@@ -202,19 +206,20 @@ export class UnfinishedRestores {
     const admin = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).admin()
     try {
       const existing = new Set((await admin.describeTopics()).topics.map(({ name }) => name))
-      const steps = existing.has(RESTORE_TOPIC) ? await this.#read(admin) : null
+      const steps = existing.has(RESTORE_TOPIC) ? await this.#readSteps(admin) : null
       if (!steps) return []
       const topics = steps.flatMap((step) => ('topic' in step && existing.has(step.topic) ? step : []))
       const names = topics.map(({ topic }) => topic)
       for (const { topic, newest } of topics)
-        if (!(isRecent && topic === JOURNAL_TOPIC) && (await hasLater(admin, topic, newest))) {
+        if (!(isRecent && topic === JOURNAL_TOPIC) && (await hasLaterRecord(admin, topic, newest))) {
           const detail = `a client has written to ${topic} since. Delete that topic, or delete ${RESTORE_TOPIC} to keep them all`
           throw new TabmqSnapshotError('leftOver', { names, detail })
         }
-      const remove = () => this.#delete(admin, names)
+
+      const remove = () => this.#deleteTopics(admin, names)
       await (names.includes(JOURNAL_TOPIC) ? this.#holdQueues('stop', remove) : remove())
       await undoGroups(admin, steps, new Set(names))
-      await this.#delete(admin, [RESTORE_TOPIC])
+      await this.#deleteTopics(admin, [RESTORE_TOPIC])
       return names
     } finally {
       await admin.disconnect().catch(() => {})
@@ -226,7 +231,7 @@ export class UnfinishedRestores {
    * @param {Admin} admin
    * @returns {Promise<RestoreLogEntry[] | null>}
    */
-  async #read(admin) {
+  async #readSteps(admin) {
     // Unlike a fetch, this waits until a new leader knows its high watermark.
     await admin.fetchTopicOffsets(RESTORE_TOPIC)
     const logs = Object.entries(await exportTopic(this.#cluster, RESTORE_TOPIC, {})).filter(([path]) =>
@@ -240,27 +245,28 @@ export class UnfinishedRestores {
   }
 
   /**
-   * Resolves when the running brokers know of it.
+   * Deletes topics, and resolves when the running brokers know of the deletion.
    * @param {Admin} admin
    * @param {string[]} topics
    */
-  async #delete(admin, topics) {
+  async #deleteTopics(admin, topics) {
     if (topics.length === 0) return
     await admin.deleteTopics({ topics })
-    const gone = new Set(topics)
-    const learns = async (/** @type {{ host: string, port: number }} */ broker) => {
-      const signal = AbortSignal.timeout(LEARN_MS)
+    const deleted = new Set(topics)
+    const waitForBroker = async (/** @type {{ host: string, port: number }} */ broker) => {
+      const signal = AbortSignal.timeout(DELETION_WAIT_MS)
       const own = Admin.ofBroker(admin, broker, signal)
-      const knows = async () =>
-        signal.aborted || (await own.describeTopics()).topics.every(({ name }) => !gone.has(name))
-      await askUntil(knows, LOOK_MS).catch(() => {})
+      const hasSeenDeletion = async () =>
+        signal.aborted || (await own.describeTopics()).topics.every(({ name }) => !deleted.has(name))
+      await askUntil(hasSeenDeletion, POLL_MS).catch(() => {})
       await own.disconnect().catch(() => {})
     }
-    await Promise.all((await admin.describeCluster()).brokers.map(learns))
+    await Promise.all((await admin.describeCluster()).brokers.map(waitForBroker))
   }
 }
 
-const disturbed = () => new KafkaJSError('A restore is under way, or a reset. Take the snapshot when it has ended.')
+const restoreUnderWayError = () =>
+  new KafkaJSError('A restore is under way, or a reset. Take the snapshot when it has ended.')
 
 /**
  * True if the topic has a record with a later timestamp.
@@ -268,15 +274,16 @@ const disturbed = () => new KafkaJSError('A restore is under way, or a reset. Ta
  * @param {string} topic
  * @param {number} timestamp
  */
-async function hasLater(admin, topic, timestamp) {
-  // In this order, because the last records of the restore may still be on their way.
+async function hasLaterRecord(admin, topic, timestamp) {
+  // The end offsets are read first, because the last records of the restore may still be on their way.
   const ends = new Map((await admin.fetchTopicOffsets(topic)).map(({ partition, high }) => [partition, Number(high)]))
-  const found = await admin.fetchTopicOffsetsByTimestamp(topic, Math.min(timestamp + 1, Number.MAX_SAFE_INTEGER))
-  return found.some(({ partition, offset }) => Number(offset) < Number(ends.get(partition)))
+  const laterOffsets = await admin.fetchTopicOffsetsByTimestamp(topic, Math.min(timestamp + 1, Number.MAX_SAFE_INTEGER))
+  return laterOffsets.some(({ partition, offset }) => Number(offset) < Number(ends.get(partition)))
 }
 
 /**
- * A group stays if it has members, or offsets in other topics.
+ * Gives the groups their earlier configs, and deletes those that the restore has created. A group stays if it has
+ * members, or offsets in other topics.
  * @param {Admin} admin
  * @param {RestoreLogEntry[]} steps
  * @param {Set<string>} deleted topics

@@ -6,8 +6,8 @@ const PROGRESS_EVERY_MS = 50
 /** Reports that have waited for a blocked thread get this long to arrive, in ms. */
 const STALL_GRACE_MS = 50
 const GET_SIGNAL = Symbol('signal')
-/** A getter for each job would keep the jobs in memory for longer. */
-const SIGNAL = {
+/** The descriptor of `job.signal`, which all jobs share. A getter for each job would keep jobs in memory for longer. */
+const SIGNAL_PROPERTY = {
   /** @this {{ [GET_SIGNAL]: () => AbortSignal }} */
   get() {
     return this[GET_SIGNAL]()
@@ -18,10 +18,12 @@ const SIGNAL = {
 
 /** The state of a running attempt, and the signal that aborts it. */
 export class Attempt {
-  /** Of its delivery. 0 once the job is lost, because the next server may give that tag to another job. */
+  /**
+   * The tag of its delivery. It is 0 once the job is lost, because the next server may give that tag to another job.
+   */
   tag
   isCancelled = false
-  /** Its outcome is being reported. */
+  /** True once the attempt's outcome is being reported. */
   isOver = false
 
   /**
@@ -31,33 +33,33 @@ export class Attempt {
   claim
 
   /**
-   * Ends it, if its handler ignores an abort.
+   * The timer that ends the attempt if its handler ignores an abort.
    * @type {ReturnType<typeof setTimeout> | undefined}
    */
   overrun
 
   /** @type {(() => void) | undefined} */
-  #progressed
+  #restartStallTimer
   #stopTimers = () => {}
 
   /**
-   * Made on demand, because that costs as much as all the rest.
+   * It is created on demand, because an AbortController costs as much as all the rest of an attempt.
    * @type {AbortController | undefined}
    */
   #controller
 
   /** @type {Error | undefined} */
-  #reason
+  #abortReason
   #report
   #reportedAt = -Infinity
   /** @type {number | undefined} */
   #unreported
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #timer
+  #progressTimer
 
   /**
    * @param {import('./frames.js').Delivery} delivery
-   * @param {number | undefined} resets at its start
+   * @param {number | undefined} resets how often the cluster had been reset when the attempt began
    * @param {(progress: number) => void} report
    */
   constructor({ id, added, tag }, resets, report) {
@@ -73,24 +75,24 @@ export class Attempt {
   }
 
   get isAborted() {
-    return Boolean(this.#reason)
+    return Boolean(this.#abortReason)
   }
 
-  /** It makes no signal, which would count as seen. */
+  /** Unlike `signal.throwIfAborted()`, this creates no signal, so it does not make `hasSeenAbort` true. */
   throwIfAborted() {
-    if (this.#reason) throw this.#reason
+    if (this.#abortReason) throw this.#abortReason
   }
 
   get signal() {
     this.#controller ??= new AbortController()
-    if (this.#reason) this.#controller.abort(this.#reason)
+    if (this.#abortReason) this.#controller.abort(this.#abortReason)
     return this.#controller.signal
   }
 
   /** @param {Omit<import('../jobs.js').Job, 'signal'>} job */
   withSignal(job) {
     Object.defineProperty(job, GET_SIGNAL, { value: () => this.signal, configurable: true })
-    return /** @type {import('../jobs.js').Job} */ (Object.defineProperty(job, 'signal', SIGNAL))
+    return /** @type {import('../jobs.js').Job} */ (Object.defineProperty(job, 'signal', SIGNAL_PROPERTY))
   }
 
   /** True if the handler may have stopped early. */
@@ -106,7 +108,7 @@ export class Attempt {
 
   /** @param {Error} reason */
   abort(reason) {
-    this.#reason ??= reason
+    this.#abortReason ??= reason
     this.#stopTimers()
     this.#controller?.abort(reason)
   }
@@ -121,48 +123,52 @@ export class Attempt {
   inTime(handling, { timeout, stallTimeout }) {
     if (!timeout && !stallTimeout) return handling
     /** @type {ReturnType<typeof setTimeout> | undefined} */
-    let whole
+    let totalTimer
     /** @type {ReturnType<typeof setTimeout> | undefined} */
-    let stall
+    let stallTimer
     this.#stopTimers = () => {
-      clearTimeout(whole)
-      clearTimeout(stall)
-      this.#progressed = undefined
+      clearTimeout(totalTimer)
+      clearTimeout(stallTimer)
+      this.#restartStallTimer = undefined
     }
+
     return new Promise((resolve, reject) => {
-      const late = (/** @type {string} */ what) => () => reject(new DOMException(`The job ${what} ms`, 'TimeoutError'))
-      if (timeout) whole = setTimeout(late(`took longer than ${timeout}`), timeout)
-      const stalled = () => (stall = setTimeout(late(`has reported no progress for ${stallTimeout}`), STALL_GRACE_MS))
-      this.#progressed = () => {
-        clearTimeout(stall)
-        if (stallTimeout) stall = setTimeout(stalled, stallTimeout)
+      const timeOut = (/** @type {string} */ what) => () =>
+        reject(new DOMException(`The job ${what} ms`, 'TimeoutError'))
+      if (timeout) totalTimer = setTimeout(timeOut(`took longer than ${timeout}`), timeout)
+      const stalled = () =>
+        (stallTimer = setTimeout(timeOut(`has reported no progress for ${stallTimeout}`), STALL_GRACE_MS))
+      this.#restartStallTimer = () => {
+        clearTimeout(stallTimer)
+        if (stallTimeout) stallTimer = setTimeout(stalled, stallTimeout)
       }
-      this.#progressed()
+      this.#restartStallTimer()
       handling.then(resolve, reject)
     }).finally(this.#stopTimers)
   }
 
   /** @param {unknown} value */
   progress(value) {
-    this.#progressed?.()
+    this.#restartStallTimer?.()
     // An empty file gives 0 / 0.
     if (Number.isNaN(value)) return
     if (typeof value !== 'number' || !(value >= 0 && value <= 1)) {
       const given = typeof value === 'number' ? value : typeof value
       throw new TabmqOptionError('progress', `must be a number from 0 to 1, not ${given}`)
     }
+
     this.#unreported = value
-    // Not only a timer, which a handler that computes would hold up.
+    // A report that is due is sent at once, because a handler that keeps the thread busy would hold up a timer.
     if (performance.now() - this.#reportedAt >= PROGRESS_EVERY_MS) this.reportProgress()
-    else this.#timer ??= setTimeout(() => this.reportProgress(), PROGRESS_EVERY_MS)
+    else this.#progressTimer ??= setTimeout(() => this.reportProgress(), PROGRESS_EVERY_MS)
   }
 
   reportProgress() {
     const value = this.#unreported
     if (value === undefined) return
-    clearTimeout(this.#timer)
-    this.#timer = this.#unreported = undefined
+    clearTimeout(this.#progressTimer)
+    this.#progressTimer = this.#unreported = undefined
     this.#reportedAt = performance.now()
-    if (!this.#reason) this.#report(value)
+    if (!this.#abortReason) this.#report(value)
   }
 }

@@ -1,27 +1,28 @@
-// Calls keep their order, although storing files takes time. Only those for the same job wait for a video.
+// Keeps calls in the order in which the program made them, although storing a job's files takes time. A job with large
+// files, such as a video, holds back only the later calls for the same job.
 
 /** Holds a call back until the earlier calls that it must follow have been sent. */
 export class CallOrder {
   /**
-   * Resolves when the earlier calls are with the connection.
+   * Resolves when the earlier calls have been handed to the connection.
    * @type {Promise<unknown>}
    */
   #sent = Promise.resolve()
 
   /**
-   * The same for each job whose calls are overtaken.
+   * Like `#sent`, by id, for each job with a slow call that other jobs' calls may overtake.
    * @type {Map<string | undefined, Promise<unknown>>}
    */
-  #slow = new Map()
+  #slowCalls = new Map()
 
   /**
-   * For a call that `send` makes at once.
+   * Queues a call that needs no preparation: `send` makes it at once when its turn comes.
    * @template T
    * @param {string | undefined} id
    * @param {() => Promise<T>} send
    */
   next(id, send) {
-    if (!this.#slow.has(id)) return this.#sent.then(send)
+    if (!this.#slowCalls.has(id)) return this.#sent.then(send)
     return this.hold(id, true, (letNextGo) => {
       letNextGo()
       return send()
@@ -29,34 +30,34 @@ export class CallOrder {
   }
 
   /**
-   * For a call that `work` must prepare.
+   * Queues a call that `work` must prepare. Later calls wait until `work` calls `letNextGo` or ends.
    * @template T
    * @param {string | undefined} id
-   * @param {boolean} isSlow
+   * @param {boolean} isSlow true lets the calls for other jobs overtake this one
    * @param {(letNextGo: () => void) => Promise<T>} work
    */
   async hold(id, isSlow, work) {
-    const earlier = Promise.all([this.#sent, this.#slow.get(id)])
+    const earlier = Promise.all([this.#sent, this.#slowCalls.get(id)])
     let letNextGo = () => {}
     /** @type {Promise<void>} */
     const sent = new Promise((resolve) => (letNextGo = resolve))
-    if (isSlow || this.#slow.has(id)) this.#slow.set(id, sent)
+    if (isSlow || this.#slowCalls.has(id)) this.#slowCalls.set(id, sent)
     else this.#sent = sent
     try {
       await earlier
       return await work(letNextGo)
     } finally {
       letNextGo()
-      if (this.#slow.get(id) === sent) this.#slow.delete(id)
+      if (this.#slowCalls.get(id) === sent) this.#slowCalls.delete(id)
     }
   }
 
   /** The ids whose calls a later one would overtake. */
   get overtaken() {
-    return [...this.#slow.keys()]
+    return [...this.#slowCalls.keys()]
   }
 
   allSent() {
-    return Promise.all([this.#sent, ...this.#slow.values()])
+    return Promise.all([this.#sent, ...this.#slowCalls.values()])
   }
 }

@@ -6,21 +6,21 @@ import { Handover } from './handover.js'
 
 /** Further calls wait while the unanswered ones have this many bytes, so that few files are in memory. */
 const WINDOW_BYTES = 4 << 20
-/** What a call counts besides its body and its note. */
+/** The bytes that each call adds to the window besides its body and its note. */
 const CALL_BYTES = 256
 /** The pause after a connection was lost, unless a reset is the cause. */
 const RECONNECT_MS = 250
-/** These calls keep jobs from other workers. */
-const TELLING = ['claim', 'done', 'pause']
+/** The calls that keep jobs from being delivered to other workers. After a restart, the server must get them first. */
+const HANDOVER_OPS = ['claim', 'done', 'pause']
 /** Calls are rejected after this many seconds without a reply. Counting ticks leaves out the time of a paused tab. */
-const PATIENCE_S = 60
+const REPLY_TIMEOUT_S = 60
 /** With these words, the queue servers of all releases refuse another version. */
 const OTHER_VERSION = 'another tab has a different version of tabmq'
 
 /** @typedef {import('./frames.js').Request} Request */
 /** @typedef {import('./frames.js').Delivery} Delivery */
 /**
- * What comes before the reply.
+ * The data that the server sends for a call before its reply.
  * @typedef {object} Parts
  * @property {Delivery[]} jobs
  * @property {import('./frames.js').Row[]} rows
@@ -28,7 +28,7 @@ const OTHER_VERSION = 'another tab has a different version of tabmq'
  * @property {string[]} ids
  */
 /**
- * `isRepeat`: an earlier connection may have carried it out.
+ * The server's answer to a call. `isRepeat`: the call was resent, so an earlier server may have carried it out.
  * @typedef {object} Reply
  * @property {boolean} ok
  * @property {Parts} parts
@@ -60,13 +60,13 @@ export class Connection {
   #isOpen = false
 
   /**
-   * Why it has ended.
+   * Why this connection has ended for good.
    * @type {string | undefined}
    */
-  #ending
+  #endReason
 
   /**
-   * In the order of their numbers.
+   * The unanswered calls, in the order of their numbers.
    * @type {Map<number, Call>}
    */
   #calls = new Map()
@@ -88,13 +88,13 @@ export class Connection {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #reconnection
   /** @type {(() => void) | undefined} */
-  #drained
+  #onDrained
 
   /**
-   * The last one heard of, for the next server.
+   * The last pause that a server has reported. It is passed on to the next server after a restart.
    * @type {{ pause: import('./frames.js').Pause, until: number, resets?: number } | undefined}
    */
-  #paused
+  #lastPause
 
   /**
    * The link's count of resets at the last attempt to connect.
@@ -144,7 +144,7 @@ export class Connection {
 
   /** @param {Request} request */
   checkOpen(request) {
-    if (this.#ending) throw this.error(request, this.#ending)
+    if (this.#endReason) throw this.error(request, this.#endReason)
   }
 
   /**
@@ -154,7 +154,7 @@ export class Connection {
   post(request) {
     if (!this.#isOpen) return
     this.#stream?.write(headOf(request, 0))
-    // A handler may go on computing.
+    // Progress is flushed at once, because the handler may keep the thread busy.
     if (request.op === 'progress') this.#stream?.flush()
   }
 
@@ -173,13 +173,13 @@ export class Connection {
   }
 
   /** False if no call is pending but the one of the handover, which waits as long as there is no server. */
-  get #isAwaited() {
+  get #hasPendingCalls() {
     return this.#calls.size > Number(this.#calls.has(this.#handoverCall))
   }
 
   /** Waits for the pending calls. */
   async close() {
-    if (this.#isAwaited) await new Promise((resolve) => (this.#drained = () => resolve(undefined)))
+    if (this.#hasPendingCalls) await new Promise((resolve) => (this.#onDrained = () => resolve(undefined)))
     this.#end('they are closed')
   }
 
@@ -188,7 +188,7 @@ export class Connection {
    * that server of the last test's pause.
    */
   #connectAfterReset() {
-    if (this.#stream || this.#ending || this.#resets === this.#link.resets?.()) return
+    if (this.#stream || this.#endReason || this.#resets === this.#link.resets?.()) return
     clearTimeout(this.#reconnection)
     this.#connect()
   }
@@ -209,8 +209,9 @@ export class Connection {
       },
     })
     this.#stream = stream
-    const known = this.#paused?.resets === this.#resets ? this.#paused : undefined
-    const pause = known && { ...known.pause, leftMs: Math.max(0, known.until - Date.now()) }
+
+    const currentPause = this.#lastPause?.resets === this.#resets ? this.#lastPause : undefined
+    const pause = currentPause && { ...currentPause.pause, leftMs: Math.max(0, currentPause.until - Date.now()) }
     stream.write(headOf({ op: 'open', version: JOBS_VERSION, pause, ...this.#hello() }, 0))
   }
 
@@ -218,14 +219,16 @@ export class Connection {
   #handleResponse(response) {
     if (response.type === 'ping') return this.post({ op: 'pong' })
     if (response.type === 'pause')
-      this.#paused = { pause: response, until: Date.now() + response.leftMs, resets: this.#link.resets?.() }
+      this.#lastPause = { pause: response, until: Date.now() + response.leftMs, resets: this.#link.resets?.() }
     if (!('call' in response) || (response.type === 'job' && response.call === 0)) return this.#on.heard(response)
+
     const call = this.#calls.get(response.call)
     if (response.type !== 'reply' && response.type !== 'refusal') {
       if (!call) return
       if (call.parts === NO_PARTS) call.parts = { ...NO_PARTS, jobs: [] }
       return response.type === 'job' ? call.parts.jobs.push(response) : Object.assign(call.parts, response)
     }
+
     if (call) {
       this.#settle(call, response.type === 'reply' ? response.ok : response.reason)
       this.#send()
@@ -286,30 +289,32 @@ export class Connection {
     this.#silentSeconds = 0
     if (typeof result === 'boolean') resolve({ ok: result, parts, isRepeat })
     else reject(this.error(request, isRepeat ? `${result}. The call may still have taken effect` : result))
-    if (!this.#isAwaited) this.#drained?.()
+    if (!this.#hasPendingCalls) this.#onDrained?.()
   }
 
   #tick() {
-    if (!this.#isAwaited) this.#watchdog = void clearInterval(this.#watchdog)
-    else if (++this.#silentSeconds >= PATIENCE_S)
-      this.#giveUp(`the queue server has not answered for ${PATIENCE_S} s (${this.#link.obstacle()})`)
+    if (!this.#hasPendingCalls) this.#watchdog = void clearInterval(this.#watchdog)
+    else if (++this.#silentSeconds >= REPLY_TIMEOUT_S)
+      this.#giveUp(`the queue server has not answered for ${REPLY_TIMEOUT_S} s (${this.#link.obstacle()})`)
   }
 
   #drop() {
     const wasOpen = this.#isOpen
     this.#stream?.destroy()
     clearTimeout(this.#reconnection)
-    if (!this.#ending) this.#reconnection = setTimeout(() => this.#connect(), RECONNECT_MS)
+    if (!this.#endReason) this.#reconnection = setTimeout(() => this.#connect(), RECONNECT_MS)
     this.#stream = this.#readingFor = undefined
     this.#isOpen = false
     this.#sentBytes = 0
+
     for (const call of this.#calls.values()) {
       if (call.sentBytes > 0) Object.assign(call, { sentBytes: 0, parts: NO_PARTS, isRepeat: true })
       // The next server may give a delivery's tag to another job.
       if (call.request.op !== 'failed') call.request.tag = 0
     }
     this.#on.lost?.()
-    if (!wasOpen || !this.#hasNews || !this.handover) return
+
+    if (!wasOpen || !this.#needsHandover || !this.handover) return
     const earlier = this.#calls.get(this.#handoverCall)
     // A release of nothing is answered when the next server has the pause and the earlier calls.
     this.handover.hold(this.call({ op: 'release' }).catch(() => {}))
@@ -317,10 +322,13 @@ export class Connection {
     if (earlier) this.#settle(earlier, false)
   }
 
-  /** True if a worker must not take a job from the next server before that has heard from this connection. */
-  get #hasNews() {
-    const { isManual, status } = this.#paused?.pause ?? {}
-    return isManual || status || [...this.#calls.values()].some(({ request }) => TELLING.includes(request.op))
+  /**
+   * True if a worker must not take a job from the next server before that server has got this connection's pause and
+   * pending calls.
+   */
+  get #needsHandover() {
+    const { isManual, status } = this.#lastPause?.pause ?? {}
+    return isManual || status || [...this.#calls.values()].some(({ request }) => HANDOVER_OPS.includes(request.op))
   }
 
   /** @param {string} reason */
@@ -331,7 +339,7 @@ export class Connection {
 
   /** @param {string} reason */
   #end(reason) {
-    this.#ending ??= reason
+    this.#endReason ??= reason
     this.#link.closed.removeEventListener('abort', this.#linkClosed)
     this.#unwatchResets?.()
     clearInterval(this.#watchdog)

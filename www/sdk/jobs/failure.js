@@ -7,7 +7,7 @@ const TEXT_LENGTH_MAX = 4000
 const CAUSES_MAX = 3
 
 /**
- * `waitMs`: what the server has asked for.
+ * Why an attempt has failed. `waitMs`: the wait that an HTTP server has asked for with Retry-After.
  * @typedef {object} Failure
  * @property {unknown} error
  * @property {boolean} [isAnswer]
@@ -20,37 +20,37 @@ const CAUSES_MAX = 3
  */
 
 /**
- * By the outbox's rules.
+ * Runs the handler, and judges its result by the outbox's rules (outbox/answer.js).
  * @param {() => unknown} run
  * @param {AbortSignal} signal
  * @returns {Promise<Outcome>}
  */
 export async function strictOutcome(run, signal) {
   let result
-  const failure = await failureOf(async () => (result = await run()), signal, 'The handler').catch(thrown)
+  const failure = await failureOf(async () => (result = await run()), signal, 'The handler').catch(failureOfThrown)
   if (!failure) return { result }
-  // Errors of this bundle's classes are the rules' own.
+  // An error of this bundle's own classes was made by those rules, not by the handler, so it becomes a plain Error.
   const { error } = failure
-  const isOwn = isInstance(error, KafkaJSError) && !isInstance(error, RejectError)
-  return isOwn ? { ...failure, error: new Error(messageOf(error)) } : failure
+  const isFromRules = isInstance(error, KafkaJSError) && !isInstance(error, RejectError)
+  return isFromRules ? { ...failure, error: new Error(messageOf(error)) } : failure
 }
 
 /**
- * Only a Response with an error status fails.
+ * Runs the handler. It has failed if it throws, or returns a Response with an error status.
  * @param {() => unknown} run
  * @returns {Promise<Outcome>}
  */
 export async function plainOutcome(run) {
   try {
     const result = await run()
-    return tagOf(result) === 'Response' && Object(result).status >= 400 ? thrown(result) : { result }
+    return tagOf(result) === 'Response' && Object(result).status >= 400 ? failureOfThrown(result) : { result }
   } catch (error) {
-    return thrown(error)
+    return failureOfThrown(error)
   }
 }
 
 /** @param {unknown} error */
-function thrown(error) {
+function failureOfThrown(error) {
   const response = safely(() => HttpResponse.of(error))
   if (!response) return { error }
   const waitMs = safely(() => waitIn(response))
@@ -61,14 +61,14 @@ function thrown(error) {
 }
 
 /**
- * A failure for a result that is a response with one of these statuses.
+ * Turns the outcome into a failure if its result is a response with one of these statuses.
  * @param {Outcome} outcome
  * @param {number[]} statuses
  */
 export function refusedIf(outcome, statuses) {
   if (statuses.length === 0 || 'error' in outcome) return outcome
   const status = safely(() => HttpResponse.of(outcome.result)?.status)
-  return status && statuses.includes(status) ? thrown(outcome.result) : outcome
+  return status && statuses.includes(status) ? failureOfThrown(outcome.result) : outcome
 }
 
 /** @param {unknown} error */
@@ -80,33 +80,39 @@ export const isFinal = (error) => Boolean(safely(() => isRejection(error)))
  */
 export function failureNote({ error, status }, attempts) {
   const stack = textOf(error, 'stack').slice(0, TEXT_LENGTH_MAX)
-  return { attempts, stack, status, ...described(error, CAUSES_MAX) }
+  return { attempts, stack, status, ...serializeError(error, CAUSES_MAX) }
 }
 
 /**
  * @param {unknown} error
- * @param {number} causes
+ * @param {number} causesLeft
  * @returns {{ name: string, message: string, cause?: object }}
  */
-function described(error, causes) {
+function serializeError(error, causesLeft) {
   const [name, message] = [textOf(error, 'name') || 'Error', messageOf(error)].map((it) => it.slice(0, TEXT_LENGTH_MAX))
-  const cause = causes > 0 ? safely(() => Object(error).cause) : undefined
-  return { name, message, ...(cause != null && { cause: described(cause, causes - 1) }) }
+  const cause = causesLeft > 0 ? safely(() => Object(error).cause) : undefined
+  return { name, message, ...(cause != null && { cause: serializeError(cause, causesLeft - 1) }) }
 }
 
 /** @param {string | null} note */
 export const attemptsIn = (note) => Number(note && fieldsOf(note).attempts) || 0
 
 /** @param {string | null} note */
-export const errorIn = (note) => revived(fieldsOf(note), CAUSES_MAX)
+export const errorIn = (note) => deserializeError(fieldsOf(note), CAUSES_MAX)
 
 /**
  * @param {Record<string, unknown>} fields
- * @param {number} causes
+ * @param {number} causesLeft
  * @returns {Error}
  */
-function revived({ name = 'Error', message = 'The job has become a dead letter', stack, status, cause }, causes) {
-  const error = new Error(messageOf(message), cause && causes > 0 ? { cause: revived(Object(cause), causes - 1) } : {})
+function deserializeError(
+  { name = 'Error', message = 'The job has become a dead letter', stack, status, cause },
+  causesLeft,
+) {
+  const error = new Error(
+    messageOf(message),
+    cause && causesLeft > 0 ? { cause: deserializeError(Object(cause), causesLeft - 1) } : {},
+  )
   return Object.assign(error, { name, stack: stack || `${messageOf(name)}: ${error.message}` }, status && { status })
 }
 

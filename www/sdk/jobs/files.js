@@ -3,9 +3,9 @@ import { isChromium } from '../base/index.js'
 import { JobFiles, PIECE_BYTES, checkFiles, randomText, tokenOf } from '../platform/index.js'
 import { BYTES_MAX } from './data.js'
 
-/** The most ids in one request. */
-const PAGE_COUNT = 1000
-/** Files above this take seconds to store, so smaller ones have a lane of their own. */
+/** How many ids one request carries at most. */
+const PAGE_SIZE = 1000
+/** Files above this size take seconds to store, so smaller ones have a lane of their own: see `#inLane`. */
 const LONG_BYTES = 128 << 20
 
 /** @typedef {import('./connection.js').Connection} Connection */
@@ -13,17 +13,17 @@ const LONG_BYTES = 128 << 20
 /** Stores and reads the files of jobs, and deletes those that no job needs any more. */
 export class Files {
   #link
-  #stored
+  #jobFiles
   #name
   #connection
   /** @type {Map<string, Promise<unknown>>} */
   #lanes = new Map()
 
   /**
-   * The keys that the next collection looks at begin with these.
+   * The key prefixes in which the next collection looks for unused files.
    * @type {string[][]}
    */
-  #due = []
+  #duePrefixes = []
 
   /** Resolves when no collection is due or under way. */
   collected = Promise.resolve()
@@ -35,7 +35,7 @@ export class Files {
    */
   constructor(link, name, connection) {
     this.#link = link
-    this.#stored = new JobFiles(String(link.storedAs))
+    this.#jobFiles = new JobFiles(String(link.storedAs))
     this.#name = name
     this.#connection = connection
   }
@@ -59,7 +59,7 @@ export class Files {
    * @param {(stored: { token: string } | { error: Error }) => Promise<import('./connection.js').Reply>} add
    */
   add(id, { files, checkOpen, token: readToken }, add) {
-    return this.#stored.writing(async ({ copy, undo }) => {
+    return this.#jobFiles.writing(async ({ copy, undo }) => {
       const store = async () => {
         const token = await readToken()
         checkOpen()
@@ -69,6 +69,7 @@ export class Files {
       const lane = files.size > LONG_BYTES ? 'long' : 'short'
       const storing = files.size > PIECE_BYTES ? this.#inLane(lane, store) : store()
       const stored = await storing.catch((error) => undo().then(() => ({ error })))
+
       let isRefused = false
       try {
         const reply = await add(stored)
@@ -82,7 +83,8 @@ export class Files {
   }
 
   /**
-   * One at a time, so that a read of another job waits behind few pieces.
+   * Runs `work` after the earlier work of the same lane. A lane does one thing at a time, so that a read of another
+   * job's files waits behind only a few pieces.
    * @template T
    * @param {string} lane
    * @param {() => Promise<T>} work
@@ -97,13 +99,14 @@ export class Files {
   }
 
   /**
-   * The files of a job that is to run. An upload of a lost file would only report a network error.
+   * Returns the files of a job that is about to run, after checking that they are intact. Without the check, a handler
+   * that uploads a lost file would only get a network error.
    * @param {import('./frames.js').Delivery} job
-   * @param {() => void} checkGoesOn
+   * @param {() => void} throwIfAborted
    */
-  async checked(job, checkGoesOn) {
+  async checked(job, throwIfAborted) {
     const [blob] = await this.get([job])
-    return lasting(await checkFiles(blob, String(job.files), checkGoesOn))
+    return lasting(await checkFiles(blob, String(job.files), throwIfAborted))
   }
 
   /**
@@ -111,7 +114,7 @@ export class Files {
    * @param {string} id
    */
   async has(id) {
-    return (await this.#stored.keys([[this.#name, id]]).catch(() => [])).length > 0
+    return (await this.#jobFiles.keys([[this.#name, id]]).catch(() => [])).length > 0
   }
 
   /**
@@ -119,7 +122,7 @@ export class Files {
    * @param {import('./frames.js').Delivery[]} jobs
    */
   async get(jobs) {
-    return jobs.length > 0 ? this.#stored.get(jobs.map(({ id, files }) => [this.#name, id, String(files)])) : []
+    return jobs.length > 0 ? this.#jobFiles.get(jobs.map(({ id, files }) => [this.#name, id, String(files)])) : []
   }
 
   /**
@@ -128,23 +131,24 @@ export class Files {
    */
   async unused(ids) {
     const unused = new Set()
-    for (let at = 0; at < ids.length; at += PAGE_COUNT) {
-      const { parts } = await this.#connection.call({ op: 'unused', ids: ids.slice(at, at + PAGE_COUNT) })
+    for (let at = 0; at < ids.length; at += PAGE_SIZE) {
+      const { parts } = await this.#connection.call({ op: 'unused', ids: ids.slice(at, at + PAGE_SIZE) })
       for (const id of parts.ids) unused.add(id)
     }
     return unused
   }
 
   /**
-   * Deletes the files of this job if it has ended, or of all that have. What fails is left to the next connection.
+   * Deletes the files of this job if it has ended, or without an id those of all jobs that have ended. Files that can't
+   * be deleted now are tried again when the next connection opens.
    * @param {string} [id]
    */
   collect(id) {
-    if (this.#due.push(id === undefined ? [this.#name] : [this.#name, id]) > 1) return this.collected
+    if (this.#duePrefixes.push(id === undefined ? [this.#name] : [this.#name, id]) > 1) return this.collected
     const collect = async () => {
-      const keys = await this.#stored.settledKeys(this.#due.splice(0), ([, id]) => this.collect(id))
+      const keys = await this.#jobFiles.settledKeys(this.#duePrefixes.splice(0), ([, id]) => this.collect(id))
       const unused = await this.unused(keys.map(([, id]) => id))
-      await this.#stored.delete(keys.filter(([, id]) => unused.has(id)))
+      await this.#jobFiles.delete(keys.filter(([, id]) => unused.has(id)))
     }
     return (this.collected = this.collected.then(collect).catch(() => {}))
   }

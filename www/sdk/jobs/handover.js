@@ -1,5 +1,6 @@
-// When the queue server moves to another tab, the next one must learn of pauses and running jobs before a worker takes
-// a job. Whoever has something to tell it holds a Web Lock until then.
+// When the queue server moves to another tab, the new server must learn of pauses and running jobs before a worker
+// takes
+// a job. Each connection that has such news holds a Web Lock until then.
 
 /** The longest wait, in ms. The lock's holder may be frozen. */
 const WAIT_MS = 5000
@@ -16,12 +17,12 @@ export class Handover {
     this.#lock = `tabmq/${cluster}/job-handover/${name}`
   }
 
-  /** @param {Promise<unknown>} telling */
-  hold(telling) {
-    navigator.locks.request(this.#lock, { mode: 'shared' }, () => telling).catch(() => {})
+  /** @param {Promise<unknown>} delivered */
+  hold(delivered) {
+    navigator.locks.request(this.#lock, { mode: 'shared' }, () => delivered).catch(() => {})
   }
 
-  /** Resolves when the server has been told all. */
+  /** Resolves when no connection has news for the server any more, or after `WAIT_MS`. */
   async settled() {
     await navigator.locks.request(this.#lock, { signal: AbortSignal.timeout(WAIT_MS) }, () => {}).catch(() => {})
   }

@@ -13,16 +13,19 @@ import { doneEvent } from './result.js'
 import { JobWorker } from './worker.js'
 
 const NAME = /^[\p{L}\p{M}\p{N}._:-]{1,60}$/u
-/** The most failed jobs of one request. */
-const PAGE_COUNT = 200
+/** How many failed jobs one request fetches at most. */
+const PAGE_SIZE = 200
 const EVENTS = ['done', 'failed', 'progress']
-const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
+const ZERO_COUNTS = { waiting: 0, delayed: 0, active: 0, failed: 0 }
 
 /**
- * What each call takes and gives is declared there.
+ * The public interface. jobs.d.ts declares the parameters and results of its methods.
  * @typedef {import('../jobs.js').Jobs} Api
  */
-/** @typedef {import('../messages.js').JobsLink} Link */
+/**
+ * The internal handle through which jobs reach the cluster. Its `storedAs` is set if the cluster is on IndexedDB.
+ * @typedef {import('../messages.js').JobsLink} Link
+ */
 /** @typedef {import('./frames.js').Request} Request */
 /** @typedef {ReturnType<Api['getSnapshot']>} Counts */
 /** @typedef {import('./connection.js').Reply} Reply */
@@ -33,12 +36,12 @@ export class Jobs {
   #rules
   #connection
   #files
-  #counts = new Store(/** @type {Counts} */ ({ ...NONE }))
+  #counts = new Store(/** @type {Counts} */ ({ ...ZERO_COUNTS }))
   /** @type {Set<JobWorker>} */
   #workers = new Set()
 
   /**
-   * Those that have listeners.
+   * The live lists that have listeners.
    * @type {Set<LiveList>}
    */
   #lists = new Set()
@@ -80,6 +83,7 @@ export class Jobs {
       throw new TabmqOptionError('name', 'must be 1 to 60 letters, digits, dots, colons, dashes or underscores')
     })
     options.signal?.throwIfAborted()
+
     const jobs = new Jobs(link, String(name), options)
     try {
       await jobs.counts()
@@ -102,38 +106,41 @@ export class Jobs {
     this.name = name
     this.#link = link
     this.#rules = { ...jobRules(defaults), id: ID }
-    this.#connection = new Connection(link, () => ({ name, note: name, listens: this.#listens }), {
-      opened: () => this.#opened(),
-      heard: (news) => this.#handleEvent(news),
+    this.#connection = new Connection(link, () => ({ name, note: name, listens: this.#hasListeners }), {
+      opened: () => this.#onOpened(),
+      heard: (event) => this.#handleEvent(event),
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
+
     const close = () => this.close()
-    const ended = () => {
+    const onLinkClosed = () => {
       if (!link.isDeleted?.()) return
-      this.#setCounts(NONE)
+      this.#setCounts(ZERO_COUNTS)
       for (const list of this.#lists) list.show([])
     }
     signal?.addEventListener('abort', close)
-    link.closed.addEventListener('abort', ended)
+    link.closed.addEventListener('abort', onLinkClosed)
     this.#unlisten = () => {
       signal?.removeEventListener('abort', close)
-      link.closed.removeEventListener('abort', ended)
+      link.closed.removeEventListener('abort', onLinkClosed)
     }
   }
 
   /** @type {Api['add']} */
   async add(data, options = {}) {
-    const { id: own, delay, ...stored } = checked(this.#link, () => check(options, this.#rules))
+    const { id: customId, delay, ...jobOptions } = checked(this.#link, () => check(options, this.#rules))
     const body = checked(this.#link, () => encode(data, Boolean(this.#files)))
-    const id = own ?? `${this.#idPrefix}-${++this.#lastId}`
-    const note = JSON.stringify(stored)
-    const isRepeat = own !== undefined
+    const id = customId ?? `${this.#idPrefix}-${++this.#lastId}`
+    const note = JSON.stringify(jobOptions)
+    // A job with an id that the program has chosen may exist already.
+    const isRepeat = customId !== undefined
     const request = { op: 'add', id, delay, note, contentType: body.contentType, isRepeat }
-    if (own) this.#adding.set(own, request)
+
+    if (customId) this.#adding.set(customId, request)
     try {
       await (body.apart ? this.#addWithFiles(request, body, body.apart) : this.#call(request, body))
     } finally {
-      if (own && this.#adding.get(own) === request) this.#adding.delete(own)
+      if (customId && this.#adding.get(customId) === request) this.#adding.delete(customId)
     }
     return id
   }
@@ -156,25 +163,25 @@ export class Jobs {
 
   /** @type {Api['list']} */
   async list(options = {}) {
-    const which = checked(this.#link, () => check(options, LIST_RULES))
-    return (await loadRows((request) => this.#call(request), this.#files, which)).map(({ job }) => job)
+    const filter = checked(this.#link, () => check(options, LIST_RULES))
+    return (await loadRows((request) => this.#call(request), this.#files, filter)).map(({ job }) => job)
   }
 
   /** @type {Api['watch']} */
   watch(options = {}) {
-    const which = checked(this.#link, () => check(options, LIST_RULES))
+    const filter = checked(this.#link, () => check(options, LIST_RULES))
     this.#connection.checkOpen({ op: 'watch' })
     if (this.#closing) throw this.#connection.error({ op: 'watch' }, 'they are closed')
     const isOver = () => this.#closing || this.#link.closed.aborted
     /** @type {LiveList} */
     const list = new LiveList(
-      // Not behind the files that are being stored, so that each appears when it is.
+      // The request bypasses the call order, so that each job appears as soon as its own files are stored.
       (earlier) =>
-        loadRows((request) => this.#connection.call(request), this.#files, which, earlier).then(
+        loadRows((request) => this.#connection.call(request), this.#files, filter, earlier).then(
           (rows) => (isOver() ? undefined : rows),
           (error) => (isOver() ? undefined : Promise.reject(error)),
         ),
-      (isWatched) => this.#toggle(this.#lists, list, isWatched),
+      (isWatched) => this.#setListening(this.#lists, list, isWatched),
     )
     return list
   }
@@ -188,9 +195,9 @@ export class Jobs {
       if (!EVENTS.includes(name)) throw new TabmqOptionError('name', "must be 'failed', 'done' or 'progress'")
       if (typeof listener !== 'function') throw new TabmqOptionError('listener', 'must be a function')
     })
-    const one = { name, listener }
-    this.#toggle(this.#listeners, one, true)
-    return () => this.#toggle(this.#listeners, one, false)
+    const subscription = { name, listener }
+    this.#setListening(this.#listeners, subscription, true)
+    return () => this.#setListening(this.#listeners, subscription, false)
   }
 
   /** @type {Api['failed']} */
@@ -201,7 +208,7 @@ export class Jobs {
     const all = []
     for (let tag = 0; all.length < count;) {
       /** @type {import('./connection.js').Parts} */
-      const { jobs } = (await this.#call({ op: 'failed', tag, count: Math.min(PAGE_COUNT, count - all.length) })).parts
+      const { jobs } = (await this.#call({ op: 'failed', tag, count: Math.min(PAGE_SIZE, count - all.length) })).parts
       if (jobs.length === 0) break
       for (const [{ id, failure }, { data }] of await contentsOf(jobs, this.#files, true))
         all.push({ id, error: errorIn(failure), attempts: attemptsIn(failure), data })
@@ -264,12 +271,12 @@ export class Jobs {
     await this.close()
   }
 
-  /** Vue puts no proxy around an object with a tag, which private fields need. */
+  /** Private fields don't work through a Proxy. This tag keeps Vue from wrapping the object in one. */
   get [Symbol.toStringTag]() {
     return 'Jobs'
   }
 
-  get #listens() {
+  get #hasListeners() {
     return this.#lists.size + this.#listeners.size > 0
   }
 
@@ -279,10 +286,10 @@ export class Jobs {
    * @param {T} item
    * @param {boolean} isIn
    */
-  #toggle(set, item, isIn) {
+  #setListening(set, item, isIn) {
     if (isIn) this.#warnIfClosed()
     set[isIn ? 'add' : 'delete'](item)
-    this.#connection.post({ op: 'listen', listens: this.#listens })
+    this.#connection.post({ op: 'listen', listens: this.#hasListeners })
   }
 
   #warnIfClosed() {
@@ -291,32 +298,32 @@ export class Jobs {
   }
 
   /** @returns {void} */
-  #opened() {
-    this.#connection.post({ op: 'listen', listens: this.#listens })
+  #onOpened() {
+    this.#connection.post({ op: 'listen', listens: this.#hasListeners })
     this.#connection.post({ op: 'counts' })
     this.#files?.collect()
   }
 
-  /** @param {import('./frames.js').ServerEvent} news */
-  #handleEvent(news) {
-    if (news.type === 'counts') {
-      const [waiting, delayed, active, failed] = news.counts
+  /** @param {import('./frames.js').ServerEvent} event */
+  #handleEvent(event) {
+    if (event.type === 'counts') {
+      const [waiting, delayed, active, failed] = event.counts
       this.#setCounts({ waiting, delayed, active, failed }, this.getSnapshot().paused)
     }
-    if (news.type === 'pause') this.#setCounts(this.getSnapshot(), pausedBy(news))
-    if (news.type === 'kept')
+    if (event.type === 'pause') this.#setCounts(this.getSnapshot(), pausedBy(event))
+    if (event.type === 'kept')
       console.warn(
-        `tabmq: add has changed nothing, because job '${news.id}' of '${this.name}' exists and has failed. To replace it, cancel it first`,
+        `tabmq: add has changed nothing, because job '${event.id}' of '${this.name}' exists and has failed. To replace it, cancel it first`,
       )
-    if (news.type === 'failed')
-      this.#emit('failed', { id: news.id, error: errorIn(news.note), attempts: attemptsIn(news.note) })
-    if (news.type === 'progress') this.#emit('progress', { id: news.id, progress: Number(news.note) })
-    if (news.type === 'done') this.#emit('done', doneEvent(news))
+    if (event.type === 'failed')
+      this.#emit('failed', { id: event.id, error: errorIn(event.note), attempts: attemptsIn(event.note) })
+    if (event.type === 'progress') this.#emit('progress', { id: event.id, progress: Number(event.note) })
+    if (event.type === 'done') this.#emit('done', doneEvent(event))
     for (const list of this.#lists) list.refresh()
   }
 
   /**
-   * @param {typeof NONE} counts
+   * @param {typeof ZERO_COUNTS} counts
    * @param {Counts['paused']} [paused]
    */
   #setCounts({ waiting, delayed, active, failed }, paused) {
@@ -330,8 +337,9 @@ export class Jobs {
    * @param {object} event
    */
   #emit(name, event) {
-    for (const one of this.#listeners)
-      if (one.name === name) queueMicrotask(() => this.#listeners.has(one) && one.listener(event))
+    for (const subscription of this.#listeners)
+      if (subscription.name === name)
+        queueMicrotask(() => this.#listeners.has(subscription) && subscription.listener(event))
   }
 
   /**
@@ -344,30 +352,33 @@ export class Jobs {
 
   /**
    * @param {Request & { id: string }} request
-   * @param {import('./data.js').Body} whole
+   * @param {import('./data.js').Body} inlineBody the body with the files in it, which is sent if they can't be stored
    * @param {import('./data.js').SplitBody} apart
    */
-  async #addWithFiles(request, whole, { body, blobs }) {
+  async #addWithFiles(request, inlineBody, { body, blobs }) {
     const { id } = request
     const connection = this.#connection
     const files = /** @type {Files} */ (this.#files)
     const blob = new Blob(blobs)
     const hasPieces = blob.size > PIECE_BYTES
     const prepared = files.prepare(blob, () => connection.checkOpen(request))
+
     const add = async (/** @type {() => void} */ letNextGo) => {
       connection.checkOpen(request)
-      // This saves the copy, for which there may be no room.
+      // If the job exists already, its files are not copied again, because there may be no room for them.
       if (request.isRepeat && (await files.has(id)) && !(await connection.call({ op: 'probe', id })).ok) return
-      await files.add(id, prepared, (stored) => {
+      await files.add(id, prepared, (result) => {
         letNextGo()
         connection.checkOpen(request)
-        if ('token' in stored) return connection.call({ ...request, files: stored.token, hasPieces }, body)
-        if (stored.error.name === 'QuotaExceededError') throw connection.error(request, 'the storage is full')
+        if ('token' in result) return connection.call({ ...request, files: result.token, hasPieces }, body)
+        if (result.error.name === 'QuotaExceededError') throw connection.error(request, 'the storage is full')
         // Safari stores no Blobs in a private window.
-        if (whole.size <= BYTES_MAX && stored.error.name !== 'TimeoutError') return connection.call(request, whole)
-        throw connection.error(request, `its file can't be read or stored: ${messageOf(stored.error)}`)
+        if (inlineBody.size <= BYTES_MAX && result.error.name !== 'TimeoutError')
+          return connection.call(request, inlineBody)
+        throw connection.error(request, `its file can't be read or stored: ${messageOf(result.error)}`)
       })
     }
+
     await this.#order.hold(id, hasPieces, add).catch((error) => {
       files.collect(id)
       throw error
@@ -382,9 +393,10 @@ export class Jobs {
     checked(this.#link, () => {
       if (id === undefined || !ID.check(id)) throw new TabmqOptionError('id', "must be a job's id")
     })
-    // An upload must not go on while the files of other jobs are being stored.
-    const overtakes = op === 'cancel' && !this.#adding.has(id)
-    const { ok, isRepeat } = await (overtakes ? this.#connection.call({ op, id }) : this.#call({ op, id }))
+    // A cancel is sent at once, unless its job is still being added. Otherwise the job would keep running while the
+    // files of other jobs are being stored.
+    const skipsCallOrder = op === 'cancel' && !this.#adding.has(id)
+    const { ok, isRepeat } = await (skipsCallOrder ? this.#connection.call({ op, id }) : this.#call({ op, id }))
     if (op !== 'retry') await this.#files?.collect(id)
     // After `cancel`, the job is gone in any case.
     if (ok || !isRepeat || op === 'cancel') return ok

@@ -7,8 +7,8 @@ import { attemptsIn, errorIn } from './failure.js'
 import { lasting } from './files.js'
 import { STATES } from './options.js'
 
-/** The most jobs of one request. */
-const PAGE_COUNT = 20_000
+/** How many jobs one request lists at most. */
+const PAGE_SIZE = 20_000
 /** The shortest pause between two loads of a store, in ms. */
 const PAUSE_MS = 50
 
@@ -28,7 +28,7 @@ const PAUSE_MS = 50
  * @property {Error} [lost]
  */
 /**
- * `added` stays the same when a job moves, and `message` does not.
+ * A listed job. Of its two numbers, `added` stays the same when the job moves to another queue, and `message` changes.
  * @typedef {Content & { added: number, message: number, job: ListedJob }} Row
  */
 
@@ -36,15 +36,15 @@ const PAUSE_MS = 50
  * The data of these jobs, without reading their files. Those that have ended meanwhile are left out.
  * @param {Delivery[]} jobs
  * @param {Files} files
- * @param {boolean} [mustLast] the files outlast their jobs
+ * @param {boolean} [mustLast] true if the files must stay readable after their jobs have ended
  * @returns {Promise<Map<Delivery, Content>>}
  */
 export async function contentsOf(jobs, files, mustLast = false) {
-  const filed = jobs.filter((job) => job.files)
-  const found = (await files?.get(filed)) ?? []
-  if (mustLast) for (const [at, blob] of found.entries()) found[at] = blob && (await lasting(blob))
-  const blobs = new Map(filed.map((job, at) => [job, found[at]]))
-  const ended = await files?.unused(filed.filter((job) => !blobs.get(job)).map(({ id }) => id))
+  const withFiles = jobs.filter((job) => job.files)
+  const storedBlobs = (await files?.get(withFiles)) ?? []
+  if (mustLast) for (const [at, blob] of storedBlobs.entries()) storedBlobs[at] = blob && (await lasting(blob))
+  const blobs = new Map(withFiles.map((job, at) => [job, storedBlobs[at]]))
+  const ended = await files?.unused(withFiles.filter((job) => !blobs.get(job)).map(({ id }) => id))
   /**
    * @param {Delivery} job
    * @returns {Content}
@@ -62,7 +62,8 @@ export async function contentsOf(jobs, files, mustLast = false) {
 }
 
 /**
- * The server sends only the jobs that `earlier` lacks. What has not changed stays the same object.
+ * Loads the list, a page at a time. The server sends the data only of the jobs that `earlier` lacks. A row that has not
+ * changed stays the same object.
  * @param {Call} call
  * @param {Files} files
  * @param {JobFilter} which
@@ -73,11 +74,11 @@ export async function loadRows(call, files, { state, limit = Infinity }, earlier
   /** @type {Row[]} */
   const all = []
   let after = 0
-  let left = limit
-  // Jobs may be added faster than they are listed.
-  while (left > 0) {
-    const count = Math.min(left, PAGE_COUNT)
-    const known = earlier.filter(({ added }) => added > after).slice(0, PAGE_COUNT)
+  let remaining = limit
+  // The first page's total limits the loop, because jobs may be added faster than they are listed.
+  while (remaining > 0) {
+    const count = Math.min(remaining, PAGE_SIZE)
+    const known = earlier.filter(({ added }) => added > after).slice(0, PAGE_SIZE)
     const { parts } = await call({
       op: 'list',
       state: state && STATES.indexOf(state),
@@ -85,22 +86,24 @@ export async function loadRows(call, files, { state, limit = Infinity }, earlier
       count,
       known: known.map(({ message }) => message).sort((a, b) => a - b),
     })
+
     const { rows, total, jobs } = parts
     const sent = new Map(jobs.map((job) => [job.tag, job]))
     const contents = await contentsOf(
       jobs.filter(({ added }) => !byAdded.has(added)),
       files,
     )
-    for (const [added, message, number, progress] of rows) {
+    for (const [added, message, stateIndex, progress] of rows) {
       const old = byAdded.get(added)
       const delivery = sent.get(message)
       const content = old ?? (delivery && contents.get(delivery))
-      const facts = { state: STATES[number], progress: Number(progress) }
-      if (old?.message === message) all.push(updated(old, facts))
-      else if (content && delivery) all.push({ ...content, added, message, job: jobOf(delivery, content, facts) })
+      const status = { state: STATES[stateIndex], progress: Number(progress) }
+      if (old?.message === message) all.push(updated(old, status))
+      else if (content && delivery) all.push({ ...content, added, message, job: jobOf(delivery, content, status) })
     }
+
     if (rows.length === 0) break
-    left = Math.min(left, after === 0 ? total : Infinity) - rows.length
+    remaining = Math.min(remaining, after === 0 ? total : Infinity) - rows.length
     after = rows[rows.length - 1][0]
   }
   return all
@@ -108,15 +111,17 @@ export async function loadRows(call, files, { state, limit = Infinity }, earlier
 
 /**
  * @param {Row} row
- * @param {Pick<ListedJob, 'state' | 'progress'>} facts
+ * @param {Pick<ListedJob, 'state' | 'progress'>} status
  */
-const updated = (row, facts) =>
-  row.job.state === facts.state && row.job.progress === facts.progress ? row : { ...row, job: { ...row.job, ...facts } }
+const updated = (row, status) =>
+  row.job.state === status.state && row.job.progress === status.progress
+    ? row
+    : { ...row, job: { ...row.job, ...status } }
 
 /**
  * @param {Delivery} delivery
  * @param {Content} content
- * @param {Pick<ListedJob, 'state' | 'progress'>} facts
+ * @param {Pick<ListedJob, 'state' | 'progress'>} status
  * @returns {ListedJob}
  */
 function jobOf({ id, failure }, { data, lost }, { state, progress }) {
@@ -124,14 +129,14 @@ function jobOf({ id, failure }, { data, lost }, { state, progress }) {
   return { id, state, data, attempts: attemptsIn(failure), progress, ...(error && { error }) }
 }
 
-/** It loads only while it has listeners. */
+/** A store with a list of jobs, which it keeps up to date only while it has listeners. */
 export class LiveList {
   #store = new Store(/** @type {ListedJob[]} */ ([]))
   /** @type {Row[]} */
   #rows = []
   #load
   #toggled
-  #listeners = 0
+  #listenerCount = 0
   #isStale = false
   #isLoading = false
   getSnapshot = this.#store.getSnapshot
@@ -148,25 +153,25 @@ export class LiveList {
   /** @param {(jobs: ListedJob[]) => void} listener */
   subscribe = (listener) => {
     const unsubscribe = this.#store.subscribe(listener)
-    if (this.#listeners++ === 0) {
+    if (this.#listenerCount++ === 0) {
       this.#toggled(true)
       this.refresh()
     }
-    return () => void (unsubscribe() && --this.#listeners === 0 && this.#toggled(false))
+    return () => void (unsubscribe() && --this.#listenerCount === 0 && this.#toggled(false))
   }
 
   async refresh() {
     this.#isStale = true
     if (this.#isLoading) return
     this.#isLoading = true
-    while (this.#isStale && this.#listeners > 0) {
+    while (this.#isStale && this.#listenerCount > 0) {
       this.#isStale = false
       const began = performance.now()
       const rows = await this.#load(this.#rows).catch((error) =>
         console.warn(`tabmq: a list of jobs is out of date. ${messageOf(error)}`),
       )
       if (rows) this.show(rows)
-      // A long list leaves half of the time to the jobs.
+      // The pause is as long as the load was, up to 2 s, so that a long list leaves half of the time to the jobs.
       await new Promise((resolve) => setTimeout(resolve, Math.max(PAUSE_MS, Math.min(performance.now() - began, 2000))))
     }
     this.#isLoading = false

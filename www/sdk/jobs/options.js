@@ -1,4 +1,4 @@
-// The options of jobs and workers.
+// The validation rules and defaults for the options of jobs and workers.
 import {
   DAY_MS,
   INT_MAX,
@@ -14,7 +14,7 @@ import {
 import { fieldsOf } from './frames.js'
 
 const COUNT_MAX = 1e6
-/** In the order of the server's counts. */
+/** The states of a job, in the order in which the server reports their counts. */
 export const STATES = /** @type {const} */ (['waiting', 'delayed', 'active', 'failed'])
 
 const DEFAULTS = { attempts: 5, backoff: 1000, delay: 0, maxInterruptions: 25 }
@@ -25,21 +25,22 @@ const DEFAULTS = { attempts: 5, backoff: 1000, delay: 0, maxInterruptions: 25 }
 export const jobRules = (defaults) => ({
   attempts: by(whole(1, COUNT_MAX), defaults.attempts),
   backoff: by(whole(0, DAY_MS), defaults.backoff),
-  // A delayed exchange takes 32 bits.
+  // A delayed exchange takes a delay of 32 bits of milliseconds, which is about 49 days.
   delay: by(whole(0, 49 * DAY_MS), defaults.delay),
   maxInterruptions: by(whole(1, COUNT_MAX), defaults.maxInterruptions),
 })
 
 /** @type {{ note: string | null, options: Defaults }} */
-let last = { note: null, options: DEFAULTS }
+let lastParsed = { note: null, options: DEFAULTS }
 
 /**
- * Throws if they are invalid. Most jobs have those of the one before.
- * @param {string | null} note
+ * Parses a job's stored options, and throws if they are invalid. The last result is cached, because most jobs have the
+ * same options as the job before.
+ * @param {string | null} note the options as JSON
  */
 export function storedOptions(note) {
-  if (note !== last.note) last = { note, options: check(fieldsOf(note), jobRules(DEFAULTS)) }
-  return last.options
+  if (note !== lastParsed.note) lastParsed = { note, options: check(fieldsOf(note), jobRules(DEFAULTS)) }
+  return lastParsed.options
 }
 
 export const OPEN_RULES = { ...jobRules(DEFAULTS), persist: by(flag, true), signal: abortSignal }
@@ -70,7 +71,8 @@ export const WORK_RULES = {
 }
 
 /**
- * This bundle has copies of the error classes. A program checks for those of 'tabmq'.
+ * Runs `work`, and rethrows an option error as the class that 'tabmq' exports. This bundle has its own copies of the
+ * error classes, for which a program's `instanceof` would fail.
  * @template T
  * @param {import('../messages.js').JobsLink} link
  * @param {() => T} work

@@ -3,18 +3,19 @@ import { busyLockOf } from '../base/index.js'
 
 const WINDOW_EVENTS = ['online', 'offline', 'beforeunload', 'pagehide', 'pageshow']
 const DOCUMENT_EVENTS = ['freeze', 'resume']
-/** The lock outlasts the last job by so many ms, so that quick jobs don't each take it. */
+/** The lock outlasts the last job by this many ms, so that quick jobs don't each take it. */
 const LINGER_MS = 1000
-/** The seconds in which a page that may be leaving shows whether it is. */
+/** A page that is still running this many seconds after `beforeunload` counts as staying. */
 const UNDECIDED_S = 5
 
+/** Tracks whether the page is being left, and holds a Web Lock that tells other tabs that a handler is running. */
 export class PageState {
   /** The page is closing, frozen, or in the back/forward cache. */
   isLeaving = false
 
   /**
    * Browsers fail a page's requests before its `pagehide`. `beforeunload` comes earlier, but also if the page stays, as
-   * for a download. So it decides nothing, and only lets a failure wait for this.
+   * for a download. So it decides nothing, and only makes a failure wait for this promise.
    * @type {Promise<void> | undefined}
    */
   undecided
@@ -22,9 +23,9 @@ export class PageState {
   #lock
   #isBusy = false
   /** @type {((value?: unknown) => void) | undefined} */
-  #release
+  #releaseLock
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #timer
+  #lingerTimer
   #listener
 
   /**
@@ -36,33 +37,33 @@ export class PageState {
     this.#listener = (/** @type {Event} */ { type }) => {
       if (type === 'beforeunload') return void (this.undecided = waitAndSee())
       if (!type.endsWith('line')) this.isLeaving = type === 'pagehide' || type === 'freeze'
-      this.#follow()
+      this.#updateLock()
       changed()
     }
     this.#listen('addEventListener')
   }
 
   /**
-   * While a handler runs, other tabs take this one's silence for computing, and wait longer.
+   * While a handler runs, other tabs assume that this one is silent because it is computing, and wait longer for it.
    * @param {boolean} isBusy
    */
   setBusy(isBusy) {
     this.#isBusy = isBusy
-    if (isBusy) this.#follow()
-    else if (this.#release) this.#timer ??= setTimeout(() => this.#follow(), LINGER_MS)
+    if (isBusy) this.#updateLock()
+    else if (this.#releaseLock) this.#lingerTimer ??= setTimeout(() => this.#updateLock(), LINGER_MS)
   }
 
   close() {
     this.#listen('removeEventListener')
     this.#isBusy = false
-    this.#follow()
+    this.#updateLock()
   }
 
-  #follow() {
-    this.#timer = void clearTimeout(this.#timer)
-    if (!this.#isBusy || this.isLeaving) this.#release = void this.#release?.()
-    else if (this.#lock && !this.#release) {
-      const released = new Promise((resolve) => (this.#release = resolve))
+  #updateLock() {
+    this.#lingerTimer = void clearTimeout(this.#lingerTimer)
+    if (!this.#isBusy || this.isLeaving) this.#releaseLock = void this.#releaseLock?.()
+    else if (this.#lock && !this.#releaseLock) {
+      const released = new Promise((resolve) => (this.#releaseLock = resolve))
       navigator.locks.request(this.#lock, { mode: 'shared' }, () => released).catch(() => {})
     }
   }
@@ -74,7 +75,7 @@ export class PageState {
   }
 }
 
-/** In steps, because "Leave this page?" stops the page for as long as it is shown. */
+/** Waits in steps of a second, because "Leave this page?" stops the page for as long as it is shown. */
 async function waitAndSee() {
   for (let second = 0; second < UNDECIDED_S; second++) await new Promise((resolve) => setTimeout(resolve, 1000))
 }

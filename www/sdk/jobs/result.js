@@ -18,8 +18,8 @@ const decoder = new TextDecoder()
 /**
  * A handler may return anything, so a result that can't be sent does not fail its job. The note says why it can't.
  * @param {unknown} result
- * @returns {{ body?: Body, note?: string, status?: number, reading?: Promise<Body | undefined> }} `reading`: of a
- *   response
+ * @returns {{ body?: Body, note?: string, status?: number, reading?: Promise<Body | undefined> }} `reading`:
+ *   resolves with the body of a response
  */
 export function encodeResult(result) {
   try {
@@ -55,7 +55,7 @@ function encoded(result) {
 }
 
 /**
- * A parsed body may have a `status`, too.
+ * The HTTP response that a value is, or null. A `status` alone is not enough, because a parsed body may have one too.
  * @param {unknown} value
  */
 function responseIn(value) {
@@ -78,12 +78,12 @@ async function jsonOf(given, response) {
 }
 
 /**
- * '' if it is too long or too slow.
+ * The text of the body, or '' if it is too long or arrives too slowly.
  * @param {Response} response
  */
 async function textOf({ body }) {
   const reader = /** @type {ReadableStream<Uint8Array<ArrayBuffer>>} */ (body).getReader()
-  const chunks = new TextDecoder()
+  const streamDecoder = new TextDecoder()
   let text = ''
   let isLate = false
   const cancel = () => void reader.cancel().catch(() => {})
@@ -94,8 +94,8 @@ async function textOf({ body }) {
   try {
     for (let size = 0; size <= BYTES_MAX;) {
       const { done, value } = await reader.read()
-      if (done) return isLate ? '' : text + chunks.decode()
-      text += chunks.decode(value, { stream: true })
+      if (done) return isLate ? '' : text + streamDecoder.decode()
+      text += streamDecoder.decode(value, { stream: true })
       size += value.length
     }
     return ''

@@ -15,11 +15,14 @@ import { encodeResult } from './result.js'
 
 /** The shortest wait before a job runs again whose failure was not recorded, in ms. */
 const PAUSE_MS = 1000
-/** How long a handler keeps its place after an abort, in ms. It may never end. */
+/** How long a handler still counts towards the concurrency after an abort, in ms. The handler may never end. */
 const OVERRUN_MS = 10_000
-/** If the body of a response takes longer than so many ms, its job is done first, and the event follows. */
+/**
+ * If the body of a response takes longer than this many ms, its job is marked as done first, and the `done` event
+ * follows.
+ */
 const QUICK_BODY_MS = 10
-/** If other handlers have held up the thread for so many ms, the next one first lets it answer pings. */
+/** If other handlers have held up the thread for this many ms, the next one first lets it answer pings. */
 const HELD_UP_MS = 1000
 
 /** @typedef {import('./frames.js').Delivery} Delivery */
@@ -47,10 +50,11 @@ export class JobWorker {
   #announcing = new Set()
 
   /** @type {(() => void) | undefined} */
-  #idle
+  #onIdle
 
   /**
-   * Those that count towards the concurrency, but not towards the server's limit.
+   * The attempts that have timed out or lost their connection, but whose handlers still run. They count towards the
+   * concurrency, but the server does not count them towards its limit.
    * @type {Set<Attempt>}
    */
   #strays = new Set()
@@ -76,17 +80,18 @@ export class JobWorker {
     this.#handler = handler
     this.#options = options
     this.#connection = new Connection(link, () => ({ name, note: `${name} worker` }), {
-      opened: () => this.#opened(),
+      opened: () => this.#onOpened(),
       lost: () => this.#loseAll(),
       refused: (reason) => this.#warnOnce(reason, `waits, because ${reason}`),
-      heard: (news) => {
-        if (news.type === 'job') this.#start(news)
-        if (news.type === 'cancelled') this.#cancel(news.tag)
-        if (news.type === 'claimed') this.#claimed(news)
+      heard: (event) => {
+        if (event.type === 'job') this.#start(event)
+        if (event.type === 'cancelled') this.#cancel(event.tag)
+        if (event.type === 'claimed') this.#onClaimed(event)
       },
     })
     this.#files = link.storedAs ? new Files(link, name, this.#connection) : undefined
     this.#page = new PageState(link.storedAs, () => this.#setLimit())
+
     const close = () => this.close()
     const signals = [link.closed, options.signal]
     for (const signal of signals) signal?.addEventListener('abort', close)
@@ -103,11 +108,11 @@ export class JobWorker {
   close() {
     this.#link.workers?.delete(this)
     this.#closing ??= new Promise((resolve) =>
-      this.#running.size > 0 ? (this.#idle = () => resolve(null)) : resolve(null),
+      this.#running.size > 0 ? (this.#onIdle = () => resolve(null)) : resolve(null),
     )
       .then(() => Promise.all(this.#announcing))
-      // Its reply follows the jobs that were on their way, which can then be released.
-      .then(() => (this.#connection.isOpen ? this.#tell({ op: 'release' }) : null))
+      // The reply to this empty release arrives after the jobs that were on their way, so these are released too.
+      .then(() => (this.#connection.isOpen ? this.#tryCall({ op: 'release' }) : null))
       .then(() => this.#files?.collected)
       .then(() => this.#connection.close())
       .then(this.#unlisten)
@@ -123,13 +128,15 @@ export class JobWorker {
     return 'JobWorker'
   }
 
-  /** A failure is then not the job's fault. */
-  get #isHindered() {
+  /**
+   * True while the page is being left, or is offline with `waitWhileOffline`. A failure is then not the job's fault.
+   */
+  get #isLeavingOrOffline() {
     return this.#page.isLeaving || (this.#options.waitWhileOffline && isOffline())
   }
 
   get #isPaused() {
-    return Boolean(this.#closing) || this.#isHindered
+    return Boolean(this.#closing) || this.#isLeavingOrOffline
   }
 
   #setLimit() {
@@ -137,7 +144,7 @@ export class JobWorker {
     this.#connection.post({ op: 'limit', count })
   }
 
-  async #opened() {
+  async #onOpened() {
     await this.#connection.handover?.settled()
     this.#mayTake = this.#connection.isOpen
     this.#setLimit()
@@ -158,16 +165,16 @@ export class JobWorker {
   async #claim(attempt) {
     const { id, added, resets } = attempt
     // A restored job with that id has not run yet.
-    await this.#tell({ op: 'claim', id, added }, undefined, () => this.#link.resets?.() !== resets)
+    await this.#tryCall({ op: 'claim', id, added }, undefined, () => this.#link.resets?.() !== resets)
     attempt.claim = undefined
     if (attempt.isLost) this.#lose(attempt)
   }
 
-  /** @param {{ added: number, tag: number }} news */
-  #claimed({ added, tag }) {
-    const attempt = [...this.#running].find((one) => one.claim && one.added === added)
+  /** @param {{ added: number, tag: number }} event */
+  #onClaimed({ added, tag }) {
+    const attempt = [...this.#running].find((running) => running.claim && running.added === added)
     if (attempt) attempt.tag = tag
-    else this.#tell({ op: 'release', tag })
+    else this.#tryCall({ op: 'release', tag })
   }
 
   /** @param {Attempt} attempt */
@@ -179,7 +186,7 @@ export class JobWorker {
 
   /** @param {number} tag */
   #cancel(tag) {
-    const attempt = [...this.#running].find((one) => one.tag === tag)
+    const attempt = [...this.#running].find((running) => running.tag === tag)
     if (!attempt) return
     attempt.isCancelled = true
     this.#abort(attempt, new DOMException('The job was cancelled', 'AbortError'))
@@ -203,7 +210,7 @@ export class JobWorker {
   }
 
   /**
-   * Frees its place.
+   * Ends an attempt, so that it no longer counts towards the concurrency.
    * @param {Attempt} attempt
    */
   #end(attempt) {
@@ -211,16 +218,16 @@ export class JobWorker {
     this.#running.delete(attempt)
     this.#page.setBusy(this.#running.size > 0)
     if (this.#strays.delete(attempt)) this.#setLimit()
-    if (this.#running.size === 0) this.#idle?.()
+    if (this.#running.size === 0) this.#onIdle?.()
   }
 
   /**
-   * If the server never hears it, the job runs again.
+   * Sends a call, and resolves with null if that fails. If the server never gets the call, the job runs again.
    * @param {import('./frames.js').Request} request
    * @param {import('./data.js').Body} [body]
    * @param {() => boolean} [isObsolete]
    */
-  #tell(request, body, isObsolete) {
+  #tryCall(request, body, isObsolete) {
     return this.#connection.call(request, body, isObsolete).catch(() => null)
   }
 
@@ -229,20 +236,20 @@ export class JobWorker {
     const { id, tag } = delivery
     if (this.#isPaused) {
       this.#setLimit()
-      return void this.#tell({ op: 'release', tag })
+      return void this.#tryCall({ op: 'release', tag })
     }
     /** @type {Attempt} */
     const attempt = new Attempt(delivery, this.#link.resets?.(), (value) =>
       this.#connection.post({ op: 'progress', id, tag: attempt.tag, note: String(value) }),
     )
     let checkedAt = performance.now()
-    // After the attempt is listed, because a handler may call `close`.
+    // The handler starts only after the attempt is in `#running`, because it may call `close`.
     Promise.resolve().then(async () => {
       while (performance.now() - checkedAt > HELD_UP_MS) {
         checkedAt = performance.now()
         await new Promise((resolve) => nextTask(() => resolve(undefined)))
       }
-      if (!delivery.failure || !(await this.#yields(delivery, attempt))) await this.#run(delivery, attempt)
+      if (!delivery.failure || !(await this.#requeueAfterPause(delivery, attempt))) await this.#run(delivery, attempt)
       this.#end(attempt)
     })
     this.#running.add(attempt)
@@ -250,15 +257,15 @@ export class JobWorker {
   }
 
   /**
-   * A job that has caused a pause also goes behind those that were added during it.
+   * Moves a job that has caused a pause behind the jobs that were added during the pause. Resolves with true if so.
    * @param {Delivery} delivery
    * @param {Attempt} attempt
    */
-  async #yields({ id, failure }, attempt) {
+  async #requeueAfterPause({ id, failure }, attempt) {
     const { hasPaused, ...note } = fieldsOf(failure)
     if (!hasPaused) return false
     attempt.isOver = true
-    const reply = await this.#tell({ op: 'fail', id, tag: attempt.tag, delay: 0, note: JSON.stringify(note) })
+    const reply = await this.#tryCall({ op: 'fail', id, tag: attempt.tag, delay: 0, note: JSON.stringify(note) })
     return (attempt.isOver = Boolean(reply?.ok))
   }
 
@@ -268,7 +275,7 @@ export class JobWorker {
    */
   async #run(delivery, attempt) {
     const { id, interruptions } = delivery
-    const number = 1 + attemptsIn(delivery.failure)
+    const attemptNumber = 1 + attemptsIn(delivery.failure)
     let options
     let data
     try {
@@ -283,16 +290,18 @@ export class JobWorker {
       // The storage is busy.
       if (Object(error).name === 'TimeoutError') return this.#release(attempt, 0)
       // Storage that fails now may work later.
-      const mayPass = tagOf(error) === 'DOMException'
-      return this.#fail(attempt, number, { error }, mayPass ? options : undefined)
+      const isTransient = tagOf(error) === 'DOMException'
+      return this.#fail(attempt, attemptNumber, { error }, isTransient ? options : undefined)
     }
+
     if (attempt.isAborted) return this.#release(attempt, 0)
     const progress = (/** @type {number} */ value) => checked(this.#link, () => attempt.progress(value))
-    const handling = this.#handle(attempt, attempt.withSignal({ id, data, attempt: number, progress }))
-    const outcome = refusedIf(await this.#inTime(handling, attempt), this.#options.pauseOnStatus)
+    const handling = this.#handle(attempt, attempt.withSignal({ id, data, attempt: attemptNumber, progress }))
+    const outcome = refusedIf(await this.#withTimeouts(handling, attempt), this.#options.pauseOnStatus)
     await attempt.end()
     attempt.reportProgress()
-    if ('error' in outcome) await this.#fail(attempt, number, outcome, options)
+
+    if ('error' in outcome) await this.#fail(attempt, attemptNumber, outcome, options)
     else if (attempt.hasSeenAbort) await this.#release(attempt, 0)
     else await this.#finish(delivery, attempt, outcome.result)
     await handling
@@ -313,7 +322,7 @@ export class JobWorker {
    * @param {Attempt} attempt
    * @returns {Promise<Outcome>}
    */
-  #inTime(handling, attempt) {
+  #withTimeouts(handling, attempt) {
     return attempt.inTime(handling, this.#options).catch((error) => {
       if (this.#running.has(attempt)) this.#strays.add(attempt)
       this.#setLimit()
@@ -333,21 +342,23 @@ export class JobWorker {
         if (doubt)
           this.#warnOnce('doubt', `has counted a job as done. ${doubt}. To retry such jobs, pass strictResponses`)
       })
+
     const { note, status, reading, ...rest } = encodeResult(result)
     const body = reading ? await within(QUICK_BODY_MS, reading, Error).catch(() => null) : rest.body
     const done = { op: 'done', id, added, tag: attempt.tag, note, status, isQuiet: body === null }
     // Without a tag, the server goes by the id, and a restored job with that id has not run yet.
-    const telling = this.#tell(
+    const doneReply = this.#tryCall(
       done,
       body ?? undefined,
       () => done.tag === 0 && this.#link.resets?.() !== attempt.resets,
     )
     if (files) this.#files?.collect(id)
+
     if (!done.isQuiet) return
-    const announcing = Promise.all([telling, reading]).then(async ([reply, late]) => {
-      // It is not repeated, or the event could come twice.
+    const announcing = Promise.all([doneReply, reading]).then(async ([reply, lateBody]) => {
+      // The announcement is not sent again after a reconnection, or the event could come twice.
       let tries = 0
-      if (reply?.ok) await this.#tell({ op: 'announce', id, status }, late, () => tries++ > 0)
+      if (reply?.ok) await this.#tryCall({ op: 'announce', id, status }, lateBody, () => tries++ > 0)
       this.#announcing.delete(announcing)
     })
     this.#announcing.add(announcing)
@@ -362,18 +373,26 @@ export class JobWorker {
   async #fail(attempt, attempts, failure, options) {
     const { error, isAnswer, status = 0, waitMs = 0 } = failure
     const hasPaused = this.#options.pauseOnStatus.includes(status)
-    if (hasPaused) this.#tell({ op: 'pause', status, delay: waitMs, backoff: options?.backoff })
+    if (hasPaused) this.#tryCall({ op: 'pause', status, delay: waitMs, backoff: options?.backoff })
     if (!isAnswer && this.#page.undecided && !attempt.isCancelled) await this.#page.undecided
     if (attempt.isLost || attempt.isCancelled) return this.#release(attempt, 0)
+
     let delay
     if (hasPaused) delay = 0
     else if (options && !isFinal(error)) {
-      if (this.#isHindered) return this.#release(attempt, 0)
+      if (this.#isLeavingOrOffline) return this.#release(attempt, 0)
       const backoff = Math.min(options.backoff * 2 ** Math.min(attempts - 1, 32), DAY_MS)
       if (attempts < options.attempts) delay = Math.max(backoff, waitMs)
     }
+
     const note = hasPaused ? { ...failureNote(failure, attempts - 1), hasPaused } : failureNote(failure, attempts)
-    const reply = await this.#tell({ op: 'fail', id: attempt.id, tag: attempt.tag, delay, note: JSON.stringify(note) })
+    const reply = await this.#tryCall({
+      op: 'fail',
+      id: attempt.id,
+      tag: attempt.tag,
+      delay,
+      note: JSON.stringify(note),
+    })
     // A full disk records no failure. The job stays where it is, because its success would make room.
     if (!reply?.ok) await this.#release(attempt, reply || hasPaused ? 0 : Math.max(PAUSE_MS, waitMs))
     else if (delay === undefined) this.#failures.add(note.message)
@@ -387,7 +406,7 @@ export class JobWorker {
   async #release(attempt, ms) {
     for (let left = ms; left > 0 && !this.#isPaused && !attempt.isLost && !attempt.isCancelled; left -= PAUSE_MS)
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
-    if (!attempt.isLost) this.#tell({ op: 'release', tag: attempt.tag })
+    if (!attempt.isLost) this.#tryCall({ op: 'release', tag: attempt.tag })
   }
 
   /**

@@ -14,11 +14,13 @@ import { Admin, topicIdOf } from './admin/index.js'
 import { Consumer, decoder } from './consumer/index.js'
 
 /**
- * The longest pause between two polls of the consumer's positions, in ms. No event reports that it has passed a marker.
+ * The longest pause between two polls of the consumer's positions, in ms. Polling is needed because no event reports
+ * that the consumer has passed a transaction marker.
  */
-const LOOK_MS = 5
+const POLL_MS = 5
 /**
- * The pause between two checks of the topic's id, in ms. Workers and external clusters have no events that report it.
+ * The pause between two checks of the topic's id, in ms. Workers and external clusters have no events that report a new
+ * id.
  */
 const CHECK_MS = 1000
 /** The number of checks after an event. A broker learns of a change later than the controller that reports it. */
@@ -70,7 +72,7 @@ export class Table {
   /** @type {Error | null} */
   #error = null
   #isReady = false
-  #isDue = false
+  #isNotificationDue = false
   /** When the listeners may be called again, by `performance.now()`. */
   #notifyAt = 0
   #checksLeft = 0
@@ -87,24 +89,27 @@ export class Table {
     // Without a copy, one row would keep all bytes of its fetch in memory.
     this.#decode = decode ?? ((/** @type {Uint8Array} */ value) => value.slice())
     this.#admin = new Admin(shared, { signal: this.#ending.signal })
+
     const unwatch = shared.watch?.((event) => {
       const isDeleted = (event.type === 'topicDeleted' || event.type === 'topicEmptied') && event.topic === topic
       // A failover can lose events.
       if (isDeleted || event.type === 'controllerActive' || event.type === 'ownerChanged') this.#checksLeft = CHECKS
       if (!this.#isReady || event.topic !== topic) return
       if (isDeleted) this.#reader?.ending.abort()
-      if (isDeleted || (event.type === 'topicCreated' && !this.#isReading)) this.#check()
+      if (isDeleted || (event.type === 'topicCreated' && !this.#isReading)) this.#checkTopicId()
     })
-    const aborted = () => this.#end(signal?.reason)
+
+    const onAbort = () => this.#end(signal?.reason)
     this.#unlisten = () => {
       unwatch?.()
-      signal?.removeEventListener('abort', aborted)
+      signal?.removeEventListener('abort', onAbort)
     }
-    signal?.addEventListener('abort', aborted)
-    if (signal?.aborted) aborted()
+    signal?.addEventListener('abort', onAbort)
+    if (signal?.aborted) onAbort()
+
     this.ready = this.#currentReader().then(({ loaded }) => loaded)
     this.ready.then(
-      () => this.#follow(),
+      () => this.#watchTopicId(),
       (error) => this.#fail(error),
     )
   }
@@ -122,11 +127,11 @@ export class Table {
     await this.ready
     const ms = this.#shared.client.requestTimeoutMs
     const waiting = new AbortController()
-    const late = () =>
+    const timeoutError = () =>
       new KafkaJSTimeout(
         `The table of '${this.#topic}' has not caught up within ${ms} ms. A broker may be down, or a transaction open.`,
       )
-    await within(ms, this.#catchUp(waiting.signal), late).finally(() => waiting.abort())
+    await within(ms, this.#catchUp(waiting.signal), timeoutError).finally(() => waiting.abort())
   }
 
   async close() {
@@ -144,12 +149,13 @@ export class Table {
       const reader = await this.#currentReader()
       try {
         await reader.loaded
-        // Up to the high watermark, because the caller's record may follow an open transaction.
-        if (reader.topicId) await this.#reach(reader, await this.#admin.listOffsets({ topic: this.#topic }), waiting)
+        // The wait goes up to the high watermark, because the caller's record may follow an open transaction.
+        if (reader.topicId)
+          await this.#waitForOffsets(reader, await this.#admin.listOffsets({ topic: this.#topic }), waiting)
         return
       } catch (error) {
         if (!reader.ending.signal.aborted && !isMissing(error)) throw error
-        await sleep(LOOK_MS, waiting)
+        await sleep(POLL_MS, waiting)
       }
     }
   }
@@ -158,16 +164,16 @@ export class Table {
     return Boolean(this.#reader?.topicId && !this.#reader.ending.signal.aborted)
   }
 
-  async #follow() {
+  async #watchTopicId() {
     const { signal } = this.#ending
     while (!signal.aborted) {
       await sleep(CHECK_MS, signal)
       // Needless requests would keep the brokers awake, and use up injected faults.
-      if (!this.#shared.watch || !this.#isReading || this.#checksLeft > 0) await this.#check()
+      if (!this.#shared.watch || !this.#isReading || this.#checksLeft > 0) await this.#checkTopicId()
     }
   }
 
-  #check() {
+  #checkTopicId() {
     // After any other error, the next check asks again.
     return this.#currentReader().then(
       () => this.#checksLeft--,
@@ -175,7 +181,7 @@ export class Table {
     )
   }
 
-  /** Replaces the reader if it has ended, or if its topic has. */
+  /** Replaces the reader if it has ended, or if its topic was deleted or created again. */
   async #currentReader() {
     this.#ending.signal.throwIfAborted()
     const topicId = await topicIdOf(this.#admin, this.#topic).catch((error) =>
@@ -184,11 +190,11 @@ export class Table {
     this.#ending.signal.throwIfAborted()
     if (this.#reader?.topicId === topicId && !this.#reader.ending.signal.aborted) return this.#reader
     this.#reader?.ending.abort()
-    return (this.#reader = this.#open(topicId))
+    return (this.#reader = this.#openReader(topicId))
   }
 
   /** @param {string | null} topicId */
-  #open(topicId) {
+  #openReader(topicId) {
     const ending = closingForMany()
     const consumer = new Consumer(this.#shared, {
       topic: this.#topic,
@@ -204,16 +210,18 @@ export class Table {
       reader.nextPoll?.abort()
       reader.nextPoll = undefined
     })
-    const failed = (/** @type {Error & { type?: string, retriable?: boolean }} */ error) => {
+
+    const onReaderError = (/** @type {Error & { type?: string, retriable?: boolean }} */ error) => {
       if (this.#isReady && (isMissing(error) || error.retriable)) ending.abort(error)
       else if (!ending.signal.aborted) this.#fail(error)
     }
     consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {
       // The load would wait for ever for a partition that can't be read.
-      if (!restart || (this.#rows !== reader.rows && error.retriable === false)) failed(error)
+      if (!restart || (this.#rows !== reader.rows && error.retriable === false)) onReaderError(error)
     })
+
     reader.loaded = this.#load(reader)
-    reader.loaded.catch(failed)
+    reader.loaded.catch(onReaderError)
     return reader
   }
 
@@ -222,7 +230,7 @@ export class Table {
     if (reader.topicId) {
       const ends = await this.#admin.listOffsets({ topic: this.#topic, at: 'lastStable' })
       await reader.consumer.run({ eachMessage: async ({ message }) => this.#apply(reader.rows, message) })
-      await this.#reach(reader, ends)
+      await this.#waitForOffsets(reader, ends)
     }
     this.#rows = reader.rows
     this.#isReady = true
@@ -234,7 +242,7 @@ export class Table {
    * @param {{ partition: number, offset: string }[]} ends
    * @param {AbortSignal} [waiting]
    */
-  async #reach(reader, ends, waiting) {
+  async #waitForOffsets(reader, ends, waiting) {
     const { consumer } = reader
     const { signal } = reader.ending
 
@@ -243,7 +251,7 @@ export class Table {
       const isBehind = () => Consumer.position(consumer, this.#topic, partition) < Number(offset)
       while (!signal.aborted && !waiting?.aborted && isBehind()) {
         reader.nextPoll ??= closingForMany()
-        await sleep(LOOK_MS, reader.nextPoll.signal)
+        await sleep(POLL_MS, reader.nextPoll.signal)
       }
     }
     signal.throwIfAborted()
@@ -263,16 +271,16 @@ export class Table {
   /** Calls the listeners once for all records that arrive together. */
   #changed() {
     this.#snapshot = null
-    if (this.#isDue) return
-    this.#isDue = true
+    if (this.#isNotificationDue) return
+    this.#isNotificationDue = true
 
-    const rest = this.#notifyAt - performance.now()
-    if (rest > 0) setTimeout(() => this.#notify(), rest)
+    const delayMs = this.#notifyAt - performance.now()
+    if (delayMs > 0) setTimeout(() => this.#notify(), delayMs)
     else nextTask(() => this.#notify())
   }
 
   #notify() {
-    this.#isDue = false
+    this.#isNotificationDue = false
     const began = performance.now()
     for (const { listener } of this.#subscriptions) {
       try {

@@ -1,11 +1,12 @@
-// TCP for Kafka clients outside this process: each broker has a port of its own, its gate. In Node the gates are this
-// process's own (node/ports/kafka/broker-ports.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
+// TCP for Kafka clients outside this process: each broker has a port of its own. In Node, this process opens the ports
+// (node/ports/kafka/broker-ports.js). For a page, `npx tabmq attach` opens them (cluster/attach.js).
 //
 // A port is open while its broker runs. When the broker crashes or stops, the port closes with all its connections, as
-// that of a process which ends, and it opens again with the broker. A broker that was killed silently keeps both.
+// if a process had ended, and it opens again with the broker. A broker that was killed silently keeps its port open,
+// and its connections too.
 import { PORT_MAX, TabmqOptionError, addressOf } from '../base/index.js'
 
-/** The time for which a broker that starts again waits for its port, if another program has taken it, in ms. */
+/** How long a restarting broker waits for its port if another program has taken it, in ms. */
 const PORT_WAIT_MS = 2000
 
 /**
@@ -54,16 +55,16 @@ const PORT_WAIT_MS = 2000
 
 /** The ports of one listener. */
 export class ListenerPorts {
-  #door
+  #backend
   #plan
   #newBrokerPort
   #end = () => {}
 
   /**
-   * By broker.
+   * The TCP port of each broker, by its id.
    * @type {Map<number, BrokerPortHandle>}
    */
-  #gates = new Map()
+  #brokerPorts = new Map()
 
   /**
    * Ports that are being opened, by broker.
@@ -72,33 +73,35 @@ export class ListenerPorts {
   #opening = new Map()
 
   /**
-   * Of the queue server's ports.
+   * The URLs of the queue server's ports.
    * @type {import('../node/ports/queues/queue-ports.js').QueuePorts['urls']}
    */
   urls = {}
 
   /**
-   * @param {ListenerBackend} door
+   * @param {ListenerBackend} backend
    * @param {Plan} plan
-   * @param {(id: number, connect: Connect) => BrokerPortHandle} newBrokerPort makes the gate of broker `id`
+   * @param {(id: number, connect: Connect) => BrokerPortHandle} newBrokerPort makes the port of broker `id`
    */
-  constructor(door, plan, newBrokerPort) {
-    this.#door = door
+  constructor(backend, plan, newBrokerPort) {
+    this.#backend = backend
     this.#plan = plan
     this.#newBrokerPort = newBrokerPort
   }
 
   /** Opens the ports of all brokers, or none. */
   async open() {
-    const { brokers, watch, closed } = this.#door
+    const { brokers, watch, closed } = this.#backend
     const { portOf, isMovable } = this.#plan
-    const last = portOf(Math.max(...brokers().map(({ id }) => id)))
-    if (last > PORT_MAX && !isMovable) throw new TabmqOptionError('port', `the last broker would get port ${last}`)
-    const unwatch = watch((event) => this.#changed(event))
+    const highestPort = portOf(Math.max(...brokers().map(({ id }) => id)))
+    if (highestPort > PORT_MAX && !isMovable)
+      throw new TabmqOptionError('port', `the last broker would get port ${highestPort}`)
+
+    const unwatch = watch((event) => this.#handleEvent(event))
     this.#end = () => {
       closed.removeEventListener('abort', this.#end)
       unwatch()
-      for (const gate of this.#gates.values()) gate.shut()
+      for (const brokerPort of this.#brokerPorts.values()) brokerPort.shut()
     }
     closed.addEventListener('abort', this.#end)
     try {
@@ -121,14 +124,14 @@ export class ListenerPorts {
   /** The address of each broker, with `urls` as properties of the list. */
   addresses() {
     return Object.assign(
-      [...this.#gates.values()].map(({ port }) => addressOf(this.#plan.host, port)),
+      [...this.#brokerPorts.values()].map(({ port }) => addressOf(this.#plan.host, port)),
       this.urls,
     )
   }
 
   /** @returns {[id: number, port: number][]} */
   byBroker() {
-    return [...this.#gates].map(([id, { port }]) => [id, port])
+    return [...this.#brokerPorts].map(([id, { port }]) => [id, port])
   }
 
   /**
@@ -136,7 +139,7 @@ export class ListenerPorts {
    * @param {number} port
    */
   has(port) {
-    return this.byBroker().some(([, own]) => own === port)
+    return this.byBroker().some(([, assigned]) => assigned === port)
   }
 
   /** Resolves when the ports of all running brokers are open. Rejects if one can't be opened. */
@@ -145,10 +148,10 @@ export class ListenerPorts {
   }
 
   /** @param {any} event */
-  #changed({ type, broker, facts }) {
+  #handleEvent({ type, broker, facts }) {
     if (type === 'brokerRemoved') {
-      this.#gates.get(broker)?.shut()
-      this.#gates.delete(broker)
+      this.#brokerPorts.get(broker)?.shut()
+      this.#brokerPorts.delete(broker)
       this.#opening.delete(broker)
       this.#advertise()
     } else if (type === 'workerState' && facts.state === 'starting') this.#start(broker)
@@ -156,25 +159,25 @@ export class ListenerPorts {
   }
 
   /**
-   * A broker is starting, for the first time or again.
+   * Opens the port of a broker that is starting, for the first time or again.
    * @param {number} id
    */
   #start(id) {
-    const gate = this.#gates.get(id)
-    if (gate?.isOpen) return
-    const opening = gate ? this.#reopen(gate) : this.#openAny(id).then(() => this.#advertise())
+    const brokerPort = this.#brokerPorts.get(id)
+    if (brokerPort?.isOpen) return
+    const opening = brokerPort ? this.#reopen(brokerPort) : this.#openAny(id).then(() => this.#advertise())
     // `settled` reports the failure.
     opening.catch(() => {})
     this.#opening.set(id, opening)
   }
 
-  /** @param {BrokerPortHandle} gate */
-  async #reopen(gate) {
+  /** @param {BrokerPortHandle} brokerPort */
+  async #reopen(brokerPort) {
     try {
-      await gate.open(gate.port, PORT_WAIT_MS)
+      await brokerPort.open(brokerPort.port, PORT_WAIT_MS)
     } catch (error) {
       if (!this.#plan.isMovable) throw error
-      await gate.open(0)
+      await brokerPort.open(0)
       this.#advertise()
     }
   }
@@ -185,15 +188,15 @@ export class ListenerPorts {
    */
   async #openAny(id) {
     const port = this.#plan.portOf(id)
-    const gate = this.#add(id)
-    await gate.open(port > PORT_MAX || this.#plan.isTaken?.(port) ? 0 : port).catch(() => gate.open(0))
+    const brokerPort = this.#add(id)
+    await brokerPort.open(port > PORT_MAX || this.#plan.isTaken?.(port) ? 0 : port).catch(() => brokerPort.open(0))
   }
 
   /** @param {number} id */
   #add(id) {
-    const gate = this.#newBrokerPort(id, (client, reached) => this.#door.accept(id, client, reached))
-    this.#gates.set(id, gate)
-    return gate
+    const brokerPort = this.#newBrokerPort(id, (client, reached) => this.#backend.accept(id, client, reached))
+    this.#brokerPorts.set(id, brokerPort)
+    return brokerPort
   }
 
   /**
@@ -201,7 +204,7 @@ export class ListenerPorts {
    * @param {number} id
    */
   #close(id) {
-    if (!this.#door.isSilent(id)) this.#gates.get(id)?.shut()
+    if (!this.#backend.isSilent(id)) this.#brokerPorts.get(id)?.shut()
   }
 
   #advertise() {
@@ -209,14 +212,14 @@ export class ListenerPorts {
     const ports = []
     /** @type {[number, string][]} */
     const hosts = []
-    for (const [id, gate] of this.#gates) {
+    for (const [id, brokerPort] of this.#brokerPorts) {
       // The port of an added broker is still being opened.
-      if (!gate.port) continue
-      const { host, port = gate.port } = this.#plan.advertisedOf(id, gate.port)
+      if (!brokerPort.port) continue
+      const { host, port = brokerPort.port } = this.#plan.advertisedOf(id, brokerPort.port)
       ports.push([id, port])
       if (host) hosts.push([id, host])
     }
-    this.#door.advertise(ports, hosts, this.#plan.number)
+    this.#backend.advertise(ports, hosts, this.#plan.number)
   }
 }
 

@@ -7,7 +7,7 @@
 //   4  kind, 1 byte: 0 bytes, 1 a report, 2 the end
 //   5  the bytes; or the number, 4 bytes, big-endian
 //
-// Texts are JSON, for everything else that the two ends tell each other.
+// Text messages are JSON, and carry everything else that the two ends tell each other.
 //
 // The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one
 // in use in its first text, the hello. An end that names none speaks version 1.
@@ -49,25 +49,25 @@ const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the
 export class Tunnel {
   #socket
   #onMessage
-  #refusal
+  #closeCode
 
   /**
-   * By number.
+   * The open connections, by their ids.
    * @type {Map<number, TunnelConnection>}
    */
-  #lines = new Map()
+  #connections = new Map()
 
-  #last = 0
+  #lastId = 0
   /** The reason that was given to `close`. */
   closedFor = ''
 
   /**
    * @param {Pick<WebSocket, 'send' | 'close' | 'readyState'> & { onmessage: any, binaryType: any }} socket
    * @param {(message: any) => void} onMessage is called with the JSON of the other end
-   * @param {number} refusal the code for `close`
+   * @param {number} closeCode the code for `close`
    */
-  constructor(socket, onMessage, refusal = REFUSED) {
-    this.#refusal = refusal
+  constructor(socket, onMessage, closeCode = REFUSED) {
+    this.#closeCode = closeCode
     this.#socket = socket
     this.#onMessage = onMessage
     socket.binaryType = 'arraybuffer'
@@ -75,7 +75,7 @@ export class Tunnel {
       if (this.closedFor) return
       try {
         if (typeof data === 'string') this.#onMessage(JSON.parse(data))
-        else this.#pass(data)
+        else this.#receive(data)
       } catch (error) {
         this.close(`it sends what no tabmq sends: ${error.message}`)
       }
@@ -84,7 +84,7 @@ export class Tunnel {
 
   /** The number of open connections. */
   get size() {
-    return this.#lines.size
+    return this.#connections.size
   }
 
   /** @param {object} message */
@@ -102,7 +102,7 @@ export class Tunnel {
 
   /** A new connection. Tell the other end its number, before anything is posted. */
   open() {
-    const id = ++this.#last
+    const id = ++this.#lastId
     return { id, line: this.line(id) }
   }
 
@@ -112,26 +112,26 @@ export class Tunnel {
    * @returns {TunnelConnection}
    */
   line(id) {
-    if (this.#lines.has(id)) throw new Error(`connection ${id} is open already`)
+    if (this.#connections.has(id)) throw new Error(`connection ${id} is open already`)
     /** @type {TunnelConnection} */
-    const line = {
+    const connection = {
       onmessage: null,
       postMessage: (data) => {
-        if (this.#lines.get(id) !== line) return
+        if (this.#connections.get(id) !== connection) return
         if (data === null) {
-          this.#lines.delete(id)
+          this.#connections.delete(id)
           this.#send(id, END)
-        } else if (typeof data === 'number') this.#send(id, REPORT, numbered(data))
+        } else if (typeof data === 'number') this.#send(id, REPORT, encodeUint32(data))
         else {
           const bytes = new Uint8Array(data)
           for (let at = 0; at < bytes.length; at += MESSAGE_BYTES_MAX - HEAD_BYTES)
             this.#send(id, BYTES, bytes.subarray(at, at + MESSAGE_BYTES_MAX - HEAD_BYTES))
         }
       },
-      close: () => line.postMessage(null),
+      close: () => connection.postMessage(null),
     }
-    this.#lines.set(id, line)
-    return line
+    this.#connections.set(id, connection)
+    return connection
   }
 
   /**
@@ -148,15 +148,15 @@ export class Tunnel {
   }
 
   /** @param {ArrayBuffer} message */
-  #pass(message) {
+  #receive(message) {
     const view = new DataView(message)
     const id = view.getUint32(0)
-    const line = this.#lines.get(id)
+    const connection = this.#connections.get(id)
     // Both ends may close a connection at the same time.
-    if (!line) return
+    if (!connection) return
     const kind = view.getUint8(4)
-    if (kind === END) this.#lines.delete(id)
-    line.onmessage?.({
+    if (kind === END) this.#connections.delete(id)
+    connection.onmessage?.({
       data: kind === END ? null : kind === REPORT ? view.getUint32(HEAD_BYTES) : message.slice(HEAD_BYTES),
     })
   }
@@ -167,43 +167,43 @@ export class Tunnel {
    */
   close(reason) {
     this.closedFor ||= reason
-    this.#socket.close(this.#refusal, shortened(reason))
+    this.#socket.close(this.#closeCode, shortened(reason))
   }
 
   /** The WebSocket is closed, and so are all connections. */
   ended() {
-    const lines = [...this.#lines.values()]
-    this.#lines.clear()
-    for (const line of lines) line.onmessage?.({ data: null })
+    const connections = [...this.#connections.values()]
+    this.#connections.clear()
+    for (const connection of connections) connection.onmessage?.({ data: null })
   }
 }
 
 /**
  * Passes everything between a connection and a MessagePort, until one of them is closed.
- * @param {TunnelConnection} line
+ * @param {TunnelConnection} connection
  * @param {MessagePort} port
  */
-export function relay(line, port) {
-  line.onmessage = ({ data }) => {
+export function relay(connection, port) {
+  connection.onmessage = ({ data }) => {
     port.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
     // If nobody has taken the other end, nobody else closes the port, and it would keep Node's process alive.
     if (data === null) port.close()
   }
   port.onmessage = ({ data }) => {
-    line.postMessage(data)
+    connection.postMessage(data)
     if (data === null) port.close()
   }
 }
 
 /** @param {number} number */
-function numbered(number) {
+function encodeUint32(number) {
   const bytes = new Uint8Array(4)
   new DataView(bytes.buffer).setUint32(0, number)
   return bytes
 }
 
 /**
- * A WebSocket takes reasons of up to 123 bytes.
+ * Shortens a reason to the 123 bytes that a WebSocket's close frame can carry.
  * @param {string} reason
  */
 export function shortened(reason) {
@@ -219,10 +219,10 @@ const COMMANDS = { attach: 'npx tabmq attach', pipe: 'npx tabmq pipe', ui: 'npx 
  * @param {keyof typeof COMMANDS} command
  * @param {any} url that the command has printed
  * @param {(message: any) => void} onMessage is called with each later message
- * @param {(reason: string | import('../events.js').Coded) => void} gone is called when the connection has ended
+ * @param {(reason: string | import('../events.js').Coded) => void} onEnded is called when the connection has ended
  * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: unknown) => void }>}
  */
-export async function dial(command, url, onMessage, gone) {
+export async function dial(command, url, onMessage, onEnded) {
   checkUrl(command, url)
   const Socket = await webSocket()
   return new Promise((resolve, reject) => {
@@ -231,11 +231,11 @@ export async function dial(command, url, onMessage, gone) {
      * Why this end has hung up.
      * @type {import('../events.js').Coded | undefined}
      */
-    let own
+    let hangUpReason
     const socket = socketOf(Socket, command, url)
     const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
     /** @param {{ version?: unknown }} message */
-    const greeted = (message) => {
+    const onHello = (message) => {
       const { version = 1 } = message
       if (version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
       clearTimeout(timer)
@@ -243,19 +243,21 @@ export async function dial(command, url, onMessage, gone) {
       resolve({
         tunnel,
         hello: message,
-        hangUp: (reason) => socket.close(1000, shortened((own = codedOf(reason)).text)),
+        hangUp: (reason) => socket.close(1000, shortened((hangUpReason = codedOf(reason)).text)),
       })
     }
-    const tunnel = new Tunnel(socket, (message) => (isOpen ? onMessage(message) : greeted(message)), REFUSED_BY_PAGE)
+
+    const tunnel = new Tunnel(socket, (message) => (isOpen ? onMessage(message) : onHello(message)), REFUSED_BY_PAGE)
     socket.onerror = () => {}
     socket.onclose = (event) => {
       clearTimeout(timer)
       tunnel.ended()
       const tooLarge = event.code === TOO_LARGE ? `a message can have ${MESSAGE_BYTES_MAX} bytes at most` : ''
       const reason = tunnel.closedFor || event.reason || tooLarge
-      if (isOpen) return gone(own ?? (reason || COMMAND_ENDED))
+      if (isOpen) return onEnded(hangUpReason ?? (reason || COMMAND_ENDED))
+
       const values = { command: COMMANDS[command], address: new URL(url).host }
-      // A refusal arrives as a sentence: the reason of a WebSocket's end has no room for more.
+      // A refusal arrives as plain text, without a code, because a WebSocket's close frame has no room for more.
       const why = reason
         ? coded('commandRefused', '{cause} ({command})', { ...values, cause: reason })
         : coded('commandSilent', 'nothing answers at {address}; does the command still run? ({command})', values)
@@ -265,7 +267,7 @@ export async function dial(command, url, onMessage, gone) {
 }
 
 /**
- * A browser throws here if a page from https wants ws: to another machine.
+ * Opens the WebSocket. A browser throws at once if an https page connects to another machine without TLS.
  * @param {typeof WebSocket} Socket
  * @param {keyof typeof COMMANDS} command
  * @param {string} url
@@ -284,9 +286,11 @@ function socketOf(Socket, command, url) {
  */
 function checkUrl(command, url) {
   const parsed = URL.canParse(url) ? new URL(url) : null
-  const [, found] = /^\/(attach|pipe|ui)\/./.exec(parsed?.pathname ?? '') ?? []
-  if (found === command && /^wss?:$/.test(parsed?.protocol ?? '')) return
+  const [, commandInUrl] = /^\/(attach|pipe|ui)\/./.exec(parsed?.pathname ?? '') ?? []
+  if (commandInUrl === command && /^wss?:$/.test(parsed?.protocol ?? '')) return
   const instead =
-    found && found !== command ? `; this one is of ${COMMANDS[/** @type {keyof typeof COMMANDS} */ (found)]}` : ''
+    commandInUrl && commandInUrl !== command
+      ? `; this one is of ${COMMANDS[/** @type {keyof typeof COMMANDS} */ (commandInUrl)]}`
+      : ''
   throw new TabmqOptionError('url', `must be the address that ${COMMANDS[command]} has printed${instead}`)
 }

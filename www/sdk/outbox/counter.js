@@ -1,5 +1,5 @@
 // Counts the records that the server does not have yet, in every tab: those that the group's commits name, and those
-// after them in the log. A tab reads each record once at most for that.
+// after them in the log. To count them, a tab reads each record at most once.
 import { sleep } from '../platform/index.js'
 import { BatchReader, decodeBatches, topicIdOf } from '../kafka/index.js'
 import { Backlog } from './backlog.js'
@@ -35,7 +35,7 @@ export class Counter {
   #parts
   #topicId = ''
   #isEstimate = false
-  #due = new AbortController()
+  #recountDue = new AbortController()
 
   /**
    * By partition.
@@ -53,23 +53,23 @@ export class Counter {
     return new Promise((resolve) => void this.#run(() => resolve(undefined)))
   }
 
-  /** What the commits say of Retry-After. */
+  /** The waits that the server has asked for with Retry-After, as the commits record them. */
   get holds() {
     return [...this.#partitions.values()].map(({ stored }) => stored.hold)
   }
 
   /**
-   * @param {Map<number, import('./undelivered.js').Undelivered>} own the partitions that this tab sends, which are
+   * @param {Map<number, import('./undelivered.js').Undelivered>} sentHere the partitions that this tab sends, which are
    *   ahead of their commits
    */
-  count(own) {
+  count(sentHere) {
     let waiting = 0
     let failing = 0
-    for (const partition of new Set([...this.#partitions.keys(), ...own.keys()])) {
+    for (const partition of new Set([...this.#partitions.keys(), ...sentHere.keys()])) {
       const counted = this.#partitions.get(partition)
-      const here = own.get(partition)
-      const isOwn = here && (!counted || here.topicId === this.#topicId)
-      const { upTo, tries } = isOwn ? here : (counted?.stored ?? noProgress())
+      const undelivered = sentHere.get(partition)
+      const isSentHere = undelivered && (!counted || undelivered.topicId === this.#topicId)
+      const { upTo, tries } = isSentHere ? undelivered : (counted?.stored ?? noProgress())
       for (const [offset, count] of tries) {
         if (offset < (counted?.logStart ?? 0)) continue
         waiting++
@@ -81,69 +81,72 @@ export class Counter {
     return { waiting, failing }
   }
 
-  /** @param {() => void} tried */
-  async #run(tried) {
+  /** @param {() => void} onAttempt */
+  async #run(onAttempt) {
     const { kafka, topic, watch, signal, counted, failed } = this.#parts
     const reader = new BatchReader(kafka)
     const unwatch = watch((event) => {
       const isCommit = event.type === 'offsetsCommitted' && event.group === groupFor(topic)
-      if (isCommit || (event.topic === topic && CHANGES.includes(event.type))) this.#due.abort()
+      if (isCommit || (event.topic === topic && CHANGES.includes(event.type))) this.#recountDue.abort()
     })
-    signal.addEventListener('abort', () => this.#due.abort())
+    signal.addEventListener('abort', () => this.#recountDue.abort())
+
     while (!signal.aborted) {
-      this.#due = new AbortController()
+      this.#recountDue = new AbortController()
       let idleMs = IDLE_MS
       try {
-        await this.#recount(reader, tried)
+        await this.#recount(reader, onAttempt)
       } catch (error) {
         if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') this.#partitions.clear()
         if (!signal.aborted) failed(error)
         idleMs = RETRY_MS
       }
       if (!signal.aborted) counted()
-      tried()
+      onAttempt()
       await sleep(PAUSE_MS, signal)
-      await sleep(idleMs, this.#due.signal)
+      await sleep(idleMs, this.#recountDue.signal)
     }
-    tried()
+    onAttempt()
     unwatch()
     reader.close()
   }
 
   /**
    * @param {BatchReader} reader
-   * @param {() => void} estimated
+   * @param {() => void} onEstimate
    */
-  async #recount(reader, estimated) {
+  async #recount(reader, onEstimate) {
     const { admin, topic, signal, counted } = this.#parts
     const topicId = await topicIdOf(admin, topic)
     const commits = await commitsOf(admin, topic)
     const ends = await admin.fetchTopicOffsets(topic)
     if (topicId !== this.#topicId) this.#partitions.clear()
     this.#topicId = topicId
+
     for (const { partition, low, high } of ends) {
       const logStart = Number(low)
       const end = Number(high)
-      const found = progressOf(commits.get(partition) ?? NOTHING_COMMITTED, { topic, topicId })
-      const stored = found && found.upTo <= end ? found : noProgress()
+      const committed = progressOf(commits.get(partition) ?? NOTHING_COMMITTED, { topic, topicId })
+      const stored = committed && committed.upTo <= end ? committed : noProgress()
       const from = Math.max(stored.upTo, logStart)
-      const known = this.#partitions.get(partition)?.backlog
-      const backlog = known && known.start <= from ? known : new Backlog()
+      const previous = this.#partitions.get(partition)?.backlog
+      const backlog = previous && previous.start <= from ? previous : new Backlog()
       backlog.forget(from)
       this.#partitions.set(partition, { stored, logStart, end, backlog })
     }
-    let read = 0
+
+    let bytesRead = 0
     for (const [partition, { end, backlog }] of this.#partitions) {
       while (backlog.end < end) {
         const offset = backlog.end
         const { bytes } = await reader.fetch({ topic, partition, offset, signal })
         for (const batch of decodeBatches(bytes)) backlog.add(batch)
         if (backlog.end === offset) break
-        read += bytes.length
-        if (read < EXACT_BYTES || this.#isEstimate) continue
+        bytesRead += bytes.length
+        if (bytesRead < EXACT_BYTES || this.#isEstimate) continue
         this.#isEstimate = true
         counted()
-        estimated()
+        onEstimate()
       }
     }
     this.#isEstimate = false

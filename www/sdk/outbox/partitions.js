@@ -1,5 +1,5 @@
-// The partitions of an outbox that this tab sends: finds out where to go on, reads their records, commits the progress,
-// and deletes what the server has accepted.
+// The partitions of an outbox that this tab sends: finds out where to resume, reads their records, commits the
+// progress, and deletes what the server has accepted.
 import { sleep } from '../platform/index.js'
 import { topicIdOf } from '../kafka/index.js'
 import { MemoryBudget } from './memory.js'
@@ -29,36 +29,36 @@ const EARLIEST = '-2'
  * @property {import('../kafka/common/logger.js').Logger} log
  * @property {AbortSignal} signal aborted when the outbox stops
  * @property {() => void} changed is called when there may be records to send
- * @property {(error: Error, what?: string) => void} failed is called when it is not known where to go on, or `what` has
- *   failed; the request is repeated
+ * @property {(error: Error, what?: string) => void} failed is called when the offsets to resume from can't be read, or
+ *   `what` has failed; the request is repeated
  */
 
-/** The errors of a member whose group has moved on. */
-const OUTDATED = ['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']
+/** The errors that a member gets while its group rebalances, or after it has. */
+const REBALANCE_ERRORS = ['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']
 /**
  * True if a broker would refuse the request again.
  * @param {{ type?: string, retriable?: boolean }} error
  */
-const isRefusal = ({ type, retriable }) => type !== undefined && !retriable && !OUTDATED.includes(type)
+const isRefusal = ({ type, retriable }) => type !== undefined && !retriable && !REBALANCE_ERRORS.includes(type)
 
 /** The `Undelivered` records of each assigned partition. */
 export class Partitions {
   #parts
 
   /**
-   * The partitions that this tab has; null at the end.
+   * The partitions that are assigned to this tab. A promise resolves with null if the outbox stops first.
    * @type {Map<number, Promise<Undelivered | null>>}
    */
-  #all = new Map()
+  #assigned = new Map()
 
   /**
-   * Those of them that are open.
+   * The assigned partitions whose progress has been loaded.
    * @type {Map<number, Undelivered>}
    */
   own = new Map()
 
   /**
-   * Those that may be sent. Empty while the group rebalances.
+   * The partitions whose records may be sent. Empty while the group rebalances.
    * @type {Set<Undelivered>}
    */
   ready = new Set()
@@ -84,12 +84,13 @@ export class Partitions {
    * @param {number[]} partitions
    */
   assigned(partitions) {
-    const earlier = this.#all
-    const stored = partitions.length > 0 ? this.#stored() : null
-    this.#all = new Map(
+    const earlier = this.#assigned
+    const stored = partitions.length > 0 ? this.#loadCommits() : null
+    this.#assigned = new Map(
       partitions.map((partition) => [partition, this.#open(partition, stored, earlier.get(partition))]),
     )
-    for (const [partition, gone] of earlier) if (!this.#all.has(partition)) gone.then((one) => this.#leave(one))
+    for (const [partition, opening] of earlier)
+      if (!this.#assigned.has(partition)) opening.then((one) => this.#leave(one))
   }
 
   /** @param {Undelivered | null | undefined} undelivered another tab may have it now */
@@ -101,9 +102,9 @@ export class Partitions {
   }
 
   /** @returns {Promise<Stored | null>} */
-  #stored() {
+  #loadCommits() {
     const { topic } = this.#parts
-    return this.#patiently(async () => {
+    return this.#retryUntilStopped(async () => {
       const topicId = await this.#parts.keeping.records(topic)
       const commits = await commitsOf(this.#parts.admin, topic)
       this.#parts.hold.restore([...commits.values()].map((one) => progressOf(one, { topic, topicId })?.hold))
@@ -117,17 +118,19 @@ export class Partitions {
    * @param {Promise<Undelivered | null>} [earlier]
    */
   async #open(partition, stored, earlier) {
-    const found = await stored
-    if (!found) return null
-    const { topicId, commits } = found
+    const loaded = await stored
+    if (!loaded) return null
+    const { topicId, commits } = loaded
     const committed = commits.get(partition) ?? NOTHING_COMMITTED
+
     let undelivered = await earlier
     // A late commit for the old topic may have reached the new one.
     const isNewTopic = undelivered && undelivered.topicId !== topicId
-    const progress = isNewTopic ? null : await this.#progress(partition, committed, topicId)
+    const progress = isNewTopic ? null : await this.#validProgress(partition, committed, topicId)
     if (this.#parts.signal.aborted) return undelivered ?? null
+
     if (!progress || !undelivered?.isAt(committed) || undelivered.left.aborted) {
-      if (undelivered || !progress) this.#readAgain(partition)
+      if (undelivered || !progress) this.#seekToEarliest(partition)
       this.#leave(undelivered)
       undelivered = new Undelivered(
         partition,
@@ -141,21 +144,22 @@ export class Partitions {
   }
 
   /**
-   * Null if the commit is not about this log. By such a commit, new records would count as accepted.
+   * The progress that a commit records, or null if the commit belongs to an earlier topic of this name. Trusting such a
+   * commit would make new records count as accepted.
    * @param {number} partition
    * @param {import('./progress.js').CommittedOffset} committed
    * @param {string} topicId
    */
-  async #progress(partition, committed, topicId) {
+  async #validProgress(partition, committed, topicId) {
     const { topic } = this.#parts
     const progress = progressOf(committed, { topic, topicId })
     if (!progress?.upTo) return progress
-    const ends = await this.#patiently(() => this.#parts.admin.listOffsets({ topic, partitions: [partition] }))
+    const ends = await this.#retryUntilStopped(() => this.#parts.admin.listOffsets({ topic, partitions: [partition] }))
     return progress.upTo <= Number(ends?.[0].offset) ? progress : null
   }
 
   /** @param {number} partition */
-  #readAgain(partition) {
+  #seekToEarliest(partition) {
     try {
       this.#parts.consumer.seek({ topic: this.#parts.topic, partition, offset: EARLIEST })
     } catch {
@@ -171,8 +175,8 @@ export class Partitions {
     const { partition, topicId, left } = undelivered
     if ((await topicIdOf(this.#parts.admin, this.#parts.topic)) !== topicId && !left.aborted) {
       this.#leave(undelivered)
-      const earlier = this.#all.get(partition)
-      if (earlier) this.#all.set(partition, this.#open(partition, this.#stored(), earlier))
+      const earlier = this.#assigned.get(partition)
+      if (earlier) this.#assigned.set(partition, this.#open(partition, this.#loadCommits(), earlier))
     }
     return !left.aborted
   }
@@ -182,7 +186,7 @@ export class Partitions {
    * @param {Undelivered} undelivered
    */
   async #begin(undelivered) {
-    if ((await this.#all.get(undelivered.partition)) !== undelivered) return
+    if ((await this.#assigned.get(undelivered.partition)) !== undelivered) return
     this.own.set(undelivered.partition, undelivered)
     this.ready.add(undelivered)
     this.save(undelivered)
@@ -190,11 +194,11 @@ export class Partitions {
   }
 
   /**
-   * Records that are not resolved are read again.
+   * Takes as many records of a batch as fit in memory. The others stay unresolved, so the consumer reads them again.
    * @param {import('../index.js').EachBatchPayload} payload
    */
   async read({ batch: { partition, messages }, resolveOffset, isStale, pause }) {
-    const undelivered = await this.#all.get(partition)
+    const undelivered = await this.#assigned.get(partition)
     try {
       if (!undelivered || !(await this.#isCurrent(undelivered)) || isStale()) return
     } catch (error) {
@@ -214,7 +218,7 @@ export class Partitions {
     return new MemoryBudget([...this.own.values()])
   }
 
-  /** Goes on reading the paused partitions that need records, and have room for them. */
+  /** Resumes the paused partitions that need records, and have room for them. */
   #resume() {
     const { consumer, topic, signal } = this.#parts
     if (signal.aborted) return
@@ -242,12 +246,12 @@ export class Partitions {
   /** @param {Undelivered} undelivered */
   async #saveAll(undelivered) {
     const { partition } = undelivered
-    // So that `#saving` has this call before it ends.
+    // Yield once, so that `save` has put this call into `#saving` before the call removes itself.
     await null
     while (!undelivered.left.aborted) {
       const commit = undelivered.unsaved(this.#parts.hold.current)
       const { offset, metadata } = commit ?? undelivered.committed
-      // The tab before may have ended between its commit and the deletion.
+      // A deletion may be due even without a new commit, if the previous tab ended between its commit and its deletion.
       if (!commit && Number(offset) <= undelivered.deletedTo) break
       try {
         // Both requests name the topic, and would also hit a new topic of that name.
@@ -263,7 +267,7 @@ export class Partitions {
         }
       } catch (error) {
         if (isRefusal(error)) this.#parts.failed(error, 'The progress was not saved')
-        // For example while the group rebalances.
+        // Other errors are temporary, such as those of a rebalance.
         else this.#parts.log.debug(`Not committed: ${error.message}`, { partition, error })
         if (this.#parts.signal.aborted) break
         await sleep(PAUSE_MS, this.#parts.signal)
@@ -274,14 +278,14 @@ export class Partitions {
   }
 
   /**
-   * Resolves with null if the outbox ends first.
+   * Repeats a request until it succeeds. Resolves with null if the outbox stops first.
    * @template T
-   * @param {() => Promise<T>} ask
+   * @param {() => Promise<T>} request
    */
-  async #patiently(ask) {
+  async #retryUntilStopped(request) {
     while (!this.#parts.signal.aborted) {
       try {
-        return await ask()
+        return await request()
       } catch (error) {
         this.#parts.failed(error)
         await sleep(PAUSE_MS, this.#parts.signal)

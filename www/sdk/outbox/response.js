@@ -1,5 +1,5 @@
 // One shape for the HTTP responses of fetch, XMLHttpRequest, node:http, and the libraries on top of them. They are
-// known by their fields, because they may come from another realm or a polyfill.
+// recognized by their fields, because they may come from another realm or a polyfill.
 
 /** How much of a body is looked at, in characters. */
 export const BEGINNING = 1024
@@ -7,7 +7,7 @@ export const BEGINNING = 1024
 const BODY_KEPT_MS = 1000
 
 /**
- * The fields that are looked at. Each library has some of them.
+ * The fields that this file reads. Each library has some of them.
  * @typedef {Object} ResponseFields
  * @property {unknown} [status]
  * @property {unknown} [statusCode]
@@ -32,7 +32,7 @@ const BODY_KEPT_MS = 1000
 
 /** A response of any of these libraries, behind one interface. */
 export class HttpResponse {
-  #given
+  #response
 
   /**
    * The response that a value is, or has as its `response`, as the errors of axios and ky do. Null for other values.
@@ -45,29 +45,29 @@ export class HttpResponse {
 
   /** @param {ResponseFields} given */
   constructor(given) {
-    this.#given = given
+    this.#response = given
     this.status = Number(statusOf(given))
     this.statusText = String(given.statusText ?? given.statusMessage ?? '')
   }
 
   /**
-   * '' if it is missing.
+   * The value of a header, or '' if it is missing.
    * @param {string} name in lower case
    */
   header(name) {
-    const { headers } = this.#given
+    const { headers } = this.#response
     if (typeof headers?.get === 'function') return String(headers.get(name) ?? '')
     const found = Object.entries(headers ?? {}).find(([one]) => one.toLowerCase() === name)?.[1]
-    return String(found ?? this.#given.getResponseHeader?.(name) ?? '')
+    return String(found ?? this.#response.getResponseHeader?.(name) ?? '')
   }
 
   get isRedirected() {
-    const { redirected, redirects, redirectUrls, context, config, request } = this.#given
+    const { redirected, redirects, redirectUrls, context, config, request } = this.#response
     if (redirected === true || redirects?.length || redirectUrls?.length) return true
     if ((context?.history?.length ?? 0) > 1) return true
-    // axios tells only the last address. Its `url` is the end of the first one.
-    const last = request?.responseURL ?? request?.res?.responseUrl
-    return Boolean(last) && typeof config?.url === 'string' && !isAddressOf(String(last), config)
+    // axios reports no redirects, only the final URL, so that is compared with the URL that was requested.
+    const finalUrl = request?.responseURL ?? request?.res?.responseUrl
+    return Boolean(finalUrl) && typeof config?.url === 'string' && !isAddressOf(String(finalUrl), config)
   }
 
   /**
@@ -76,7 +76,7 @@ export class HttpResponse {
    * @returns {Promise<string | null>}
    */
   async beginning(signal) {
-    const given = this.#given
+    const given = this.#response
     // node-fetch has a getter that only warns.
     const data = Object.hasOwn(given, 'data') ? given.data : undefined
     const text = [data, given.text, given.body, given.response].find((one) => typeof one === 'string')
@@ -88,16 +88,17 @@ export class HttpResponse {
     if (typeof stream.getReader === 'function' && given.clone && !stream.locked) {
       const reader = /** @type {ReadableStream<Uint8Array>} */ (given.clone().body).getReader()
       const cancel = () => void reader.cancel().catch(() => {})
-      // Not at once: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
+      // The cancel is deferred: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
       signal.addEventListener('abort', () => setTimeout(cancel))
       return firstText(() => reader.read()).finally(cancel)
     }
+
     if (stream.readableFlowing !== null) return null
     const chunks = stream[Symbol.asyncIterator]()
     return firstText(() => chunks.next()).finally(() => destroy(stream))
   }
 
-  /** Frees the connection, unless the program reads the body soon. A browser has only six for a server. */
+  /** Frees the connection, unless the program reads the body soon. A browser opens only six to a server. */
   release() {
     if (typeof this.#stream.cancel !== 'function' && this.#stream.readableFlowing !== null) return
     const timer = setTimeout(() => {
@@ -109,11 +110,11 @@ export class HttpResponse {
   }
 
   /**
-   * A stream of the web or of Node, or neither.
+   * The body, which may be a web stream, a Node stream, or neither.
    * @returns {ReadableStream & import('node:stream').Readable}
    */
   get #stream() {
-    return Object(this.#given.body ?? this.#given)
+    return Object(this.#response.body ?? this.#response)
   }
 }
 
@@ -147,14 +148,14 @@ const isParsed = (body) =>
 function isAddressOf(address, config) {
   const url = String(config.url)
   const base = String(config.baseURL ?? '')
-  const isWhole = /^([a-z][a-z\d+.-]*:)?\/\//i.test(url) || base === ''
-  const asked = isWhole ? url : url === '' ? base : `${base.replace(/\/+$/, '')}/${url.replace(/^\/+/, '')}`
+  const isAbsolute = /^([a-z][a-z\d+.-]*:)?\/\//i.test(url) || base === ''
+  const requested = isAbsolute ? url : url === '' ? base : `${base.replace(/\/+$/, '')}/${url.replace(/^\/+/, '')}`
   const found = new URL(address)
-  const here = globalThis.document?.baseURI ?? globalThis.location?.href
-  const { host, pathname } = new URL(asked, here ?? found.origin)
+  const pageUrl = globalThis.document?.baseURI ?? globalThis.location?.href
+  const { host, pathname } = new URL(requested, pageUrl ?? found.origin)
   // Without a page, the beginning of a relative address is not known.
-  const isKnown = here !== undefined || URL.canParse(asked)
-  return host === found.host && (isKnown ? found.pathname === pathname : found.pathname.endsWith(pathname))
+  const hasFullPath = pageUrl !== undefined || URL.canParse(requested)
+  return host === found.host && (hasFullPath ? found.pathname === pathname : found.pathname.endsWith(pathname))
 }
 
 /** @param {import('node:stream').Readable} stream */

@@ -5,8 +5,8 @@ import { copyOf, sizeOf } from './records.js'
 import { after } from './timer.js'
 
 /**
- * Kafka accepts 4096 bytes of metadata. A record has at most 16 of them, unless it is more than ten million records
- * behind.
+ * How many records of a partition may wait at a time. A commit lists them in its metadata, of which Kafka accepts 4096
+ * bytes. A record takes at most 16 of them, unless it is more than ten million records behind.
  */
 const WAITING_MAX = 200
 
@@ -23,23 +23,23 @@ export const nextTurn = () => ++turns
 /** The waiting records of one key, in their order. */
 export class KeyQueue {
   /**
-   * Null unless the line pauses.
+   * Cancels the timer of the pause. Null unless this key is paused.
    * @type {(() => void) | null}
    */
-  #cancel = null
+  #cancelPause = null
 
   /** @type {KafkaMessage[]} */
   records = []
   isBusy = false
-  /** The line that is due for longest has the lowest turn, and comes first. */
+  /** The key that has been due for longest has the lowest turn, and comes first. */
   turn = nextTurn()
   /** True if its last request has failed, also in an earlier tab. */
   hasFailed = false
-  /** Failures while the browser was offline. They make the pause longer, but are no tries. */
+  /** Failures while the browser was offline. They make the pause longer, but don't count as tries. */
   misses = 0
 
   get isDue() {
-    return !this.isBusy && !this.#cancel
+    return !this.isBusy && !this.#cancelPause
   }
 
   /**
@@ -47,7 +47,7 @@ export class KeyQueue {
    * @param {() => void} due
    */
   pause(ms, due) {
-    this.#cancel = after(ms, () => {
+    this.#cancelPause = after(ms, () => {
       this.wake()
       due()
     })
@@ -55,9 +55,9 @@ export class KeyQueue {
 
   /** Ends the pause. */
   wake() {
-    if (!this.#cancel) return
-    this.#cancel()
-    this.#cancel = null
+    if (!this.#cancelPause) return
+    this.#cancelPause()
+    this.#cancelPause = null
     this.turn = nextTurn()
   }
 }
@@ -74,16 +74,16 @@ export class Undelivered {
   #sentTo
 
   /**
-   * By key; records without a key are in line, too.
+   * The queue of each key. The records without a key share one queue.
    * @type {Map<string | null, KeyQueue>}
    */
-  #lines = new Map()
+  #keyQueues = new Map()
 
   /**
-   * Fetched records for which the lines have no room yet.
+   * Fetched records for which the keys' queues have no room yet.
    * @type {KafkaMessage[]}
    */
-  #ahead = []
+  #readAhead = []
 
   #left = new AbortController()
   /** The tries of each record that is not accepted, by offset, in order. */
@@ -98,7 +98,7 @@ export class Undelivered {
   bytes = 0
   /** The size of the next record, if there was no room for it. */
   refusedBytes = 0
-  /** The partition whose last request is longest ago has the lowest turn. */
+  /** The partition that has waited longest since its last request has the lowest turn. */
   turn = 0
 
   /**
@@ -126,9 +126,9 @@ export class Undelivered {
     this.wake()
   }
 
-  /** Ends the pauses of all lines. */
+  /** Ends the pauses of all keys. */
   wake() {
-    for (const line of this.#lines.values()) line.wake()
+    for (const keyQueue of this.#keyQueues.values()) keyQueue.wake()
   }
 
   /**
@@ -145,10 +145,13 @@ export class Undelivered {
   }
 
   get dueLines() {
-    return [...this.#lines.values()].filter(({ isDue }) => isDue)
+    return [...this.#keyQueues.values()].filter(({ isDue }) => isDue)
   }
 
-  /** True if it has nothing more to send, except retries. To read earlier could take a whole fetch for each record. */
+  /**
+   * True if the partition has nothing left to send but retries. If it read sooner, it might need a whole fetch for each
+   * record that it has room for.
+   */
   get needsRecords() {
     return !this.isFull && this.dueLines.every(({ hasFailed }) => hasFailed)
   }
@@ -168,30 +171,30 @@ export class Undelivered {
         break
       }
       count++
-      if (Number(message.offset) <= Number(this.#ahead.at(-1)?.offset ?? -1)) continue
+      if (Number(message.offset) <= Number(this.#readAhead.at(-1)?.offset ?? -1)) continue
 
       // The original would keep its whole batch in memory.
-      this.#ahead.push(copyOf(message))
-      const before = this.bytes
+      this.#readAhead.push(copyOf(message))
+      const bytesBefore = this.bytes
       this.bytes += size
       this.#fill()
-      budget.add(this.bytes - before)
+      budget.add(this.bytes - bytesBefore)
     }
     return count
   }
 
   #fill() {
-    while (this.#ahead.length > 0 && !this.isFull) {
-      const message = /** @type {KafkaMessage} */ (this.#ahead.shift())
-      if (!this.#take(message)) this.bytes -= sizeOf(message)
+    while (this.#readAhead.length > 0 && !this.isFull) {
+      const message = /** @type {KafkaMessage} */ (this.#readAhead.shift())
+      if (!this.#enqueue(message)) this.bytes -= sizeOf(message)
     }
   }
 
   /**
-   * Puts a record into its line. Returns false if it is there already, or was accepted.
+   * Puts a record into the queue of its key. Returns false if it is there already, or was accepted.
    * @param {KafkaMessage} message
    */
-  #take(message) {
+  #enqueue(message) {
     const offset = Number(message.offset)
     // Records that are missing were deleted.
     while (this.#unread[0] < offset) this.tries.delete(/** @type {number} */ (this.#unread.shift()))
@@ -202,11 +205,12 @@ export class Undelivered {
       this.tries.set(offset, 0)
       this.upTo = offset + 1
     }
+
     const key = message.key?.toString('latin1') ?? null
-    const line = this.#lines.get(key) ?? new KeyQueue()
-    this.#lines.set(key, line)
-    if (line.records.length === 0) line.hasFailed = this.triesOf(message) > 0
-    line.records.push(message)
+    const keyQueue = this.#keyQueues.get(key) ?? new KeyQueue()
+    this.#keyQueues.set(key, keyQueue)
+    if (keyQueue.records.length === 0) keyQueue.hasFailed = this.triesOf(message) > 0
+    keyQueue.records.push(message)
     return true
   }
 
@@ -224,41 +228,41 @@ export class Undelivered {
    */
   failed(records) {
     for (const record of records) this.tries.set(Number(record.offset), this.triesOf(record) + 1)
-    this.#sent(records)
+    this.#markSent(records)
   }
 
   /** @param {KafkaMessage[]} records */
-  #sent(records) {
+  #markSent(records) {
     this.#sentTo = Math.max(this.#sentTo, Number(records.at(-1)?.offset) + 1)
   }
 
   /**
-   * The next records of a line to send together: one that has failed goes alone.
-   * @param {KeyQueue} line
+   * The next records of a key to send together. A record that has failed before is sent alone.
+   * @param {KeyQueue} keyQueue
    * @param {number} max
    */
   next({ records }, max) {
-    const failed = records.findIndex((record) => this.triesOf(record) > 0)
-    return records.slice(0, failed < 0 ? max : Math.max(1, Math.min(max, failed)))
+    const firstFailed = records.findIndex((record) => this.triesOf(record) > 0)
+    return records.slice(0, firstFailed < 0 ? max : Math.max(1, Math.min(max, firstFailed)))
   }
 
   /**
-   * The first records of a line are done.
-   * @param {KeyQueue} line
+   * Removes the first `count` records of a key, which are done.
+   * @param {KeyQueue} keyQueue
    * @param {number} count
    */
-  finish(line, count) {
-    const key = line.records[0].key?.toString('latin1') ?? null
-    const done = line.records.splice(0, count)
+  finish(keyQueue, count) {
+    const key = keyQueue.records[0].key?.toString('latin1') ?? null
+    const done = keyQueue.records.splice(0, count)
     for (const record of done) {
       this.tries.delete(Number(record.offset))
       this.bytes -= sizeOf(record)
     }
-    this.#sent(done)
-    if (line.records.length === 0) this.#lines.delete(key)
-    line.turn = nextTurn()
-    line.hasFailed = false
-    line.misses = 0
+    this.#markSent(done)
+    if (keyQueue.records.length === 0) this.#keyQueues.delete(key)
+    keyQueue.turn = nextTurn()
+    keyQueue.hasFailed = false
+    keyQueue.misses = 0
     this.#fill()
   }
 

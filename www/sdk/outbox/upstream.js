@@ -1,9 +1,9 @@
-// An outbox: takes the records of a topic to a server, by a function of the program. docs/browser/outbox.md says what
-// it promises.
+// An outbox: delivers the records of a topic to a server by calling the program's `send` function.
+// docs/browser/outbox.md says what it promises.
 //
 // All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions
-// (outbox/only-one.js). It reads the records into one `Undelivered` a partition, sends them key by key, and commits
-// after each result. Accepted records are deleted from the topic.
+// (outbox/only-one.js). It reads the records into one `Undelivered` for each partition, sends them key by key, and
+// commits after each result. Accepted records are deleted from the topic.
 import {
   DAY_MS,
   KafkaJSError,
@@ -35,9 +35,9 @@ import { Scheduler } from './scheduler.js'
 import { Store } from './store.js'
 import { isOffline, onWake, shareTryNow } from './waking.js'
 
-/** After calling `send` for so many ms, the outbox lets the page's other tasks run. */
+/** After calling `send` for this many ms, the outbox lets the page's other tasks run. */
 const TIME_SLICE_MS = 20
-/** A request that fails after so many ms has held up other keys, as one that times out has. */
+/** A request that takes this many ms to fail has held up the other keys, just like one that times out. */
 const SLOW_FAILURE_MS = 1000
 
 const OPTIONS = {
@@ -72,17 +72,17 @@ export class Upstream {
   #retry
   #log
   #admin
-  #letters
+  #deadLetters
   #consumer
   #group
-  #keeping
+  #retentionGuard
   #counter
   #isStored
   #clusterId = ''
   #memberId = ''
 
   /**
-   * Unlike the snapshot's error, it stays when another key succeeds.
+   * The error of the last failed send. Unlike the `error` of `getSnapshot`, it stays when another key succeeds.
    * @type {Error | undefined}
    */
   #lastError
@@ -96,8 +96,8 @@ export class Upstream {
   #hold = new Hold(() => this.#holdChanged(), this.#stopping.signal)
   /** How often the pauses were ended early. */
   #wakes = 0
-  #unwake = () => {}
-  #askOthers = () => {}
+  #unwatchWakes = () => {}
+  #askOtherTabsToTry = () => {}
   #store = new Store(
     /** @type {State} */ ({
       isActive: false,
@@ -117,29 +117,30 @@ export class Upstream {
    * @param {import('../kafka/kafka.js').Kafka} kafka
    * @param {{ closed: AbortSignal, watch: import('./counter.js').Parts['watch'], isStored: boolean }} cluster
    *   isStored: its records are in this browser's storage
-   * @param {unknown} given
+   * @param {unknown} copies
    */
-  constructor(kafka, { closed, watch, isStored }, given) {
-    const { retry, ...options } = check(given, OPTIONS)
+  constructor(kafka, { closed, watch, isStored }, copies) {
+    const { retry, ...options } = check(copies, OPTIONS)
     if (!options.send) throw new TabmqOptionError('send', 'is required: a function that takes records to the server')
     const topic = topicOf(options.topic)
     const deadLetterTopic = topicOf(options.deadLetterTopic ?? letterTopicOf(topic), 'deadLetterTopic')
     if (deadLetterTopic === topic) throw new TabmqOptionError('deadLetterTopic', 'must be another topic')
     this.#options = { ...options, send: options.send, topic, deadLetterTopic }
     this.#retry = check(retry, RETRY)
+
     this.#scheduler = new Scheduler(options.concurrency)
     this.#log = kafka.logger().namespace('Upstream')
     this.#admin = kafka.admin()
-    this.#letters = new DeadLetters(kafka.admin(), kafka.producer())
-    this.#keeping = new RetentionGuard(this.#admin)
+    this.#deadLetters = new DeadLetters(kafka.admin(), kafka.producer())
+    this.#retentionGuard = new RetentionGuard(this.#admin)
     this.#counter = new Counter({
       kafka,
       admin: this.#admin,
       topic,
       watch,
       signal: this.#stopping.signal,
-      counted: () => this.#counted(),
-      failed: (error) => this.#troubled('The records were not counted', error),
+      counted: () => this.#onCounted(),
+      failed: (error) => this.#reportError('The records were not counted', error),
     })
     this.#isStored = isStored
     this.#group = groupFor(topic)
@@ -147,13 +148,13 @@ export class Upstream {
     this.#partitions = new Partitions({
       admin: this.#admin,
       consumer: this.#consumer,
-      keeping: this.#keeping,
+      keeping: this.#retentionGuard,
       hold: this.#hold,
       topic,
       log: this.#log,
       signal: this.#stopping.signal,
-      changed: () => this.#go(),
-      failed: (error, what = 'It is not known yet where to go on') => this.#troubled(what, error),
+      changed: () => this.#scheduleDispatch(),
+      failed: (error, what = 'It is not known yet where to go on') => this.#reportError(what, error),
     })
     closed.addEventListener('abort', () => this.#end(), { signal: this.#stopping.signal })
     this.topic = topic
@@ -166,7 +167,8 @@ export class Upstream {
     signal?.throwIfAborted()
     const stop = () => this.stop()
     signal?.addEventListener('abort', stop)
-    // The signal may be an emulated DOM's, whose option `signal` takes no other.
+    // The listener is removed by hand. The signal may come from an emulated DOM, whose `addEventListener` accepts no
+    // native signal as its `signal` option.
     this.#stopping.signal.addEventListener('abort', () => signal?.removeEventListener('abort', stop))
     try {
       await asking(() => this.#start(), signal)
@@ -180,12 +182,14 @@ export class Upstream {
   async #start() {
     const { topic, deadLetterTopic } = this.#options
     const { events } = this.#consumer
-    // Before anything is changed.
+    // Reading the commits fails if a newer tabmq has written them, so it comes before any change.
     await commitsOf(this.#admin, topic)
-    await this.#keeping.records(topic)
-    // Before the first letter, so that people can watch it.
-    await this.#keeping.letters(deadLetterTopic)
+    await this.#retentionGuard.records(topic)
+    // The dead-letter topic is created before its first record, so that people can watch it.
+    await this.#retentionGuard.letters(deadLetterTopic)
+
     this.#clusterId = (await this.#admin.describeCluster()).clusterId
+
     this.#consumer.on(events.GROUP_JOIN, ({ payload }) => {
       const partitions = payload.memberAssignment[topic] ?? []
       this.#memberId = payload.memberId
@@ -196,17 +200,18 @@ export class Upstream {
     this.#consumer.on(events.CRASH, ({ payload: { error } }) => this.#store.set({ error }))
     await this.#consumer.subscribe({ topic, fromBeginning: true })
     if (this.#stopping.signal.aborted) return
-    this.#unwake = onWake(() => this.#wake())
-    this.#askOthers = shareTryNow(`${this.#clusterId} ${topic}`, () => this.#tryNow(), this.#stopping.signal)
+
+    this.#unwatchWakes = onWake(() => this.#wake())
+    this.#askOtherTabsToTry = shareTryNow(`${this.#clusterId} ${topic}`, () => this.#tryNow(), this.#stopping.signal)
     shareError(() => {
       const { isActive, error, failing } = this.getSnapshot()
       const current = error ?? (failing > 0 ? this.#lastError : undefined)
       return { memberId: this.#memberId, message: isActive ? current?.message : undefined }
     }, this.#stopping.signal)
     // Not awaited: the browser may ask the user, who need not answer.
-    if (this.#options.persist) this.#notePersisted(persist)
+    if (this.#options.persist) this.#updatePersisted(persist)
     await Promise.all([
-      this.#notePersisted(isPersisted),
+      this.#updatePersisted(isPersisted),
       this.#counter.start(),
       this.#consumer.run({
         autoCommit: false,
@@ -217,22 +222,22 @@ export class Upstream {
   }
 
   /** @param {() => Promise<boolean>} ask */
-  async #notePersisted(ask) {
+  async #updatePersisted(ask) {
     if (this.#isStored && !this.getSnapshot().persisted && (await ask())) this.#store.set({ persisted: true })
   }
 
-  #counted() {
+  #onCounted() {
     this.#hold.restore(this.#counter.holds)
-    this.#tell()
-    this.#notePersisted(isPersisted)
+    this.#publishCounts()
+    this.#updatePersisted(isPersisted)
   }
 
   /**
-   * Logs a failure that may pass. The state of a newer tabmq ends the outbox.
+   * Logs a failure that may be temporary. If a newer tabmq has stored the outbox's state, this outbox stops.
    * @param {string} what
    * @param {Error} error
    */
-  #troubled(what, error) {
+  #reportError(what, error) {
     if (!(error instanceof NewerStateError)) return this.#log.info(`${what}: ${error.message}`, { error })
     this.#log.error(error.message, { error })
     this.#partitions.assigned([])
@@ -241,8 +246,8 @@ export class Upstream {
   }
 
   /** Sends what may be sent, in a task of its own: a `send` that awaits nothing would never let the page run. */
-  #go() {
-    this.#tell()
+  #scheduleDispatch() {
+    this.#publishCounts()
     if (this.#isDispatchDue) return
 
     this.#isDispatchDue = true
@@ -255,14 +260,14 @@ export class Upstream {
   #dispatch() {
     const deadline = performance.now() + TIME_SLICE_MS
     while (!this.#stopping.signal.aborted && !this.#hold.current) {
-      if (performance.now() > deadline) return this.#go()
+      if (performance.now() > deadline) return this.#scheduleDispatch()
       const request = this.#scheduler.acquire(this.#partitions.ready)
       if (!request) return
 
       const sending = this.#deliver(request.undelivered, request.line).finally(() => {
         this.#scheduler.release(request)
         this.#sending.delete(sending)
-        this.#go()
+        this.#scheduleDispatch()
       })
       this.#sending.add(sending)
     }
@@ -271,8 +276,8 @@ export class Upstream {
   /** Ends all pauses, in whichever tab sends, and also the wait that the server has asked for. */
   tryNow = () => {
     if (this.#stopping.signal.aborted) return
-    this.#askOthers()
-    // Not at once, because `send` may be the caller.
+    this.#askOtherTabsToTry()
+    // This is deferred, because `send` may be the caller.
     queueMicrotask(() => this.#tryNow())
   }
 
@@ -285,78 +290,84 @@ export class Upstream {
   #wake() {
     this.#wakes++
     for (const undelivered of this.#partitions.own.values()) undelivered.wake()
-    this.#go()
+    this.#scheduleDispatch()
   }
 
   #holdChanged() {
     for (const undelivered of this.#partitions.ready) this.#partitions.save(undelivered)
-    this.#go()
+    this.#scheduleDispatch()
   }
 
-  #tell() {
+  #publishCounts() {
     const { waiting, failing } = this.#counter.count(this.#partitions.own)
     const retryAt = this.#hold.current?.until ?? null
-    const known = this.getSnapshot()
-    if (waiting !== known.waiting || failing !== known.failing || retryAt !== known.retryAt)
+    const published = this.getSnapshot()
+    if (waiting !== published.waiting || failing !== published.failing || retryAt !== published.retryAt)
       this.#store.set({ waiting, failing, retryAt })
   }
 
   /**
-   * Sends the next records of a line.
+   * Sends the next records of one key.
    * @param {Undelivered} undelivered
-   * @param {KeyQueue} line
+   * @param {KeyQueue} keyQueue
    */
-  async #deliver(undelivered, line) {
-    const records = undelivered.next(line, this.#options.maxRecords)
+  async #deliver(undelivered, keyQueue) {
+    const records = undelivered.next(keyQueue, this.#options.maxRecords)
     const wakes = this.#wakes
     const wasOffline = isOffline()
     const startedAt = performance.now()
     const failure = await this.#send(undelivered, records)
     if (undelivered.left.aborted) return
+
     if (!failure) {
-      undelivered.finish(line, records.length)
+      undelivered.finish(keyQueue, records.length)
       this.#store.set({ delivered: this.getSnapshot().delivered + records.length, error: null })
     } else {
       const isSlow = failure.error instanceof KafkaJSTimeout || performance.now() - startedAt >= SLOW_FAILURE_MS
       if (isSlow) this.#scheduler.stalled()
-      line.hasFailed = true
+      keyQueue.hasFailed = true
 
-      const isMiss = (wasOffline || isOffline()) && !failure.isAnswer && !(failure.error instanceof RejectError)
-      if (isMiss) line.misses++
+      const isOfflineFailure =
+        (wasOffline || isOffline()) && !failure.isAnswer && !(failure.error instanceof RejectError)
+      if (isOfflineFailure) keyQueue.misses++
       else undelivered.failed(records)
       this.#hold.extend(failure.waitMs ?? 0)
-      const mustPause = await this.#failed(undelivered, line, records, failure.error)
-      // A request from before a wake says nothing about the network or the login since.
+      const mustPause = await this.#handleFailure(undelivered, keyQueue, records, failure.error)
+      // If the pauses were ended while this request ran, the network or the login may have recovered, so it is retried
+      // at once.
       if (mustPause && wakes === this.#wakes && !this.#stopping.signal.aborted && !undelivered.left.aborted)
-        line.pause(this.#pause(undelivered.triesOf(records[0]) + line.misses), () => this.#go())
+        keyQueue.pause(this.#backoffMs(undelivered.triesOf(records[0]) + keyQueue.misses), () =>
+          this.#scheduleDispatch(),
+        )
     }
     this.#partitions.save(undelivered)
   }
 
   /**
-   * Reports a failure, and gives a record up if it must. Resolves with true if the line is to pause.
+   * Reports a failure, and gives a record up if it must. Resolves with true if the key must pause.
    * @param {Undelivered} undelivered
-   * @param {KeyQueue} line
+   * @param {KeyQueue} keyQueue
    * @param {KafkaMessage[]} records
    * @param {Error} error
    */
-  async #failed(undelivered, line, records, error) {
+  async #handleFailure(undelivered, keyQueue, records, error) {
     const { partition } = undelivered
     const tries = undelivered.triesOf(records[0])
-    const facts = { topic: this.topic, partition, offset: records[0].offset, records: records.length, tries, error }
-    // One warning for a server that is down, not one for each try.
+    const details = { topic: this.topic, partition, offset: records[0].offset, records: records.length, tries, error }
+    // A repeated error is logged as info, so that a server that is down causes only one warning.
     this.#log[this.getSnapshot().error?.message === error.message ? 'info' : 'warn'](
       `Not sent: ${error.message}`,
-      facts,
+      details,
     )
     this.#store.set({ error })
     this.#lastError = error
+
     const isRefused = error instanceof RejectError
-    // One by one, to find the record that the server refuses.
+    // A refused request is retried at once, one record at a time, to find the record that the server refuses.
     if (records.length > 1) return !isRefused
-    const isHopeless = isRefused || tries > (this.#retry.retries ?? Infinity)
-    if (!isHopeless || !(await this.#bury(facts, records[0]))) return true
-    undelivered.finish(line, 1)
+    const mustGiveUp = isRefused || tries > (this.#retry.retries ?? Infinity)
+    if (!mustGiveUp || !(await this.#writeDeadLetter(details, records[0]))) return true
+    undelivered.finish(keyQueue, 1)
     this.#store.set({ deadLetters: this.getSnapshot().deadLetters + 1 })
     return false
   }
@@ -378,14 +389,15 @@ export class Upstream {
     )
     undelivered.left.addEventListener('abort', end)
     const { partition } = undelivered
-    const given = records.map((record) => ({
+
+    const copies = records.map((record) => ({
       // `send` may change or transfer the bytes, and a retry needs the original ones.
       ...copyOf(record),
       id: [this.#clusterId, this.topic, partition, record.offset, record.timestamp].join('.'),
       tries: undelivered.triesOf(record),
     }))
     try {
-      return await asking(() => failureOf(() => send(given, { signal }), signal), signal)
+      return await asking(() => failureOf(() => send(copies, { signal }), signal), signal)
     } catch (error) {
       return { error }
     } finally {
@@ -395,10 +407,10 @@ export class Upstream {
   }
 
   /**
-   * The pause after so many tries, in ms.
+   * The pause after this many tries, in ms.
    * @param {number} tries
    */
-  #pause(tries) {
+  #backoffMs(tries) {
     const { initialRetryTime, maxRetryTime, multiplier, factor } = this.#retry
     const pause = Math.min(initialRetryTime * multiplier ** (tries - 1), maxRetryTime)
     return pause * (1 + factor * (2 * Math.random() - 1))
@@ -406,15 +418,15 @@ export class Upstream {
 
   /**
    * Writes a dead letter. Returns false if the brokers did not take it; then the record is sent again later.
-   * @param {{ partition: number, tries: number, error: Error }} facts
+   * @param {{ partition: number, tries: number, error: Error }} details
    * @param {KafkaMessage} record
    */
-  async #bury({ partition, tries, error }, record) {
+  async #writeDeadLetter({ partition, tries, error }, record) {
     const { offset } = record
     try {
-      const facts = { topic: this.topic, partition, group: this.#group, tries, error }
-      await this.#keeping.letters(this.deadLetterTopic)
-      await this.#letters.write(this.deadLetterTopic, record, facts)
+      const details = { topic: this.topic, partition, group: this.#group, tries, error }
+      await this.#retentionGuard.letters(this.deadLetterTopic)
+      await this.#deadLetters.write(this.deadLetterTopic, record, details)
       this.#log.warn(`A record is a dead letter now: ${error.message}`, { partition, offset, tries, error })
       return true
     } catch (failure) {
@@ -426,7 +438,7 @@ export class Upstream {
   #end() {
     this.#stopping.abort()
     for (const undelivered of this.#partitions.own.values()) undelivered.wake()
-    this.#unwake()
+    this.#unwatchWakes()
     this.#store.set({ isActive: false })
   }
 
@@ -435,8 +447,8 @@ export class Upstream {
     this.#end()
     await Promise.all(this.#sending)
     await this.#partitions.saved()
-    // In a closed cluster they are closed, and say so.
-    await Promise.allSettled([this.#consumer.disconnect(), this.#admin.disconnect(), this.#letters.close()])
+    // If the cluster is closed, these clients are closed already and reject, which is ignored.
+    await Promise.allSettled([this.#consumer.disconnect(), this.#admin.disconnect(), this.#deadLetters.close()])
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {

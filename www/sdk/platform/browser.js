@@ -12,7 +12,7 @@ export { startWorker } from './workers.js'
 export const closedHere = (name) => coded('closedHere', "The cluster '{name}' is closed in this tab", { name })
 
 /**
- * For the option `storage`.
+ * The validation rule for the option `storage`.
  * @type {import('../base/options.js').Rule<'indexeddb' | 'memory'>}
  */
 export const storageRule = {
@@ -72,7 +72,10 @@ export async function storageEstimate() {
   return { usage, quota, persisted: await isPersisted() }
 }
 
-/** True if the browser does not clear this origin's storage by itself. It rejects in a frame without storage. */
+/**
+ * True if the browser does not clear this origin's storage by itself. In a frame without storage, the browser rejects
+ * the question, which counts as false.
+ */
 export const isPersisted = async () => (await navigator.storage?.persisted?.().catch(() => false)) ?? false
 
 /**
@@ -81,7 +84,7 @@ export const isPersisted = async () => (await navigator.storage?.persisted?.().c
 export const persist = async () => (await navigator.storage?.persist?.().catch(() => false)) ?? isPersisted()
 
 /** @type {(() => void)[]} */
-const due = []
+const dueTasks = []
 /**
  * A channel instead of a timer, because a timer waits for at least a millisecond.
  * @type {MessageChannel | undefined}
@@ -96,10 +99,10 @@ export function nextTask(work) {
   if (!channel) {
     channel = new MessageChannel()
     channel.port1.onmessage = () => {
-      for (const one of due.splice(0)) {
-        // The others may be what a consumer waits for.
+      for (const task of dueTasks.splice(0)) {
+        // An error must not stop the other tasks, for which a consumer may be waiting.
         try {
-          one()
+          task()
         } catch (error) {
           reportError(error)
         }
@@ -108,7 +111,7 @@ export function nextTask(work) {
     // WebKit can drop a message that is under way when the page enters the back/forward cache.
     globalThis.addEventListener?.('pageshow', () => channel?.port2.postMessage(null))
   }
-  if (due.push(work) === 1) channel.port2.postMessage(null)
+  if (dueTasks.push(work) === 1) channel.port2.postMessage(null)
 }
 
 /** Resolves when Node's ports have passed on what their sockets had received. A page has no ports. */
@@ -160,11 +163,14 @@ export function onFreeze(changed) {
   return () => watching.abort()
 }
 
-/** An AbortController whose signal gets a listener for each client, of which Node warns. */
+/**
+ * An AbortController whose signal gets a listener for each client. Node would warn about that many listeners, but a
+ * browser does not.
+ */
 export const closingForMany = () => new AbortController()
 
 /**
- * Prepares the port of a client's connection, as Node's need it.
+ * Prepares the port of a client's connection. Only Node's ports need any preparation.
  * @param {MessagePort} port
  */
 export const prepared = (port) => port
@@ -179,11 +185,11 @@ export function hangUp(port) {
 
 /**
  * Listens on TCP ports, in Node.
- * @param {import('../net/listeners.js').ListenerBackend} _door
+ * @param {import('../net/listeners.js').ListenerBackend} _backend
  * @param {any} _options
  * @returns {Promise<import('../net/listeners.js').ListenerPorts>}
  */
-export async function listen(_door, _options) {
+export async function listen(_backend, _options) {
   throw new KafkaJSNonRetriableError('A page cannot listen on a TCP port: listen works in Node only')
 }
 
@@ -212,13 +218,13 @@ export const readFolder = undefined
 export const openPath = undefined
 
 /**
- * In Node.
+ * Creates a temporary folder, in Node.
  * @type {typeof import('../node/migrate/temporary-folder.js').temporaryFolder | undefined}
  */
 export const temporaryFolder = undefined
 
 /**
- * In Node.
+ * Lists the queues of a migration's source, in Node.
  * @type {typeof import('../node/migrate/source-queues.js').listSourceQueues}
  */
 export async function listSourceQueues() {

@@ -2,12 +2,14 @@
 // and gives it back without reading it.
 //
 // A row is stored before its job, and deleted after it. Until its job is stored, its writer holds the Web Lock that the
-// key names. So a row can be deleted if its lock was free, and after that no job has its id.
+// key names. So a row can be deleted if its lock was found free, and a later check finds no job with its id.
 //
 // A write locks the store, so larger files are stored in pieces, between which other jobs get their turns. Their row is
 // stored last, and has `Pieces` in place of a Blob.
 //
-// The files are not in a topic, because each byte would then pass through a broker, which takes three times as long. The price is that a snapshot must carry the files, and a restore outside IndexedDB puts them into the queues' journal.
+// The files are not in a topic, because each byte would then pass through a broker, which takes three times as long.
+// The price is that a snapshot must carry the files, and a restore outside IndexedDB puts them into the queues'
+// journal.
 import { isChromium } from '../base/index.js'
 import { readWhole } from './checksum.js'
 import { needsOriginals } from './private-window.js'
@@ -18,7 +20,7 @@ const ANSWER_WAIT_MS = 60_000
 export const PIECE_BYTES = 16 << 20
 /** Stands for the token in the key of a piece, which ends with the piece's number. */
 const PIECE = ''
-/** A write gets one more ms for so many bytes. */
+/** The timeout of a write grows by one ms for this many bytes. */
 const BYTES_PER_MS = 2000
 
 /**
@@ -34,14 +36,14 @@ const BYTES_PER_MS = 2000
 /**
  * @typedef {Object} Writer
  * @property {(place: JobFileId, blob: Blob) => Promise<void>} put stores files from a snapshot
- * @property {(place: JobFileId, blob: Blob, checkGoesOn: () => void) => Promise<void>} copy stores those of a user
+ * @property {(place: JobFileId, blob: Blob, throwIfAborted: () => void) => Promise<void>} copy stores those of a user
  * @property {() => Promise<void>} undo deletes what was stored, as far as it can
  */
 
 /** @param {string} cluster */
 export const jobFilesDatabase = (cluster) => `tabmq/${cluster}/job-files`
 
-/** `randomUUID` needs https. */
+/** A random id. It does not use `randomUUID`, which needs https. */
 export const randomText = () =>
   Array.from(crypto.getRandomValues(new Uint32Array(3)), (n) => n.toString(36).padStart(7, '0')).join('')
 
@@ -67,7 +69,8 @@ export class JobFiles {
   }
 
   /**
-   * Keeps the rows that `work` puts until it has ended, by when it must have stored their jobs.
+   * Runs `work` with a writer. A lock keeps its rows from being deleted until `work` has ended, so it must have stored
+   * their jobs by then.
    * @template T
    * @param {(writer: Writer) => Promise<T>} work
    * @returns {Promise<T>}
@@ -96,17 +99,18 @@ export class JobFiles {
     }
     /** @type {Writer} */
     const writer = {
-      put: (place, blob) => store([...place, lock], blob),
-      copy: async ([name, id, token], blob, checkGoesOn) => {
-        // Of a slice, WebKit stores the whole Blob that it was cut from.
+      put: (fileId, blob) => store([...fileId, lock], blob),
+      copy: async ([name, id, token], blob, throwIfAborted) => {
+        // For a slice, WebKit would store the whole Blob that it was cut from, so the bytes are copied first.
         const isCopied =
           !isChromium || (await needsOriginals(lock, (file) => tryOut([name, id, PIECE, lock, -1], file)))
-        const own = async (/** @type {Blob} */ bytes) => (isCopied ? new Blob([await readWhole(bytes)]) : bytes)
-        if (blob.size <= PIECE_BYTES) return store([name, id, token, lock], await own(blob))
+        const storable = async (/** @type {Blob} */ bytes) => (isCopied ? new Blob([await readWhole(bytes)]) : bytes)
+        if (blob.size <= PIECE_BYTES) return store([name, id, token, lock], await storable(blob))
+
         const count = Math.ceil(blob.size / PIECE_BYTES)
         for (let at = 0; at < count; at++) {
-          checkGoesOn()
-          await store([name, id, PIECE, lock, at], await own(blob.slice(at * PIECE_BYTES, (at + 1) * PIECE_BYTES)))
+          throwIfAborted()
+          await store([name, id, PIECE, lock, at], await storable(blob.slice(at * PIECE_BYTES, (at + 1) * PIECE_BYTES)))
         }
         // Chromium reports no error if a file is changed during its copy.
         await readWhole(blob.slice(-1)).catch(() => Promise.reject(new Error('it has changed')))
@@ -118,21 +122,21 @@ export class JobFiles {
   }
 
   /**
-   * Undefined for those that are missing.
-   * @param {JobFileId[]} places
+   * Returns the Blob for each id, or undefined where it is missing.
+   * @param {JobFileId[]} fileIds
    * @returns {Promise<(Blob | undefined)[]>}
    */
-  async get(places) {
+  async get(fileIds) {
     /** @type {(Blob | Pieces | undefined)[]} */
-    const found = await this.#transact((rows) => places.map((place) => rows.get(rangeOf(place))))
-    return Promise.all(found.map((row, at) => (isPieces(row) ? this.#joined(places[at], row) : row)))
+    const results = await this.#transact((rows) => fileIds.map((fileId) => rows.get(rangeOf(fileId))))
+    return Promise.all(results.map((row, at) => (isPieces(row) ? this.#joinPieces(fileIds[at], row) : row)))
   }
 
   /**
-   * @param {JobFileId} place
+   * @param {JobFileId} fileId
    * @param {Pieces} pieces
    */
-  async #joined([name, id], { lock, count }) {
+  async #joinPieces([name, id], { lock, count }) {
     const range = IDBKeyRange.bound([name, id, PIECE, lock, 0], [name, id, PIECE, lock, count])
     /** @type {Blob[][]} */
     const [pieces] = await this.#transact((rows) => [rows.getAll(range)])
@@ -140,7 +144,7 @@ export class JobFiles {
   }
 
   /**
-   * Of all files that are whole, once each: a restore may have stored the same ones again.
+   * The ids of all files that are complete, once each: a restore may have stored the same ones again.
    * @returns {Promise<JobFileId[]>}
    */
   async places() {
@@ -149,30 +153,30 @@ export class JobFiles {
   }
 
   /**
-   * @param {string[][]} beginnings
+   * @param {string[][]} prefixes
    * @returns {Promise<Key[]>}
    */
-  async keys(beginnings) {
-    const found = await this.#transact((rows) => beginnings.map((parts) => rows.getAllKeys(rangeOf(parts))))
-    return /** @type {Key[]} */ (found.flat())
+  async keys(prefixes) {
+    const results = await this.#transact((rows) => prefixes.map((parts) => rows.getAllKeys(rangeOf(parts))))
+    return /** @type {Key[]} */ (results.flat())
   }
 
   /**
-   * The keys whose writers have ended. `later` gets each other key when its writer has.
-   * @param {string[][]} beginnings
-   * @param {(key: Key) => void} [later]
+   * The keys whose writers have ended. `onSettled` is called with each other key when its writer ends.
+   * @param {string[][]} prefixes
+   * @param {(key: Key) => void} [onSettled]
    */
-  async settledKeys(beginnings, later) {
-    const keys = await this.keys(beginnings)
+  async settledKeys(prefixes, onSettled) {
+    const keys = await this.keys(prefixes)
     const { held = [] } = keys.length > 0 ? await navigator.locks.query() : {}
     const locks = new Set(held.map(({ name }) => name))
     return keys.filter((key) => {
       const lock = `${this.#database}/${key[3]}`
-      if (later && locks.has(lock))
+      if (onSettled && locks.has(lock))
         navigator.locks
           .request(lock, () => {})
           .then(
-            () => later(key),
+            () => onSettled(key),
             () => {},
           )
       return !locks.has(lock)
@@ -185,21 +189,22 @@ export class JobFiles {
   }
 
   /**
-   * No connection stays open, because that of a frozen tab would block the cluster's deletion.
+   * Runs one transaction on a new connection. No connection stays open, because that of a frozen tab would block the
+   * cluster's deletion.
    * @template T
-   * @param {(rows: IDBObjectStore) => IDBRequest<T>[]} ask
+   * @param {(rows: IDBObjectStore) => IDBRequest<T>[]} makeRequests
    * @param {IDBTransactionMode} mode
    * @param {number} [bytes] that it stores. Without them, a missing database stays missing, and there are no results
    * @returns {Promise<T[]>}
    */
-  #transact(ask, mode = 'readonly', bytes = undefined) {
+  #transact(makeRequests, mode = 'readonly', bytes = undefined) {
     const work = async () => {
       const database = await open(this.#database, bytes !== undefined)
       if (!database) return []
       try {
         const transaction = database.transaction(STORE, mode, { durability: bytes ? 'strict' : 'relaxed' })
-        const requests = ask(transaction.objectStore(STORE))
-        // Or a page that is busy now would keep the store locked.
+        const requests = makeRequests(transaction.objectStore(STORE))
+        // Without an explicit commit, a page that is busy now would keep the store locked.
         transaction.commit?.()
         await new Promise((resolve, reject) => {
           transaction.oncomplete = resolve
@@ -211,9 +216,11 @@ export class JobFiles {
         database.close()
       }
     }
+
     const ms = ANSWER_WAIT_MS + (bytes ?? 0) / BYTES_PER_MS
-    const late = () => new DOMException(`storage has not answered within ${Math.round(ms / 1000)} s`, 'TimeoutError')
-    return within(ms, work(), late)
+    const timeoutError = () =>
+      new DOMException(`storage has not answered within ${Math.round(ms / 1000)} s`, 'TimeoutError')
+    return within(ms, work(), timeoutError)
   }
 }
 

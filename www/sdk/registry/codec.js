@@ -2,13 +2,13 @@
 import { BASE_WEIGHT, Parser, Schema } from './schema.js'
 import { loadWasm } from './wasm.js'
 
-/** The total `weight` of the cached schemas. */
+/** The limit for the total `weight` of the cached schemas. A schema's weight is about its size in characters. */
 const CACHE_WEIGHT_MAX = 32 << 20
 /** How long a failure is cached, in ms, so that many records with an unknown id make few requests. */
 const FAILURE_MS = 2000
-/** The most direct and indirect references of a schema. */
+/** How many direct and indirect references a schema may have. */
 const REFERENCES_MAX = 1000
-/** Byte 0 and an id. */
+/** The length of Confluent's prefix: a zero byte and a 4-byte schema id. */
 const PREFIX_BYTES = 5
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 
@@ -36,7 +36,7 @@ export class Codec {
   #generation
 
   /**
-   * By path, oldest first.
+   * The cached schemas by their path in the registry's API, oldest first.
    * @type {Map<string, CachedSchema>}
    */
   #cache = new Map()
@@ -88,14 +88,15 @@ export class Codec {
    */
   load(ref) {
     const path = pathOf(ref)
-    const known = this.#lookUp(path)
-    if (known && performance.now() < known.expiresAt) return known.loading
+    const cached = this.#lookUp(path)
+    if (cached && performance.now() < cached.expiresAt) return cached.loading
     if ('subject' in ref) return this.#get(path).then((entry) => this.#resolve(entry))
+
     const loading = this.#get(path).then((entry) => this.#resolve({ ...entry, ...ref }))
     /** @type {CachedSchema} */
     const pending = { loading, expiresAt: Infinity, weight: BASE_WEIGHT }
-    const settle = (/** @type {Partial<CachedSchema>} */ facts) => {
-      if (this.#lookUp(path) === pending) this.#store(path, { ...pending, ...facts })
+    const settle = (/** @type {Partial<CachedSchema>} */ changes) => {
+      if (this.#lookUp(path) === pending) this.#store(path, { ...pending, ...changes })
     }
     this.#store(path, pending)
     loading.then(
@@ -112,7 +113,7 @@ export class Codec {
    */
   async register(subject, entry, warn) {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`
-    const { id, warnings } = await this.#ask('POST', path, JSON.stringify(entry))
+    const { id, warnings } = await this.#request('POST', path, JSON.stringify(entry))
     if (id === undefined || !Number.isInteger(id)) throw new Error("The registry's answer has no id.")
     for (const sentence of [warnings ?? []].flat()) warn?.(sentence)
     // Readers get the registry's text, which may differ from this one.
@@ -163,7 +164,7 @@ export class Codec {
   }
 
   /**
-   * Loads the references.
+   * Loads the schemas that an entry refers to, and parses it with them.
    * @param {SchemaEntry} entry
    */
   async #resolve(entry) {
@@ -189,7 +190,7 @@ export class Codec {
 
   /** @param {string} path */
   async #get(path) {
-    const entry = await this.#ask('GET', path)
+    const entry = await this.#request('GET', path)
     if (typeof entry.schema !== 'string') throw new Error(`The registry's answer to ${path} has no schema.`)
     return { ...entry, schema: entry.schema }
   }
@@ -200,7 +201,7 @@ export class Codec {
    * @param {string} [body]
    * @returns {Promise<Partial<SchemaEntry> & { warnings?: string[] }>}
    */
-  async #ask(method, path, body) {
+  async #request(method, path, body) {
     if (!this.#registry) throw new Error('There is no schema registry.')
     const headers = { accept: MEDIA_TYPE, 'content-type': MEDIA_TYPE }
     const response = await this.#registry.fetch(path, { method, headers, body })
@@ -226,7 +227,7 @@ function pathOf(ref) {
 const typeOf = (name) => (/\.proto$/i.test(name) ? 'PROTOBUF' : /\.avsc$/i.test(name) ? 'AVRO' : 'JSON')
 
 /**
- * A proxy may answer with HTML.
+ * Parses a JSON answer, and returns an empty object for any other, such as a proxy's HTML.
  * @param {string} text
  */
 function fieldsOf(text) {

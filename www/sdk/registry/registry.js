@@ -17,11 +17,13 @@ import { CALL_MS, Store } from './store.js'
 import { loadWasm } from './wasm.js'
 
 const OPTIONS = { timeout: by(whole(1, DAY_MS), 15000), wasmUrl: url }
-/** The answers report the clients' errors, so they log nothing. */
+/**
+ * The options of the registry's Kafka clients. They log nothing, because the registry's answers report their errors.
+ */
 const CLIENT = { clientId: 'tabmq-registry', requestTimeout: CALL_MS, logLevel: 0 }
 /** The requests whose successful answer changes only with a permanent delete or another topic. */
 const BY_ID = /^\/schemas\/(ids|guids)\/[^/?]+(\/schema)?(\?|$)/
-/** How long they are answered without a look at the log, and how long they wait for one, in ms. */
+/** How long those requests are answered without reading the log, and how long they wait for a read, in ms. */
 const FRESH_MS = 1000
 /** Confluent's error codes. */
 const STORE_ERROR = 50001
@@ -53,7 +55,7 @@ export async function openRegistry(cluster, given) {
     const { timeout, wasmUrl } = check(options, OPTIONS)
     const instantiate = await loadWasm(wasmUrl)
     const newState = () => new (instantiate().Registry)(_compatibility)
-    // A wrong file or level fails now.
+    // Creating a state here makes a wrong wasm file or compatibility level fail at once.
     newState()
     link.closed.throwIfAborted()
     return new Registry(new Store(kafka, link, newState), link, { timeout, changes: _changes })
@@ -113,21 +115,22 @@ class Registry {
 
   /** @type {Api['_request']} */
   _request(method, target, body) {
-    if (this.#closedBy) return failure(this.#closedBy)
+    if (this.#closedBy) return errorResponse(this.#closedBy)
     const changes = this.#options.changes?.()
     if (changes !== this.#changes) this.#store.forget()
     this.#changes = changes
+
     const call = {
       method,
       target,
       body: !body ? NO_BODY : typeof body === 'string' ? new TextEncoder().encode(body) : body,
     }
     try {
-      const known = method === 'GET' && BY_ID.test(target) && this.#store.fromMemory(call)
-      if (known && performance.now() < this.#freshUntil) return known
-      return (known ? this.#refresh(call) : this.#answer(call)).catch(failure)
+      const cached = method === 'GET' && BY_ID.test(target) && this.#store.fromMemory(call)
+      if (cached && performance.now() < this.#freshUntil) return cached
+      return (cached ? this.#refresh(call) : this.#answer(call)).catch(errorResponse)
     } catch (error) {
-      return failure(error)
+      return errorResponse(error)
     }
   }
 
@@ -136,7 +139,8 @@ class Registry {
   }
 
   /**
-   * Not every client gets events, and a failover can lose them. While the brokers are down, memory must do.
+   * Reads the log again before it answers from memory, because not every client gets events, and a failover can lose
+   * them. If the read takes too long, as while the brokers are down, it answers from memory anyway.
    * @param {Call} call
    */
   async #refresh(call) {
@@ -164,6 +168,7 @@ class Registry {
         if (!ending.signal.aborted) timer = setTimeout(giveUp, timeout)
       },
     }
+
     this.#pending.add(ending)
     try {
       return await asking(() => this.#store.answer(call, attempts), ending.signal)
@@ -187,7 +192,7 @@ class Registry {
 }
 
 /** @param {Error & { isLate?: boolean }} error */
-const failure = (error) => ({
+const errorResponse = (error) => ({
   status: 500,
   body: JSON.stringify({ error_code: error.isLate ? TIMED_OUT : STORE_ERROR, message: messageOf(error) }),
 })

@@ -68,13 +68,15 @@ export class Replica {
   }
 
   /**
-   * Each call sees the records of those before it. They are applied to a draft, because readers must not see them yet.
+   * Decides a batch of calls, each of which sees the records of those before it. The records are applied to a draft,
+   * which is a copy of the state, because readers must not see them yet.
    * @param {import('./store.js').Call[]} calls
    */
   async decideAll(calls) {
     const draft =
       calls.length > 1 ? new Replica(this.topicId, this.#newState, () => this.#openReader(this.#leader)) : null
     if (draft) await draft.catchUp().finally(() => draft.disconnect())
+
     const base = draft ?? this
     const encoder = new TextEncoder()
     const decisions = calls.map((call) => {
@@ -83,8 +85,9 @@ export class Replica {
         draft.#state.apply(encoder.encode(records[at]), encoder.encode(records[at + 1]))
       return { answer, records }
     })
-    const answers = decisions.map((one) => one.answer)
-    const records = decisions.flatMap((one) => one.records)
+
+    const answers = decisions.map((decision) => decision.answer)
+    const records = decisions.flatMap((decision) => decision.records)
     return { topicId: base.topicId, position: base.position, answers, records }
   }
 
@@ -98,7 +101,7 @@ export class Replica {
     this.disconnect()
   }
 
-  /** The next read connects again. */
+  /** Closes the reader. The next read connects again. */
   disconnect() {
     void this.#reader?.close()
     this.#reader = undefined

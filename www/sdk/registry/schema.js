@@ -1,7 +1,7 @@
 // Schemas that decode and encode records. They keep their texts, so that a new wasm instance can parse them again.
 import { checkJson } from './json-check.js'
 
-/** The total `weight` of the schemas that one instance parses. */
+/** A wasm instance is replaced once the schemas that it has parsed weigh more than this together. */
 const PARSED_WEIGHT_MAX = 8 << 20
 /** What a schema weighs besides its characters. */
 export const BASE_WEIGHT = 2048
@@ -11,6 +11,7 @@ export const BASE_WEIGHT = 2048
  * @typedef {import('../schemas.js').Schema} Parsed
  */
 
+/** Parses schemas in a wasm instance, which it replaces when that has grown too large or has trapped. */
 export class Parser {
   #instantiate
   /** @type {{ wasm: Wasm, parsed: WeakMap<Schema, Parsed>, weight: number } | undefined} */
@@ -42,7 +43,7 @@ export class Parser {
         instance.wasm,
       )
     } catch (error) {
-      // Rust throws plain errors. Any other has interrupted it.
+      // Rust throws plain errors. Any other error has interrupted the instance, which can't be used again.
       if (error.name === 'Error') throw error
       this.#instance = undefined
       throw new Error(`The schema or the record could not be processed: ${error.message}`, { cause: error })
@@ -84,8 +85,8 @@ export class Schema {
    * @returns {string}
    */
   decode(bytes, { header, message, keepsNames, framed = (this.id ?? this.guid) !== undefined } = {}) {
-    return this.#parser.use([this], ([own]) =>
-      framed ? own.decode(bytes, header, keepsNames) : own.decodeBare(bytes, message),
+    return this.#parser.use([this], ([parsedSchema]) =>
+      framed ? parsedSchema.decode(bytes, header, keepsNames) : parsedSchema.decodeBare(bytes, message),
     )
   }
 
@@ -96,7 +97,9 @@ export class Schema {
    * @returns {string | undefined}
    */
   messageOf(bytes, { header } = {}) {
-    return this.type === 'PROTOBUF' ? this.#parser.use([this], ([own]) => own.messageOf(bytes, header)) : undefined
+    return this.type === 'PROTOBUF'
+      ? this.#parser.use([this], ([parsedSchema]) => parsedSchema.messageOf(bytes, header))
+      : undefined
   }
 
   /**
@@ -109,13 +112,13 @@ export class Schema {
   }
 
   /**
-   * The bytes begin with the id, if there is one.
+   * Encodes a JSON value. The result begins with the schema's id, if there is one.
    * @param {string} json
    * @param {{ message?: string, id?: number | null }} [how]
    * @returns {Uint8Array}
    */
   encode(json, { message, id = this.id } = {}) {
-    return this.#parser.use([this], ([own]) => own.encode(json, id, message))
+    return this.#parser.use([this], ([parsedSchema]) => parsedSchema.encode(json, id, message))
   }
 
   /**
@@ -123,12 +126,12 @@ export class Schema {
    * @returns {string}
    */
   example(message) {
-    return this.#parser.use([this], ([own]) => own.example(message))
+    return this.#parser.use([this], ([parsedSchema]) => parsedSchema.example(message))
   }
 
   /** @returns {string[]} */
   messages() {
-    return this.#parser.use([this], ([own]) => own.messages())
+    return this.#parser.use([this], ([parsedSchema]) => parsedSchema.messages())
   }
 
   /**
@@ -137,6 +140,8 @@ export class Schema {
    * @returns {{ code: string, path: string, message: string }[]}
    */
   problems(writer) {
-    return JSON.parse(this.#parser.use([this, writer], ([own, other]) => own.problems(other)))
+    return JSON.parse(
+      this.#parser.use([this, writer], ([parsedSchema, writerSchema]) => parsedSchema.problems(writerSchema)),
+    )
   }
 }

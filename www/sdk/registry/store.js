@@ -1,10 +1,13 @@
-// Answers requests from the log. Nothing runs between requests: each one first reads up to the last stable offset.
+// Answers the schema registry's requests from its topic. Nothing runs between requests: each one first reads the topic
+// up to the last stable offset.
 //
-// A change is committed only if its records directly follow those on which it was decided, so no id is given twice. It
-// is answered only when the last stable offset has passed it, so every later request sees it, and no reader waits for a
-// writer.
+// A change is committed only if its records directly follow the records from which it was computed, so no id is given
+// twice. It is answered only when the last stable offset has passed it, so every later request sees it, and no reader
+// waits for a writer.
 //
-// The registry has no consumer, because that would keep the brokers and Node awake. A known id is answered from memory for one second after the last read. A burst of changes is decided on a copy of the state, and committed together.
+// The registry has no consumer, because that would keep the brokers and Node awake. A known id is answered from memory
+// for one second after the last read. A burst of changes is decided on a copy of the state, called a draft, and
+// committed together.
 import { SCHEMAS_TOPIC } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Replica } from './replica.js'
@@ -16,16 +19,16 @@ export const CALL_MS = 5000
 /** The bounds of the random pause before a retry, in ms. It keeps writers from fencing each other for ever. */
 const PAUSE_MS = 10
 const PAUSE_MS_MAX = 1000
-/** The most requests of one transaction, and the bytes of their bodies at which it takes no more. */
+/** How many requests one transaction holds at most, and the total size of their bodies at which it is full. */
 const BATCH_MAX = 1024
 const BATCH_BYTES = 4 << 20
 /**
- * Loading a draft takes about as long as `DRAFT_COST` transactions, and one more for each `OFFSETS_PER_COST` of the
- * log.
+ * Loading a draft takes about as long as `DRAFT_COST` transactions, plus one for each `OFFSETS_PER_COST` offsets of the
+ * log. A batch that is smaller than that does not pay, so its changes are written one by one.
  */
 const DRAFT_COST = 4
 const OFFSETS_PER_COST = 200
-/** The errors that a new producer does not get. */
+/** The errors after which a retry with a new producer can succeed. */
 const FENCED =
   /^(PRODUCER_FENCED|INVALID_(PRODUCER_|TXN_STATE)|TRANSACTION_ABORTABLE|OUT_OF_ORDER|UNKNOWN_(PRODUCER|TOPIC))/
 
@@ -67,7 +70,7 @@ export class Store {
   #writes = Promise.resolve()
 
   /**
-   * Oldest first.
+   * The changes that have not been answered yet, oldest first.
    * @type {Set<Change>}
    */
   #changes = new Set()
@@ -92,7 +95,7 @@ export class Store {
   }
 
   /**
-   * The answer without a look at the log, if it is a success.
+   * Answers from memory, without reading the log. Returns undefined unless that answer is a success.
    * @param {Call} call
    */
   fromMemory(call) {
@@ -110,6 +113,7 @@ export class Store {
     if (call.method === 'GET' && call.target === '/v1/metadata/id') return this.#retry(attempts, () => this.#identify())
     const { answer, records } = await this.#retry(attempts, async () => (await this.read()).decide(call))
     if (records.length === 0) return answer
+
     /** @type {Change} */
     const change = { call, attempts }
     this.#changes.add(change)
@@ -157,7 +161,7 @@ export class Store {
     void this.#admin.disconnect()
   }
 
-  /** The only answer that does not follow from the log. */
+  /** Answers with the cluster's id. This is the only answer that does not come from the log. */
   async #identify() {
     const { clusterId } = await this.#admin.describeCluster()
     const clusters = { 'kafka-cluster': clusterId, 'schema-registry-cluster': 'schema-registry' }
@@ -187,35 +191,37 @@ export class Store {
   }
 
   /**
-   * One attempt for the oldest change, which resolves with undefined if it has stored nothing.
+   * Tries once to store the oldest change, in a batch with later ones. Resolves with undefined if nothing was stored.
    * @param {Change} change
    */
   async #write(change) {
     const writer = this.#writer ?? (await this.#openWriter(change.attempts.signal))
     const replica = await this.read()
     if (!writer || writer !== this.#writer) return undefined
+
     const batch = this.#nextBatch(replica.position)
     const calls = batch.map(({ call }) => call)
     try {
       const decision = await replica.decideAll(calls)
       if (decision.records.length === 0 || (await this.#commit(writer, decision, batch)))
-        batch.forEach((one, at) => (one.answer = decision.answers[at]))
+        batch.forEach((batched, at) => (batched.answer = decision.answers[at]))
     } catch (error) {
       if (batch.length === 1) throw error
     }
+
     // Smaller batches find the request that is at fault, and are quick enough to compete with other writers.
     this.#batchMax = change.answer ? Math.min(2 * this.#batchMax, BATCH_MAX) : Math.ceil(batch.length / 4)
     if (change.answer) for (const { attempts } of this.#changes) attempts.restartTimer()
     return change.answer
   }
 
-  /** @param {number} offsets of the log */
-  #nextBatch(offsets) {
+  /** @param {number} logLength in offsets */
+  #nextBatch(logLength) {
     const batch = []
     let bytes = 0
     for (const change of this.#changes)
       if (batch.push(change) === this.#batchMax || (bytes += change.call.body.length) > BATCH_BYTES) break
-    return batch.length > DRAFT_COST + offsets / OFFSETS_PER_COST ? batch : batch.slice(0, 1)
+    return batch.length > DRAFT_COST + logLength / OFFSETS_PER_COST ? batch : batch.slice(0, 1)
   }
 
   /**
@@ -237,13 +243,14 @@ export class Store {
       if (!isCommitting) throw error
       isCertain = false
     }
-    // The reader may be connected to a deposed leader.
+
+    // The records did not land where expected. The reader may be connected to a deposed leader, so it reconnects.
     if (!isCommitting) return void this.#disconnect()
     return this.#retry(batch[batch.length - 1].attempts, async () => {
-      const later = await this.read()
-      if (later.topicId !== topicId) return isCertain
+      const replica = await this.read()
+      if (replica.topicId !== topicId) return isCertain
       // A commit may have succeeded despite its error, and a second DELETE would have another answer.
-      return later.position > position ? isCertain || later.has(position) : undefined
+      return replica.position > position ? isCertain || replica.has(position) : undefined
     })
   }
 

@@ -45,11 +45,12 @@ const OPTIONS = {
  * @returns {Promise<import('../index.js').SalvageReport>}
  */
 export async function salvage(given = {}) {
-  const { write, signal, onProgress, ...which } = check(given, OPTIONS)
-  const { name, dataDir, wasmUrl } = checkOptions(which, storageRule)
+  const { write, signal, onProgress, ...location } = check(given, OPTIONS)
+  const { name, dataDir, wasmUrl } = checkOptions(location, storageRule)
   if (readFolder && !dataDir) throw new TabmqOptionError('dataDir', 'is required in Node')
   signal?.throwIfAborted()
   await openModule(wasmUrl)
+
   /** @type {Uint8Array[]} */
   const parts = []
   const zip = new ZipWriter(write ?? ((bytes) => parts.push(bytes)))
@@ -82,12 +83,14 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
       await pause()
     },
   }
+
   /** @type {SalvageResult} */
   const { missing, warnings, ...contents } = withoutMaps(await salvageStored(stored.brokers, io))
   const losses = lossesIn(stored.catalog)
-  const isOwn = (/** @type {SalvageResult['missing'][0]} */ gap) =>
+  const isUnreported = (/** @type {SalvageResult['missing'][0]} */ gap) =>
     !losses.some((loss) => covers(loss, { to: null, ...gap }))
-  const holes = [...missing.filter(isOwn), ...losses]
+  const holes = [...missing.filter(isUnreported), ...losses]
+
   const mayHaveFiles = jobs && contents.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
   const unreadable = (/** @type {string} */ what, /** @type {unknown} */ error) => stored.failures.set(what, error)
   const jobFiles = mayHaveFiles
@@ -98,9 +101,11 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
         savesAll: true,
       })
     : []
+
   const manifest = manifestOf({ name, brokers: stored.brokers.length, ...contents, jobFiles }, holes)
   for (const [path, bytes] of Object.entries(manifest)) await zip.add(path, bytes.slice())
   await zip.end()
+
   for (const [name, cause] of stored.failures)
     warnings.push(coded('storedUnreadable', "{name} can't be read: {cause}", { name, cause }))
   try {
@@ -120,6 +125,7 @@ async function saveInto(zip, stored, name, { signal, onProgress }) {
         'The cluster has reported lost records. To accept the loss, use `npx tabmq accept-loss DIR` or cluster.acceptLoss().',
       ),
     )
+
   const topics = contents.topics.filter(({ topic }) => topic !== JOURNAL_TOPIC)
   // The first batch may begin with deleted records.
   const counts = topics.flatMap(({ partitions }) =>
@@ -151,13 +157,14 @@ function manifestOf(contents, holes) {
     return written({ ...contents, topics, missing, ...(holes.length > 0 && { salvaged: true }) })
   } catch (error) {
     if (holes.length === 0) throw error
-    // The holes come from damaged data, and must not cost the records. The report still lists them.
+    // The holes come from damaged data, and may be invalid. The manifest then omits them, so that the records are
+    // saved. The report still lists them.
     return manifestOf(contents, [])
   }
 }
 
 /**
- * The logs may have been trimmed past these since.
+ * The unaccepted losses that the catalog lists. The logs may no longer show them, if they were trimmed since.
  * @param {StoredCluster['catalog']} catalog
  */
 function lossesIn(catalog = '{}') {
@@ -168,6 +175,6 @@ function lossesIn(catalog = '{}') {
   }
 }
 
-/** @param {unknown} found */
-const withoutMaps = (found) =>
-  JSON.parse(JSON.stringify(found, (_, value) => (value instanceof Map ? Object.fromEntries(value) : value)))
+/** @param {unknown} result */
+const withoutMaps = (result) =>
+  JSON.parse(JSON.stringify(result, (_, value) => (value instanceof Map ? Object.fromEntries(value) : value)))

@@ -32,53 +32,53 @@ export class QueueRouter {
   #tabs = new Map()
 
   /**
-   * Those with the owner's version of jobs.
+   * The tabs that have the owner's version of jobs.
    * @type {Set<string>}
    */
-  #alike = new Set()
+  #sameVersionTabs = new Set()
 
-  /** True once one of those has used jobs. */
+  /** True once one of those tabs has used jobs. */
   #hasJobs = false
   /** @type {string | undefined} */
   #host
   /** @type {Heartbeat | undefined} */
-  #beats
+  #heartbeat
   /** @type {{ tab: string, mode: import('../amqp/messages.js').HoldMode | undefined } | undefined} */
   #hold
 
   /**
-   * Holds that wait for the end of that one.
+   * The holds that wait for the current one to end.
    * @type {[tab: string, wake: (_?: unknown) => void][]}
    */
-  #next = []
+  #waitingHolds = []
 
   /**
    * Takes the host's answer to the route with the number `#step`.
    * @type {((result: HoldResult) => void) | undefined}
    */
-  #done
+  #resolveHold
 
   #step = 0
   /** @type {Map<number, (response: import('../amqp/messages.js').ApiResponse) => void>} */
   #ownRequests = new Map()
   #lastRequestId = 0
-  #own
+  #ownerTab
   #open
   #isBusy
   #takesOver
   #isOpening = false
 
   /**
-   * @param {string} own the owner's name
+   * @param {string} ownerTab the owner's name
    * @param {(() => Promise<unknown>) | undefined} open opens the queues in the owner. If it is given, no other tab
    *   hosts
    * @param {(tab: string) => Promise<boolean>} [isBusy] true if it is running jobs
    * @param {() => boolean} [takesOver] true if the owner has asked to take the cluster over
    */
-  constructor(own, open, isBusy = async () => false, takesOver = () => false) {
+  constructor(ownerTab, open, isBusy = async () => false, takesOver = () => false) {
     this.#takesOver = takesOver
     this.#isBusy = isBusy
-    this.#own = own
+    this.#ownerTab = ownerTab
     this.#open = open
   }
 
@@ -89,7 +89,7 @@ export class QueueRouter {
 
   /** True if a tab other than the owner runs the server. */
   get isHostedElsewhere() {
-    return this.#host !== undefined && this.#host !== this.#own
+    return this.#host !== undefined && this.#host !== this.#ownerTab
   }
 
   /**
@@ -100,18 +100,19 @@ export class QueueRouter {
    * @param {MessagePort} [port]
    */
   take(from, deliver, message, port) {
-    if (from === this.#host) this.#beats?.answered()
-    if (opensJobs(message) && this.#alike.has(from) && !this.#hasJobs) {
+    if (from === this.#host) this.#heartbeat?.answered()
+    if (opensJobs(message) && this.#sameVersionTabs.has(from) && !this.#hasJobs) {
       this.#hasJobs = true
-      if (this.#chooseHost() !== this.#host) this.#route()
+      if (this.#chooseHost() !== this.#host) this.#announceRoute()
     }
+
     if (message.type === 'join') {
       this.#tabs.set(from, deliver)
-      if (message.jobsVersion === JOBS_VERSION) this.#alike.add(from)
-      this.#route()
+      if (message.jobsVersion === JOBS_VERSION) this.#sameVersionTabs.add(from)
+      this.#announceRoute()
     } else if (message.type === 'leave') this.#leave(from)
     else if (message.type === 'done') {
-      if (from === this.#host && message.step === this.#step) this.#done?.(message.result)
+      if (from === this.#host && message.step === this.#step) this.#resolveHold?.(message.result)
     } else if (message.type === 'response' && message.to === ROUTER) {
       if (from === this.#host) this.#ownRequests.get(message.id)?.(message.response)
     } else if ('to' in message) {
@@ -128,31 +129,34 @@ export class QueueRouter {
    */
   gone(tab) {
     this.#leave(tab)
-    this.#next = this.#next.filter(([waiter]) => waiter !== tab)
+    this.#waitingHolds = this.#waitingHolds.filter(([waiter]) => waiter !== tab)
     this.hold(tab)
   }
 
   /**
-   * Holds the server after all earlier holds, or without a mode lets it go on. Resolves when the host has done so.
+   * Holds the server after all earlier holds, or without a mode releases this tab's hold. Resolves when the host has
+   * done so.
    * @param {string} tab
    * @param {import('../amqp/messages.js').HoldMode} [mode]
    * @returns {Promise<HoldResult>}
    */
   async hold(tab, mode) {
-    if (mode) while (this.#hold) await new Promise((resolve) => this.#next.push([tab, resolve]))
+    if (mode) while (this.#hold) await new Promise((resolve) => this.#waitingHolds.push([tab, resolve]))
     else if (this.#hold?.tab !== tab || !this.#hold.mode) return {}
+
     this.#hold = { tab, mode }
     this.#step++
-    this.#done?.({})
+    this.#resolveHold?.({})
     /** @type {HoldResult} */
     const result = await new Promise((resolve) => {
-      this.#done = resolve
-      this.#route()
+      this.#resolveHold = resolve
+      this.#announceRoute()
     })
+
     if (!mode) {
       this.#hold = undefined
-      this.#route()
-      for (const [, wake] of this.#next.splice(0)) wake()
+      this.#announceRoute()
+      for (const [, wake] of this.#waitingHolds.splice(0)) wake()
     }
     return result
   }
@@ -168,7 +172,7 @@ export class QueueRouter {
   }
 
   /**
-   * Resolves when the server finds the next poll of the waits due.
+   * Resolves when the server considers the next poll of `drained` or `waitFor` due.
    * @param {import('../waits/progress.js').TurnRequest} question
    */
   nextTurn(question) {
@@ -224,43 +228,46 @@ export class QueueRouter {
   /** This tab no longer owns the cluster. */
   end() {
     this.#tabs.clear()
-    this.#route()
+    this.#announceRoute()
     if (this.#hold) this.hold(this.#hold.tab)
   }
 
   /** @param {string} tab */
   #leave(tab) {
     if (!this.#tabs.delete(tab)) return
-    this.#alike.delete(tab)
-    this.#route()
+    this.#sameVersionTabs.delete(tab)
+    this.#announceRoute()
     if (this.#host) this.#tabs.get(this.#host)?.({ type: 'left', tab })
   }
 
   #chooseHost() {
-    const able = [...this.#tabs.keys()].filter((tab) => !this.#open || tab === this.#own)
-    const preferred = this.#hasJobs || this.#takesOver() ? able.filter((tab) => this.#alike.has(tab)) : []
-    return preferred.at(0) ?? able.at(0)
+    const eligible = [...this.#tabs.keys()].filter((tab) => !this.#open || tab === this.#ownerTab)
+    const preferred = this.#hasJobs || this.#takesOver() ? eligible.filter((tab) => this.#sameVersionTabs.has(tab)) : []
+    return preferred.at(0) ?? eligible.at(0)
   }
 
-  #route() {
+  #announceRoute() {
     const tabs = this.#tabs
     const host = (this.#host = this.#chooseHost())
     for (const deliver of tabs.values()) deliver({ type: 'route', host, mode: this.#hold?.mode, step: this.#step })
-    this.#beats?.stop()
+    this.#heartbeat?.stop()
     if (!host) {
-      this.#done?.({})
+      this.#resolveHold?.({})
       if (tabs.size > 0) this.#openHere()
-    } else if (host !== this.#own && (tabs.size > 1 || this.#hold)) {
+    } else if (host !== this.#ownerTab && (tabs.size > 1 || this.#hold)) {
       const deliver = /** @type {Deliver} */ (tabs.get(host))
-      const silent = () => {
+      const onSilent = () => {
         deliver({ type: 'dropped' })
         this.#leave(host)
       }
-      this.#beats = new Heartbeat(() => deliver({ type: 'ping' }), silent, { isBusy: () => this.#isBusy(host) })
+      this.#heartbeat = new Heartbeat(() => deliver({ type: 'ping' }), onSilent, { isBusy: () => this.#isBusy(host) })
     }
   }
 
-  /** A failed attempt leaves the router, which must not begin the next one. */
+  /**
+   * Opens the queues in the owner. A failed attempt sends `leave` to the router, and `#isOpening` keeps that from
+   * starting another attempt.
+   */
   #openHere() {
     if (!this.#open || this.#isOpening) return
     this.#isOpening = true

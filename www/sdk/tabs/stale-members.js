@@ -9,7 +9,7 @@ import { hostOf, tabOf } from './client-hosts.js'
 
 const REQUEST_TIMEOUT_MS = 30000
 /** The epoch of a static member that has sent its last heartbeat. */
-const AWAY = -2
+const STATIC_LEAVE_EPOCH = -2
 
 /**
  * A group's member, with the tab or worker in which it runs.
@@ -23,10 +23,10 @@ const AWAY = -2
 export class StaleMembers {
   #feed
   #cluster
-  #living
+  #listOpenTabs
 
   /**
-   * Opened when it is needed.
+   * The admin client, which is opened when it is first needed.
    * @type {AdminHost | null}
    */
   #admin = null
@@ -37,7 +37,7 @@ export class StaleMembers {
    * Hosts that have ended. The tab of an ended worker may still be open.
    * @type {Set<string>}
    */
-  #hosts
+  #endedHosts
 
   /**
    * Members that are being removed.
@@ -52,8 +52,8 @@ export class StaleMembers {
    */
   constructor({ feed, cluster, living, hosts }) {
     this.#feed = feed
-    this.#living = living
-    this.#hosts = new Set(hosts)
+    this.#listOpenTabs = living
+    this.#endedHosts = new Set(hosts)
     this.#cluster = cluster
     // A coordinator reports each group after loading it, so groups from before a restart are checked, too.
     this.#unwatch = feed.watch((/** @type {any} */ event) => {
@@ -66,7 +66,7 @@ export class StaleMembers {
    * @param {string} host
    */
   add(host) {
-    this.#hosts.add(host)
+    this.#endedHosts.add(host)
     this.#check([...this.#feed.model.groups.keys()])
   }
 
@@ -75,20 +75,21 @@ export class StaleMembers {
    * @param {string} host
    */
   delete(host) {
-    this.#hosts.delete(host)
+    this.#endedHosts.delete(host)
   }
 
   /** @param {string[]} groups */
   async #check(groups) {
-    const found = groups.map((group) => ({ group, members: this.#candidates(group) }))
-    const asked = found.filter(({ members }) => members.length > 0)
+    const candidates = groups.map((group) => ({ group, members: this.#candidates(group) }))
+    const toCheck = candidates.filter(({ members }) => members.length > 0)
     for (const group of groups) {
       const { kind, members } = this.#feed.model.groups.get(group) ?? {}
-      if (kind === 'consumer' && members?.some(({ isStatic }) => isStatic)) this.#release(group)
+      if (kind === 'consumer' && members?.some(({ isStatic }) => isStatic)) this.#releaseStaticMembers(group)
     }
-    if (asked.length === 0) return
-    const living = await this.#living()
-    for (const { group, members } of asked)
+
+    if (toCheck.length === 0) return
+    const living = await this.#listOpenTabs()
+    for (const { group, members } of toCheck)
       this.#remove(
         group,
         members.filter(({ host }) => this.#isGone(host, living)),
@@ -101,7 +102,7 @@ export class StaleMembers {
    */
   #isGone(host, living) {
     const tab = tabOf(host)
-    return tab !== null && (this.#hosts.has(host) || this.#hosts.has(hostOf(tab)) || !living.has(tab))
+    return tab !== null && (this.#endedHosts.has(host) || this.#endedHosts.has(hostOf(tab)) || !living.has(tab))
   }
 
   /**
@@ -109,22 +110,25 @@ export class StaleMembers {
    * has taken another one's place.
    * @param {string} group
    */
-  async #release(group) {
+  async #releaseStaticMembers(group) {
     try {
-      const admin = (this.#admin ??= this.#open())
+      const admin = (this.#admin ??= this.#openAdmin())
       /** @type {[import('../index.js').GroupDescription]} */
       const [{ members }] = await admin.call({ call: 'describeGroup', group })
-      const living = await this.#living()
-      const gone = members.filter(
-        (one) => one.groupInstanceId && one.memberEpoch !== AWAY && this.#isGone(one.clientHost, living),
+      const living = await this.#listOpenTabs()
+      const departed = members.filter(
+        (member) =>
+          member.groupInstanceId &&
+          member.memberEpoch !== STATIC_LEAVE_EPOCH &&
+          this.#isGone(member.clientHost, living),
       )
       await Promise.all(
-        gone.map(({ memberId: member, groupInstanceId: instance }) =>
+        departed.map(({ memberId: member, groupInstanceId: instance }) =>
           admin.call({ call: 'releaseStaticMember', group, member, instance }),
         ),
       )
     } catch {
-      // As in `#remove`, or the member has its successor already.
+      // The cluster has ended, the group has no coordinator, or a successor has replaced the member already.
     }
   }
 
@@ -147,7 +151,7 @@ export class StaleMembers {
     if (ids.length === 0) return
     for (const id of ids) this.#leaving.add(id)
     try {
-      this.#admin ??= this.#open()
+      this.#admin ??= this.#openAdmin()
       if (this.#feed.model.groups.get(group)?.kind === 'share')
         for (const member of ids) await this.#admin.call({ call: 'removeShareMember', group, member })
       else await this.#admin.call({ call: 'removeMembers', group, members: ids, reason: 'its tab or worker is gone' })
@@ -157,7 +161,7 @@ export class StaleMembers {
     for (const id of ids) this.#leaving.delete(id)
   }
 
-  #open() {
+  #openAdmin() {
     const brokers = [...this.#feed.model.brokers.keys()].map((id) => [`${HOST_PREFIX}${id}`, PORT])
     const client = { clientId: 'tabmq-departed', brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS }
     return new AdminHost(client, REQUEST_TIMEOUT_MS, (/** @type {string} */ host, /** @type {number} */ port) =>

@@ -1,4 +1,5 @@
-// Checks the options of the waits, and matches consumers with the selectors of `except` and `trust`.
+// Checks the options of `drained()` and `waitFor()`, and matches consumers against the selectors that the options
+// `except` and `trust` list.
 import { INT_MAX, TabmqOptionError, abortSignal, by, check, flag, text, whole } from '../base/index.js'
 
 /** @import { ConsumerSelector, DrainedOptions } from '../index.js' */
@@ -17,7 +18,7 @@ import { INT_MAX, TabmqOptionError, abortSignal, by, check, flag, text, whole } 
 
 /**
  * The fields of a consumer that a selector can match.
- * @typedef {object} Subject
+ * @typedef {object} ConsumerIdentity
  * @property {string} [group]
  * @property {string} [queue]
  * @property {string} [vhost]
@@ -46,7 +47,8 @@ const DRAINED = {
   signal: abortSignal,
 }
 const WAIT_FOR = { ...DRAINED, consumers: by(whole(1, INT_MAX), 1) }
-const SELECTOR_KEYS = ['group', 'queue', 'clientId', 'queue,vhost']
+/** Each set of keys that a selector may have, sorted and joined with commas. */
+const SELECTOR_SHAPES = ['group', 'queue', 'clientId', 'queue,vhost']
 
 /** @param {unknown} given */
 export function drainedOptions(given) {
@@ -72,10 +74,10 @@ export const hasTarget = ({ group, queue, topic, exchange }) => Boolean(group ??
 /**
  * True if one of the selectors names this consumer.
  * @param {ConsumerSelector[]} list
- * @param {Subject} subject
+ * @param {ConsumerIdentity} consumer
  */
-export function isSelected(list, subject) {
-  return list.some((selector) => Object.entries(selector).every(([key, value]) => Object(subject)[key] === value))
+export function isSelected(list, consumer) {
+  return list.some((selector) => Object.entries(selector).every(([key, value]) => Object(consumer)[key] === value))
 }
 
 /**
@@ -96,5 +98,5 @@ function checkTogether(options) {
 /** @param {unknown} selector */
 function isSelector(selector) {
   if (typeof selector !== 'object' || selector === null) return false
-  return SELECTOR_KEYS.includes(Object.keys(selector).sort().join()) && Object.values(selector).every(text.check)
+  return SELECTOR_SHAPES.includes(Object.keys(selector).sort().join()) && Object.values(selector).every(text.check)
 }

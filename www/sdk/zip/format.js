@@ -1,4 +1,4 @@
-// The .zip format (PKWARE's APPNOTE.TXT). fflate checks no checksum, and cannot write more than 65,535 files.
+// The .zip format (PKWARE's APPNOTE.TXT). fflate won't do: it checks no checksum, and writes at most 65,535 files.
 //
 //   local header, name, data     for each file; a descriptor with its sizes may follow
 //   central header, name         for each file: the directory
@@ -89,7 +89,7 @@ export function zip(files) {
   return bytes
 }
 
-/** Makes all of a .zip but the data of its files, which are stored uncompressed. */
+/** Makes the headers and the directory of a .zip. The caller writes the files' data, uncompressed, between them. */
 export class ZipLayout {
   /** The bytes so far. */
   size = 0
@@ -107,7 +107,7 @@ export class ZipLayout {
    * @param {Uint8Array} data less than 4 GiB
    */
   header(name, data) {
-    const { bytes, short, long, put } = filling(LOCAL_BYTES + name.length)
+    const { bytes, short, long, put } = byteWriter(LOCAL_BYTES + name.length)
     long(LOCAL)
     short(this.size < ONES_32 ? PLAIN : ZIP_64, UTF_8, STORED)
     long(this.#now, crc32(data), data.length, data.length)
@@ -127,7 +127,10 @@ export class ZipLayout {
       0,
     )
     const isLarge = count >= ONES_16 || start >= ONES_32
-    const { bytes, short, long, huge, put } = filling(size + END_BYTES + (isLarge ? END_64_BYTES + LOCATOR_BYTES : 0))
+    const { bytes, short, long, huge, put } = byteWriter(
+      size + END_BYTES + (isLarge ? END_64_BYTES + LOCATOR_BYTES : 0),
+    )
+
     for (const { header, at } of this.#files) {
       long(CENTRAL)
       short(PLAIN)
@@ -139,6 +142,7 @@ export class ZipLayout {
       short(EXTRA_64, 8)
       huge(at)
     }
+
     if (isLarge) {
       long(END_64, END_64_BYTES - 12, 0)
       short(ZIP_64, ZIP_64)
@@ -147,6 +151,7 @@ export class ZipLayout {
       huge(start + size)
       long(1)
     }
+
     long(END, 0)
     short(Math.min(count, ONES_16), Math.min(count, ONES_16))
     long(size, Math.min(start, ONES_32))
@@ -159,7 +164,7 @@ export class ZipLayout {
  * New bytes, and functions that fill them from the start.
  * @param {number} size
  */
-function filling(size) {
+function byteWriter(size) {
   const bytes = new Uint8Array(size)
   let at = 0
   /**
@@ -186,7 +191,7 @@ function dosTime(time) {
  * Reads the numbers of a .zip.
  * @param {Readable} bytes
  */
-function numbersOf(bytes) {
+function numberReader(bytes) {
   let block = asBytes(bytes) ?? new Uint8Array()
   let start = 0
   const short = (/** @type {number} */ at) => {
@@ -207,7 +212,7 @@ function numbersOf(bytes) {
  * @param {Readable} bytes
  */
 function directoryOf(bytes) {
-  const { short, long, huge } = numbersOf(bytes)
+  const { short, long, huge } = numberReader(bytes)
   const last = bytes.length - END_BYTES
   // A comment may follow the end record.
   for (let end = last; end >= Math.max(0, last - ONES_16); end--) {
@@ -217,7 +222,8 @@ function directoryOf(bytes) {
       long(end64) === END_64
         ? [end64, huge(end64 + 32), huge(end64 + 40), huge(end64 + 48)]
         : [end, short(end + 10), long(end + 12), long(end + 16)]
-    // Not so for the end of a .zip that is the value of a record.
+    // The directory must end where this record begins. Otherwise the record belongs to a .zip inside this one, such as
+    // the value of a Kafka record.
     if (from + size === to) return { from, to, count }
   }
   throw new ZipError(bytes.length, 'not a .zip, or cut short here')
@@ -229,7 +235,7 @@ function directoryOf(bytes) {
  * @returns {Generator<Entry>}
  */
 export function* entriesOf(bytes) {
-  const { short, long, huge } = numbersOf(bytes)
+  const { short, long, huge } = numberReader(bytes)
   const decoder = new TextDecoder()
   const textAt = (/** @type {number} */ at, /** @type {number} */ size) => decoder.decode(bytes.subarray(at, at + size))
   const directory = directoryOf(bytes)
@@ -241,23 +247,26 @@ export function* entriesOf(bytes) {
     const comment = extras + short(header + 30)
     next = comment + short(header + 32)
     if (long(header) !== CENTRAL || !(next <= directory.to)) throw damaged(header)
-    let large = extras
-    while (large < comment && short(large) !== EXTRA_64) large += 4 + short(large + 2)
-    const [size, packed, at] = [24, 20, 42].map((field) =>
-      long(header + field) === ONES_32 && large < comment ? huge((large += 8) - 4) : long(header + field),
+
+    let zip64Extra = extras
+    while (zip64Extra < comment && short(zip64Extra) !== EXTRA_64) zip64Extra += 4 + short(zip64Extra + 2)
+    const [size, compressedSize, at] = [24, 20, 42].map((field) =>
+      long(header + field) === ONES_32 && zip64Extra < comment ? huge((zip64Extra += 8) - 4) : long(header + field),
     )
+
     const name = textAt(header + CENTRAL_BYTES, short(header + 28))
     if (long(at) !== LOCAL || textAt(at + LOCAL_BYTES, short(at + 26)) !== name) throw damaged(header)
     const from = at + LOCAL_BYTES + short(at + 26) + short(at + 28)
     const flags = short(header + 8)
     const method = short(header + 10)
     const crc = long(header + 16)
-    const entry = { name, flags, method, crc, size, at, from, to: from + packed }
+    const entry = { name, flags, method, crc, size, at, from, to: from + compressedSize }
     entries.push(entry)
     yield entry
   }
   // Writers without zip64, such as the first releases of tabmq, let the count overflow.
   if (entries.length % 2 ** 16 !== directory.count % 2 ** 16) throw damaged(directory.to)
+
   let end = 0
   for (const { at, to } of [...entries.sort((a, b) => a.at - b.at), { at: directory.from, to: 0 }]) {
     if (!(at >= end)) throw new ZipError(at, 'files of the .zip overlap')
@@ -312,7 +321,7 @@ export function checkContents(entry, size, crc) {
 }
 
 /**
- * The remainders of a byte that 0, 1, 2 and 3 zero bytes follow.
+ * Four CRC tables, for slicing by 4: the remainder of each byte when 0, 1, 2 or 3 zero bytes follow it.
  * @type {Int32Array | undefined}
  */
 let remainders
@@ -327,6 +336,7 @@ export function crc32(bytes, before = 0) {
     for (let bit = 0; bit < 8 * (1 + (index >> 8)); bit++) rest = (rest >>> 1) ^ (rest & 1 ? 0xedb88320 : 0)
     return rest
   }))
+
   let crc = ~before
   let at = 0
   for (; at + 4 <= bytes.length; at += 4)

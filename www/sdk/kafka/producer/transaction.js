@@ -137,7 +137,7 @@ export class Transaction {
    * @param {() => Promise<T>} call
    */
   async #track(call) {
-    if (!this.#isActive || this.#ending) throw ended()
+    if (!this.#isActive || this.#ending) throw endedError()
     const result = call().catch((error) => {
       this.#failure ??= error
       return explain(error)
@@ -149,7 +149,7 @@ export class Transaction {
   /** @param {() => Promise<void>} end */
   async #end(end) {
     while (this.#ending) await this.#ending.catch(() => {})
-    if (!this.#isActive) throw ended()
+    if (!this.#isActive) throw endedError()
     try {
       await (this.#ending = end().catch(explain))
       this.#isActive = false
@@ -176,7 +176,7 @@ export function explain(error) {
   throw error
 }
 
-const ended = () => new KafkaJSNonRetriableError('This transaction has ended: begin a new one')
+const endedError = () => new KafkaJSNonRetriableError('This transaction has ended: begin a new one')
 
 /**
  * Throws unless a send asks for all acks. With fewer, a commit could not know that the records are stored.

@@ -5,13 +5,13 @@ import { ConfigResourceTypes } from '../../base/index.js'
 import { Admin } from '../admin/index.js'
 import { SHARE_EVENTS as EVENTS } from '../consumer/index.js'
 
-const LIMIT = 'share.delivery.count.limit'
+const LIMIT_CONFIG = 'share.delivery.count.limit'
 /** Kafka's default, for a broker that does not tell its limit. */
 const LIMIT_DEFAULT = 5
-const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
+const DEAD_LETTER_TOPIC_CONFIG = 'errors.deadletterqueue.topic.name'
 /** How long the configs are used before they are read again, and how long reading them may take, in ms. */
 const FRESH_MS = 1000
-const ASK_MS = 5000
+const FETCH_TIMEOUT_MS = 5000
 
 /**
  * A record that the program has not accepted. `error`: what its handler has thrown, or null.
@@ -28,7 +28,7 @@ export class ShareFailures {
   #parts
   /** @type {Promise<Map<string, string | null>> | null} */
   #configs = null
-  #askedAt = 0
+  #fetchedAt = 0
   /** The limit that was read last; at first, the lowest possible one. */
   #limit = 2
   /** @type {Set<Promise<void>>} */
@@ -64,11 +64,11 @@ export class ShareFailures {
     const { events, log, consumer } = this.#parts
     const isLast = (/** @type {{ deliveryCount: number }} */ { deliveryCount }) => deliveryCount >= this.#limit
     const warned = this.#groupConfigs().then((configs) => {
-      this.#limit = Number(configs.get(LIMIT) ?? LIMIT_DEFAULT)
+      this.#limit = Number(configs.get(LIMIT_CONFIG) ?? LIMIT_DEFAULT)
       for (const { topic, partition, message, deliveryCount } of records.filter(isLast)) {
-        const facts = { groupId: consumer.groupId, topic, partition, offset: message.offset, deliveryCount }
-        log.warn('A record has reached its delivery limit: the group drops it unless it is accepted now', facts)
-        events.emit(EVENTS.LAST_DELIVERY, facts)
+        const details = { groupId: consumer.groupId, topic, partition, offset: message.offset, deliveryCount }
+        log.warn('A record has reached its delivery limit: the group drops it unless it is accepted now', details)
+        events.emit(EVENTS.LAST_DELIVERY, details)
       }
     })
     // Other redeliveries don't wait for the configs.
@@ -87,28 +87,28 @@ export class ShareFailures {
   async #report(failure, isRejected) {
     const { events, log, consumer } = this.#parts
     const configs = await this.#groupConfigs()
-    if (!isRejected && failure.tries < Number(configs.get(LIMIT) ?? LIMIT_DEFAULT)) return
+    if (!isRejected && failure.tries < Number(configs.get(LIMIT_CONFIG) ?? LIMIT_DEFAULT)) return
     if (!isRejected) log.warn(`A record is given up after ${failure.tries} deliveries`, failure)
     events.emit(EVENTS.RECORD_FAILED, {
       groupId: consumer.groupId,
       ...failure,
       reason: isRejected ? 'rejected' : 'exhausted',
-      deadLetterTopic: configs.get(DEAD_LETTER_TOPIC) || null,
+      deadLetterTopic: configs.get(DEAD_LETTER_TOPIC_CONFIG) || null,
     })
   }
 
   #groupConfigs() {
-    if (!this.#configs || performance.now() > this.#askedAt + FRESH_MS) {
-      this.#askedAt = performance.now()
-      this.#configs = this.#ask()
+    if (!this.#configs || performance.now() > this.#fetchedAt + FRESH_MS) {
+      this.#fetchedAt = performance.now()
+      this.#configs = this.#fetchConfigs()
     }
     return this.#configs
   }
 
   /** @returns {Promise<Map<string, string | null>>} */
-  async #ask() {
+  async #fetchConfigs() {
     const { shared, consumer, log } = this.#parts
-    const admin = new Admin(shared, { timeout: ASK_MS })
+    const admin = new Admin(shared, { timeout: FETCH_TIMEOUT_MS })
     try {
       const group = { type: ConfigResourceTypes.GROUP, name: consumer.groupId }
       const { resources } = await admin.describeConfigs({ resources: [group] })

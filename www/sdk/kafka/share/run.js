@@ -24,11 +24,11 @@ const POLL_MS = 1000
 /** After this many ms, records that were reserved for a fast handler and still wait are left to other members. */
 const RESERVED_MS = 5000
 /**
- * Fast handlers are timed together, up to this many: in a browser, a look at the clock costs as much as the rest of a
- * record.
+ * Fast handlers are timed together, up to this many: in a browser, reading the clock costs as much as all other work
+ * for a record.
  */
 const STRIDE_MAX = 32
-/** What becomes of a record, with the numbers of the protocol. */
+/** The acknowledgement types, with their numbers in Kafka's protocol. */
 const ACCEPT = 1
 const RELEASE = 2
 const REJECT = 3
@@ -67,22 +67,22 @@ export class ShareRun {
   #waiting = []
   /** @type {any} Why the run has ended by itself. */
   #failure
-  /** @type {Map<symbol, Delivery>} Messages that a loop has got and not acknowledged. */
-  #held = new Map()
+  /** @type {Map<symbol, Delivery>} The messages that a loop has received and not acknowledged. */
+  #unacknowledged = new Map()
   /** The number of handlers that have not ended. */
-  #busy = 0
+  #runningHandlers = 0
   #failures
   #accepts
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #giveBack
+  #releaseTimer
   /** Tells `#consume` that a handler is free. */
   #wake = () => {}
   /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */
   #joining = null
   #unlisten
-  #unhide
+  #unwatchPageHide
   #unwatch
-  /** As for a consumer: see kafka/consumer/run.js. */
+  /** Leaves the group when the page is closed, as a consumer does (kafka/consumer/run.js). */
   #onPageHide = (/** @type {any} */ { persisted }) => {
     if (persisted || !this.#parts.shared.brokersStay()) return
     this.#accepts.flush()
@@ -106,12 +106,12 @@ export class ShareRun {
       (/** @type {string} */ type, /** @type {any} */ payload) => this.#handleEvent(type, payload),
     )
     this.#accepts = new AcceptBatcher(this.#host)
-    this.#unhide = whileOpen(this.#onPageHide)
+    this.#unwatchPageHide = whileOpen(this.#onPageHide)
     this.#unlisten = endWith(shared.closed, {
       end: (reason) => {
         this.#host.end(reason)
         // An abandoned iterator never stops its run.
-        this.#unhide()
+        this.#unwatchPageHide()
         this.#waiting = []
         this.#joining?.reject(new KafkaJSNonRetriableError(reason))
       },
@@ -124,28 +124,30 @@ export class ShareRun {
 
   /**
    * Joins the group. Resolves with the first assignment.
-   * @param {number} patience the time for that, in ms
+   * @param {number} timeoutMs how long to wait for it
    */
-  async start(patience) {
+  async start(timeoutMs) {
     const { groupId } = this.#parts.consumer
     if (this.#parts.fromBeginning) await beginAtEarliest(this.#parts.shared, groupId)
     if (!this.#isStopping) await asking(() => this.#host.subscribe(this.#parts.topics))
     if (!this.#isStopping) await asking(() => this.#host.start())
     if (this.#isStopping) throw this.#failure ?? stoppedEarly()
+
     const joined = new Promise((resolve, reject) => {
       this.#joining = { resolve: () => resolve(undefined), reject }
     })
     if (this.#parts.options.eachMessage) this.#consume()
-    const late = () =>
+
+    const timeoutError = () =>
       startedLate(
         coded('notJoined', "Group '{group}' had no place for this consumer within {seconds} s", {
           group: groupId,
-          seconds: patience / 1000,
+          seconds: timeoutMs / 1000,
         }),
         this.#host.lastError(),
       )
     try {
-      await within(patience, joined, late)
+      await within(timeoutMs, joined, timeoutError)
     } catch (error) {
       this.#fail(error)
       throw error
@@ -159,9 +161,9 @@ export class ShareRun {
   async #consume() {
     const { concurrency } = this.#parts.options
     while (!this.#isStopping) {
-      if (this.#busy === concurrency) await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
+      if (this.#runningHandlers === concurrency) await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
       else if (this.#waiting.length > 0) this.#parts.handlers.marked(() => this.#work())(undefined)
-      else await this.#refill(concurrency - this.#busy)
+      else await this.#refill(concurrency - this.#runningHandlers)
     }
     this.#releaseWaiting()
   }
@@ -171,47 +173,49 @@ export class ShareRun {
    * @param {number} free how many of them have no record
    */
   async #refill(free) {
-    clearTimeout(this.#giveBack)
-    const reserve = this.#reserve(free)
+    clearTimeout(this.#releaseTimer)
+    const reserve = this.#fetchSize(free)
     await this.#poll(reserve, reserve)
     if (this.#isStopping || this.#parts.consumer.maxRecords || this.#waiting.length <= free) return
-    this.#giveBack = setTimeout(() => {
-      // To give back uses up a delivery, which only a new record can spare.
-      for (const record of this.#waiting) if (record.deliveryCount === 1) this.#finish(record, RELEASE)
+    this.#releaseTimer = setTimeout(() => {
+      // Releasing a record raises its delivery count, so only records in their first delivery are released.
+      for (const record of this.#waiting) if (record.deliveryCount === 1) this.#acknowledgeSoon(record, RELEASE)
       this.#waiting = this.#waiting.filter(({ deliveryCount }) => deliveryCount > 1)
     }, RESERVED_MS)
   }
 
-  /** For `for await`. After the loop, the records that it has not acknowledged are released. */
+  /**
+   * Yields the records to a `for await` loop. After the loop, the records that it has not acknowledged are released.
+   */
   async *iterate() {
     const { inBody } = this.#parts.options
     try {
       while (!this.#isStopping) {
-        await this.#poll(1, this.#reserve(1))
+        await this.#poll(1, this.#fetchSize(1))
         for (const record of this.#waiting.splice(0)) {
           const { topic, partition, deliveryCount } = record
-          const begun = performance.now()
+          const startedAt = performance.now()
           let message
           try {
             message = decoded(this.#parts.consumer.decode, record, record.message)
           } catch (error) {
-            this.#failed(record, error)
-            this.#finish(record, REJECT, error)
+            this.#logHandlerError(record, error)
+            this.#acknowledgeSoon(record, REJECT, error)
             continue
           }
           Object.defineProperty(message, RECEIPT, { value: Symbol() })
-          this.#held.set(message[RECEIPT], record)
+          this.#unacknowledged.set(message[RECEIPT], record)
           inBody?.(true)
           yield { topic, partition, message, deliveryCount }
           inBody?.(false)
-          this.#pace.handled(performance.now() - begun)
+          this.#pace.handled(performance.now() - startedAt)
           await breakIfDue()
         }
       }
     } finally {
       inBody?.(false)
-      for (const record of this.#held.values()) this.#finish(record, RELEASE)
-      this.#held.clear()
+      for (const record of this.#unacknowledged.values()) this.#acknowledgeSoon(record, RELEASE)
+      this.#unacknowledged.clear()
     }
     if (this.#failure) throw this.#failure
   }
@@ -224,11 +228,11 @@ export class ShareRun {
   async acknowledge(message, type) {
     if (!Object.hasOwn(TYPES, type))
       throw new TabmqOptionError('type', "must be 'accept', 'release', 'reject' or 'renew'")
-    const record = this.#held.get(message?.[RECEIPT])
+    const record = this.#unacknowledged.get(message?.[RECEIPT])
     if (!record)
       throw new KafkaJSNonRetriableError('This is no message of the running loop, or it is acknowledged already')
-    if (type !== 'renew') this.#held.delete(message[RECEIPT])
-    await this.#store(record, TYPES[type], null)
+    if (type !== 'renew') this.#unacknowledged.delete(message[RECEIPT])
+    await this.#acknowledgeNow(record, TYPES[type], null)
   }
 
   /**
@@ -237,9 +241,9 @@ export class ShareRun {
    * @param {number} outcome
    * @param {unknown} [error]
    */
-  #finish(record, outcome, error = null) {
+  #acknowledgeSoon(record, outcome, error = null) {
     // A failure is reported as NOT_ACKNOWLEDGED.
-    if (mayGiveUp(record, outcome)) this.#store(record, outcome, error).catch(() => {})
+    if (mayGiveUp(record, outcome)) this.#acknowledgeNow(record, outcome, error).catch(() => {})
     else this.#host.finish(record.delivery, outcome)
   }
 
@@ -249,7 +253,7 @@ export class ShareRun {
    * @param {number} outcome
    * @param {unknown} error
    */
-  #store(record, outcome, error) {
+  #acknowledgeNow(record, outcome, error) {
     const { topic, partition, message, deliveryCount: tries, delivery } = record
     const stored = asking(() => this.#host.acknowledge(delivery, outcome))
     if (mayGiveUp(record, outcome))
@@ -261,7 +265,7 @@ export class ShareRun {
    * How many records a fetch is to acquire.
    * @param {number} wanted how many the program could begin now
    */
-  #reserve(wanted) {
+  #fetchSize(wanted) {
     const { consumer, options } = this.#parts
     return consumer.maxRecords ?? Math.max(wanted, this.#pace.records(options.concurrency))
   }
@@ -273,29 +277,29 @@ export class ShareRun {
    */
   async #poll(records, reserve) {
     const { events } = this.#parts
-    const begun = performance.now()
+    const startedAt = performance.now()
     events.emit(EVENTS.FETCH_START, { nodeId: -1 })
     try {
-      const fetches = this.#host.waiting() === 0
-      const found = await asking(() => this.#host.poll(records, reserve, POLL_MS))
-      for (const { topic, partition, deliveryCount, firstDelivery, bytes, numbers } of found)
+      const needsFetch = this.#host.waiting() === 0
+      const batches = await asking(() => this.#host.poll(records, reserve, POLL_MS))
+      for (const { topic, partition, deliveryCount, firstDelivery, bytes, numbers } of batches)
         unpack(bytes, numbers).forEach((message, at) =>
           this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at }),
         )
-      if (fetches) this.#pace.fetched(this.#waiting.length + this.#host.waiting())
+      if (needsFetch) this.#pace.fetched(this.#waiting.length + this.#host.waiting())
       events.emit(EVENTS.FETCH, {
-        numberOfBatches: found.length,
-        duration: Math.round(performance.now() - begun),
+        numberOfBatches: batches.length,
+        duration: Math.round(performance.now() - startedAt),
         nodeId: -1,
       })
-      if (found.some(({ deliveryCount }) => deliveryCount > 1)) await this.#failures.warnOfLast([...this.#waiting])
+      if (batches.some(({ deliveryCount }) => deliveryCount > 1)) await this.#failures.warnOfLast([...this.#waiting])
     } catch (error) {
       this.#fail(error)
     }
   }
 
   #releaseWaiting() {
-    for (const record of this.#waiting.splice(0)) this.#finish(record, RELEASE)
+    for (const record of this.#waiting.splice(0)) this.#acknowledgeSoon(record, RELEASE)
   }
 
   /**
@@ -306,9 +310,9 @@ export class ShareRun {
    */
   #dropLost(topic, partition) {
     const lost = new Set()
-    this.#waiting = this.#waiting.filter((one) => {
-      const isLost = one.topic === topic && one.partition === partition && !this.#host.isLocked(one.delivery)
-      if (isLost) lost.add(one.message.offset)
+    this.#waiting = this.#waiting.filter((record) => {
+      const isLost = record.topic === topic && record.partition === partition && !this.#host.isLocked(record.delivery)
+      if (isLost) lost.add(record.message.offset)
       return !isLost
     })
     return lost
@@ -316,17 +320,18 @@ export class ShareRun {
 
   /** Handles the waiting records one after the other. */
   async #work() {
-    this.#busy++
+    this.#runningHandlers++
     let now = performance.now()
     let untimed = 0
     let stride = 1
-    const time = () => {
-      const begun = now
+    const recordTiming = () => {
+      const startedAt = now
       now = performance.now()
-      this.#pace.handled(now - begun, untimed)
-      stride = now - begun < 1 ? Math.min(2 * stride, STRIDE_MAX) : 1
+      this.#pace.handled(now - startedAt, untimed)
+      stride = now - startedAt < 1 ? Math.min(2 * stride, STRIDE_MAX) : 1
       untimed = 0
     }
+
     const { eachMessage = () => {} } = this.#parts.options
     for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
       const { topic, partition, deliveryCount, delivery } = record
@@ -351,10 +356,11 @@ export class ShareRun {
       } catch (error) {
         outcome ??= error instanceof RejectError ? REJECT : RELEASE
         thrown = error
-        this.#failed(record, error)
+        this.#logHandlerError(record, error)
       }
-      if (++untimed >= stride) time()
-      if (outcome) this.#finish(record, outcome, thrown)
+
+      if (++untimed >= stride) recordTiming()
+      if (outcome) this.#acknowledgeSoon(record, outcome, thrown)
       else this.#accepts.add(delivery, now)
 
       const pause = untimed === 0 && this.#waiting.length > 0 && breakIfDue(now)
@@ -363,9 +369,10 @@ export class ShareRun {
         now = performance.now()
       }
     }
-    if (untimed > 0) time()
+
+    if (untimed > 0) recordTiming()
     this.#accepts.flush()
-    this.#busy--
+    this.#runningHandlers--
     this.#wake()
   }
 
@@ -373,11 +380,11 @@ export class ShareRun {
    * @param {Omit<Delivery, 'delivery'>} record
    * @param {any} error
    */
-  #failed({ topic, partition, deliveryCount, message: { offset } }, error) {
-    const facts = { topic, partition, offset, deliveryCount, stack: error?.stack, error }
-    const words = messageOf(error)
-    if (error instanceof RejectError) this.#parts.log.warn(`A record was rejected: ${words}`, facts)
-    else this.#parts.log.error(`eachMessage failed: ${words}`, facts)
+  #logHandlerError({ topic, partition, deliveryCount, message: { offset } }, error) {
+    const details = { topic, partition, offset, deliveryCount, stack: error?.stack, error }
+    const text = messageOf(error)
+    if (error instanceof RejectError) this.#parts.log.warn(`A record was rejected: ${text}`, details)
+    else this.#parts.log.error(`eachMessage failed: ${text}`, details)
   }
 
   /**
@@ -407,7 +414,7 @@ export class ShareRun {
       case 'notAcknowledged': {
         const error = typed(payload.error)
         const { topic, partition } = payload.error
-        // The program has not seen the records that wait, so it hears nothing of them.
+        // The program has not seen the records that wait, so they are left out of the report.
         const unseen = this.#dropLost(topic, partition)
         const offsets = payload.offsets.filter((/** @type {string} */ offset) => !unseen.has(offset))
         if (offsets.length === 0) break
@@ -439,8 +446,8 @@ export class ShareRun {
   /** Waits for the handlers, for at most `requestTimeout`, acknowledges their records, and leaves the group. */
   async stop() {
     this.#isStopping = true
-    this.#unhide()
-    clearTimeout(this.#giveBack)
+    this.#unwatchPageHide()
+    clearTimeout(this.#releaseTimer)
     this.#releaseWaiting()
     this.#joining?.reject(stoppedEarly())
     await asking(() => this.#host.close()).catch((error) =>
@@ -454,7 +461,8 @@ export class ShareRun {
 }
 
 /**
- * A group delivers each record at least twice.
+ * True if this outcome may be the record's last. A first release never is, because a group delivers each record at
+ * least twice.
  * @param {Delivery} record
  * @param {number} outcome
  */

@@ -29,8 +29,8 @@ const OPTIONS = {
 }
 
 /**
- * A stop releases unfinished records after `requestTimeout`. A handler that awaits it gets this long before that, in
- * ms.
+ * A stop releases unfinished records after `requestTimeout`. A handler that itself awaits the stop is let go this many
+ * ms earlier, so that it can still finish its record.
  */
 const FINISH_MS = 1000
 
@@ -42,7 +42,7 @@ const RUN = {
 }
 
 /**
- * @typedef {import('../../index.js').ShareConsumer} Api what each call takes and gives is declared there
+ * @typedef {import('../../index.js').ShareConsumer} Api declares the parameters and results of the methods
  * @typedef {import('../../base/options.js').OptionsOf<typeof RUN> & { inBody?: (hasRecord: boolean) => void }}
  *   ShareRunOptions of `run`, checked. A loop has `inBody` instead of eachMessage
  * @typedef {import('../../base/options.js').OptionsOf<typeof OPTIONS>} ShareOptions checked
@@ -76,6 +76,7 @@ export class ShareConsumer {
     this.#signal = options.signal
     this.#log = shared.log.namespace('ShareConsumer')
     this.#events = new ClientEvents(EVENTS, this.#log)
+
     const { requestTimeoutMs } = shared.client
     const patienceMs = requestTimeoutMs - Math.min(FINISH_MS, requestTimeoutMs / 4)
     // A loop can still acknowledge its record, so a stop waits for it.
@@ -85,6 +86,7 @@ export class ShareConsumer {
       abandonLoop() {},
       patienceMs,
     })
+
     const common = { log: this.#log, events: this.#events }
     this.#runs = new RunLifecycle({
       ...common,
@@ -124,10 +126,10 @@ export class ShareConsumer {
     const { topic, topics, fromBeginning } = check(given, SUBSCRIPTION)
     if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
     this.#warnOfIgnored('subscribe', given, { topic: topics !== undefined && 'topics replaces it' })
-    const asked = topics ?? (topic === undefined ? [] : [topic])
-    if (!Array.isArray(asked) || asked.length === 0)
+    const requested = topics ?? (topic === undefined ? [] : [topic])
+    if (!Array.isArray(requested) || requested.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names')
-    for (const name of asked.map((one) => topicOf(one))) this.#topics.add(name)
+    for (const name of requested.map((one) => topicOf(one))) this.#topics.add(name)
     this.#fromBeginning ||= fromBeginning
   }
 
