@@ -1,5 +1,5 @@
-//! Reasons and errors as data, so that a program can tell them apart and a page can say them in any
-//! language.
+//! Reasons and errors as data, so that a program can tell them apart and a page can show them in
+//! any language.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -46,6 +46,7 @@ impl Coded {
             .map(|(name, value)| (*name, value.to_string()))
             .collect();
         let mut text = String::new();
+        // Every second part stood between braces, and is a name.
         for (index, part) in template.split(['{', '}']).enumerate() {
             let value = values
                 .iter()
@@ -70,7 +71,7 @@ impl Coded {
         }
     }
 
-    /// Adds the cause, behind a colon.
+    /// Adds the cause, whose text follows after a colon.
     pub fn because(self, cause: Coded) -> Self {
         Self {
             text: format!("{self}: {cause}"),
@@ -98,7 +99,8 @@ impl fmt::Display for Coded {
     }
 }
 
-/// As a struct, because a map would become a `Map` in JavaScript, which has no JSON.
+/// Serializes the values as a struct. A map would become a JavaScript `Map`, which `JSON.stringify`
+/// can't write.
 fn as_object<S: Serializer>(
     values: &[(&'static str, String)],
     serializer: S,

@@ -4,7 +4,8 @@
 //! They keep the wasm small: each type of `BTreeMap` adds several kB to it, each of these a
 //! fraction of that. Look-ups are as fast. A collection is one vector until it has more than
 //! `RUN_MAX` entries; then it is a series of such runs, so that an insertion or removal moves the
-//! entries of one run only. Use `BTreeMap` for large values: the producer's calls.
+//! entries of one run only. Use `BTreeMap` for large values, such as the producer's calls, because
+//! they are costly to move.
 
 mod entries;
 #[cfg(test)]
@@ -24,9 +25,9 @@ pub use entries::Entries;
 const RUN_MAX: usize = if cfg!(test) { 4 } else { 256 };
 /// A search first tries the entry where the last one ended, and those after it in steps that double
 /// up to this size.
-const NEAR: usize = if cfg!(test) { 2 } else { 16 };
-/// It does not in a map with fewer entries than this.
-const NEAR_FROM: usize = if cfg!(test) { 3 } else { 5 };
+const NEAR_STEP_MAX: usize = if cfg!(test) { 2 } else { 16 };
+/// A map with fewer entries than this is searched without that hint.
+const HINT_LEN_MIN: usize = if cfg!(test) { 3 } else { 5 };
 /// A list of up to this many items is sorted by insertion.
 const SHORT_MAX: usize = 32;
 
@@ -50,8 +51,8 @@ impl Clone for Hint {
     }
 }
 
-/// The place of a key: its run, and its index there, or as an error the index at which to insert
-/// it.
+/// The position of a key: its run, and `Ok` with its index there, or `Err` with the index at which
+/// to insert it.
 type SearchResult = (usize, Result<usize, usize>);
 
 /// The entry of a key in a map, which may be vacant.
@@ -101,9 +102,10 @@ thread_local! {
     pub static SEARCHES: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
 }
 
-/// The search of all maps, which the wasm has only once, and with its parts inlined, because calls
-/// would take most of its time. `runs`: the number of runs before the last one. `probe` gives the
-/// length of a run, and compares its entry at an index, or else its last one, with the wanted key.
+/// The search that all maps share. It is not generic, so the wasm has it only once, and its parts
+/// are inlined, because calls would take most of its time. `runs` is the number of runs before the
+/// last one. `probe(run, index)` returns the run's length, and how its entry at `index` (or its
+/// last entry, if it is shorter) compares with the wanted key.
 #[inline]
 fn locate(
     hint: &Hint,
@@ -116,23 +118,25 @@ fn locate(
     if len == 0 {
         return (0, Err(0));
     }
-    let found = if len < NEAR_FROM {
+    let found = if len < HINT_LEN_MIN {
         None
     } else {
-        near(hint.0.load(Relaxed), runs, probe)
+        search_near_hint(hint.0.load(Relaxed), runs, probe)
     };
     let found = match found {
         Some(found) => found,
-        None => anywhere(runs, probe),
+        None => search_all_runs(runs, probe),
     };
+
     let (run, Ok(at) | Err(at)) = found;
     hint.0.store(run * RUN_MAX + at, Relaxed);
     found
 }
 
-/// `None` unless the key is at `hint` or soon after it, within that run.
+/// A galloping search. Returns `None` unless the key is at `hint` or soon after it, within that
+/// run.
 #[inline(always)]
-fn near(
+fn search_near_hint(
     hint: usize,
     runs: usize,
     probe: &dyn Fn(usize, usize) -> (usize, Ordering),
@@ -147,15 +151,16 @@ fn near(
         (length, Ordering::Less) if length > 0 => length,
         _ => return None,
     };
+
     let mut from = at + 1;
     let mut step = 1;
-    while from < length && step <= NEAR {
+    while from < length && step <= NEAR_STEP_MAX {
         let last = (from + step).min(length) - 1;
         match probe(run, last).1 {
             Ordering::Less => (from, step) = (last + 1, 2 * step),
             Ordering::Equal => return Some((run, Ok(last))),
             Ordering::Greater => {
-                let found = search(last - from, |step| probe(run, from + step).1);
+                let found = binary_search(last - from, |step| probe(run, from + step).1);
                 return Some((
                     run,
                     found.map(|step| from + step).map_err(|step| from + step),
@@ -167,19 +172,19 @@ fn near(
 }
 
 #[inline(always)]
-fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> SearchResult {
-    let (Ok(run) | Err(run)) = search(runs, |run| probe(run, usize::MAX).1);
-    // It begins with the last entry, since most new keys belong at the end.
+fn search_all_runs(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> SearchResult {
+    let (Ok(run) | Err(run)) = binary_search(runs, |run| probe(run, usize::MAX).1);
+    // Try the run's last entry first, since most new keys belong at the end.
     let at = match probe(run, usize::MAX) {
         (length, Ordering::Less) => Err(length),
         (length, Ordering::Equal) => Ok(length - 1),
-        (length, Ordering::Greater) => search(length - 1, |at| probe(run, at).1),
+        (length, Ordering::Greater) => binary_search(length - 1, |at| probe(run, at).1),
     };
     (run, at)
 }
 
 #[inline(always)]
-fn search(length: usize, compare: impl Fn(usize) -> Ordering) -> Result<usize, usize> {
+fn binary_search(length: usize, compare: impl Fn(usize) -> Ordering) -> Result<usize, usize> {
     let mut from = 0;
     let mut to = length;
     while from < to {
@@ -202,6 +207,7 @@ pub fn sort_short<T>(items: &mut [T], before: impl Fn(&T, &T) -> bool) {
             .enumerate()
             .for_each(|(at, other)| items.swap(at, other));
     }
+
     for end in 1..items.len() {
         let mut at = end;
         while at > 0 && before(&items[at], &items[at - 1]) {
@@ -211,8 +217,8 @@ pub fn sort_short<T>(items: &mut [T], before: impl Fn(&T, &T) -> bool) {
     }
 }
 
-/// A merge sort that the wasm has only once. Returns for each index in turn the one to swap it
-/// with.
+/// A merge sort that the wasm has only once. Returns the swaps that sort the items: for each index
+/// in turn, the index to swap it with.
 fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<usize> {
     let mut order: Vec<usize> = (0..length).collect();
     let mut width = 1;
@@ -236,6 +242,7 @@ fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<us
         order = merged;
         width *= 2;
     }
+
     // Earlier swaps have moved some items: `places` has the index of each item, `items` the item at
     // each index.
     let (mut places, mut items): (Vec<usize>, Vec<usize>) =

@@ -1,9 +1,9 @@
 //! Points in time and timers. Time is always an argument: no code below `web/` reads a clock.
 //!
-//! There are two clocks. The `now` that a host passes is of the monotonic clock, which may stand
-//! still while the computer sleeps. Sessions, elections and timeouts follow it. A *date* is of the
-//! wall clock, which may jump in both directions. Whatever is stored, shown, or compared with
-//! another's time is a date. Logs and schedules know only dates.
+//! There are two clocks. The `now` that a host passes comes from the monotonic clock, which may
+//! stand still while the computer sleeps. Sessions, elections and timeouts follow it. A *date*
+//! comes from the wall clock, which may jump in both directions. Whatever is stored, shown, or
+//! compared with another's time is a date. Logs and schedules know only dates.
 
 use std::ops::{Add, Sub};
 
@@ -56,8 +56,9 @@ impl Skew {
         Skew(date.as_timestamp().saturating_sub(now.as_timestamp()))
     }
 
-    /// The skew after a reading of the wall clock between two of the monotonic clock. The thread
-    /// may have waited between them.
+    /// The new skew, given a wall clock reading `date` taken between the monotonic readings
+    /// `before` and `after`. Two readings are needed because the thread may have been paused in
+    /// between.
     pub fn after_reading(self, before: Instant, date: Instant, after: Instant) -> Skew {
         let expected = self.date(before) - Self::TOLERANCE..=self.date(after) + Self::TOLERANCE;
         if expected.contains(&date) {
@@ -135,7 +136,7 @@ impl<K: Ord + Clone> Timers<K> {
         self.by_time.retain(|(_, key)| !cancelled(key));
     }
 
-    /// Moves all deadlines back by this time.
+    /// Delays all deadlines by this time.
     pub fn postpone(&mut self, by: Duration) {
         for at in self.by_key.values_mut() {
             *at = *at + by;

@@ -11,13 +11,13 @@ use bytes::{Buf, BufMut, Bytes, TryGetError};
 
 use crate::{Properties, Table, Value};
 
-/// The most tables and arrays within each other.
+/// How deeply tables and arrays may be nested.
 pub const DEPTH_MAX: usize = 100;
 
 /// Why bytes can't be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DecodeError {
-    /// They end within a value.
+    /// The bytes end within a value.
     Cut,
     /// A value has this letter, which names no type.
     UnknownType(u8),
@@ -41,7 +41,7 @@ impl std::fmt::Display for DecodeError {
     }
 }
 
-/// Reads `length` bytes. Like all that is read, they share the buffer of `from`.
+/// Reads `length` bytes. As with every `read_` function, the result shares the buffer of `from`.
 pub fn read_bytes(from: &mut Bytes, length: usize) -> Result<Bytes, DecodeError> {
     if length > from.len() {
         Err(DecodeError::Cut)
@@ -69,18 +69,21 @@ pub fn read_table(from: &mut Bytes) -> Result<Table, DecodeError> {
 
 /// Reads a table that has no length before it.
 pub fn read_fields(fields: Bytes) -> Result<Table, DecodeError> {
-    fields_at(fields, 1)
+    read_fields_at_depth(fields, 1)
 }
 
-fn fields_at(mut from: Bytes, depth: usize) -> Result<Table, DecodeError> {
+fn read_fields_at_depth(mut from: Bytes, depth: usize) -> Result<Table, DecodeError> {
     let mut fields = Vec::new();
     while !from.is_empty() {
-        fields.push((read_short(&mut from)?, value_at(&mut from, depth)?));
+        fields.push((
+            read_short(&mut from)?,
+            read_value_at_depth(&mut from, depth)?,
+        ));
     }
     Ok(Table(fields))
 }
 
-fn value_at(from: &mut Bytes, depth: usize) -> Result<Value, DecodeError> {
+fn read_value_at_depth(from: &mut Bytes, depth: usize) -> Result<Value, DecodeError> {
     Ok(match from.try_get_u8()? {
         b'V' => Value::Void,
         b't' => Value::Bool(from.try_get_u8()? != 0),
@@ -98,12 +101,12 @@ fn value_at(from: &mut Bytes, depth: usize) -> Result<Value, DecodeError> {
         b'x' => Value::Binary(read_long(from)?),
         b'T' => Value::Timestamp(from.try_get_u64()?),
         b'A' | b'F' if depth >= DEPTH_MAX => return Err(DecodeError::TooDeep),
-        b'F' => Value::Table(fields_at(read_long(from)?, depth + 1)?),
+        b'F' => Value::Table(read_fields_at_depth(read_long(from)?, depth + 1)?),
         b'A' => {
             let mut items = read_long(from)?;
             let mut values = Vec::new();
             while !items.is_empty() {
-                values.push(value_at(&mut items, depth + 1)?);
+                values.push(read_value_at_depth(&mut items, depth + 1)?);
             }
             Value::Array(values)
         }
@@ -217,6 +220,7 @@ pub fn write_properties(to: &mut Vec<u8>, properties: &Properties) {
     let mut flag = |is_set: Option<()>| flags = flags << 1 | u16::from(is_set.is_some());
     let short =
         |to: &mut Vec<u8>, text: &Option<Bytes>| text.as_ref().map(|text| write_short(to, text));
+
     flag(short(to, &properties.content_type));
     flag(short(to, &properties.content_encoding));
     flag(
@@ -236,5 +240,7 @@ pub fn write_properties(to: &mut Vec<u8>, properties: &Properties) {
     flag(short(to, &properties.user_id));
     flag(short(to, &properties.app_id));
     flag(short(to, &properties.cluster_id));
+
+    // The 14 flags begin at bit 15.
     to[start..start + 2].copy_from_slice(&(flags << 2).to_be_bytes());
 }

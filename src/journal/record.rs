@@ -1,9 +1,8 @@
-//! The records of the journal: a stored format, version 1. A position, an entry that JMS concerns,
-//! a binding of a consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and
+//! The records of the journal: a stored format, version 1. A position, an entry of a JMS message, a
+//! binding of a consistent-hash exchange and a policy with the rules of 0.3.0 have version 2, and
 //! `format` has version 3. An entry has version 3 if a client of AMQP 1.0 has failed its delivery
-//! or modified its annotations.
-//! A queue has version 2, with the same fields, if it is a stream whose topic could have its name
-//! but is `amq.stream.…`.
+//! or modified its annotations. A queue has version 2, with the same fields, if it is a stream
+//! whose topic could have its name but is `amq.stream.…`.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or
 //! version. Numbers are big-endian; `short`, `long`, `table` and `properties` are as in `codec`. A
@@ -106,15 +105,18 @@ impl From<bytes::TryGetError> for LoadError {
     }
 }
 
-/// Positions change too often for a copy. Without one, a queue takes its topic's records in again.
+/// True for a definition of which the journal keeps a backup copy. Positions change too often for
+/// that; a queue that loses one only consumes its topic's records again.
 pub fn needs_copy(key: &[u8]) -> bool {
     matches!(key.first().copied(), Some(VHOST..=BINDING | PARAMETER))
 }
 
+/// The key of a definition's backup copy.
 pub fn copy_key(key: &[u8]) -> Bytes {
     [&COPY_PREFIX, key].concat().into()
 }
 
+/// The value of a definition's backup copy.
 pub fn copy(value: &[u8]) -> Bytes {
     [&position(0, 0), value].concat().into()
 }
@@ -126,10 +128,12 @@ pub fn original_key(key: &[u8]) -> Option<Bytes> {
         .map(Bytes::copy_from_slice)
 }
 
+/// The definition's value within the value of its backup copy.
 pub fn original(copy: &[u8]) -> Bytes {
     Bytes::copy_from_slice(copy.get(POSITION_BYTES..).unwrap_or_default())
 }
 
+/// Reads an id. One that a JavaScript number can't hold exactly is an error.
 pub fn read_id(from: &mut impl Buf) -> Result<u64, LoadError> {
     Some(from.try_get_u64()?)
         .filter(|id| *id < 1 << 53)
@@ -234,8 +238,8 @@ fn write_list(to: &mut Vec<u8>, texts: &[String]) {
         .for_each(|text| write_long(to, text.as_bytes()));
 }
 
-/// What a queue and an exchange begin with, after the kind and the version: vhost, name, queue id
-/// and the two flags.
+/// Reads the fields with which both a queue and an exchange begin, after the kind and the version:
+/// vhost, name, queue id and the two flags.
 pub fn read_head(
     key: &mut Bytes,
     value: &mut Bytes,
@@ -250,7 +254,7 @@ pub fn read_head(
     ))
 }
 
-/// The offset and the topic's id, after the version. The id is 0 in version 1.
+/// Reads a position's offset and topic id, after the version. The id is 0 in version 1.
 pub fn read_position(value: &mut impl Buf) -> Result<(i64, u128), LoadError> {
     Ok((
         value.try_get_i64()?,
@@ -262,7 +266,8 @@ pub fn read_position(value: &mut impl Buf) -> Result<(i64, u128), LoadError> {
     ))
 }
 
-/// The key's names, the author and the queue, and the value, after the kind and the version.
+/// Reads a parameter, after the kind and the version. Returns `[vhost, component, name]`, `[author,
+/// queue]` and the value.
 pub fn read_parameter(
     key: &mut Bytes,
     from: &mut Bytes,

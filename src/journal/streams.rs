@@ -20,7 +20,7 @@ pub fn topic_of(vhost: &str, name: &Name, is_separate: bool) -> Name {
     if !is_separate && vhost == "/" && is_plain_topic(name) {
         return name.clone();
     }
-    let legal = |text: &str| -> String {
+    let sanitize = |text: &str| -> String {
         text.chars()
             .take(100)
             .map(|letter| {
@@ -36,6 +36,11 @@ pub fn topic_of(vhost: &str, name: &Name, is_separate: bool) -> Name {
     let hash = hash
         .iter()
         .take(8)
-        .fold(0u64, |all, byte| all << 8 | u64::from(*byte));
-    format!("amq.stream.{}.{}.{hash:016x}", legal(vhost), legal(name)).into()
+        .fold(0u64, |number, byte| number << 8 | u64::from(*byte));
+    format!(
+        "amq.stream.{}.{}.{hash:016x}",
+        sanitize(vhost),
+        sanitize(name)
+    )
+    .into()
 }

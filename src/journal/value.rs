@@ -103,7 +103,7 @@ impl Value {
     }
 }
 
-/// A string or a number itself; of anything else, its type.
+/// Shows a string, a number or a boolean as it is, and any other value as the name of its type.
 impl std::fmt::Display for Value {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match (self, self.as_integer(), self.as_float()) {
@@ -147,7 +147,7 @@ impl Table {
         value
     }
 
-    /// This table in the order of its names, in which two tables can be compared.
+    /// This table, sorted by name, so that two tables can be compared.
     #[must_use]
     pub fn sorted(mut self) -> Self {
         sort_short(&mut self.0, |(one, _), (other, _)| one < other);

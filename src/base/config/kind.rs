@@ -201,12 +201,12 @@ fn bounded<N: PartialOrd + std::fmt::Display>(
     number: N,
     min: N,
     max: N,
-    widest: N,
+    type_max: N,
 ) -> Result<String, Coded> {
     if number < min {
         return Err(too_low(&min));
     }
-    match number > max && max < widest {
+    match number > max && max < type_max {
         true => Err(too_high(&max)),
         false => Ok(number.to_string()),
     }
@@ -266,11 +266,11 @@ fn is_duration(text: &str) -> bool {
     if time == Some("") || (days.is_empty() && time.is_none()) {
         return false;
     }
-    in_units(days, "D") && time.is_none_or(|time| in_units(time, "HMS"))
+    has_only_units(days, "D") && time.is_none_or(|time| has_only_units(time, "HMS"))
 }
 
 /// True if `text` is numbers, each followed by one of `units`, in the order of `units`.
-fn in_units(mut text: &str, mut units: &str) -> bool {
+fn has_only_units(mut text: &str, mut units: &str) -> bool {
     while !text.is_empty() {
         let digits = text
             .find(|c: char| !c.is_ascii_digit() && c != '.')
@@ -282,8 +282,8 @@ fn in_units(mut text: &str, mut units: &str) -> bool {
         let Some(at) = units.find(unit) else {
             return false;
         };
-        let fraction = unit == 'S' && decimal(number).is_some();
-        if !fraction && number.parse::<u64>().is_err() {
+        let is_valid_fraction = unit == 'S' && decimal(number).is_some();
+        if !is_valid_fraction && number.parse::<u64>().is_err() {
             return false;
         }
         text = rest.get(1..).unwrap_or_default();

@@ -137,8 +137,8 @@ fn invalid(name: &str, value: &str, want: Coded) -> Coded {
     .because(want)
 }
 
-/// Each refusal that a broker may give for this one config, in any scope. Kafka's wire carries only
-/// the sentence, so a client finds the code by making the same checks.
+/// Each refusal that a broker may give for this one config, in any scope. Kafka's protocol carries
+/// only the message, so a client finds the code by making the same checks.
 pub fn refusals_of(name: &str, value: &str) -> Vec<Coded> {
     let mut refusals = vec![
         ConfigError::ReadOnly {

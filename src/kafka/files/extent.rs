@@ -49,8 +49,9 @@ impl MissingSegment {
 
 impl Extent {
     /// `logs` are the checked files in order, each with the offset in its name. Without a
-    /// `checkpoint` they count as a choice of segments, so none is missing. `is_dense` is true if
-    /// the topic's configs say that it is not compacted.
+    /// `checkpoint` (the leader epoch file) they count as a deliberate selection of segments, so
+    /// none is reported as missing. `is_dense` is true if the topic's configs say that it is not
+    /// compacted.
     pub fn of(
         logs: &[(Offset, impl LogFile)],
         checkpoint: Option<&[u8]>,
@@ -61,13 +62,17 @@ impl Extent {
         let mut first_end = None;
         let mut bytes = 0;
         let mut newest = -1;
-        let mut latest = None;
+        let mut previous_batch = None;
         let mut gap = None;
         let mut is_compacted = false;
+
         for (index, (base, log)) in logs.iter().enumerate() {
             // Compaction, too, may leave a gap between segments. But it leaves no record without a
             // key before the gap.
-            if gap.is_none() && *base > end && (is_dense || latest.clone().is_some_and(lacks_key)) {
+            if gap.is_none()
+                && *base > end
+                && (is_dense || previous_batch.clone().is_some_and(lacks_key))
+            {
                 gap = Some(MissingSegment {
                     before: Some(index),
                     from: end,
@@ -82,10 +87,13 @@ impl Extent {
                 first_end.get_or_insert(end);
                 bytes += range.len() as u64;
                 newest = newest.max(header.max_timestamp);
-                latest = Some((log, range));
+                previous_batch = Some((log, range));
             }
         }
+
         if let Some(checkpoint) = checkpoint {
+            // An epoch that starts outside the files shows that the first or last segment is
+            // missing.
             let epochs = checkpoint::parse(checkpoint).unwrap_or_default();
             let missing = |from, to| MissingSegment {
                 before: None,
@@ -94,12 +102,12 @@ impl Extent {
             };
             let first = epochs
                 .first()
-                .filter(|it| it.start < start)
-                .map(|it| missing(it.start, start));
+                .filter(|epoch| epoch.start < start)
+                .map(|epoch| missing(epoch.start, start));
             let last = epochs
                 .last()
-                .filter(|it| it.start > end)
-                .map(|it| missing(end, it.start));
+                .filter(|epoch| epoch.start > end)
+                .map(|epoch| missing(end, epoch.start));
             if let Some(missing) = first.or(gap.filter(|_| !is_compacted)).or(last) {
                 return Err(missing);
             }

@@ -34,8 +34,8 @@ impl LogFile for Bytes {
     }
 }
 
-/// The batches from the position `at` on. Ends where no whole batch follows, as at the zeros of a
-/// preallocated file.
+/// Yields the batch headers from the position `at` on. It ends where no whole batch follows, as at
+/// the zeros of a preallocated file.
 pub(super) fn headers(
     log: &impl LogFile,
     mut at: usize,
@@ -44,16 +44,16 @@ pub(super) fn headers(
     let mut piece = Bytes::new();
     let mut piece_at = at;
     std::iter::from_fn(move || {
-        let left = size
+        let remaining = size
             .checked_sub(at)
-            .filter(|left| *left >= BATCH_HEADER_BYTES)?;
+            .filter(|remaining| *remaining >= BATCH_HEADER_BYTES)?;
         if at - piece_at + BATCH_HEADER_BYTES > piece.len() {
-            piece = log.read(at..at + left.min(READ_BYTES));
+            piece = log.read(at..at + remaining.min(READ_BYTES));
             piece_at = at;
         }
         let header = BatchHeader::parse(&piece[at - piece_at..])
             .ok()
-            .filter(|it| it.size_in_bytes() <= left)?;
+            .filter(|header| header.size_in_bytes() <= remaining)?;
         let range = at..at + header.size_in_bytes();
         at = range.end;
         Some((header, range))
@@ -115,7 +115,7 @@ pub fn import_steps(log: &impl LogFile, at: usize) -> impl Iterator<Item = Impor
                     commits: None,
                 });
             }
-            // Compaction may have removed the record of a marker.
+            // A control batch is skipped if compaction has removed its marker record.
             if let Some(marker) = TxnMarker::read(&header, &log.read(range.clone())) {
                 return Some(ImportStep {
                     range,

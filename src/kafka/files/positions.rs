@@ -29,7 +29,7 @@ impl QueuePosition {
         records.filter_map(|record| Self::read(&record.key?, record.value.as_deref()))
     }
 
-    /// `None` for the key of anything else.
+    /// Reads a journal record. Returns `None` if its key is not that of a position.
     pub fn read(key: &[u8], value: Option<&[u8]>) -> Option<Self> {
         let mut key = key.strip_prefix(&[record::POSITION])?;
         let queue = record::read_id(&mut key).ok()?;
@@ -43,6 +43,7 @@ impl QueuePosition {
         })
     }
 
+    /// Like `read`, but `None` for a value that can't be read.
     pub(crate) fn stored(key: &[u8], value: &[u8]) -> Option<Self> {
         Self::read(key, Some(value)).filter(|position| position.next.is_some())
     }

@@ -1,5 +1,5 @@
-//! Reads the files of a topic, one at a time and in any order. It checks everything, and refuses a
-//! set with a fault as a whole, naming the file and the byte.
+//! Reads the files of a topic, one at a time and in any order. It checks everything. One fault
+//! makes it refuse the whole set, with an error that names the file and the byte.
 
 use bytes::Bytes;
 
@@ -22,7 +22,7 @@ use super::producible::{is_producible, rewrite};
 pub struct TopicFacts {
     /// The topic in their paths.
     pub topic: TopicName,
-    /// By number, from 0 without gaps.
+    /// The partitions in the order of their numbers, which run from 0 without gaps.
     pub partitions: Vec<PartitionFacts>,
     /// The largest batch, in bytes.
     pub batch_bytes_max: usize,
@@ -64,8 +64,8 @@ struct Files {
     epochs: Option<(String, Vec<EpochStart>)>,
 }
 
-/// A batch. If the indexes are ignored, it may be consecutive batches of one epoch, outside
-/// transactions.
+/// The position and offsets of a batch in its file. If the indexes are ignored, it may stand for
+/// consecutive batches of one epoch, outside transactions.
 #[derive(Debug, Clone, Copy)]
 struct BatchPosition {
     at: usize,
@@ -77,7 +77,7 @@ struct BatchPosition {
     txn: Option<TxnPart>,
 }
 
-/// What a batch is in its producer's transaction.
+/// A batch's role in its producer's transaction.
 #[derive(Debug, Clone, Copy)]
 struct TxnPart {
     producer: ProducerId,
@@ -104,50 +104,56 @@ impl TopicReader {
     /// Reads a .log file in parts, so that a host can do other work in between. `from`: the part's
     /// position in the file. The parts come in order, and all but the last end with a whole batch.
     pub fn read_part(&mut self, path: &str, from: usize, bytes: &Bytes) -> Result<(), FileError> {
-        let wrong = |(at, fault): (usize, Fault)| FileError::new(path, from + at, fault);
-        let name = FilePath::parse(path).map_err(|fault| wrong((0, fault)))?;
+        let error_at = |(at, fault): (usize, Fault)| FileError::new(path, from + at, fault);
+        let name = FilePath::parse(path).map_err(|fault| error_at((0, fault)))?;
+
         let topic = self.topic.get_or_insert_with(|| name.topic.clone());
         if *topic != name.topic {
-            return Err(wrong((0, Fault::OtherTopic(topic.clone()))));
+            return Err(error_at((0, Fault::OtherTopic(topic.clone()))));
         }
+
         let files = self.partitions.entry(name.partition).or_default();
         if files.first_path.is_empty() {
             files.first_path = path.to_owned();
         }
-        let given = path.to_owned();
-        let twice = match name.kind {
+
+        let owned_path = path.to_owned();
+        let is_duplicate = match name.kind {
             FileKind::Log(base) => {
-                let twice = from == 0 && files.logs.contains_key(&base);
-                if !twice {
-                    let (_, places) = files.logs.entry(base).or_insert((given, Vec::new()));
+                let is_duplicate = from == 0 && files.logs.contains_key(&base);
+                if !is_duplicate {
+                    let (_, positions) = files.logs.entry(base).or_insert((owned_path, Vec::new()));
                     let log = bytes.slice(..log_end(bytes));
-                    let largest =
-                        read_log(base, from, &log, places, self.ignores_indexes).map_err(wrong)?;
+                    let largest = read_log(base, from, &log, positions, self.ignores_indexes)
+                        .map_err(error_at)?;
                     self.batch_bytes_max = self.batch_bytes_max.max(largest);
                 }
-                twice
+                is_duplicate
             }
             FileKind::OffsetIndex(_) | FileKind::TimeIndex(_) if self.ignores_indexes => false,
             FileKind::OffsetIndex(base) => {
-                let entries = parse_offsets(base, bytes).map_err(wrong)?;
+                let entries = parse_offsets(base, bytes).map_err(error_at)?;
                 files
                     .offset_indexes
-                    .insert(base, (given, entries))
+                    .insert(base, (owned_path, entries))
                     .is_some()
             }
             FileKind::TimeIndex(base) => {
-                let entries = parse_times(base, bytes).map_err(wrong)?;
-                files.time_indexes.insert(base, (given, entries)).is_some()
+                let entries = parse_times(base, bytes).map_err(error_at)?;
+                files
+                    .time_indexes
+                    .insert(base, (owned_path, entries))
+                    .is_some()
             }
             FileKind::LeaderEpochs => {
-                let epochs = checkpoint::parse(bytes).map_err(wrong)?;
-                files.epochs.replace((given, epochs)).is_some()
+                let epochs = checkpoint::parse(bytes).map_err(error_at)?;
+                files.epochs.replace((owned_path, epochs)).is_some()
             }
             // An import finds aborted transactions by their markers.
             FileKind::TxnIndex(_) | FileKind::Ignored => false,
         };
-        if twice {
-            Err(wrong((0, Fault::Twice)))
+        if is_duplicate {
+            Err(error_at((0, Fault::Twice)))
         } else {
             Ok(())
         }
@@ -194,8 +200,8 @@ pub fn log_end(bytes: &[u8]) -> usize {
     {
         at += header.size_in_bytes();
     }
-    // A few zeros could be the beginning of an incomplete batch. But a batch has a byte that is not
-    // zero at the latest in its magic.
+    // A few zeros could be the beginning of an incomplete batch. But a batch's magic byte is never
+    // zero, so zeros that reach beyond it are padding.
     let is_padded = bytes
         .get(at..)
         .is_some_and(|rest| rest.len() > MAGIC_AT && rest.iter().all(|byte| *byte == 0));
@@ -203,13 +209,13 @@ pub fn log_end(bytes: &[u8]) -> usize {
 }
 
 /// Checks each batch of a log file from the position `from` on, with its records, and adds it to
-/// `places`. Returns the size of the largest.
+/// `positions`. Returns the size of the largest.
 fn read_log(
     base: Offset,
     from: usize,
     bytes: &Bytes,
-    places: &mut Vec<BatchPosition>,
-    merges: bool,
+    positions: &mut Vec<BatchPosition>,
+    merges_runs: bool,
 ) -> Result<usize, (usize, Fault)> {
     let mut at = 0;
     let mut largest = 0;
@@ -236,6 +242,7 @@ fn read_log(
                 },
             ));
         }
+
         let batch = rest.slice(..size);
         let checked = match is_producible(&header) {
             _ if header.is_control() => validate_stored(&batch).map(drop),
@@ -250,8 +257,11 @@ fn read_log(
                 Fault::Batch(BatchError::Records("a control record can't be read")),
             ));
         }
+
         let producer = header.producer_id.filter(|_| header.is_transactional());
-        let expected = places.last().map_or(base, |before| before.last.plus(1));
+        let expected = positions
+            .last()
+            .map_or(base, |previous| previous.last.plus(1));
         // No batch may end at the largest possible offset, because there is no next offset.
         let out_of_order = header.base_offset < expected || header.last_offset().0 == i64::MAX;
         if out_of_order || header.last_offset().0 - base.0 > i64::from(i32::MAX) {
@@ -263,13 +273,14 @@ fn read_log(
                 },
             ));
         }
-        if let Some(before) = places
+        if let Some(previous) = positions
             .last()
-            .filter(|before| before.epoch > header.partition_leader_epoch)
+            .filter(|previous| previous.epoch > header.partition_leader_epoch)
         {
-            return Err((at, Fault::EpochWentBack(before.epoch)));
+            return Err((at, Fault::EpochWentBack(previous.epoch)));
         }
-        let place = BatchPosition {
+
+        let position = BatchPosition {
             at: from + at,
             base: header.base_offset,
             last: header.last_offset(),
@@ -278,12 +289,16 @@ fn read_log(
             records: header.record_count.unsigned_abs(),
             txn: producer.map(|producer| TxnPart { producer, marker }),
         };
-        match places.last_mut() {
-            Some(run) if merges && run.txn.or(place.txn).is_none() && run.epoch == place.epoch => {
-                run.last = place.last;
-                run.records = run.records.saturating_add(place.records);
+        match positions.last_mut() {
+            Some(run)
+                if merges_runs
+                    && run.txn.or(position.txn).is_none()
+                    && run.epoch == position.epoch =>
+            {
+                run.last = position.last;
+                run.records = run.records.saturating_add(position.records);
             }
-            _ => places.push(place),
+            _ => positions.push(position),
         }
         at += size;
         largest = largest.max(size);
@@ -302,11 +317,12 @@ impl Files {
             end: None,
             left_out,
         };
-        let mut before: Option<BatchPosition> = None;
+
+        let mut previous: Option<BatchPosition> = None;
         for (path, batches) in self.logs.values() {
             for batch in batches {
-                self.check_batch(path, before, batch)?;
-                before = Some(*batch);
+                self.check_batch(path, previous, batch)?;
+                previous = Some(*batch);
                 if !facts.left_out.contains(&batch.base) {
                     facts.records += u64::from(batch.records);
                 }
@@ -314,6 +330,7 @@ impl Files {
             }
             facts.logs.push(path.clone());
         }
+
         for (base, (path, entries)) in &self.offset_indexes {
             check_entries(path, entries, 8, self.logs.get(base), |entry, batches| {
                 let found =
@@ -325,6 +342,7 @@ impl Files {
                 batch.is_some_and(|batch| batch.base <= entry.offset) && end >= Some(entry.offset)
             })?;
         }
+
         for (base, (path, entries)) in &self.time_indexes {
             check_entries(path, entries, 12, self.logs.get(base), |entry, batches| {
                 let index = batches.partition_point(|batch| batch.last < entry.offset);
@@ -339,55 +357,62 @@ impl Files {
 
     /// See `PartitionFacts::left_out`.
     fn left_out(&self) -> SortedSet<Offset> {
-        // Collected in the order of the log, in which a sorted set takes them without moving any.
-        let mut parts: Vec<Option<Offset>> = Vec::new();
-        let mut open: SortedMap<ProducerId, Vec<usize>> = SortedMap::new();
+        // List every transactional batch, and strike out the records of a transaction when it
+        // commits. The list stays in the log's order, which makes building the sorted set cheap.
+        let mut hidden: Vec<Option<Offset>> = Vec::new();
+        let mut open_txns: SortedMap<ProducerId, Vec<usize>> = SortedMap::new();
         for batch in self.logs.values().flat_map(|(_, batches)| batches) {
             let Some(TxnPart { producer, marker }) = batch.txn else {
                 continue;
             };
             match marker {
-                None => open.entry(producer).or_default().push(parts.len()),
+                None => open_txns.entry(producer).or_default().push(hidden.len()),
                 Some(marker) => {
-                    let records = open.remove(&producer).unwrap_or_default();
+                    let records = open_txns.remove(&producer).unwrap_or_default();
                     records
                         .into_iter()
                         .filter(|_| marker.commit)
-                        .for_each(|index| parts[index] = None);
+                        .for_each(|index| hidden[index] = None);
                 }
             }
-            parts.push(Some(batch.base));
+            hidden.push(Some(batch.base));
         }
-        parts.into_iter().flatten().collect()
+        hidden.into_iter().flatten().collect()
     }
 
     fn check_batch(
         &self,
         path: &str,
-        before: Option<BatchPosition>,
+        previous: Option<BatchPosition>,
         batch: &BatchPosition,
     ) -> Result<(), FileError> {
-        let wrong = |fault| Err(FileError::new(path, batch.at, fault));
-        if let Some(before) = before {
-            let expected = before.last.plus(1);
+        let fail = |fault| Err(FileError::new(path, batch.at, fault));
+        if let Some(previous) = previous {
+            let expected = previous.last.plus(1);
             if batch.base < expected {
-                return wrong(Fault::OffsetNotAscending {
+                return fail(Fault::OffsetNotAscending {
                     base: batch.base,
                     expected,
                 });
             }
-            if batch.epoch < before.epoch {
-                return wrong(Fault::EpochWentBack(before.epoch));
+            if batch.epoch < previous.epoch {
+                return fail(Fault::EpochWentBack(previous.epoch));
             }
         }
+
         // Records below the first known epoch were deleted, together with their epoch.
-        let noted = self.epochs.as_ref().map_or(&[][..], |(_, epochs)| epochs);
-        let begun = noted.partition_point(|epoch| epoch.start <= batch.base);
-        match begun.checked_sub(1).and_then(|last| noted.get(last)) {
-            Some(noted) if batch.epoch >= LeaderEpoch(0) && noted.epoch != batch.epoch => {
-                wrong(Fault::EpochDiffers {
+        let checkpointed = self.epochs.as_ref().map_or(&[][..], |(_, epochs)| epochs);
+        let begun_count = checkpointed.partition_point(|epoch| epoch.start <= batch.base);
+        match begun_count
+            .checked_sub(1)
+            .and_then(|last| checkpointed.get(last))
+        {
+            Some(checkpointed)
+                if batch.epoch >= LeaderEpoch(0) && checkpointed.epoch != batch.epoch =>
+            {
+                fail(Fault::EpochDiffers {
                     batch: batch.epoch,
-                    checkpoint: noted.epoch,
+                    checkpoint: checkpointed.epoch,
                 })
             }
             _ => Ok(()),
@@ -395,6 +420,7 @@ impl Files {
     }
 }
 
+/// Checks that an index file has a log file, and that each of its entries `fits` the log's batches.
 fn check_entries<E>(
     path: &str,
     entries: &[E],

@@ -39,7 +39,7 @@ pub struct PartitionWriter {
 struct Segment {
     base: Offset,
     bytes: u64,
-    since_entry: u64,
+    bytes_since_index_entry: u64,
     /// The largest timestamp so far, and the last offset of the first batch that had it.
     newest: Option<TimeEntry>,
     offsets: Vec<OffsetEntry>,
@@ -77,9 +77,9 @@ impl PartitionWriter {
     pub fn write(&mut self, fetched: &Bytes, up_to: Offset) -> Result<Vec<Piece>, BatchError> {
         let mut pieces = Vec::new();
         let mut run = 0..0;
-        for found in batches(fetched) {
-            let (header, range) = match found {
-                Ok(found) => found,
+        for parsed in batches(fetched) {
+            let (header, range) = match parsed {
+                Ok(parsed) => parsed,
                 Err(BatchError::CutShort) => break,
                 Err(error) => return Err(error),
             };
@@ -89,19 +89,22 @@ impl PartitionWriter {
             if header.next_offset() <= self.next {
                 continue;
             }
+
             let batch = fetched.get(range.clone()).unwrap_or_default();
             validate_stored(batch)?;
-            let rolls = self
+
+            let needs_new_segment = self
                 .segment
                 .as_ref()
                 .is_some_and(|segment| !self.has_room(segment, &header));
-            if rolls || run.end != range.start {
+            if needs_new_segment || run.end != range.start {
                 pieces.extend(self.piece(fetched, run));
                 run = range.start..range.start;
             }
-            if rolls {
+            if needs_new_segment {
                 pieces.extend(self.close_segment());
             }
+
             run.end = range.end;
             self.note(&header);
             self.transactions.note(&header, batch);
@@ -149,8 +152,8 @@ impl PartitionWriter {
     fn has_room(&self, segment: &Segment, header: &BatchHeader) -> bool {
         let fits = segment.bytes + header.size_in_bytes() as u64 <= self.segment_bytes;
         // Positions and relative offsets in the indexes are an i32.
-        let near = header.last_offset().0 - segment.base.0 <= i64::from(i32::MAX);
-        fits && near && segment.bytes <= i32::MAX as u64
+        let offsets_fit = header.last_offset().0 - segment.base.0 <= i64::from(i32::MAX);
+        fits && offsets_fit && segment.bytes <= i32::MAX as u64
     }
 
     fn note(&mut self, header: &BatchHeader) {
@@ -159,10 +162,16 @@ impl PartitionWriter {
         if epoch >= LeaderEpoch(0) && self.epochs.last().is_none_or(|last| last.epoch < epoch) {
             self.epochs.push(EpochStart { epoch, start: base });
         }
-        // A file is named after the next offset, even if that record is gone: a gap between files
-        // looks like a lost file.
-        let far = base.0 - self.next.0 > i64::from(i32::MAX / 2);
-        let name = if far { base } else { base.min(self.next) };
+
+        // A file is named after the next offset, even if that record is gone, because a gap between
+        // files would look like a lost file. Only a gap too large for the indexes' relative offsets
+        // stays between files.
+        let is_gap_too_large = base.0 - self.next.0 > i64::from(i32::MAX / 2);
+        let name = if is_gap_too_large {
+            base
+        } else {
+            base.min(self.next)
+        };
         self.segment
             .get_or_insert_with(|| Segment::new(name))
             .note(header);
@@ -173,7 +182,7 @@ impl PartitionWriter {
         let Some(mut segment) = self.segment.take() else {
             return Vec::new();
         };
-        segment.note_time();
+        segment.add_time_entry();
         let base = segment.base;
         let offsets = write_offsets(base, &segment.offsets);
         let times = write_times(base, &segment.times);
@@ -203,7 +212,7 @@ impl Segment {
         Segment {
             base,
             bytes: 0,
-            since_entry: 0,
+            bytes_since_index_entry: 0,
             newest: None,
             offsets: Vec::new(),
             times: Vec::new(),
@@ -222,21 +231,22 @@ impl Segment {
         {
             self.newest = Some(TimeEntry { timestamp, offset });
         }
-        if self.since_entry > INDEX_INTERVAL_BYTES {
+
+        if self.bytes_since_index_entry > INDEX_INTERVAL_BYTES {
             // The position fits into an i32: `has_room` ensures it.
             self.offsets.push(OffsetEntry {
                 offset,
                 position: self.bytes as u32,
             });
-            self.note_time();
-            self.since_entry = 0;
+            self.add_time_entry();
+            self.bytes_since_index_entry = 0;
         }
         let size = header.size_in_bytes() as u64;
         self.bytes += size;
-        self.since_entry += size;
+        self.bytes_since_index_entry += size;
     }
 
-    fn note_time(&mut self) {
+    fn add_time_entry(&mut self) {
         let last = self.times.last().map(|entry| entry.timestamp);
         self.times.extend(
             self.newest

@@ -1,5 +1,5 @@
 //! A *checkpoint* is the state of a log at the beginning of a chunk in its active segment. It is
-//! stored in that segment's row, so that opening scans only the chunks from there on. It counts
+//! stored in that segment's row, so that opening scans only the chunks from there on. It is valid
 //! only if that chunk is in storage.
 
 use super::partition_log::PartitionLog;
@@ -17,8 +17,8 @@ impl PartitionLog {
         self.checkpoint_bytes = Some(bytes);
     }
 
-    /// Takes a checkpoint at the log's end if one is due. The caller must queue the row, and begin
-    /// a chunk.
+    /// Takes a checkpoint at the log's end if one is due. If it returns true, the caller must queue
+    /// the row, and begin a new chunk.
     pub(super) fn take_checkpoint(&mut self) -> bool {
         let Some(interval) = self.checkpoint_bytes else {
             return false;

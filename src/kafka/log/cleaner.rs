@@ -1,22 +1,22 @@
 //! Compaction (`cleanup.policy=compact`) keeps the latest record of each key (Kafka's `LogCleaner`
-//! and `LogCleanerManager`). Only closed segments can be cleaned, below the high watermark and
+//! and `LogCleanerManager`). A segment can be cleaned if it is closed, below the high watermark and
 //! older than `min.compaction.lag.ms`. The part that no cleaning has reached yet is *dirty*. A
 //! cleaning makes two passes, each in slices, so that the broker can answer requests in between:
 //!
-//! 1. It reads the dirty part and notes the latest offset of each key. If the keys fill the buffer,
-//!    the next cleaning does the rest.
+//! 1. It reads the dirty part and builds the offset map: the latest offset of each key. If the keys
+//!    fill the buffer, the next cleaning does the rest.
 //! 2. It reads the log again from its start. It removes a record if a later one has the same key,
 //!    or if it is a tombstone that has expired. Each slice replaces its part of the log in one
 //!    transaction, so a crash leaves a complete log. Small segments are merged.
 //!
-//! The records of aborted transactions are removed. A transaction's marker is removed once none of
-//! its records is left, and `delete.retention.ms` has passed, like a tombstone.
+//! The records of aborted transactions are removed. Once none of a transaction's records is left,
+//! its marker is treated like a tombstone: it is removed after `delete.retention.ms`.
 //!
 //! Offsets, leader epochs and the last sequence number of each producer do not change. A truncation
 //! or a failed write ends the cleaning, and the next one starts again; a deletion of the log's
-//! beginning waits until the cleaning ends. A log in which records are missing, although no
-//! cleaning has removed any, is damaged. Only its segments after the damage are cleaned, and they
-//! keep their tombstones and markers, which may apply to earlier records.
+//! beginning waits until the cleaning ends. A gap in a segment from which no cleaning has removed
+//! records means damage. Only the segments after the damage are cleaned, and they keep their
+//! tombstones and markers, which may apply to earlier records.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ use tabmq_protocol::records::decode_records;
 
 /// The bytes that one slice reads.
 const SLICE_BYTES: usize = 256 * 1024;
-/// The most bytes that one slice reads on a full storage.
+/// The most bytes that one slice reads when the storage is full.
 const RECLAIM_SLICE_BYTES_MAX: u64 = 4 << 20;
 /// The memory that a key takes in addition to its own bytes.
 const KEY_OVERHEAD: usize = 64;
@@ -57,8 +57,8 @@ pub struct CompactionRules {
     pub delete_retention: Duration,
 }
 
-/// A cleaning that makes room on a full storage. It ignores `min.compaction.lag.ms`, and applies
-/// the committed tombstones of the active segment too.
+/// A cleaning that makes room when the storage is full. It ignores `min.compaction.lag.ms`, and
+/// applies the committed tombstones of the active segment too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Reclaiming {
@@ -92,11 +92,11 @@ pub struct CleaningProgress {
 pub struct Cleaned {
     /// The log's start.
     pub from: Offset,
-    /// Clean up to here.
+    /// The log is clean below this offset.
     pub to: Offset,
-    /// Bytes before.
+    /// The size of the cleaned part before the cleaning.
     pub bytes_before: u64,
-    /// Bytes now.
+    /// The size of the cleaned part after the cleaning.
     pub bytes_after: u64,
     /// The number of removed records.
     pub records_removed: u64,
@@ -105,39 +105,39 @@ pub struct Cleaned {
 /// A cleaning in progress.
 #[derive(Debug, Clone)]
 pub(super) struct Cleaning {
-    /// The end (exclusive) of the part that is cleaned: the first pass noted the keys up to here.
+    /// The end (exclusive) of the part that is cleaned: the offset map has all keys up to here.
     to: Offset,
-    /// The end (exclusive) of the first pass. Beyond `to` it notes only tombstones.
-    noted_to: Offset,
+    /// The end (exclusive) of the first pass. Beyond `to` it maps only tombstones.
+    offset_map_end: Offset,
     reclaiming: Option<Reclaiming>,
     slice_bytes: usize,
     rules: CompactionRules,
     now: Instant,
-    budget: usize,
-    /// The latest offset of each key, within the budget.
+    key_bytes_max: usize,
+    /// The offset map: the latest offset of each key, as far as `key_bytes_max` allows.
     keys: BTreeMap<Bytes, Offset>,
     /// The memory that the keys take, in bytes.
-    held: usize,
+    key_bytes: usize,
     /// The aborted transactions: the first offset of each, by producer and marker.
     aborted: SortedMap<(ProducerId, Offset), Offset>,
-    /// Producers of which the second pass has kept a record of the current transaction.
-    kept_of: SortedSet<ProducerId>,
+    /// The producers whose current transaction has a record that the second pass has kept.
+    producers_with_kept_records: SortedSet<ProducerId>,
     /// The batches of the next slice that the second pass has compacted already, by base offset.
     compacted: SortedMap<Offset, Compacted>,
     /// The start of the next slice.
     at: Offset,
-    noting: bool,
+    is_first_pass: bool,
     /// The segment that is being cleaned, in its new form.
     segment: Option<Segment>,
-    /// Segments from which no record was removed so far, as first and next offset.
-    dense: Vec<(Offset, Offset)>,
+    /// Segments from which no record was removed so far, as base and end offset.
+    still_gapless: Vec<(Offset, Offset)>,
     /// Segments that were complete when the cleaning began: a gap in one of them is damage.
-    whole: Vec<(Offset, Offset)>,
+    gapless_at_start: Vec<(Offset, Offset)>,
     /// Where the first pass began.
     dirty_from: Offset,
-    /// Where the second one begins.
+    /// Where the second pass begins.
     from: Offset,
-    /// And markers.
+    /// True if this cleaning removes neither tombstones nor transaction markers.
     keeps_tombstones: bool,
     bytes_before: u64,
     bytes_after: u64,
@@ -147,7 +147,7 @@ pub(super) struct Cleaning {
 /// A slice that is being written.
 #[derive(Debug, Clone)]
 pub(super) struct Rewritten {
-    /// The segment as its stored row describes it.
+    /// The segment's state once the slice is stored.
     segment: Segment,
     /// The segment that was merged into it.
     merged: Option<Offset>,
@@ -166,6 +166,7 @@ impl PartitionLog {
         let rules = self.config.compaction?;
         let first_dirty = self.first_dirty();
         let end = self.cleanable_end(now, high_watermark, rules.min_lag);
+
         let mut clean = 0;
         let mut dirty = 0;
         let mut oldest = None;
@@ -181,6 +182,7 @@ impl PartitionLog {
                 oldest = oldest.into_iter().chain(first).min();
             }
         }
+
         let waited = |first: i64| now.as_timestamp().saturating_sub(first);
         let overdue = match (rules.max_lag, oldest) {
             (Some(max), Some(first)) => {
@@ -209,21 +211,21 @@ impl PartitionLog {
         self.cleaned.take()
     }
 
-    /// Starts a cleaning that holds at most `budget` bytes of keys. Submit the operations of
+    /// Starts a cleaning that holds at most `key_bytes_max` bytes of keys. Submit the operations of
     /// `take_io` afterwards.
-    pub fn begin_cleaning(&mut self, now: Instant, high_watermark: Offset, budget: usize) {
-        self.begin_passes(now, high_watermark, budget, None);
+    pub fn begin_cleaning(&mut self, now: Instant, high_watermark: Offset, key_bytes_max: usize) {
+        self.begin_passes(now, high_watermark, key_bytes_max, None);
     }
 
-    /// As `begin_cleaning`, on a full storage.
+    /// Starts a cleaning that makes room when the storage is full. See `begin_cleaning`.
     pub fn begin_reclaiming(
         &mut self,
         now: Instant,
         high_watermark: Offset,
-        budget: usize,
+        key_bytes_max: usize,
         how: Reclaiming,
     ) {
-        self.begin_passes(now, high_watermark, budget, Some(how));
+        self.begin_passes(now, high_watermark, key_bytes_max, Some(how));
     }
 
     /// Closes the active segment if it has more than `bytes`, so that it can be cleaned.
@@ -243,7 +245,7 @@ impl PartitionLog {
         &mut self,
         now: Instant,
         high_watermark: Offset,
-        budget: usize,
+        key_bytes_max: usize,
         reclaiming: Option<Reclaiming>,
     ) {
         let Some(rules) = self
@@ -253,14 +255,16 @@ impl PartitionLog {
         else {
             return;
         };
+
         let to = self.cleanable_end(
             now,
             high_watermark,
             reclaiming.map_or(rules.min_lag, |_| Duration::ZERO),
         );
-        let (noted_to, slice_bytes) = match reclaiming {
+        let (offset_map_end, slice_bytes) = match reclaiming {
             None => (to, SLICE_BYTES),
-            // A data folder frees a segment's file only when all its chunks are replaced.
+            // A data folder frees a segment's file only when all its chunks are replaced. So a
+            // slice covers a whole segment, with a quarter to spare.
             Some(_) => (
                 self.last_stable_offset(high_watermark)
                     .min(self.durable_end),
@@ -269,14 +273,17 @@ impl PartitionLog {
         };
         let from = self.cleanable_start();
         let at = self.first_dirty();
-        if at >= noted_to || to <= from {
+        if at >= offset_map_end || to <= from {
             return;
         }
-        // From here on the chunks in storage differ from those in memory, and may have fewer
-        // offsets.
+
+        // Cleaning changes the stored chunks, so their copies in memory would be out of date.
         self.tail.evict_below(to);
+
+        // Reads must accept gaps in these segments while they are cleaned. `mark_gapless` clears
+        // the flag again where nothing was removed.
         let ends: Vec<Offset> = self.segments.iter().skip(1).map(|next| next.base).collect();
-        let mut dense = Vec::new();
+        let mut still_gapless = Vec::new();
         for (segment, end) in self
             .segments
             .iter_mut()
@@ -284,35 +291,37 @@ impl PartitionLog {
             .filter(|(segment, _)| (from..to).contains(&segment.base))
         {
             if !std::mem::replace(&mut segment.sparse, true) {
-                dense.push((segment.base, end));
+                still_gapless.push((segment.base, end));
             }
         }
+
         let by_marker =
             |aborted: AbortedTxn| ((aborted.producer_id, aborted.marker), aborted.first);
         let aborted = self
-            .aborted_between(from, noted_to)
+            .aborted_between(from, offset_map_end)
             .into_iter()
             .map(by_marker)
             .collect();
+
         self.cleaned = None;
         self.cleaning = Some(Cleaning {
             aborted,
-            kept_of: SortedSet::new(),
+            producers_with_kept_records: SortedSet::new(),
             compacted: SortedMap::new(),
             to,
-            noted_to,
+            offset_map_end,
             reclaiming,
             slice_bytes,
             rules,
             now,
-            budget,
+            key_bytes_max,
             keys: BTreeMap::new(),
-            held: 0,
+            key_bytes: 0,
             at,
-            noting: true,
+            is_first_pass: true,
             segment: None,
-            whole: dense.clone(),
-            dense,
+            gapless_at_start: still_gapless.clone(),
+            still_gapless,
             dirty_from: at,
             from,
             keeps_tombstones: from > self.first_base(),
@@ -326,17 +335,18 @@ impl PartitionLog {
     /// Stops the current cleaning. The slices that are already written stay.
     pub fn abort_cleaning(&mut self) {
         if let Some(cleaning) = self.cleaning.take() {
+            // A slice whose write is already submitted still needs `rewritten` when it completes.
             if !self.queue.forget_cleaning() {
                 self.rewritten = None;
             }
-            self.nothing_is_missing_in(&cleaning.dense);
+            self.mark_gapless(&cleaning.still_gapless);
         }
     }
 
-    /// Segments that a cleaning leaves as they were.
-    fn nothing_is_missing_in(&mut self, dense: &[(Offset, Offset)]) {
+    /// Clears `sparse` on the segments from which the cleaning has removed nothing.
+    fn mark_gapless(&mut self, still_gapless: &[(Offset, Offset)]) {
         for segment in &mut self.segments {
-            segment.sparse &= dense.iter().all(|(base, _)| *base != segment.base);
+            segment.sparse &= still_gapless.iter().all(|(base, _)| *base != segment.base);
         }
     }
 
@@ -345,8 +355,8 @@ impl PartitionLog {
         let Some(mut cleaning) = self.cleaning.take() else {
             return;
         };
-        let step = match cleaning.noting {
-            true => cleaning.note(chunks, |base| self.is_sealed(base)),
+        let step = match cleaning.is_first_pass {
+            true => cleaning.build_offset_map(chunks, |base| self.is_sealed(base)),
             false => self.clean(&mut cleaning, chunks),
         };
         match step {
@@ -354,12 +364,12 @@ impl PartitionLog {
             // could remove the wrong records.
             Err(_) => {
                 self.damage.uncleanable = Some(cleaning.at);
-                return self.nothing_is_missing_in(&cleaning.dense);
+                return self.mark_gapless(&cleaning.still_gapless);
             }
             Ok(Step::Read) => self.queue.read_to_clean(cleaning.at, cleaning.slice_bytes),
             Ok(Step::Write(op)) => self.queue.rewrite(op),
             Ok(Step::End) => {
-                self.nothing_is_missing_in(&cleaning.dense);
+                self.mark_gapless(&cleaning.still_gapless);
                 self.cleaned = Some(Cleaned {
                     from: cleaning.from,
                     to: cleaning.to,
@@ -382,14 +392,15 @@ impl PartitionLog {
                     .iter()
                     .rev()
                     .skip(1)
-                    .any(|known| known.base == base)
+                    .any(|existing| existing.base == base)
             };
             if is_closed(segment.base) && merged.is_none_or(is_closed) {
-                self.segments.retain(|known| Some(known.base) != merged);
+                self.segments
+                    .retain(|existing| Some(existing.base) != merged);
                 let at = self
                     .segments
                     .iter()
-                    .position(|known| known.base == segment.base);
+                    .position(|existing| existing.base == segment.base);
                 if let Some((at, next)) =
                     at.and_then(|at| Some((at, self.segments.get(at + 1)?.base)))
                 {
@@ -399,6 +410,7 @@ impl PartitionLog {
                 }
             }
         }
+
         if let Some(cleaning) = &self.cleaning {
             self.queue.read_to_clean(cleaning.at, cleaning.slice_bytes);
         }
@@ -406,7 +418,9 @@ impl PartitionLog {
 
     /// The base of the first segment after all known damage, or else that of the active one.
     fn cleanable_start(&self) -> Offset {
-        // Another replica may yet show that a withheld transaction was committed.
+        // A withheld transaction (`losses.rs`) counts as damage. It is listed as aborted, so a
+        // cleaning would remove its records, but another replica may yet show that it was
+        // committed.
         let damage = self
             .damage
             .withheld
@@ -443,19 +457,24 @@ impl PartitionLog {
         at
     }
 
+    /// The end (exclusive) of the segments that are closed, committed, stored and old enough.
     fn cleanable_end(&self, now: Instant, high_watermark: Offset, min_lag: Duration) -> Offset {
-        // A truncation writes the last chunk in memory again, so it must be the same as in storage.
+        // Stop before the last cached chunk: a truncation rewrites it from the cache, so it must
+        // not differ from the stored one.
         let stable = self.last_stable_offset(high_watermark);
         let limit = stable
             .min(self.durable_end)
             .min(self.tail.last().map_or(self.log_end, |c| c.base));
-        let young = now
+        let newest_cleanable_timestamp = now
             .as_timestamp()
             .saturating_sub(i64::try_from(min_lag.as_millis()).unwrap_or(i64::MAX));
         let mut end = self.first_base();
         for (segment, next) in self.segments.iter().zip(self.segments.iter().skip(1)) {
-            let too_young =
-                min_lag > Duration::ZERO && segment.facts.max_timestamp.is_some_and(|t| t > young);
+            let too_young = min_lag > Duration::ZERO
+                && segment
+                    .facts
+                    .max_timestamp
+                    .is_some_and(|t| t > newest_cleanable_timestamp);
             if next.base > limit || too_young {
                 break;
             }
@@ -466,52 +485,62 @@ impl PartitionLog {
 
     /// Does the second pass over one slice.
     fn clean(&mut self, cleaning: &mut Cleaning, chunks: &[Chunk]) -> Result<Step, BatchError> {
-        let Some(found) = self
+        let Some(segment_index) = self
             .segments
             .iter()
             .rposition(|segment| segment.base <= cleaning.at)
         else {
             return Ok(Step::End);
         };
-        let (Some(known), Some(next)) = (self.segments.get(found), self.segments.get(found + 1))
-        else {
+        let (Some(old_segment), Some(next)) = (
+            self.segments.get(segment_index),
+            self.segments.get(segment_index + 1),
+        ) else {
             return Ok(Step::End);
         };
-        if known.base >= cleaning.to {
+        if old_segment.base >= cleaning.to {
             return Ok(Step::End);
         }
+
         let end = next.base;
-        let mine: Vec<&Chunk> = chunks
+        let segment_chunks: Vec<&Chunk> = chunks
             .iter()
             .filter(|chunk| chunk.base >= cleaning.at && chunk.base < end)
             .collect();
-        if !self.compact_slice(cleaning, &mine, known.sealed)? {
+        if !self.compact_slice(cleaning, &segment_chunks, old_segment.sealed)? {
             return Ok(Step::Read);
         }
-        if cleaning.is_quick() && !cleaning.frees_much(&mine, known.sealed) {
+        if cleaning.is_quick() && !cleaning.frees_a_quarter(&segment_chunks, old_segment.sealed) {
             cleaning.compacted.clear();
         }
+
         // The read may have ended within the segment.
-        let beyond = chunks.iter().any(|chunk| chunk.base >= end);
-        let slice_end = last_offset_of(&mine).filter(|_| !beyond).unwrap_or(end);
-        let whole = slice_end >= end;
+        let reaches_next_segment = chunks.iter().any(|chunk| chunk.base >= end);
+        let slice_end = end_offset_of(&segment_chunks)
+            .filter(|_| !reaches_next_segment)
+            .unwrap_or(end);
+        let ends_segment = slice_end >= end;
         let mut segment = cleaning
             .segment
             .take()
-            .filter(|segment| segment.base == known.base);
+            .filter(|segment| segment.base == old_segment.base);
         let segment = segment.get_or_insert_with(|| Segment {
             facts: Default::default(),
             time_index: Vec::new(),
-            sparse: !cleaning.dense.iter().any(|(base, _)| *base == known.base),
-            ..known.clone()
+            sparse: !cleaning
+                .still_gapless
+                .iter()
+                .any(|(base, _)| *base == old_segment.base),
+            ..old_segment.clone()
         });
+
         let index_bytes = Segment::index_bytes(self.config.segment_bytes);
         let mut kept: Vec<(Offset, Bytes)> = Vec::new();
         let mut changed = false;
         let sizes_before = (cleaning.bytes_before, cleaning.bytes_after);
         let mut at = cleaning.at;
-        for chunk in &mine {
-            for entry in stored_batches(chunk, known.sealed) {
+        for chunk in &segment_chunks {
+            for entry in stored_batches(chunk, old_segment.sealed) {
                 let (header, range) = entry?;
                 cleaning.check_gap(at, header.base_offset)?;
                 at = header.next_offset();
@@ -537,13 +566,14 @@ impl PartitionLog {
                         continue;
                     }
                     Compacted::Rewritten(new) => {
-                        let left = BatchHeader::parse(&new)?.record_count;
+                        let records_left = BatchHeader::parse(&new)?.record_count;
                         cleaning.records_removed +=
-                            u64::from((header.record_count - left).unsigned_abs());
+                            u64::from((header.record_count - records_left).unsigned_abs());
                         changed = true;
                         new
                     }
                 };
+
                 cleaning.bytes_after += bytes.len() as u64;
                 let header = BatchHeader::parse(&bytes)?;
                 segment.note(&facts_of(&header, header.base_offset, &bytes), index_bytes);
@@ -551,35 +581,39 @@ impl PartitionLog {
             }
         }
         cleaning.check_gap(at, slice_end)?;
+
         let from = cleaning.at;
         cleaning.at = slice_end;
         segment.sparse |= changed;
         let packed = pack(kept);
-        changed |= cleaning.reclaiming.is_none() && packed.len() * 2 <= mine.len();
+        // An unchanged slice is rewritten too, if packing halves its number of chunks.
+        changed |= cleaning.reclaiming.is_none() && packed.len() * 2 <= segment_chunks.len();
         let chunks = if changed { packed } else { Vec::new() };
         let to = if changed { slice_end } else { from };
-        if !whole {
+
+        if !ends_segment {
             cleaning.segment = Some(segment.clone());
             if !changed {
                 return Ok(Step::Read);
             }
-            // The other sums in the row change when the whole segment is cleaned.
+            // Update only the size in the segment's row. Its other statistics follow after the
+            // segment's last slice.
             let (before, after) = sizes_before;
-            let gone =
+            let bytes_removed =
                 (cleaning.bytes_before - before).saturating_sub(cleaning.bytes_after - after);
-            let size_bytes = known.facts.size_bytes.saturating_sub(gone);
+            let size_bytes = old_segment.facts.size_bytes.saturating_sub(bytes_removed);
             let facts = SegmentFacts {
                 size_bytes,
-                ..known.facts
+                ..old_segment.facts
             };
             let smaller = Segment {
                 facts,
                 sparse: segment.sparse,
                 aborted: segment.aborted.clone(),
-                ..known.clone()
+                ..old_segment.clone()
             };
             cleaning
-                .dense
+                .still_gapless
                 .retain(|(base, _)| !smaller.sparse || *base != smaller.base);
             let rows = vec![self.closed_row(&smaller, end)];
             let segment = Segment {
@@ -599,22 +633,28 @@ impl PartitionLog {
                 gone: Vec::new(),
             }));
         }
+
         let cleaned_to = if cleaning.is_quick() {
-            known.cleaned_to
+            old_segment.cleaned_to
         } else {
             Some(cleaning.to.min(end))
         };
-        if cleaning.reclaiming.is_some() && !changed && from == known.base {
-            // A row for each segment of a long log would use up the reserve.
-            self.segments[found].cleaned_to = cleaned_to;
+        if cleaning.reclaiming.is_some() && !changed && from == old_segment.base {
+            // Store no row for an unchanged segment: in a long log, these rows would use up the
+            // space that is reserved for when the storage is full.
+            self.segments[segment_index].cleaned_to = cleaned_to;
             return Ok(Step::Read);
         }
+
         let mut finished = Segment {
             cleaned_to,
             ..segment.clone()
         };
+        // Merge the segment into the one before it, if both fit into one.
         let mut gone = Vec::new();
-        if let Some(before) = found.checked_sub(1).and_then(|at| self.segments.get(at))
+        if let Some(before) = segment_index
+            .checked_sub(1)
+            .and_then(|at| self.segments.get(at))
             && !cleaning.is_quick()
             && before.base >= cleaning.from
             && let Some(merged) = before.merged_with(&finished, self.config.segment_bytes, end)
@@ -623,8 +663,9 @@ impl PartitionLog {
             finished = merged;
         }
         cleaning
-            .dense
-            .retain(|(base, _)| *base != known.base && *base != finished.base);
+            .still_gapless
+            .retain(|(base, _)| *base != old_segment.base && *base != finished.base);
+
         let rows = vec![self.closed_row(&finished, end)];
         self.rewritten = Some(Rewritten {
             segment: finished,
@@ -640,8 +681,8 @@ impl PartitionLog {
         }))
     }
 
-    /// Compacts the batches of a slice. False if they are too much work for one step: the slice is
-    /// then read again.
+    /// Compacts the batches of a slice. Returns false if they are too much work for one step: the
+    /// slice is then read again.
     fn compact_slice(
         &self,
         cleaning: &mut Cleaning,
@@ -661,9 +702,13 @@ impl PartitionLog {
                 let producer = header
                     .producer_id
                     .and_then(|id| self.producers.producer(id));
-                let is_last =
+                let is_producers_last_batch =
                     producer.is_some_and(|producer| producer.is_last(header.last_offset()));
-                let compacted = cleaning.compact(&header, &chunk.bytes.slice(range), is_last)?;
+                let compacted = cleaning.compact(
+                    &header,
+                    &chunk.bytes.slice(range),
+                    is_producers_last_batch,
+                )?;
                 cleaning.compacted.insert(header.base_offset, compacted);
             }
         }
@@ -684,7 +729,7 @@ impl Cleaning {
     }
 
     /// True if the compacted batches of a slice are smaller by a quarter.
-    fn frees_much(&self, chunks: &[&Chunk], sealed: bool) -> bool {
+    fn frees_a_quarter(&self, chunks: &[&Chunk], sealed: bool) -> bool {
         let mut before = 0;
         let mut after = 0;
         for (header, range) in chunks
@@ -704,7 +749,7 @@ impl Cleaning {
     /// Progress, measured in the offsets that both passes read.
     fn progress(&self) -> CleaningProgress {
         let between = |from: Offset, to: Offset| to.0.saturating_sub(from.0).max(0);
-        let (noted, cleaned) = match self.noting {
+        let (first_pass, second_pass) = match self.is_first_pass {
             true => (between(self.dirty_from, self.at.min(self.to)), 0),
             false => (
                 between(self.dirty_from, self.to),
@@ -712,7 +757,7 @@ impl Cleaning {
             ),
         };
         let all = between(self.dirty_from, self.to) + between(self.from, self.to);
-        let permille = (noted + cleaned).saturating_mul(1000) / all.max(1);
+        let permille = (first_pass + second_pass).saturating_mul(1000) / all.max(1);
         CleaningProgress {
             permille: permille.clamp(0, 999) as u32,
             to: self.to,
@@ -720,7 +765,7 @@ impl Cleaning {
     }
 
     /// Does the first pass over one slice.
-    fn note(
+    fn build_offset_map(
         &mut self,
         chunks: &[Chunk],
         is_sealed: impl Fn(Offset) -> bool,
@@ -734,8 +779,8 @@ impl Cleaning {
                     continue;
                 }
                 self.check_gap(self.at, header.base_offset)?;
-                if header.base_offset >= self.noted_to {
-                    self.at = self.noted_to;
+                if header.base_offset >= self.offset_map_end {
+                    self.at = self.offset_map_end;
                     break 'slice;
                 }
                 if header.is_control() || self.is_aborted(&header) {
@@ -743,21 +788,22 @@ impl Cleaning {
                     continue;
                 }
                 // The buffer takes at least one batch, so that every cleaning makes progress.
-                if self.held > self.budget {
-                    (self.to, self.noted_to) =
+                if self.key_bytes > self.key_bytes_max {
+                    (self.to, self.offset_map_end) =
                         (self.to.min(header.base_offset), header.base_offset);
                     break 'slice;
                 }
                 if meter.work() >= STEP_BYTES {
                     break 'slice;
                 }
+
                 for record in decode_records(&chunk.bytes.slice(range))? {
                     let Some(key) = record.key else { continue };
                     if record.value.is_some() && (self.is_quick() || record.offset >= self.to) {
                         continue;
                     }
                     if !self.keys.contains_key(&key) {
-                        self.held += key.len() + KEY_OVERHEAD;
+                        self.key_bytes += key.len() + KEY_OVERHEAD;
                     }
                     // Copied, because a reference would keep the whole slice in memory.
                     self.keys
@@ -766,21 +812,23 @@ impl Cleaning {
                 self.at = header.next_offset();
             }
         }
+
         // No more chunks: the rest of the range is a gap.
         if self.at == before {
             self.check_gap(self.at, self.to)?;
         }
-        if self.at >= self.noted_to || self.at == before {
-            self.noting = false;
+        if self.at >= self.offset_map_end || self.at == before {
+            self.is_first_pass = false;
             self.at = self.from;
         }
         Ok(Step::Read)
     }
 
-    /// True if the gap from `at` to `next` is damage: it is in a segment that was complete.
+    /// Fails if there is a gap from `at` to `next` in a segment that had none when the cleaning
+    /// began.
     fn check_gap(&self, at: Offset, next: Offset) -> Result<(), BatchError> {
         let touched = |(base, end): &(Offset, Offset)| at < next && *base < next && at < *end;
-        match self.whole.iter().any(touched) {
+        match self.gapless_at_start.iter().any(touched) {
             true => Err(BatchError::Inconsistent("batches are missing")),
             false => Ok(()),
         }
@@ -792,14 +840,15 @@ impl Cleaning {
             return false;
         };
         let next = self.aborted.range((id, header.base_offset)..).next();
-        next.is_some_and(|((of, _), first)| *of == id && *first <= header.base_offset)
+        next.is_some_and(|((producer, _), first)| *producer == id && *first <= header.base_offset)
     }
 
+    /// Decides what is left of one batch.
     fn compact(
         &mut self,
         header: &BatchHeader,
         bytes: &Bytes,
-        is_last: bool,
+        is_producers_last_batch: bool,
     ) -> Result<Compacted, BatchError> {
         let tombstones = Tombstones {
             now: self.now.as_timestamp(),
@@ -812,15 +861,19 @@ impl Cleaning {
                 self.to
             },
         };
+
         let producer = header.producer_id.filter(|_| header.is_transactional());
         if let Some(id) = producer
             && TxnMarker::read(header, bytes).is_some()
         {
-            let has_records = self.kept_of.remove(&id) || is_last || self.keeps_tombstones;
-            return compact_marker(bytes, tombstones, has_records);
+            let must_keep_marker = self.producers_with_kept_records.remove(&id)
+                || is_producers_last_batch
+                || self.keeps_tombstones;
+            return compact_marker(bytes, tombstones, must_keep_marker);
         }
+
         let aborted = self.is_aborted(header);
-        let compacted = compact_batch(bytes, tombstones, is_last, |record| {
+        let compacted = compact_batch(bytes, tombstones, is_producers_last_batch, |record| {
             let latest = record.key.as_ref().map(|key| self.keys.get(key));
             match latest {
                 _ if aborted => false,
@@ -831,7 +884,7 @@ impl Cleaning {
             }
         })?;
         if let Some(id) = producer.filter(|_| !aborted && compacted != Compacted::Gone) {
-            self.kept_of.insert(id);
+            self.producers_with_kept_records.insert(id);
         }
         Ok(match compacted {
             Compacted::Rewritten(new) if self.is_quick() => {
@@ -842,7 +895,8 @@ impl Cleaning {
     }
 }
 
-/// The time for which a tombstone is kept must not begin before its record is gone.
+/// Clears a batch's delete horizon. A quick cleaning may leave the record that a tombstone deletes,
+/// so the tombstone must not start to expire.
 fn without_horizon(batch: &[u8]) -> Bytes {
     const CHECKSUM_AT: usize = 17;
     const ATTRIBUTES_AT: usize = 21;
@@ -854,7 +908,8 @@ fn without_horizon(batch: &[u8]) -> Bytes {
     batch.into()
 }
 
-fn last_offset_of(chunks: &[&Chunk]) -> Option<Offset> {
+/// The offset after the last batch of these chunks.
+fn end_offset_of(chunks: &[&Chunk]) -> Option<Offset> {
     let last = chunks.last()?;
     stored_batches(last, false)
         .map_while(Result::ok)

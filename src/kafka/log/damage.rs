@@ -8,26 +8,29 @@ use tabmq_base::types::Offset;
 /// The damage that a log knows it has.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Damage {
-    /// Ascending, and apart from each other.
+    /// The holes in ascending order. They neither overlap nor touch.
     pub holes: Vec<Range<Offset>>,
     /// The offsets that a replica must fetch again to rebuild its lost segment rows. Their records
     /// can be read.
     pub without_rows: Option<Range<Offset>>,
     /// A copy of the segments' withheld transactions.
     pub withheld: Vec<AbortedTxn>,
-    /// The offsets of the last damaged batch that the scan has found, if that is no transaction
-    /// marker.
+    /// The offsets of the last damaged batch that the scan has found, unless it may be a
+    /// transaction marker.
     pub lost_records: Option<Range<Offset>>,
     /// The end of a log whose last chunk was empty when it was opened. That chunk may have had more
-    /// offsets, and may become readable again. So the next append begins a segment, whose base
-    /// shows it: see `without_superseded`.
+    /// offsets than guessed, and may become readable again. So the next append begins a new
+    /// segment, whose base shows which of the chunk's offsets were used again: see
+    /// `without_superseded`.
     pub guessed_end: Option<Offset>,
+    /// True if the storage reported lost offsets when the log was opened.
     pub had_short_files: bool,
     /// Where the last cleaning that failed has stopped.
     pub uncleanable: Option<Offset>,
 }
 
 impl Damage {
+    /// Adds a hole, and merges it with the holes that it overlaps or touches.
     pub fn add_hole(&mut self, mut hole: Range<Offset>) {
         if hole.is_empty() {
             return;

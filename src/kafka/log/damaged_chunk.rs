@@ -25,34 +25,40 @@ pub fn intact_batches(chunk: &Chunk, sparse: bool) -> Vec<(BatchHeader, Range<us
 /// end.
 pub(super) fn pieces(chunk: &Chunk, sparse: bool, sealed: bool) -> Vec<Piece> {
     let (bytes, sums) = split_seal(&chunk.bytes);
-    let found = match sums {
-        Some(sums) => search(bytes, sums),
-        None => follow(bytes, sparse),
+    let valid_batches = match sums {
+        Some(sums) => search_by_seal(bytes, sums),
+        None => walk_by_length(bytes, sparse),
     };
-    let lacks_batches = sums.map_or(sealed, |sums| found.len() < sums.len() / SEAL_BYTES_EACH);
+    let lacks_batches = sums.map_or(sealed, |sums| {
+        valid_batches.len() < sums.len() / SEAL_BYTES_EACH
+    });
+
     let mut pieces = Vec::new();
     let mut at = 0;
-    let mut next = chunk.base;
-    for (header, range) in found {
-        // These are the bytes of another chunk.
-        if header.base_offset < next || (range.start == 0) != (header.base_offset == chunk.base) {
+    let mut next_offset = chunk.base;
+    for (header, range) in valid_batches {
+        // A batch whose offset does not fit its position belongs to another chunk.
+        if header.base_offset < next_offset
+            || (range.start == 0) != (header.base_offset == chunk.base)
+        {
             break;
         }
         if at < range.start {
             pieces.push(Err(at..range.start));
         }
         at = range.end;
-        next = header.next_offset();
+        next_offset = header.next_offset();
         pieces.push(Ok((header, range)));
     }
+
     if at < bytes.len() || at == 0 || (lacks_batches && pieces.iter().all(Result::is_ok)) {
         pieces.push(Err(at..bytes.len()));
     }
     pieces
 }
 
-/// The offset after the batches in these damaged bytes, as far as their headers tell. They begin at
-/// `base`.
+/// The offset after the batches in these damaged bytes, as far as their headers tell. The batches
+/// begin at offset `base`.
 pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
     while let Some(head) = bytes.first_chunk::<BATCH_HEADER_BYTES>() {
         let mut head = *head;
@@ -60,7 +66,9 @@ pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
         let Ok(header) = BatchHeader::parse(&head) else {
             break;
         };
-        // A header has the number of its offsets twice, and the damage may be in either field.
+
+        // A header gives the number of its offsets in two ways, and the damage may be in either
+        // field.
         let offsets = i64::from(header.last_offset_delta) + 1;
         let records = i64::from(header.record_count);
         let is_plausible = |count: &i64| offsets == records || *count <= bytes.len() as i64;
@@ -102,7 +110,7 @@ fn split_seal(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
 
 /// The valid batches that the seal lists, wherever they begin. So a batch within a record's value
 /// does not count.
-fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
+fn search_by_seal(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
     let sums: Vec<u32> = sums
         .as_chunks()
         .0
@@ -110,21 +118,22 @@ fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
         .copied()
         .map(u32::from_be_bytes)
         .collect();
-    let mut found = Vec::new();
+    let mut valid_batches = Vec::new();
     let mut at = 0;
     let mut end = 0;
     while at < bytes.len() {
         let is_listed = |batch: &&[u8]| {
             let sum = sum(batch);
-            let left = sums.get(found.len()..).unwrap_or_default();
+            let remaining_sums = sums.get(valid_batches.len()..).unwrap_or_default();
             // Damage to a header changes many bits of its checksum. If only one differs, the damage
             // is in the seal.
             let is_next = at == end
-                && left
+                && remaining_sums
                     .first()
                     .is_some_and(|next| (next ^ sum).count_ones() <= 1);
-            is_next || left.contains(&sum)
+            is_next || remaining_sums.contains(&sum)
         };
+
         let rest = &bytes[at..];
         let batch = BatchHeader::parse(rest)
             .ok()
@@ -132,18 +141,18 @@ fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
         match batch.filter(is_listed).map(batch::validate_stored) {
             Some(Ok(header)) => {
                 end = at + header.size_in_bytes();
-                found.push((header, at..end));
+                valid_batches.push((header, at..end));
                 at = end;
             }
             _ => at += 1,
         }
     }
-    found
+    valid_batches
 }
 
 /// The valid batches, as far as the length of each leads to the next.
-fn follow(bytes: &[u8], sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
-    let mut found = Vec::new();
+fn walk_by_length(bytes: &[u8], sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
+    let mut valid_batches = Vec::new();
     let mut next = None;
     for (header, range) in batch::batches(bytes).map_while(Result::ok) {
         let follows = next
@@ -151,8 +160,8 @@ fn follow(bytes: &[u8], sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
             .is_none_or(|next| sparse || header.base_offset == next);
         if follows && batch::validate_stored(&bytes[range.clone()]).is_ok() {
             next = Some(header.next_offset());
-            found.push((header, range));
+            valid_batches.push((header, range));
         }
     }
-    found
+    valid_batches
 }

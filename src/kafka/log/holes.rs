@@ -40,8 +40,8 @@ impl PartitionLog {
         }
     }
 
-    /// The tail must have no hole, and no part of a damaged chunk: a truncation would replace that
-    /// chunk by the part.
+    /// Empties the cached tail, which must have no hole, and no part of a damaged chunk: a
+    /// truncation would replace that chunk by the part.
     pub(super) fn empty_tail(&mut self) {
         let before = StateBefore {
             producers: self.producers.clone(),

@@ -3,11 +3,11 @@
 //!
 //! - Appends that are pending together become one operation, and small batches share a chunk.
 //! - A truncation is submitted only when nothing is outstanding. After a failed write, a truncation
-//!   makes the storage accept appends again. Submitted behind an append that fails, it would let
-//!   later appends in after a gap.
+//!   makes the storage accept appends again. If it were submitted behind an append that fails, it
+//!   would let later appends in after a gap.
 //! - A deletion of the log's beginning also waits until nothing is outstanding. Storage accepts it
-//!   even after a failed write. If the row of a new segment was lost, it would delete the last row,
-//!   and with it the end of the log.
+//!   even after a failed write. If that write had the row of a new segment, the deletion would
+//!   remove the last stored row, and with it the end of the log.
 
 use std::collections::VecDeque;
 
@@ -29,7 +29,7 @@ pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 struct PendingChunk {
     base: Offset,
     size: usize,
-    pieces: Vec<Bytes>,
+    batches: Vec<Bytes>,
 }
 
 /// An operation that was not submitted yet.
@@ -108,19 +108,19 @@ impl IoQueue {
     /// Queues one batch. True if it begins a new chunk.
     pub fn append(&mut self, base: Offset, next: Offset, bytes: Bytes, begins_chunk: bool) -> bool {
         let batch_size = bytes.len() + SEAL_BYTES_EACH;
-        let (chunks, size) = self.growing_append(batch_size, next);
+        let (chunks, size) = self.append_with_room(batch_size, next);
         *size += batch_size;
         match chunks.last_mut() {
             Some(chunk) if !begins_chunk && chunk.size + batch_size <= CHUNK_BYTES_MAX => {
                 chunk.size += batch_size;
-                chunk.pieces.push(bytes);
+                chunk.batches.push(bytes);
                 false
             }
             _ => {
                 chunks.push(PendingChunk {
                     base,
                     size: batch_size,
-                    pieces: vec![bytes],
+                    batches: vec![bytes],
                 });
                 true
             }
@@ -320,7 +320,7 @@ impl IoQueue {
     /// Drops the pending operations and ignores the results of the outstanding ones, except a slice
     /// of a cleaning. True if there was a deletion among them.
     pub fn void(&mut self) -> bool {
-        let deletion = |pending: &Pending| {
+        let is_deletion = |pending: &Pending| {
             matches!(
                 pending,
                 Pending::Other {
@@ -329,8 +329,8 @@ impl IoQueue {
                 }
             )
         };
-        let deletions =
-            self.pending.iter().any(deletion) || self.outstanding.contains(&Outstanding::Delete);
+        let had_deletion =
+            self.pending.iter().any(is_deletion) || self.outstanding.contains(&Outstanding::Delete);
 
         self.pending.clear();
         let others = self
@@ -338,7 +338,7 @@ impl IoQueue {
             .iter_mut()
             .filter(|outstanding| **outstanding != Outstanding::Rewrite);
         others.for_each(|outstanding| *outstanding = Outstanding::Void);
-        deletions
+        had_deletion
     }
 
     /// Drops the pending reads of a truncation and ignores the results of the outstanding ones.
@@ -348,11 +348,11 @@ impl IoQueue {
 
     fn forget(&mut self, kind: Outstanding) {
         self.pending.retain(|pending| !pending.is(kind));
-        let known = self
+        let of_kind = self
             .outstanding
             .iter_mut()
             .filter(|outstanding| **outstanding == kind);
-        known.for_each(|outstanding| *outstanding = Outstanding::Void);
+        of_kind.for_each(|outstanding| *outstanding = Outstanding::Void);
     }
 
     /// True if a truncation is pending or outstanding.
@@ -370,21 +370,23 @@ impl IoQueue {
 
     /// True if no operation is pending or outstanding except those of a cleaning.
     pub fn end_is_idle(&self) -> bool {
-        let cleans = |kind: &Outstanding| matches!(kind, Outstanding::Clean | Outstanding::Rewrite);
-        let pending =
-            |pending: &Pending| matches!(pending, Pending::Other { kind, .. } if cleans(kind));
-        self.pending.iter().all(pending) && self.outstanding.iter().all(cleans)
+        let is_cleaning_op =
+            |kind: &Outstanding| matches!(kind, Outstanding::Clean | Outstanding::Rewrite);
+        let pending = |pending: &Pending| matches!(pending, Pending::Other { kind, .. } if is_cleaning_op(kind));
+        self.pending.iter().all(pending) && self.outstanding.iter().all(is_cleaning_op)
     }
 
-    /// The append at the end of the queue if `more` bytes fit into it, else a new one. Its end is
-    /// now `new_end`.
-    fn growing_append(
+    /// The append at the end of the queue if `added_bytes` bytes fit into it, else a new one. Sets
+    /// its end to `new_end`, and returns its chunks and its size.
+    fn append_with_room(
         &mut self,
-        more: usize,
+        added_bytes: usize,
         new_end: Offset,
     ) -> (&mut Vec<PendingChunk>, &mut usize) {
         let may_grow = match self.pending.back() {
-            Some(Pending::Append { size, .. }) => *size == 0 || size + more <= APPEND_BYTES_MAX,
+            Some(Pending::Append { size, .. }) => {
+                *size == 0 || size + added_bytes <= APPEND_BYTES_MAX
+            }
             _ => false,
         };
         if !may_grow {
@@ -411,7 +413,7 @@ impl IoQueue {
 
 impl PendingChunk {
     fn to_chunk(&self) -> Chunk {
-        seal(self.base, self.pieces.iter())
+        seal(self.base, self.batches.iter())
     }
 }
 

@@ -4,9 +4,9 @@
 //! replaces. Every Kafka client steps over it, and tabmq's own readers learn from it that records
 //! are missing. Fillers are never stored.
 //!
-//! If a hole may have had the marker of an open transaction, that transaction is *withheld*: its
+//! If a hole may have held the marker of an open transaction, that transaction is *withheld*: its
 //! batches stay in storage, but clients get fillers. Listing it as aborted would not do, because a
-//! backup goes by the markers alone.
+//! backup reads only the markers.
 
 use std::ops::Range;
 
@@ -23,7 +23,8 @@ pub trait Losses {
     /// The withheld transactions. The `marker` of each is the start of its hole.
     fn withheld(&self) -> &[AbortedTxn];
 
-    /// Replaces the withheld batches by fillers. Returns the first transaction that this concerns.
+    /// Replaces the withheld batches by fillers. Returns the first transaction whose batches were
+    /// replaced.
     fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn>;
 
     /// The batches that replace a hole: the abort markers that are known to have been there, and
@@ -44,6 +45,7 @@ impl Losses for PartitionLog {
     }
 
     fn withhold(&self, records: &mut Bytes) -> Option<AbortedTxn> {
+        // Most logs withhold nothing.
         self.withheld().first()?;
         let txn_of = |header: &BatchHeader| {
             self.withheld().iter().find(|txn| {
@@ -51,6 +53,7 @@ impl Losses for PartitionLog {
                     && (txn.first..txn.marker).contains(&header.base_offset)
             })
         };
+
         let first = *batches(records)
             .map_while(Result::ok)
             .find_map(|(header, _)| txn_of(&header))?;
@@ -76,6 +79,7 @@ impl Losses for PartitionLog {
                 hole.start = txn.marker.plus(1);
             }
         }
+
         if !hole.is_empty() {
             served.extend(self.marker(FILLER_PRODUCER, hole.end.plus(-1)));
         }
@@ -84,13 +88,14 @@ impl Losses for PartitionLog {
 
     fn with_abort_markers(&self, mut from: Offset, records: Bytes) -> Bytes {
         let mut served = Vec::new();
-        let mut copied = 0;
+        let mut copied_bytes = 0;
         let mut aborted = None;
         for (header, range) in batches(&records).map_while(Result::ok) {
             let gap = std::mem::replace(&mut from, header.next_offset())..header.base_offset;
             if gap.is_empty() {
                 continue;
             }
+
             let aborted =
                 aborted.get_or_insert_with(|| self.aborted_between(gap.start, self.log_end));
             let later = &aborted[aborted.partition_point(|txn| txn.marker < gap.start)..];
@@ -99,15 +104,16 @@ impl Losses for PartitionLog {
                 .take_while(|txn| txn.marker < gap.end)
                 .filter(|txn| !txn.is_withheld())
             {
-                served.extend_from_slice(&records[copied..range.start]);
+                served.extend_from_slice(&records[copied_bytes..range.start]);
                 served.extend(self.marker(txn.producer_id, txn.marker));
-                copied = range.start;
+                copied_bytes = range.start;
             }
         }
+
         if served.is_empty() {
             records
         } else {
-            [&served, &records[copied..]].concat().into()
+            [&served, &records[copied_bytes..]].concat().into()
         }
     }
 

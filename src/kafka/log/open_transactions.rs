@@ -25,8 +25,9 @@ pub struct AbortedTxn {
     pub first: Offset,
     /// The offset of the marker.
     pub marker: Offset,
-    /// The first offset of the transactions that were open after this one; if there were none, the
-    /// offset after the marker. Later aborted transactions begin at or above it.
+    /// The last stable offset right after this transaction ended: the first offset of the oldest
+    /// open transaction, or else the offset after the marker. Later aborted transactions begin at
+    /// or above it.
     pub stable: Offset,
 }
 

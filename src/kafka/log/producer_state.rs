@@ -26,7 +26,7 @@
 //!   i64 first offset | i64 offset of the marker
 //! ```
 //!
-//! Before transactions, a snapshot had neither the third line nor the last two.
+//! Snapshots from releases without transactions have neither the third line nor the last two.
 //!
 //! Kafka's snapshot files have only the last batch of each producer. This snapshot has all five, so
 //! that a retry after a restart is still recognised.
@@ -172,10 +172,13 @@ impl ProducerState {
             let last = producer
                 .first_sequence
                 .map(|first| sequence_after(first, batch.offset_delta()));
-            let unchanged = before
+            let previous_last_sequence = before
                 .filter(|(epoch, _)| *epoch == producer.epoch)
                 .and_then(|(_, last)| last);
-            pending.insert(producer.id, (producer.epoch, last.or(unchanged)));
+            pending.insert(
+                producer.id,
+                (producer.epoch, last.or(previous_last_sequence)),
+            );
         }
         Ok(())
     }
@@ -319,7 +322,7 @@ impl ProducerState {
         Self::read(bytes, true)
     }
 
-    /// Reads a snapshot from before transactions.
+    /// Reads a snapshot from a release without transactions.
     pub(super) fn decode_without_txns(bytes: &[u8]) -> Option<ProducerState> {
         Self::read(bytes, false)
     }
@@ -327,14 +330,14 @@ impl ProducerState {
     fn read(bytes: &[u8], with_txns: bool) -> Option<ProducerState> {
         let mut reader = Reader(bytes);
         let mut state = ProducerState::default();
-        let present = |offset: i64| (offset >= 0).then_some(Offset(offset));
+        let optional_offset = |offset: i64| (offset >= 0).then_some(Offset(offset));
         for _ in 0..reader.u32()? {
             let id = ProducerId(reader.i64()?);
             let epoch = ProducerEpoch(reader.i16()?);
             let mut entry = ProducerEntry::new(epoch, reader.i64()?);
             if with_txns {
-                entry.txn_start = present(reader.i64()?);
-                let offset = present(reader.i64()?);
+                entry.txn_start = optional_offset(reader.i64()?);
+                let offset = optional_offset(reader.i64()?);
                 let coordinator_epoch = reader.i32()?;
                 entry.last_marker = offset.map(|offset| LastMarker {
                     offset,
@@ -357,8 +360,8 @@ impl ProducerState {
             state.producers.insert(id, entry);
         }
 
-        let ended = if with_txns { reader.u32()? } else { 0 };
-        for _ in 0..ended {
+        let ended_count = if with_txns { reader.u32()? } else { 0 };
+        for _ in 0..ended_count {
             state
                 .unstable
                 .end(Offset(reader.i64()?), Offset(reader.i64()?));

@@ -1,10 +1,11 @@
-//! Opens a log. The rows describe its closed segments; the chunks of the last segment are scanned,
-//! from its checkpoint on if it has one. Each scanned batch is checked: its checksum, its offset,
-//! and its leader epoch.
+//! Opens a log. Each segment has a *row*, a stored record of its metadata, and its batches are
+//! stored in *chunks*, several to a value. Closed segments are known from their rows alone. The
+//! chunks of the last segment are scanned, from its checkpoint on if it has one. Each scanned batch
+//! is checked: its checksum, its offset, and its leader epoch.
 //!
-//! Only a torn write is cut off: a last chunk that lacks its end, unless its records are known to
-//! have been stored. All other damage stays in storage as a hole (`holes.rs`). The metadata log is
-//! of no use with a hole, and is cut at its first fault.
+//! An incomplete last chunk is a torn write and is truncated, unless its records are known to have
+//! been stored completely. All other damage stays in storage as a hole (`holes.rs`). The metadata
+//! log is of no use with a hole, and is cut at its first fault.
 
 use std::ops::Range;
 
@@ -33,10 +34,11 @@ use tabmq_protocol::batch::{self, BatchError};
 /// How many bytes of a log's end are kept in memory while it is opened. Its configuration applies
 /// afterwards.
 const OPENING_TAIL_BYTES: usize = 64 * 1024;
-/// The same for a partition while the other logs are opened, which may be thousands.
-const WAITING_TAIL_BYTES: usize = 8 * 1024;
+/// How many bytes a scanned partition keeps in memory while the other logs are opened. There may be
+/// thousands of logs.
+const SCANNED_TAIL_BYTES: usize = 8 * 1024;
 
-/// Why the end of a log was truncated when it was opened.
+/// The kind of fault that was found when a log was opened. Most kinds truncate the log's end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CutReason {
     /// A batch is incomplete or fails its checksum: a write was interrupted.
@@ -75,10 +77,11 @@ pub struct RecoveryReport {
 }
 
 impl CutReason {
-    /// The code, the values and the sentence.
+    /// This reason as an error code with its parameters and an English message.
     pub fn coded(&self) -> Coded {
         match self {
-            // From `note_finding`: the scan does not read records.
+            // Only a warning from `note_finding` has this form, because the scan decodes no
+            // records.
             CutReason::CorruptBatch(finding @ BatchError::Records(_)) => finding.coded(),
             CutReason::CorruptBatch(error) => {
                 coded!("corrupt", "a batch is corrupt").because(error.coded())
@@ -122,14 +125,14 @@ pub struct LogOpening {
     stored_end: Offset,
     /// The offsets that the storage knows to be lost.
     missing: Vec<Range<Offset>>,
-    findings: Vec<&'static str>,
+    storage_warnings: Vec<&'static str>,
     /// The log up to the last intact batch, and the fault after it.
     scanned: Option<Box<(PartitionLog, Option<Cut>)>>,
-    /// See `Rescan`.
+    /// The second scan, if a row is lost (see `Rescan`).
     rescanned: Option<Box<LogOpening>>,
 }
 
-/// The damage after the last batch that was taken in.
+/// The damage after the last intact batch. It is truncated or becomes a hole.
 #[derive(Debug, Clone)]
 struct Cut {
     reason: CutReason,
@@ -144,7 +147,7 @@ struct Cut {
 /// The contents of a storage, after the logs' last segments were scanned.
 #[derive(Debug, Clone, Default)]
 pub struct Opened {
-    /// All small values of its storage.
+    /// The storage's key-value metadata.
     pub meta: SortedMap<String, Bytes>,
     /// Each log.
     pub logs: SortedMap<LogId, LogOpening>,
@@ -189,7 +192,7 @@ impl LogOpening {
         self.chunks.extend(chunks);
         // Snapshots are not a log: they stay as they are.
         if id != LogId::SNAPSHOTS {
-            self.scan_waiting(id, now);
+            self.scan_pending_chunks(id, now);
         }
         // After a fault the last chunk is needed: the truncation writes it again.
         if let Some((log, None)) = self
@@ -197,7 +200,7 @@ impl LogOpening {
             .as_deref_mut()
             .filter(|_| id != LogId::METADATA)
         {
-            log.evict_to(WAITING_TAIL_BYTES);
+            log.evict_to(SCANNED_TAIL_BYTES);
         }
     }
 
@@ -213,10 +216,10 @@ impl LogOpening {
         self.missing.push(offsets);
     }
 
-    /// Adds a finding of the storage to the log's reports.
+    /// Adds a warning from the storage to the log's recovery reports.
     pub fn note_finding(&mut self, finding: &'static str) {
-        if !self.findings.contains(&finding) {
-            self.findings.push(finding);
+        if !self.storage_warnings.contains(&finding) {
+            self.storage_warnings.push(finding);
         }
     }
 
@@ -251,23 +254,23 @@ impl LogOpening {
 
     /// The control batches of the metadata log's last segment.
     pub fn control_batches(&mut self) -> Vec<Bytes> {
-        self.note_control();
+        self.collect_control_batches();
         self.control.clone()
     }
 
-    fn note_control(&mut self) {
+    fn collect_control_batches(&mut self) {
         for chunk in &self.chunks {
-            let whole = stored_batches(chunk, false)
+            let control_batches = stored_batches(chunk, false)
                 .map_while(Result::ok)
                 .filter(|(header, _)| header.is_control());
             self.control
-                .extend(whole.map(|(_, range)| chunk.bytes.slice(range)));
+                .extend(control_batches.map(|(_, range)| chunk.bytes.slice(range)));
         }
     }
 
-    fn scan_waiting(&mut self, id: LogId, now: Instant) {
+    fn scan_pending_chunks(&mut self, id: LogId, now: Instant) {
         if id == LogId::METADATA {
-            self.note_control();
+            self.collect_control_batches();
         }
         let mut chunks = std::mem::take(&mut self.chunks);
         if self.scanned.is_none() {
@@ -286,8 +289,8 @@ impl LogOpening {
     }
 }
 
-/// A lost segment row takes the outcomes of transactions with it. A second scan, from the segment
-/// before, finds them again.
+/// A row lists its segment's aborted transactions, so that list is lost when the row is. A second
+/// scan, from the segment before, rebuilds it.
 pub trait Rescan {
     /// The offset from which `rescan` needs all chunks, if a row is lost. Call it after the first
     /// scan.
@@ -302,9 +305,10 @@ impl Rescan for LogOpening {
         if id == LogId::METADATA || id == LogId::SNAPSHOTS {
             return None;
         }
-        self.scan_waiting(id, now);
+        self.scan_pending_chunks(id, now);
         let (log, _) = self.scanned.as_deref()?;
         let lost = *log.lost_rows(&self.rows).first()?;
+
         let mut start = unknown_segment(lost, now);
         if let Some(before) = log.segments.iter().rfind(|segment| segment.base < lost) {
             start.base = before.base;
@@ -332,28 +336,32 @@ impl PartitionLog {
     pub fn recover(
         id: LogId,
         config: LogConfig,
-        found: impl Into<LogOpening>,
+        stored: impl Into<LogOpening>,
         now: Instant,
     ) -> (PartitionLog, Vec<IoOp>, Vec<RecoveryReport>) {
-        let mut opening: LogOpening = found.into();
-        opening.scan_waiting(id, now);
+        let mut opening: LogOpening = stored.into();
+        opening.scan_pending_chunks(id, now);
         let Some((mut log, mut cut)) = opening.scanned.map(|scanned| *scanned) else {
             unreachable!("it was just scanned")
         };
+
         log.config = config;
         let lost_rows = log.lost_rows(&opening.rows);
         if id != LogId::METADATA {
-            log.note_lost_rows(&lost_rows);
+            log.mark_lost_rows(&lost_rows);
             if let Some(rescanned) = opening.rescanned.and_then(|opening| opening.scanned) {
-                log.take_transactions(rescanned.0, &lost_rows, cut.is_some());
+                log.adopt_transactions(rescanned.0, &lost_rows, cut.is_some());
             }
             let aborted = log.segments.iter().flat_map(|segment| &segment.aborted);
             log.damage.withheld = aborted.filter(|txn| txn.is_withheld()).copied().collect();
             log.damage.had_short_files = !opening.missing.is_empty();
+
             let stored_end = opening.stored_end;
-            if let Some(kept) = cut.take_if(|cut| !cut.is_torn || log.log_end < stored_end) {
-                log.expect_end(kept.end.max(stored_end));
+            // Only a torn write is truncated. Other damage at the end becomes a hole.
+            if let Some(damage) = cut.take_if(|cut| !cut.is_torn || log.log_end < stored_end) {
+                log.expect_end(damage.end.max(stored_end));
             }
+            // Drop the guess unless the log really ends there.
             log.damage.guessed_end.take_if(|end| *end != log.log_end);
             for missing in opening.missing {
                 log.damage
@@ -361,6 +369,7 @@ impl PartitionLog {
             }
             log.damage.truncate_from_start(log.log_start);
         }
+
         if mutated(Mutation::ForgetProducersOnRestart) {
             log.producers = ProducerState::default();
         }
@@ -372,6 +381,7 @@ impl PartitionLog {
         if cut.is_some() {
             log.queue_cut();
         }
+
         let cut = cut.map(|cut| (cut.reason, cut.bytes));
         let rows = lost_rows
             .into_iter()
@@ -382,16 +392,17 @@ impl PartitionLog {
             bytes_cut,
             reason,
         };
-        let findings = opening
-            .findings
+        let storage_warnings = opening
+            .storage_warnings
             .iter()
             .map(|what| (CutReason::CorruptBatch(BatchError::Records(what)), 0));
         let reports = cut
             .into_iter()
             .chain(rows)
-            .chain(findings)
+            .chain(storage_warnings)
             .map(report)
             .collect();
+
         let ops = log.take_io();
         (log, ops, reports)
     }
@@ -411,12 +422,13 @@ impl PartitionLog {
     }
 
     /// Gives the segments at these bases the transactions that a rescan has found.
-    fn take_transactions(&mut self, rescanned: PartitionLog, bases: &[Offset], is_cut: bool) {
+    fn adopt_transactions(&mut self, rescanned: PartitionLog, bases: &[Offset], is_cut: bool) {
         let mut aborted = rescanned.active().aborted.clone();
         for segment in self.segments.iter_mut().rev() {
-            let own = aborted.split_off(aborted.partition_point(|txn| txn.marker < segment.base));
+            let of_segment =
+                aborted.split_off(aborted.partition_point(|txn| txn.marker < segment.base));
             if bases.contains(&segment.base) {
-                segment.aborted = own;
+                segment.aborted = of_segment;
             }
         }
         if bases.contains(&self.active().base) && rescanned.log_end == self.log_end {
@@ -428,7 +440,8 @@ impl PartitionLog {
         }
     }
 
-    fn note_lost_rows(&mut self, bases: &[Offset]) {
+    /// Records which offsets a replica must fetch again to rebuild the rows at these bases.
+    fn mark_lost_rows(&mut self, bases: &[Offset]) {
         let (Some(first), Some(last)) = (bases.first(), bases.last()) else {
             return;
         };
@@ -455,8 +468,9 @@ impl PartitionLog {
             log_start,
             mut checkpoint,
         } = Rows::read(rows, now);
-        // The next append replaces the row of a checkpoint without a chunk, which would be wrong
-        // for other batches.
+
+        // A checkpoint is stale if no chunk starts at it. The next append must then rewrite the
+        // row, or the checkpoint would later be applied to the new batches.
         let stale =
             checkpoint.take_if(|checkpoint| chunks.iter().all(|chunk| chunk.base != checkpoint.at));
         let row_written = !segments.is_empty() && stale.is_none();
@@ -464,22 +478,29 @@ impl PartitionLog {
             let base = chunks.first().map_or(Offset::ZERO, |chunk| chunk.base);
             segments.push(Segment::open(base, now, ProducerState::default().encode()));
         }
+
         let base = segments.last().map_or(Offset::ZERO, |segment| segment.base);
         let (start, facts) = checkpoint
             .as_ref()
-            .map_or((base, Default::default()), |of| (of.at, of.facts));
+            .map_or((base, Default::default()), |checkpoint| {
+                (checkpoint.at, checkpoint.facts)
+            });
         // Epochs that begin in the scanned part come from its batches, because after an interrupted
         // write the row may be there without the batches.
         epochs.truncate_from_end(start.max(base.plus(1)));
+
         let mut producers = ProducerState::default();
         if let Some(active) = segments.last_mut() {
             active.facts = facts;
             active.truncate_indexes(start);
             let snapshot = checkpoint
                 .as_ref()
-                .map_or(&active.producers_at_base, |of| &of.producers);
+                .map_or(&active.producers_at_base, |checkpoint| {
+                    &checkpoint.producers
+                });
             producers = ProducerState::decode(snapshot).unwrap_or_default();
         }
+
         PartitionLog {
             id,
             config: LogConfig {
@@ -517,7 +538,7 @@ impl PartitionLog {
     fn scan_active(&mut self, chunks: &[Chunk], cut: &mut Option<Cut>) {
         for chunk in chunks {
             let size = unsealed(chunk).len();
-            let mut taken = 0;
+            let mut scanned_bytes = 0;
             if let Some(cut) = cut {
                 cut.bytes += size as u64;
                 cut.is_torn = false;
@@ -525,7 +546,8 @@ impl PartitionLog {
                 let Some((reason, at)) = self.scan_chunk(chunk) else {
                     continue;
                 };
-                // A seal shows that the write has reached its end.
+                // A complete write ends with a seal (`seal.rs`), so only a chunk without one can be
+                // torn. It has none if `unsealed` has removed nothing.
                 let is_torn = size == chunk.bytes.len()
                     && (chunk.base <= self.log_end || self.active().sparse);
                 *cut = Some(Cut {
@@ -534,31 +556,32 @@ impl PartitionLog {
                     end: self.log_end,
                     is_torn,
                 });
-                taken = at;
+                scanned_bytes = at;
             }
             if self.id != LogId::METADATA {
-                self.scan_after_fault(chunk, taken, cut);
+                self.scan_after_fault(chunk, scanned_bytes, cut);
             }
         }
     }
 
-    /// Adds the intact batches from byte `taken` on. Each of them ends the hole before it.
-    fn scan_after_fault(&mut self, chunk: &Chunk, taken: usize, cut: &mut Option<Cut>) {
+    /// Adds the intact batches from byte `scanned_bytes` on. Each of them ends the hole before it.
+    fn scan_after_fault(&mut self, chunk: &Chunk, scanned_bytes: usize, cut: &mut Option<Cut>) {
         let end_before = self.log_end;
         for piece in self.pieces_of(chunk) {
             let damaged = match piece {
-                Ok((_, range)) if range.start < taken => continue,
+                Ok((_, range)) if range.start < scanned_bytes => continue,
                 Ok((header, range)) if header.base_offset >= self.log_end => {
                     let bytes = chunk.bytes.slice(range);
                     if cut.take().is_some() || !self.active().sparse {
                         self.expect_end(header.base_offset);
                     }
                     let facts = facts_of(&header, header.base_offset, &bytes);
-                    self.take_in_stored(Batch { facts, bytes }, true);
+                    self.add_recovered_batch(Batch { facts, bytes }, true);
                     continue;
                 }
                 Ok((_, range)) | Err(range) => range,
             };
+
             self.damage.lost_records = lost_records(&chunk.bytes[damaged.clone()]);
             let end = likely_end(&chunk.bytes[damaged], self.log_end.max(chunk.base))
                 .max(chunk.base.plus(1));
@@ -582,7 +605,7 @@ impl PartitionLog {
         if chunk.bytes.is_empty() {
             return Some((CutReason::CorruptBatch(BatchError::CutShort), 0));
         }
-        let mut taken = 0;
+        let mut scanned_bytes = 0;
         for entry in stored_batches(chunk, self.active().sealed) {
             let batch = entry
                 .map_err(CutReason::CorruptBatch)
@@ -594,10 +617,10 @@ impl PartitionLog {
             match batch {
                 Ok(batch) => {
                     let size = batch.facts.size;
-                    self.take_in_stored(batch, taken == 0);
-                    taken += size;
+                    self.add_recovered_batch(batch, scanned_bytes == 0);
+                    scanned_bytes += size;
                 }
-                Err(reason) => return Some((reason, taken)),
+                Err(reason) => return Some((reason, scanned_bytes)),
             }
         }
         None
@@ -620,7 +643,8 @@ impl PartitionLog {
         }
     }
 
-    fn take_in_stored(&mut self, batch: Batch, new_chunk: bool) {
+    /// Adds a batch that is already stored to the log's state in memory.
+    fn add_recovered_batch(&mut self, batch: Batch, new_chunk: bool) {
         let facts = batch.facts;
         let index_bytes = Segment::index_bytes(self.config.segment_bytes);
         if let Some(epoch) = facts.epoch {
@@ -639,14 +663,14 @@ impl PartitionLog {
     /// Deletes segments below the log start offset again. They exist if the broker crashed between
     /// writing the new row and deleting them.
     fn drop_deleted_segments(&mut self) {
-        let gone = self
+        let deleted_count = self
             .segments
             .iter()
             .skip(1)
             .take_while(|next| next.base <= self.log_start)
             .count();
-        if gone > 0 {
-            self.segments.drain(..gone);
+        if deleted_count > 0 {
+            self.segments.drain(..deleted_count);
             self.queue.delete_before(self.first_base());
         }
     }
@@ -658,21 +682,21 @@ struct Rows {
     segments: Vec<Segment>,
     epochs: EpochCache,
     log_start: Option<Offset>,
-    /// That of the last row.
+    /// The checkpoint in the last row.
     checkpoint: Option<Checkpoint>,
 }
 
 impl Rows {
     fn read(rows: &[SegmentRow], now: Instant) -> Rows {
-        let mut found = Rows::default();
-        let mut is_current = false;
+        let mut contents = Rows::default();
+        let mut last_row_is_open = false;
         let mut end = None;
         for row in rows {
             if let Some(missing) = end.take().filter(|end| *end < row.base) {
-                found.segments.push(unknown_segment(missing, now));
+                contents.segments.push(unknown_segment(missing, now));
             }
-            found.checkpoint = None;
-            is_current = false;
+            contents.checkpoint = None;
+            last_row_is_open = false;
             match decode_with_trailer(row) {
                 Some((
                     DecodedRow {
@@ -683,32 +707,33 @@ impl Rows {
                     },
                     trailer,
                 )) => {
-                    is_current = !closed;
+                    last_row_is_open = !closed;
                     match trailer {
                         Some(Trailer::Checkpoint(checkpoint)) => {
-                            found.checkpoint = Some(checkpoint)
+                            contents.checkpoint = Some(checkpoint)
                         }
                         Some(Trailer::End(next)) => end = Some(next),
                         None => {}
                     }
                     epochs
                         .iter()
-                        .for_each(|entry| found.epochs.assign(entry.epoch, entry.start));
+                        .for_each(|entry| contents.epochs.assign(entry.epoch, entry.start));
                     // The last row was written last, so its log start offset is the current one.
-                    found.log_start = Some(log_start);
-                    found.segments.push(segment);
+                    contents.log_start = Some(log_start);
+                    contents.segments.push(segment);
                 }
-                None => found.segments.push(unknown_segment(row.base, now)),
+                None => contents.segments.push(unknown_segment(row.base, now)),
             }
         }
-        // The first row is missing.
-        if let Some(start) = found
+
+        // If the log starts before its first segment, the first row is missing.
+        if let Some(start) = contents
             .log_start
-            .filter(|start| is_current && *start < found.segments[0].base)
+            .filter(|start| last_row_is_open && *start < contents.segments[0].base)
         {
-            found.segments.insert(0, unknown_segment(start, now));
+            contents.segments.insert(0, unknown_segment(start, now));
         }
-        found
+        contents
     }
 }
 

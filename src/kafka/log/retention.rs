@@ -51,7 +51,8 @@ impl PartitionLog {
             let end = next.unwrap_or(self.log_end);
             let size = segment.facts.size_bytes;
             if size == 0 {
-                // Compaction may have emptied it. It goes with the next segment that expires.
+                // Compaction may have emptied it. It is deleted together with the next segment that
+                // expires.
                 continue;
             }
             if end > high_watermark {

@@ -15,7 +15,7 @@ use super::segment::SegmentFacts;
 use crate::io::Chunk;
 use tabmq_base::types::Offset;
 
-/// The memory that a batch in the tail takes beside its bytes.
+/// The memory that a batch in the tail takes in addition to its bytes.
 const BATCH_OVERHEAD: usize = 200;
 
 /// A chunk in memory: the batches that storage has as one value.
@@ -204,8 +204,8 @@ impl Tail {
         self.start
     }
 
-    /// The producer state at the tail's end, and the sums of the segment that begins at
-    /// `segment_base`, up to there.
+    /// The producer state at the tail's end, and the size and timestamps of the segment that begins
+    /// at `segment_base`, up to there.
     pub fn state_at_end(&self, segment_base: Offset) -> (ProducerState, SegmentFacts) {
         let mut state = self.before.clone();
         self.chunks

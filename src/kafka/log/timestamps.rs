@@ -81,7 +81,8 @@ impl PartitionLog {
                 }
             }
         }
-        // No progress below the stored end: there are no more chunks.
+
+        // If the read has made no progress below the stored end, there are no more chunks.
         if next == at && at < stored_end {
             TimestampLookup::NotFound
         } else {
@@ -119,13 +120,15 @@ impl PartitionLog {
             }
             break;
         }
-        let later = self
+
+        let candidates = self
             .tail
             .batches()
-            .filter(|b| b.facts.next > at && b.facts.max_timestamp >= timestamp);
-        for candidate in later {
-            // A broker paces the results of storage. So one request can't decompress batches of
-            // many partitions at once.
+            .filter(|cached| cached.facts.next > at && cached.facts.max_timestamp >= timestamp);
+        for candidate in candidates {
+            // Read a compressed batch from storage although it is cached. The broker paces the
+            // results of reads, and that keeps one request from decompressing the batches of many
+            // partitions in one step.
             let header = batch::BatchHeader::parse(&candidate.bytes).ok();
             let is_stored = candidate.facts.next <= self.durable_end.min(self.stored_end());
             if let Some(header) =
@@ -154,15 +157,17 @@ impl PartitionLog {
         let header = batch::BatchHeader::parse(&bytes).ok()?;
         let (offset, timestamp) = match records::decode_records(&bytes) {
             Ok(records) => {
-                let wanted =
-                    |r: &&records::Record| r.timestamp >= timestamp && r.offset >= self.log_start;
+                let is_match = |record: &&records::Record| {
+                    record.timestamp >= timestamp && record.offset >= self.log_start
+                };
                 records
                     .iter()
-                    .find(wanted)
+                    .find(is_match)
                     .map(|record| (record.offset, record.timestamp))?
             }
             Err(_) => (header.base_offset.max(self.log_start), header.max_timestamp),
         };
+
         if offset >= up_to {
             return Some(TimestampLookup::NotFound);
         }

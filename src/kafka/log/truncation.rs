@@ -5,12 +5,12 @@
 //! takes two steps:
 //!
 //! 1. It reads, in slices, from the start of the segment that becomes the active one up to the new
-//!    end. This rebuilds the producer state and the segment's sums, and finds the beginning of the
-//!    chunk that contains the new end.
-//! 2. It truncates the storage, and replaces that chunk by its beginning.
+//!    end. This rebuilds the producer state and the segment's size and timestamps, and finds the
+//!    beginning of the chunk that contains the new end.
+//! 2. It truncates the storage, and replaces that chunk by its part below the new end.
 //!
-//! In the meantime the log already has its new end: reads below it go on, and appends are refused
-//! (`AppendError::Truncating`).
+//! In the meantime the log already has its new end: reads below it continue, and appends are
+//! refused (`AppendError::Truncating`).
 
 use super::batch_facts::Batch;
 use super::io_queue::CHUNK_BYTES_MAX;
@@ -44,7 +44,7 @@ pub(super) struct Scan {
 /// The result of scanning some chunks for the log's new end.
 enum ScanStep {
     More,
-    /// The batches that stay of the chunk that contains the new end; empty if the new end is
+    /// The batches to keep from the chunk that contains the new end; empty if the new end is
     /// between two chunks.
     Found(Vec<Batch>),
 }
@@ -67,14 +67,14 @@ impl PartitionLog {
         if offset < self.log_start {
             self.restart_at(offset);
         } else {
-            self.cut_memory(offset);
+            self.truncate_in_memory(offset);
             self.queue_cut();
         }
         self.log_end
     }
 
-    /// Empties the log and lets it begin at `offset`. For a follower whose log ends before the
-    /// leader's log begins.
+    /// Empties the log and lets it begin at `offset`. A follower does this if its log ends before
+    /// the leader's log begins.
     pub fn truncate_fully_and_start_at(&mut self, offset: Offset) {
         if !self.deleted {
             self.restart_at(offset);
@@ -87,7 +87,8 @@ impl PartitionLog {
     /// high watermark.
     pub fn delete_before(&mut self, offset: Offset, now: Instant) -> Offset {
         let offset = offset.min(self.durable_end);
-        // Deleting whole segments frees space much faster.
+        // Stop a cleaning that makes room if a whole segment can be deleted, which frees space much
+        // faster.
         if self.is_reclaiming()
             && self
                 .segments
@@ -96,8 +97,8 @@ impl PartitionLog {
         {
             self.abort_cleaning();
         }
-        let busy = self.failed || self.scan.is_some() || self.is_cleaning();
-        if offset <= self.log_start || self.deleted || busy {
+        let is_busy = self.failed || self.scan.is_some() || self.is_cleaning();
+        if offset <= self.log_start || self.deleted || is_busy {
             return self.log_start;
         }
 
@@ -128,9 +129,9 @@ impl PartitionLog {
     }
 
     /// Like `delete_before`, but deletes single chunks of the active segment too, if the chunk that
-    /// contains `offset` is in memory. For a log that never gets a second segment. Row and chunks
-    /// change in one transaction. Returns the log start offset: unchanged while a write failure, a
-    /// truncation or a cleaning is in progress (try again later).
+    /// contains `offset` is in memory. This is meant for a log that never gets a second segment.
+    /// Its row and chunks change in one transaction. Returns the log start offset: unchanged while
+    /// a write failure, a truncation or a cleaning is in progress (try again later).
     pub fn trim_before(&mut self, offset: Offset) -> Offset {
         let offset = offset.min(self.durable_end);
         if offset <= self.log_start || self.deleted || !self.is_settled() || self.is_cleaning() {
@@ -143,14 +144,15 @@ impl PartitionLog {
         self.checkpoint = None;
 
         let from = self.first_base();
-        let mut gone: Vec<Offset> = self.segments.iter().map(|segment| segment.base).collect();
-        let below = self
+        let mut deleted_bases: Vec<Offset> =
+            self.segments.iter().map(|segment| segment.base).collect();
+        let deleted_count = self
             .segments
             .iter()
             .skip(1)
             .take_while(|next| next.base <= offset)
             .count();
-        self.segments.drain(..below);
+        self.segments.drain(..deleted_count);
         self.tail.evict_below(offset);
 
         let base = self.tail.start();
@@ -164,9 +166,9 @@ impl PartitionLog {
             active.time_index.retain(|entry| entry.offset >= base);
         }
 
-        gone.retain(|base| self.segments.iter().all(|segment| segment.base != *base));
+        deleted_bases.retain(|base| self.segments.iter().all(|segment| segment.base != *base));
         let row = self.open_row();
-        self.queue.trim(from, self.first_base(), row, gone);
+        self.queue.trim(from, self.first_base(), row, deleted_bases);
         self.log_start
     }
 
@@ -202,7 +204,7 @@ impl PartitionLog {
         }
 
         if self.scan.is_none() {
-            self.cut_memory(self.durable_end);
+            self.truncate_in_memory(self.durable_end);
         }
         // The first truncation of the storage is submitted at once. If it fails as well, the owner
         // calls `retry_storage`.
@@ -267,7 +269,7 @@ impl PartitionLog {
     }
 
     /// Truncates the log in memory to `to`. Starts a scan if `to` is below the tail.
-    fn cut_memory(&mut self, to: Offset) {
+    fn truncate_in_memory(&mut self, to: Offset) {
         self.abort_cleaning();
         self.truncations += 1;
         let scanning = self.forget_scan();
@@ -334,7 +336,7 @@ impl PartitionLog {
         // The last chunk is written again, because in storage it may end above the new end.
         let first_base = self.first_base();
         // A large chunk is the exception: it has only one batch, so it can't end above the new end.
-        // Writing it again would use up the reserve of a full storage.
+        // Writing it again would use up the reserve when the storage is full.
         let is_stored =
             |chunk: &TailChunk| chunk.size > CHUNK_BYTES_MAX && chunk.next <= self.durable_end;
         let keep = self
@@ -369,7 +371,7 @@ impl PartitionLog {
 impl Scan {
     /// Adds the next chunks of the segment to the rebuilt state, up to the new end.
     fn step(&mut self, chunks: &[Chunk]) -> ScanStep {
-        let before = self.at;
+        let started_at = self.at;
         for chunk in chunks {
             if self.sparse && chunk.base < self.at {
                 // This chunk is below `at`: a read whose offset falls into a gap returns the chunk
@@ -382,17 +384,17 @@ impl Scan {
                 return ScanStep::Found(Vec::new());
             }
 
-            let (batches, whole) = self.front(chunk);
+            let (batches, is_whole_chunk) = self.batches_below_end(chunk);
             let Some(next) = batches
                 .last()
                 .map(|batch| batch.facts.next)
-                .filter(|_| whole)
+                .filter(|_| is_whole_chunk)
             else {
                 return ScanStep::Found(batches);
             };
 
-            // No chunk needs to start the segment here, because the scan began at its base with
-            // empty sums.
+            // No chunk needs to start the segment here, because the scan began at its base with an
+            // empty state.
             self.state.note(&batches, false);
             self.at = next;
             if next >= self.to {
@@ -401,7 +403,7 @@ impl Scan {
         }
 
         // The read returned nothing new: there are no more chunks.
-        if self.at == before {
+        if self.at == started_at {
             ScanStep::Found(Vec::new())
         } else {
             ScanStep::More
@@ -409,7 +411,7 @@ impl Scan {
     }
 
     /// The chunk's batches that end at or below the new end, and true if these are all its batches.
-    fn front(&self, chunk: &Chunk) -> (Vec<Batch>, bool) {
+    fn batches_below_end(&self, chunk: &Chunk) -> (Vec<Batch>, bool) {
         let mut batches = Vec::new();
         for entry in stored_batches(chunk, self.sealed) {
             let Ok((header, range)) = entry else {

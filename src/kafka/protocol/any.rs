@@ -1,7 +1,9 @@
-//! Requests and responses of either API table.
+//! Requests and responses of both API tables in `api.rs`: the released one, which is frozen, and
+//! `added`.
 //!
-//! A broker passes responses around as the released [`Response`]. One of the table `added` travels
-//! there as the bytes in an Envelope, which no client can ask for otherwise.
+//! A broker passes responses around as the released [`Response`]. A response of the table `added`
+//! travels as the bytes inside an Envelope response. That is unambiguous, because clients can't
+//! send Envelope requests.
 
 use bytes::Bytes;
 
@@ -80,6 +82,7 @@ impl AnyFrame {
                 body: AnyRequest::Frozen(body),
             });
         };
+
         if frame.len() > REQUEST_BYTES_MAX {
             return Err(malformed("the request is larger than 512 KiB"));
         }
@@ -90,6 +93,7 @@ impl AnyFrame {
         if !(api.versions.0..=api.versions.1).contains(&version) {
             return Err(malformed("the version is not served"));
         }
+
         wire::read_request_body(version, rest, body.message())?;
         Ok(Self {
             api,
@@ -108,8 +112,8 @@ impl AnyFrame {
     }
 }
 
-/// If a frame is a request in a version that is not served, says so with the client's id.
-/// `www/sdk/cluster/refused-clients.js` recognizes the text by its beginning.
+/// If a frame is a request in a version that is not served, returns a message that says so and
+/// names the client. `www/sdk/cluster/refused-clients.js` recognizes the text by its beginning.
 pub fn describe_unserved_version(frame: Bytes) -> Option<String> {
     let (header, _) = wire::read_request_header(frame).ok()?;
     let Api {

@@ -34,8 +34,9 @@ use super::checksum::crc32c;
 pub const BATCH_HEADER_BYTES: usize = 61;
 /// The position of the magic, which is the same in older messages.
 pub const MAGIC_AT: usize = 16;
-/// The position after the batch length, from which it counts.
+/// The position after the length field. The batch length counts the bytes from here on.
 const LENGTH_STARTS: usize = 12;
+/// The position of the first byte that the checksum covers.
 const CRC_STARTS: usize = 21;
 
 /// The attribute of batches of transactions, in the second byte of the attributes.
@@ -70,7 +71,7 @@ impl BatchError {
     /// `LogValidator`).
     pub fn code(&self) -> ErrorCode {
         match self {
-            // Kafka never had such a magic.
+            // A magic that Kafka never had means corruption, not an old client.
             BatchError::Magic(magic) if !(0..=1).contains(magic) => ErrorCode::CorruptMessage,
             BatchError::Magic(_)
             | BatchError::Inconsistent(_)
@@ -82,7 +83,7 @@ impl BatchError {
 }
 
 impl BatchError {
-    /// The code, the values and the sentence.
+    /// This error as a code with its parameters and an English message.
     pub fn coded(&self) -> Coded {
         match self {
             BatchError::CutShort => coded!("batchShort", "the batch is cut short"),
@@ -240,7 +241,7 @@ pub fn batches(
     let mut at = 0;
     std::iter::from_fn(move || {
         let rest = bytes.get(at..).filter(|rest| !rest.is_empty())?;
-        let found = BatchHeader::parse(rest).and_then(|header| {
+        let parsed = BatchHeader::parse(rest).and_then(|header| {
             let size = header.size_in_bytes();
             if size > rest.len() {
                 Err(BatchError::CutShort)
@@ -248,8 +249,8 @@ pub fn batches(
                 Ok((header, at..at + size))
             }
         });
-        at = found.as_ref().map_or(bytes.len(), |(_, range)| range.end);
-        Some(found)
+        at = parsed.as_ref().map_or(bytes.len(), |(_, range)| range.end);
+        Some(parsed)
     })
 }
 
@@ -280,6 +281,7 @@ pub fn validate_stored(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     if size < bytes.len() {
         return Err(BatchError::TrailingBytes);
     }
+
     let computed = crc32c(bytes.get(CRC_STARTS..).unwrap_or_default());
     if computed != header.crc {
         return Err(BatchError::Crc {
@@ -287,6 +289,7 @@ pub fn validate_stored(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
             computed,
         });
     }
+
     if header.compression().is_none() {
         return Err(BatchError::Inconsistent("the compression codec is unknown"));
     }
@@ -366,8 +369,7 @@ pub(super) fn set_compression(batch: &mut [u8], header: &BatchHeader, codec: Com
     renew_crc(batch);
 }
 
-/// Makes a whole batch one of another producer, inside or outside of a transaction, and updates its
-/// checksum.
+/// Sets the producer fields and the transactional flag of a whole batch, and updates its checksum.
 pub fn set_producer(
     batch: &mut [u8],
     (id, epoch, base_sequence): (ProducerId, ProducerEpoch, i32),
@@ -394,8 +396,8 @@ pub(super) fn renew_crc(batch: &mut [u8]) {
 
 /// Writes a field of a header.
 pub(super) fn put(bytes: &mut [u8], at: usize, value: &[u8]) {
-    if let Some(place) = bytes.get_mut(at..at + value.len()) {
-        place.copy_from_slice(value);
+    if let Some(field) = bytes.get_mut(at..at + value.len()) {
+        field.copy_from_slice(value);
     }
 }
 

@@ -44,7 +44,8 @@ impl Tables {
         let mut crc = !0;
         for step in steps {
             let step = u128::from_le_bytes(*step);
-            // Only the first four bytes wait for the previous step.
+            // Only the first four bytes depend on the previous step, so the others can be computed
+            // in parallel.
             let later = self.word((step >> 96) as u32, 0) ^ self.word((step >> 64) as u32, 4);
             crc = later ^ self.word((step >> 32) as u32, 8) ^ self.word(step as u32 ^ crc, 12);
         }
@@ -54,7 +55,7 @@ impl Tables {
         !crc
     }
 
-    /// The checksum of four bytes and so many zeros after them.
+    /// The checksum of four bytes followed by `zeros` zero bytes.
     #[inline(always)]
     fn word(&self, word: u32, zeros: usize) -> u32 {
         let [first, second, third, fourth] = word.to_le_bytes();

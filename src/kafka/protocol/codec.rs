@@ -23,8 +23,8 @@ pub(super) const ELEMENTS_MAX: usize = 512 * 1024;
 /// The most elements in all arrays of a response or a stored record, which may describe a whole
 /// cluster.
 const RESPONSE_ELEMENTS_MAX: usize = 4 * ELEMENTS_MAX;
-/// For each element of an array, brokers copy the name before it, such as a topic's, and the
-/// request's first name, such as a group's. The most bytes of such copies.
+/// The most bytes of name copies that a request may cause. For each element of an array, a broker
+/// copies the name before it, such as a topic's, and the request's first name, such as a group's.
 const NAME_COPIES_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The most tagged fields of a struct, as in Kafka.
 const TAGGED_FIELDS_MAX: u32 = 10_000;
@@ -49,8 +49,8 @@ pub trait Field {
     /// Writes the value, or replaces it by the one that is read.
     fn visit(&mut self, codec: &mut Codec);
 
-    /// The same for a value that may be null. A nullable struct begins with an int8: 1, or -1 for
-    /// null (0 in a tagged field).
+    /// Like `visit`, for a value that may be null. A nullable struct begins with an int8: 1, or -1
+    /// for null (0 in a tagged field).
     fn visit_nullable(field: &mut Option<Self>, codec: &mut Codec)
     where
         Self: Default,
@@ -74,7 +74,7 @@ pub struct Codec {
     is_request: bool,
     /// The lengths of the first and the last text that were read.
     name_bytes: Option<(usize, usize)>,
-    /// See `NAME_COPIES_BYTES_MAX`.
+    /// The bytes that count towards `NAME_COPIES_BYTES_MAX` so far.
     name_copies_bytes: usize,
     /// The first version in which the current field can be null.
     null_since: i16,
@@ -148,7 +148,7 @@ impl Codec {
         version: i16,
         flexible_since: i16,
     ) -> Result<Bytes, &'static str> {
-        Codec::new(Io::Read(bytes), version, flexible_since).rest_after(message)
+        Codec::new(Io::Read(bytes), version, flexible_since).read_and_return_rest(message)
     }
 
     /// Like `read`, with the lower limits of requests.
@@ -162,7 +162,7 @@ impl Codec {
             is_request: true,
             ..Codec::new(Io::Read(bytes), version, flexible_since)
         }
-        .rest_after(message)
+        .read_and_return_rest(message)
     }
 
     /// Reads the first fields of a message, which `start` lists. The others need not be in `bytes`.
@@ -177,7 +177,7 @@ impl Codec {
         codec.error.map_or(Ok(()), Err)
     }
 
-    fn rest_after(mut self, message: &mut dyn Record) -> Result<Bytes, &'static str> {
+    fn read_and_return_rest(mut self, message: &mut dyn Record) -> Result<Bytes, &'static str> {
         self.record(message);
         match (self.error, self.io) {
             (None, Io::Read(rest)) => Ok(rest),
@@ -217,9 +217,9 @@ impl Codec {
         let was_tagged = std::mem::replace(&mut self.is_tagged, true);
         if let Io::Write(_) = self.io {
             if !is_default {
-                let before = self.set_output(BytesMut::new());
+                let outer_output = self.swap_output(BytesMut::new());
                 field.visit(self);
-                let value = self.set_output(before);
+                let value = self.swap_output(outer_output);
                 self.put_varint(tag);
                 self.put_varint(value.len() as u32);
                 self.put(&value);
@@ -244,9 +244,9 @@ impl Codec {
         }
         if let Io::Write(_) = self.io {
             let tags_before = std::mem::take(&mut self.tags);
-            let before = self.set_output(BytesMut::new());
+            let outer_output = self.swap_output(BytesMut::new());
             record.tagged(self);
-            let values = self.set_output(before);
+            let values = self.swap_output(outer_output);
             self.put_varint(self.tags);
             self.put(&values);
             self.tags = tags_before;
@@ -256,6 +256,7 @@ impl Codec {
         if let Io::Invent(_) = self.io {
             return record.tagged(self);
         }
+
         let count = self.get_varint();
         if count > TAGGED_FIELDS_MAX {
             return self.fail("it has too many tagged fields");
@@ -277,7 +278,7 @@ impl Codec {
         }
     }
 
-    fn reads(&self) -> bool {
+    fn is_reading(&self) -> bool {
         !matches!(self.io, Io::Write(_))
     }
 
@@ -288,7 +289,7 @@ impl Codec {
         }
     }
 
-    fn set_output(&mut self, output: BytesMut) -> BytesMut {
+    fn swap_output(&mut self, output: BytesMut) -> BytesMut {
         match std::mem::replace(&mut self.io, Io::Write(output)) {
             Io::Write(before) => before,
             _ => BytesMut::new(),
@@ -297,8 +298,8 @@ impl Codec {
 
     fn put(&mut self, bytes: &[u8]) {
         if let Io::Write(output) = &mut self.io {
-            // With room for the fields that follow records, which would make the buffer move them
-            // all.
+            // Reserve a little more, for the fields that follow a large block of records. Growing
+            // the buffer for them would copy the whole block.
             output.reserve(bytes.len() + bytes.len() / 64);
             output.extend_from_slice(bytes);
         }
@@ -352,7 +353,7 @@ impl Codec {
             #[cfg(test)]
             Io::Invent(rng) => {
                 let mut invented = [0; N];
-                // Also a valid boolean.
+                // The value is 0 or 1, so that it is also a valid boolean.
                 invented[N - 1] = rng.below(2) as u8;
                 return invented;
             }
@@ -364,7 +365,7 @@ impl Codec {
     /// Writes a length, or returns the one that is read. `None` is null.
     fn length(&mut self, length: Option<usize>, size: Length) -> Option<usize> {
         let nullable = std::mem::take(&mut self.nullable);
-        if !self.reads() {
+        if !self.is_reading() {
             let written = if nullable {
                 length
             } else {
@@ -389,6 +390,7 @@ impl Codec {
             let length = rng.below(3) as usize;
             return (!nullable || rng.below(3) > 0).then_some(length);
         }
+
         let read = match size {
             _ if self.flexible => i64::from(self.get_varint()) - 1,
             Length::Short => i16::from_be_bytes(self.fixed([0; 2])).into(),
@@ -414,7 +416,7 @@ impl Codec {
     /// Writes bytes with their length, or returns those that are read.
     fn block(&mut self, written: Option<&[u8]>, size: Length) -> Option<Bytes> {
         let length = self.length(written.map(<[u8]>::len), size)?;
-        match written.filter(|_| !self.reads()) {
+        match written.filter(|_| !self.is_reading()) {
             Some(bytes) => {
                 self.put(bytes);
                 None
@@ -486,7 +488,7 @@ impl Field for StrBytes {
 
     fn visit_nullable(field: &mut Option<Self>, codec: &mut Codec) {
         let read = codec.block(field.as_ref().map(|text| text.as_bytes()), Length::Short);
-        if codec.reads() {
+        if codec.is_reading() {
             *field = read.map(|bytes| codec.text(bytes));
         }
     }
@@ -511,16 +513,16 @@ impl Field for Bytes {
 
     fn visit_nullable(field: &mut Option<Self>, codec: &mut Codec) {
         let read = codec.block(field.as_deref(), Length::Long);
-        if codec.reads() {
+        if codec.is_reading() {
             *field = read;
         }
     }
 }
 
-/// A plain loop: `resize_with` and iterators would add several functions to the wasm for each of
-/// 200 types.
+/// Reads or writes the elements of an array. It is a plain loop, because `resize_with` and
+/// iterators would add several functions to the wasm for each of 200 types.
 fn visit_elements<T: Field + Default>(elements: &mut Vec<T>, length: usize, codec: &mut Codec) {
-    if codec.reads() {
+    if codec.is_reading() {
         *elements = Vec::with_capacity(length.min(ARRAY_LENGTH_MAX));
     }
     for at in 0..length {

@@ -50,19 +50,23 @@ pub fn compact_batch(
     if header.is_control() {
         return Ok(Compacted::Unchanged);
     }
+
     let horizon = header.delete_horizon();
-    let over = horizon.is_some_and(|horizon| tombstones.now >= horizon);
+    let is_past_horizon = horizon.is_some_and(|horizon| tombstones.now >= horizon);
     let mut records = decode_records(batch)?;
-    let before = records.len();
-    let expired =
-        |record: &Record| over && record.value.is_none() && record.offset < tombstones.below;
-    records.retain(|record| keep(record) && !expired(record));
+    let count_before = records.len();
+    let is_expired = |record: &Record| {
+        is_past_horizon && record.value.is_none() && record.offset < tombstones.below
+    };
+    records.retain(|record| keep(record) && !is_expired(record));
+
+    // The first compaction that leaves a tombstone sets the horizon.
     let new_horizon = (horizon.is_none() && records.iter().any(|record| record.value.is_none()))
         .then(|| tombstones.now.saturating_add(tombstones.retention_ms));
     if records.is_empty() && !keep_empty {
         return Ok(Compacted::Gone);
     }
-    if records.len() == before && new_horizon.is_none() {
+    if records.len() == count_before && new_horizon.is_none() {
         return Ok(Compacted::Unchanged);
     }
     rewrite(batch, &header, &records, new_horizon.or(horizon)).map(Compacted::Rewritten)
@@ -108,6 +112,7 @@ fn rewrite(
             .max()
             .unwrap_or(header.max_timestamp),
     };
+
     let mut body = Vec::new();
     for record in records {
         let offset_delta = (record.offset.0 - header.base_offset.0) as i32;
@@ -120,13 +125,14 @@ fn rewrite(
             &record.headers,
         );
     }
+
     let mut attributes = header.attributes & !DELETE_HORIZON;
     if horizon.is_some() {
         attributes |= DELETE_HORIZON;
     }
     let codec = header.compression().unwrap_or_default();
     // Timestamps that count from a delete horizon take more bytes, so the records may have outgrown
-    // the codec's limit.
+    // the limit for decompression. They are then stored uncompressed.
     let body = match records.is_empty() || !fits(codec, &body) {
         true => {
             attributes &= !7;
@@ -134,6 +140,7 @@ fn rewrite(
         }
         false => compress(codec, &body)?,
     };
+
     let mut batch = Vec::with_capacity(BATCH_HEADER_BYTES + body.len());
     batch.extend_from_slice(original.get(..BATCH_HEADER_BYTES).unwrap_or_default());
     batch.extend_from_slice(&body);

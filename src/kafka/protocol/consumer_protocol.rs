@@ -95,7 +95,7 @@ pub fn decode_owned(subscription: &Bytes) -> SortedMap<TopicName, Vec<i32>> {
     let version = subscription
         .first_chunk()
         .map_or(0, |version| i16::from_be_bytes(*version));
-    // kafkajs says 1 but leaves the partitions out.
+    // kafkajs sends version 1 without the partitions, so a failure to decode means none.
     let read: Option<ConsumerProtocolSubscription> = decode_numbered(subscription.clone(), version);
     let topics = read
         .into_iter()
@@ -117,7 +117,7 @@ fn write(mut message: impl Message, version: i16) -> Bytes {
     bytes.put_i16(version);
     match Codec::write(bytes, &mut message, version, i16::MAX) {
         Ok(bytes) => bytes.freeze(),
-        // Brokers refuse longer topic names.
+        // This needs a topic name that is too long for its length field, which brokers refuse.
         Err(error) => panic!("topics can't be written: {error}"),
     }
 }

@@ -43,7 +43,7 @@ pub struct FrameReader {
     bytes_max: usize,
     /// The pieces as they arrived, so that a frame in one piece is not copied.
     pieces: VecDeque<Bytes>,
-    held: usize,
+    buffered_bytes: usize,
 }
 
 impl FrameReader {
@@ -52,14 +52,14 @@ impl FrameReader {
         Self {
             bytes_max,
             pieces: VecDeque::new(),
-            held: 0,
+            buffered_bytes: 0,
         }
     }
 
     /// Adds bytes that have arrived.
     pub fn push(&mut self, bytes: Bytes) {
         if !bytes.is_empty() {
-            self.held += bytes.len();
+            self.buffered_bytes += bytes.len();
             self.pieces.push_back(bytes);
         }
     }
@@ -67,7 +67,7 @@ impl FrameReader {
     /// The next whole frame, without its length; `None` until more bytes arrive.
     #[allow(clippy::should_implement_trait)]
     pub fn next(&mut self) -> Option<Result<Bytes, FrameError>> {
-        let length = i32::from_be_bytes(self.peek()?);
+        let length = i32::from_be_bytes(self.peek_length()?);
         let Ok(length) = usize::try_from(length) else {
             return Some(Err(FrameError::NegativeLength(length)));
         };
@@ -77,7 +77,7 @@ impl FrameReader {
                 max: self.bytes_max,
             }));
         }
-        if self.held < 4 + length {
+        if self.buffered_bytes < 4 + length {
             return None;
         }
         self.take(4);
@@ -86,17 +86,17 @@ impl FrameReader {
 
     /// The bytes that have arrived and were not returned yet.
     pub fn held_bytes(&self) -> usize {
-        self.held
+        self.buffered_bytes
     }
 
-    fn peek(&self) -> Option<[u8; 4]> {
+    fn peek_length(&self) -> Option<[u8; 4]> {
         let mut bytes = self.pieces.iter().flat_map(|piece| piece.iter().copied());
         Some([bytes.next()?, bytes.next()?, bytes.next()?, bytes.next()?])
     }
 
     /// Removes the next `count` bytes, which must have arrived.
     fn take(&mut self, count: usize) -> Bytes {
-        self.held -= count;
+        self.buffered_bytes -= count;
         let mut gathered = BytesMut::new();
         while let Some(front) = self.pieces.front_mut() {
             let wanted = count - gathered.len();

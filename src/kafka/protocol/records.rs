@@ -13,7 +13,7 @@ use super::batch::{
 };
 use super::compression::{TOO_LARGE, compress, decompress, fits};
 
-/// A record's header: a name and perhaps a value.
+/// A record's header: a name and an optional value.
 pub type RecordHeader = (String, Option<Bytes>);
 
 /// One record, with its offset and timestamp.
@@ -40,7 +40,7 @@ const RECORD_BYTES_MIN: usize = 7;
 /// Checks a whole batch and reads its records.
 pub fn decode_records(batch: &Bytes) -> Result<Vec<Record>, BatchError> {
     let header = validate_stored(batch)?;
-    let body = open(batch, &header)?;
+    let body = record_bytes(batch, &header)?;
     let mut records = Vec::new();
     let mut reader = Reader::new(&body);
     let owned = |bytes: &[u8]| body.slice_ref(bytes);
@@ -78,13 +78,13 @@ pub struct InspectedBatch {
 /// Checks a whole batch, and finds the positions of its fields.
 pub fn inspect_batch(batch: &Bytes) -> Result<InspectedBatch, BatchError> {
     let header = validate_stored(batch)?;
-    let body = open(batch, &header)?;
+    let body = record_bytes(batch, &header)?;
     let mut reader = Reader::new(&body);
     let mut field_ends = Vec::new();
     for _ in 0..header.record_count {
-        let mut look = reader.clone();
+        let mut record_start = reader.clone();
         reader.record(&header, |_, _| ())?;
-        field_ends.push(look.field_ends(body.len())?);
+        field_ends.push(record_start.field_ends(body.len())?);
     }
     reader.finish()?;
     Ok(InspectedBatch {
@@ -124,20 +124,21 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
             "a producer id without a sequence number",
         ));
     }
-    let body = open(batch, &header)?;
+    let body = record_bytes(batch, &header)?;
     let mut reader = Reader::new(&body);
-    let mut next = None;
+
+    let mut next_offset = None;
     let mut all_keyed = true;
     let mut min_timestamp = i64::MAX;
     let mut max_timestamp = -1;
     for _ in 0..header.record_count {
         let record = reader.record(&header, |_, _| ())?;
-        if next.is_some_and(|next| next != record.offset) {
+        if next_offset.is_some_and(|next_offset| next_offset != record.offset) {
             return Err(BatchError::Records(
                 "the offsets of the records are not consecutive",
             ));
         }
-        next = Some(record.offset.plus(1));
+        next_offset = Some(record.offset.plus(1));
         all_keyed &= record.key.is_some();
         max_timestamp = max_timestamp.max(record.timestamp);
         if record.timestamp >= 0 {
@@ -158,7 +159,7 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
 /// again.
 pub fn recompress(batch: &Bytes, codec: Compression) -> Result<Bytes, BatchError> {
     let header = validate_stored(batch)?;
-    let records = open(batch, &header)?;
+    let records = record_bytes(batch, &header)?;
     if !fits(codec, &records) {
         return Err(TOO_LARGE);
     }
@@ -182,7 +183,7 @@ pub(super) fn first_record<'a>(header: &BatchHeader, batch: &'a [u8]) -> Option<
 }
 
 /// A batch's records, decompressed. Fails if there are too few bytes for the header's record count.
-fn open(batch: &Bytes, header: &BatchHeader) -> Result<Bytes, BatchError> {
+fn record_bytes(batch: &Bytes, header: &BatchHeader) -> Result<Bytes, BatchError> {
     let body = batch.slice(BATCH_HEADER_BYTES..);
     let body = match header.compression() {
         Some(Compression::None) => body,
@@ -228,8 +229,9 @@ impl<'a> Reader<'a> {
     ) -> Result<RecordRef<'a>, BatchError> {
         self.count_part()?;
         let length = self.varint()?;
-        let rest = self.bytes.len();
+        let bytes_at_start = self.bytes.len();
         self.take(1)?;
+
         let timestamp = match batch.is_log_append_time() {
             true => {
                 self.varlong()?;
@@ -240,8 +242,9 @@ impl<'a> Reader<'a> {
         let offset_delta = self.varint()?;
         let key = self.nullable()?;
         let value = self.nullable()?;
-        let count = self.varint()?;
-        for _ in 0..count {
+
+        let header_count = self.varint()?;
+        for _ in 0..header_count {
             self.count_part()?;
             let name = self
                 .nullable()?
@@ -250,7 +253,8 @@ impl<'a> Reader<'a> {
             let name = name.map_err(|_| BatchError::Records("a header's name is not UTF-8"))?;
             each_header(name, self.nullable()?);
         }
-        if count < 0 || rest - self.bytes.len() != length as usize {
+
+        if header_count < 0 || bytes_at_start - self.bytes.len() != length as usize {
             return Err(BatchError::Records(
                 "a record's length does not fit its fields",
             ));
@@ -269,31 +273,32 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The ends of the fields of a record that was already checked. `whole` is the size of the
+    /// The ends of the fields of a record that was already checked. `body_size` is the size of the
     /// batch's records.
-    fn field_ends(&mut self, whole: usize) -> Result<Vec<usize>, BatchError> {
+    fn field_ends(&mut self, body_size: usize) -> Result<Vec<usize>, BatchError> {
         let mut ends = Vec::new();
         self.varint()?;
-        ends.push(whole - self.bytes.len());
+        ends.push(body_size - self.bytes.len());
         self.take(1)?;
-        ends.push(whole - self.bytes.len());
+        ends.push(body_size - self.bytes.len());
         self.varlong()?;
-        ends.push(whole - self.bytes.len());
+        ends.push(body_size - self.bytes.len());
         self.varint()?;
-        ends.push(whole - self.bytes.len());
+        ends.push(body_size - self.bytes.len());
+
         // The byte fields that are left: key and value, then name and value of each header.
-        let mut left = 2;
-        let mut counted = false;
-        while left > 0 {
+        let mut fields_left = 2;
+        let mut has_read_header_count = false;
+        while fields_left > 0 {
             let length = self.varint()?;
-            ends.push(whole - self.bytes.len());
+            ends.push(body_size - self.bytes.len());
             self.take(length.max(0) as usize)?;
-            ends.push(whole - self.bytes.len());
-            left -= 1;
-            if left == 0 && !counted {
-                counted = true;
-                left = self.varint()?.saturating_mul(2);
-                ends.push(whole - self.bytes.len());
+            ends.push(body_size - self.bytes.len());
+            fields_left -= 1;
+            if fields_left == 0 && !has_read_header_count {
+                has_read_header_count = true;
+                fields_left = self.varint()?.saturating_mul(2);
+                ends.push(body_size - self.bytes.len());
             }
         }
         Ok(ends)
@@ -443,14 +448,14 @@ impl BatchBuilder {
     pub fn build(&self) -> Bytes {
         match compress(self.options.compression, &self.records) {
             Ok(body) => self.with_header(self.options.compression, &body),
-            // The encoders accept everything that fits into a batch, but it is valid without them,
-            // too.
+            // The encoders accept everything that fits into a batch. Should one fail, an
+            // uncompressed batch is valid too.
             Err(_) => self.build_uncompressed(),
         }
     }
 
-    /// The batch, whatever codec its options name. A program that builds all batches so has no
-    /// encoders.
+    /// Builds the batch without compression, whatever codec its options name. A program that calls
+    /// only this links in no encoders.
     pub fn build_uncompressed(&self) -> Bytes {
         self.with_header(Compression::None, &self.records)
     }
@@ -463,6 +468,8 @@ impl BatchBuilder {
             .map_or((-1, -1, -1), |(id, epoch, sequence)| {
                 (id.0, epoch.0, sequence)
             });
+
+        // The fields follow the table in `batch.rs`.
         let mut batch = Vec::with_capacity(BATCH_HEADER_BYTES + body.len());
         batch.extend_from_slice(&0i64.to_be_bytes());
         batch.extend_from_slice(&((BATCH_HEADER_BYTES - 12 + body.len()) as i32).to_be_bytes());
@@ -506,6 +513,7 @@ pub(super) fn put_record(
         + nullable_bytes(value)
         + varint_bytes(headers.len() as i64)
         + headers.iter().map(header_bytes).sum::<usize>();
+
     put_varint(to, size as i64);
     to.push(0);
     put_varint(to, deltas.0);

@@ -59,8 +59,8 @@ pub struct RequestFrame {
     pub body: Request,
 }
 
-/// A client's side of the protocol, for all APIs or for some. A program has the schemas only of
-/// those that one of its `Wire`s has.
+/// A client's side of the protocol, for all APIs or for some. A program links in only the schemas
+/// of the APIs that its `Wire`s list.
 #[derive(Clone, Copy)]
 #[non_exhaustive]
 pub struct Wire {
@@ -102,7 +102,7 @@ impl Wire {
     }
 }
 
-/// Without the functions' addresses, which differ between runs.
+/// Leaves out the functions' addresses, which differ between runs.
 impl std::fmt::Debug for Wire {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Wire").finish_non_exhaustive()
@@ -116,6 +116,7 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
     let correlation_id = header.correlation_id;
     let key =
         ApiKey::try_from(header.request_api_key).map_err(|()| unknown(header.request_api_key))?;
+
     let (min, max) = supported_versions(key);
     if version < min || version > max {
         return Err(DecodeError::UnsupportedVersion {
@@ -124,6 +125,7 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
             correlation_id,
         });
     }
+
     let mut request = Request::blank(key);
     read_request_body(version, body, request.message())?;
     Ok(RequestFrame {
@@ -156,7 +158,7 @@ pub fn decode_metadata_brokers(
 ) -> Result<Vec<MetadataResponseBroker>, DecodeError> {
     let rest =
         Codec::read(start, &mut ResponseHeader::default(), 0, i16::MAX).map_err(malformed)?;
-    let body = after_tags(rest, version >= MetadataResponse::FLEXIBLE)?;
+    let body = skip_header_tags(rest, version >= MetadataResponse::FLEXIBLE)?;
     let mut response = MetadataResponse::default();
     let read = Codec::read_start(body, version, MetadataResponse::FLEXIBLE, |codec| {
         codec.field(3, i16::MAX, &mut response.throttle_time_ms);
@@ -216,9 +218,10 @@ pub fn decode_numbered<M: Message>(mut bytes: Bytes, newest: i16) -> Option<M> {
         .map(|_| message)
 }
 
-/// The first version whose response header has tagged fields. That of ApiVersions never has,
-/// because the client does not know yet which versions the broker supports (KIP-511).
-fn response_header_since(key: i16, flexible_since: i16) -> i16 {
+/// The first version whose response header has tagged fields. The response header of ApiVersions
+/// never has them, because the client does not know yet which versions the broker supports
+/// (KIP-511).
+fn response_header_tags_since(key: i16, flexible_since: i16) -> i16 {
     if key == ApiKey::ApiVersions as i16 {
         i16::MAX
     } else {
@@ -235,7 +238,7 @@ pub(super) fn malformed(reason: &'static str) -> DecodeError {
 }
 
 /// Skips the header's tagged fields, if it has any.
-fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
+fn skip_header_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
     if has_tags {
         Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed)
     } else {
@@ -243,7 +246,7 @@ fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
     }
 }
 
-/// Also returns the rest of the frame.
+/// Reads a request's header, and returns it with the rest of the frame.
 pub(super) fn read_request_header(frame: Bytes) -> Result<(RequestHeader, Bytes), DecodeError> {
     let mut header = RequestHeader::default();
     let rest = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
@@ -255,13 +258,13 @@ pub(super) fn read_request_body(
     rest: Bytes,
     (message, flexible_since): Body<'_>,
 ) -> Result<(), DecodeError> {
-    let body = after_tags(rest, version >= flexible_since)?;
+    let body = skip_header_tags(rest, version >= flexible_since)?;
     Codec::read_request(body, message, version, flexible_since)
         .map(drop)
         .map_err(malformed)
 }
 
-/// Returns the correlation id.
+/// Reads a response into `message`, and returns its correlation id.
 pub(super) fn read_response(
     key: i16,
     version: i16,
@@ -270,7 +273,10 @@ pub(super) fn read_response(
 ) -> Result<i32, DecodeError> {
     let mut header = ResponseHeader::default();
     let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
-    let body = after_tags(body, version >= response_header_since(key, flexible_since))?;
+    let body = skip_header_tags(
+        body,
+        version >= response_header_tags_since(key, flexible_since),
+    )?;
     Codec::read(body, message, version, flexible_since).map_err(malformed)?;
     Ok(header.correlation_id)
 }
@@ -308,7 +314,7 @@ pub(super) fn write_response(
         message,
         version,
         flexible_since,
-        response_header_since(key, flexible_since),
+        response_header_tags_since(key, flexible_since),
     )
 }
 
@@ -317,17 +323,19 @@ fn write_frame(
     body: &mut dyn Record,
     version: i16,
     flexible_since: i16,
-    header_since: i16,
+    header_tags_since: i16,
 ) -> Result<Bytes, DecodeError> {
     let mut bytes = BytesMut::with_capacity(256);
     bytes.extend_from_slice(&[0; 4]);
-    let written =
-        Codec::write(bytes, header, 0, i16::MAX).and_then(|bytes| match version >= header_since {
+    let written = Codec::write(bytes, header, 0, i16::MAX).and_then(|bytes| {
+        match version >= header_tags_since {
             true => Codec::write(bytes, &mut NoFields, 0, 0),
             false => Ok(bytes),
-        });
+        }
+    });
     let written = written.and_then(|bytes| Codec::write(bytes, body, version, flexible_since));
     let mut frame = written.map_err(malformed)?;
+
     let length = (frame.len() - 4) as u32;
     frame[..4].copy_from_slice(&length.to_be_bytes());
     Ok(frame.freeze())

@@ -23,7 +23,7 @@ impl ReplicaManager {
             let ends = topic
                 .partitions
                 .iter()
-                .map(|asked| self.log_end(&topic.topic, asked));
+                .map(|requested| self.log_end(&topic.topic, requested));
             OffsetForLeaderTopicResult::default()
                 .with_topic(topic.topic.clone())
                 .with_partitions(ends.collect())
@@ -31,21 +31,27 @@ impl ReplicaManager {
         OffsetForLeaderEpochResponse::default().with_topics(topics.collect())
     }
 
-    fn log_end(&self, topic: &TopicName, asked: &OffsetForLeaderPartition) -> EpochEndOffset {
-        let answer = EpochEndOffset::default().with_partition(asked.partition);
-        let log = self.replicas.directory.named(topic, asked.partition).ok();
+    fn log_end(&self, topic: &TopicName, requested: &OffsetForLeaderPartition) -> EpochEndOffset {
+        let answer = EpochEndOffset::default().with_partition(requested.partition);
+        let log = self
+            .replicas
+            .directory
+            .named(topic, requested.partition)
+            .ok();
         let partition = log.and_then(|log| self.replicas.partitions.get(&log));
         // In another epoch the log may still change.
-        let Some(partition) =
-            partition.filter(|found| found.leader_epoch.0 == asked.current_leader_epoch)
+        let Some(partition) = partition
+            .filter(|partition| partition.leader_epoch.0 == requested.current_leader_epoch)
         else {
             return answer.with_error_code(ErrorCode::UnknownLeaderEpoch.code());
         };
+
         let end = partition.log.durable_end_offset();
         let epoch = partition
             .log
             .epoch_at(end.plus(-1))
             .filter(|_| end > partition.log.log_start_offset());
+
         let fault = match partition.damage.first_offset {
             Some(_) => Some(ErrorCode::CorruptMessage),
             None => partition

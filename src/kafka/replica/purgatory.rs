@@ -60,8 +60,8 @@ impl<T> Purgatory<T> {
     pub(super) fn watchers(&self, log: LogId) -> Vec<OperationId> {
         let mut ids = Vec::new();
         if !self.watchers.is_empty() {
-            for (&(of, id), ()) in self.watchers.range((log, OperationId(0))..) {
-                if of != log {
+            for (&(watched_log, id), ()) in self.watchers.range((log, OperationId(0))..) {
+                if watched_log != log {
                     break;
                 }
                 ids.push(id);
@@ -93,7 +93,7 @@ impl<T> Purgatory<T> {
         Some(parked.operation)
     }
 
-    /// Moves an operation's deadline forward to `at` if it is later.
+    /// Sets an operation's deadline to `at`, unless it is already earlier.
     pub(super) fn shorten_deadline(&mut self, id: OperationId, at: Instant) {
         if self
             .deadlines

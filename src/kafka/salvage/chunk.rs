@@ -1,5 +1,5 @@
 //! Finds the chunks in a part of a data file, and the undamaged batches in a chunk. Both searches
-//! go on after damage.
+//! continue after damage.
 
 use std::ops::Range;
 
@@ -18,8 +18,8 @@ pub const HEAD_BYTES: usize = 16;
 const SEAL_MARK: &[u8] = b"SEAL";
 /// The size of each transaction marker.
 const MARKER_BYTES: usize = 78;
-/// Checksums that fail may cover a chunk this many times. A value that is full of batch headers
-/// would take quadratic time.
+/// The search gives up when failed checksums have covered this many times the chunk's size.
+/// Otherwise a record value that is full of batch headers would take quadratic time.
 const RECHECKS_MAX: usize = 16;
 
 /// A batch whose checksum is right.
@@ -38,7 +38,7 @@ pub struct Batch {
 #[derive(Debug, Default)]
 pub struct Contents {
     pub batches: Vec<Batch>,
-    /// The sealed headers of damaged batches that are known to be no transaction markers.
+    /// The sealed headers of damaged batches that can't be transaction markers.
     pub lost_records: Vec<BatchHeader>,
     /// The log ended here or later, as far as unreadable bytes tell.
     pub end_min: Offset,
@@ -57,39 +57,44 @@ impl Contents {
         } else {
             seals(bytes)
         };
-        let first = self.batches.len();
-        let mut budget = bytes.len().saturating_mul(RECHECKS_MAX);
+
+        let first_added = self.batches.len();
+        let mut recheck_bytes_left = bytes.len().saturating_mul(RECHECKS_MAX);
         let mut at = 0;
         let mut read_to = 0;
-        let mut next = *base;
-        let mut previous_sum = None::<usize>;
-        while at < bytes.len() && budget > 0 {
+        let mut next_offset = *base;
+        let mut previous_sum_at = None::<usize>;
+        while at < bytes.len() && recheck_bytes_left > 0 {
             let Some((header, batch)) = batch_at(bytes, at) else {
                 at = if is_intact { bytes.len() } else { at + 1 };
                 continue;
             };
+
             let offsets = header.base_offset..header.next_offset();
-            // A damaged offset can make a head equal to another one of its chunk, so the order of
-            // the sums counts.
-            let sum = sum_of(&sums, &batch, at).filter(|sum| match previous_sum {
+            // A damaged offset can make a header equal to another one in its chunk, so the checksum
+            // must also be at the right position in the seal.
+            let sum = sum_of(&sums, &batch, at).filter(|sum| match previous_sum_at {
                 Some(previous) if at == read_to => sum.at == previous + 4,
                 _ => at > 0 || sum.is_first,
             });
             let is_sealed = is_intact || sum.is_some();
-            // A batch may also be the value of a record in a damaged one.
-            let belongs =
-                is_sealed || offsets.start == next || (at >= sealed_to && offsets.start >= *base);
-            if belongs && validate_stored(&batch).is_ok() {
+
+            // What looks like a batch may be a record's value within a damaged batch, so it needs a
+            // seal or a fitting offset.
+            let belongs_to_chunk = is_sealed
+                || offsets.start == next_offset
+                || (at >= sealed_to && offsets.start >= *base);
+            if belongs_to_chunk && validate_stored(&batch).is_ok() {
                 let follows = if at == read_to && at > 0 && is_sealed {
-                    next
+                    next_offset
                 } else {
                     offsets.start
                 };
                 self.is_damaged |= at != read_to;
                 at += batch.len();
                 read_to = at;
-                next = offsets.end;
-                previous_sum = sum.map(|sum| sum.at);
+                next_offset = offsets.end;
+                previous_sum_at = sum.map(|sum| sum.at);
                 self.batches.push(Batch {
                     header,
                     bytes: batch,
@@ -101,14 +106,19 @@ impl Contents {
                 self.lost_records
                     .extend((batch.len() != MARKER_BYTES).then_some(header));
             } else {
-                budget = budget.saturating_sub(if belongs { batch.len() } else { 0 });
+                recheck_bytes_left = recheck_bytes_left.saturating_sub(if belongs_to_chunk {
+                    batch.len()
+                } else {
+                    0
+                });
                 at += 1;
             }
         }
+
         let rest = &bytes[read_to..];
-        let is_bare = rest.is_empty() && read_to > 0 && !must_be_sealed;
-        if !is_bare && !is_seal_of(&self.batches[first..], rest) {
-            self.end_min = self.end_min.max(next.plus(1));
+        let ends_without_seal = rest.is_empty() && read_to > 0 && !must_be_sealed;
+        if !ends_without_seal && !is_seal_of(&self.batches[first_added..], rest) {
+            self.end_min = self.end_min.max(next_offset.plus(1));
             self.is_damaged = true;
         }
     }
@@ -134,7 +144,7 @@ struct Sum {
     is_first: bool,
 }
 
-/// The first sum behind the position of a batch that fits its head.
+/// The first checksum after the position `at` that matches the batch's header.
 fn sum_of<'a>(sums: &'a [Sum], batch: &[u8], at: usize) -> Option<&'a Sum> {
     let value = head_sum(batch);
     sums.get(sums.partition_point(|sum| (sum.value, sum.at) < (value, at)))
@@ -195,13 +205,13 @@ pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
 /// The chunks in a part of a data file, each with the range that it takes. Bytes without a head get
 /// the base of the chunk before them, or else `first`.
 pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
-    let mut found = Vec::new();
+    let mut chunks = Vec::new();
     let mut at = 0;
     let mut base = first;
     while at < bytes.len() {
         let contents = match head_of(&bytes[at..]) {
-            Some((own, size)) => {
-                base = own;
+            Some((head_base, size)) => {
+                base = head_base;
                 at + HEAD_BYTES..bytes.len().min((at + HEAD_BYTES).saturating_add(size))
             }
             None => {
@@ -210,7 +220,7 @@ pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
                     .unwrap_or(bytes.len())
             }
         };
-        found.push((
+        chunks.push((
             Chunk {
                 base,
                 bytes: bytes.slice(contents.clone()),
@@ -219,5 +229,5 @@ pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
         ));
         at = contents.end;
     }
-    found
+    chunks
 }

@@ -29,7 +29,8 @@ pub struct Committed<'a> {
     pub merge: Merge<'a>,
     /// The producers whose commit is decided, but may lack its markers.
     committing: BTreeSet<ProducerId>,
-    /// Found when the first transaction comes, so that other logs are read only once.
+    /// Computed at the first transactional batch, so that a log without transactions is read only
+    /// once.
     excluded: Option<ExcludedTxns>,
 }
 
@@ -53,30 +54,28 @@ impl<'a> Committed<'a> {
                 return Ok(Some(batch));
             };
             if self.excluded.is_none() {
-                self.excluded = Some(self.look_ahead(host, batch.clone()).await?);
+                self.excluded = Some(self.find_excluded_txns(host, batch.clone()).await?);
             }
-            let own = (producer, Offset::ZERO)..=(producer, base);
+
+            let txns_of_producer = (producer, Offset::ZERO)..=(producer, base);
             let latest = self
                 .excluded
                 .as_ref()
-                .and_then(|excluded| excluded.range(own).next_back());
-            match latest
-                .map(|(_, found)| *found)
-                .filter(|(end, _)| base < *end)
-            {
+                .and_then(|excluded| excluded.range(txns_of_producer).next_back());
+            match latest.map(|(_, txn)| *txn).filter(|(end, _)| base < *end) {
                 None => return Ok(Some(batch)),
-                Some((_, Uncommitted::InDoubt)) => self.lose(&batch),
+                Some((_, Uncommitted::InDoubt)) => self.record_as_gap(&batch),
                 Some((_, Uncommitted::AbortedOrOpen)) => {}
             }
         }
         Ok(None)
     }
 
-    /// Passes on each record that is left.
+    /// Calls `on_record` with each remaining record.
     pub async fn replay(
         &mut self,
         host: &impl Host,
-        take: &mut dyn FnMut(Record),
+        on_record: &mut dyn FnMut(Record),
     ) -> Result<(), Stopped> {
         let start = self.merge.end;
         while let Some(batch) = self.next(host).await? {
@@ -84,14 +83,14 @@ impl<'a> Committed<'a> {
                 Ok(records) => records
                     .into_iter()
                     .filter(|record| record.offset >= start)
-                    .for_each(&mut *take),
-                Err(_) => self.lose(&batch),
+                    .for_each(&mut *on_record),
+                Err(_) => self.record_as_gap(&batch),
             }
         }
         Ok(())
     }
 
-    fn lose(&mut self, Batch { header, .. }: &Batch) {
+    fn record_as_gap(&mut self, Batch { header, .. }: &Batch) {
         let from = self
             .merge
             .gaps
@@ -103,7 +102,12 @@ impl<'a> Committed<'a> {
         });
     }
 
-    async fn look_ahead(&self, host: &impl Host, first: Batch) -> Result<ExcludedTxns, Stopped> {
+    /// Reads a copy of the merge from `first` to its end, to learn each transaction's outcome.
+    async fn find_excluded_txns(
+        &self,
+        host: &impl Host,
+        first: Batch,
+    ) -> Result<ExcludedTxns, Stopped> {
         let mut merge = self.merge.clone();
         let mut next = Some(first);
         let mut open = BTreeMap::<ProducerId, Range<Offset>>::new();
@@ -111,18 +115,22 @@ impl<'a> Committed<'a> {
         let mut exclude = |producer, offsets: Range<Offset>, why| {
             excluded.insert((producer, offsets.start), (offsets.end, why));
         };
+
         while let Some(Batch { header, bytes, .. }) = next {
             if let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) {
-                let mut own = open.remove(&producer);
-                if let Some(offsets) = own.take_if(|offsets| offsets.end < merge.markers_lost_to) {
+                let mut open_txn = open.remove(&producer);
+                if let Some(offsets) =
+                    open_txn.take_if(|offsets| offsets.end < merge.markers_lost_to)
+                {
                     exclude(producer, offsets, Uncommitted::InDoubt);
                 }
                 if !header.is_control() {
                     open.insert(
                         producer,
-                        own.map_or(header.base_offset, |own| own.start)..header.next_offset(),
+                        open_txn.map_or(header.base_offset, |open_txn| open_txn.start)
+                            ..header.next_offset(),
                     );
-                } else if let Some(offsets) = own
+                } else if let Some(offsets) = open_txn
                     && !TxnMarker::read(&header, &bytes).is_some_and(|marker| marker.commit)
                 {
                     exclude(producer, offsets, Uncommitted::AbortedOrOpen);
@@ -130,6 +138,7 @@ impl<'a> Committed<'a> {
             }
             next = merge.next(host).await?;
         }
+
         for (producer, offsets) in open {
             if offsets.end < merge.markers_lost_to {
                 exclude(producer, offsets, Uncommitted::InDoubt);

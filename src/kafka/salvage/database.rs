@@ -13,12 +13,13 @@ use crate::folder::log_of;
 use crate::host::{Blob, Host, Stopped, WHOLE};
 use crate::survey::{IndexStatus, Location, Span, Survey};
 
-/// An opening numbers its entries from so far after the last row (`web/indexed_db/inline.rs`).
+/// When a broker opens its database, it continues the entry numbers this far after the last row
+/// (`web/indexed_db/inline.rs`).
 const NUMBERS_SKIPPED: i64 = 1000;
-/// Begins the key of a damaged entry that a broker has kept.
+/// The key prefix of a damaged entry that a broker has kept.
 const SET_ASIDE: &str = "set-aside/";
-/// In the list of an entry: the bytes from an append's log id to its first chunk, and those of each
-/// chunk.
+/// Two sizes in the list at the head of an entry: the bytes from an append's log id to its first
+/// chunk, and the bytes that describe each chunk.
 const LISTED_LOG_BYTES: usize = 25;
 const LISTED_CHUNK_BYTES: usize = 12;
 
@@ -45,7 +46,7 @@ impl Survey {
         rows: &[Row],
     ) -> Result<(), Stopped> {
         let mut entries = Vec::new();
-        let mut numbers = None::<[Offset; 2]>;
+        let mut expected_numbers = None::<[Offset; 2]>;
         let mut is_sound = !rows.is_empty();
         for row in rows {
             let base = Offset(row.base).clamp(OFFSETS.start, OFFSETS.end);
@@ -69,13 +70,18 @@ impl Survey {
                     },
                 ),
                 ("journal", _) => {
-                    let found = unbundle(&[Chunk {
+                    let row_entries = unbundle(&[Chunk {
                         base,
                         bytes: value.await?,
                     }]);
-                    is_sound &= numbers.is_none_or(|numbers| numbers.contains(&base));
-                    numbers = Some([base.plus(found.len() as i64), base.plus(NUMBERS_SKIPPED)]);
-                    entries.extend(found.into_iter().map(|entry| entry.bytes));
+                    // A row with another number means that the row before it is missing.
+                    is_sound &= expected_numbers
+                        .is_none_or(|expected_numbers| expected_numbers.contains(&base));
+                    expected_numbers = Some([
+                        base.plus(row_entries.len() as i64),
+                        base.plus(NUMBERS_SKIPPED),
+                    ]);
+                    entries.extend(row_entries.into_iter().map(|entry| entry.bytes));
                 }
                 ("turns", _) => {
                     entries.extend(Some(value.await?).filter(|entry| !entry.is_empty()))
@@ -87,6 +93,7 @@ impl Survey {
                 _ => {}
             }
         }
+
         is_sound &= self.replay(broker, entries);
         self.brokers.insert(broker);
         self.sound.extend(is_sound.then_some(broker));
@@ -95,17 +102,20 @@ impl Survey {
 
     /// Returns false if an entry is damaged.
     fn replay(&mut self, broker: BrokerId, entries: Vec<Bytes>) -> bool {
-        let mut unmoved = MemoryStorage::default();
+        let mut unflushed = MemoryStorage::default();
         let mut damaged = Vec::new();
         for entry in entries {
             let changes = decode_entry(&entry);
             damaged.extend(changes.is_empty().then_some(entry));
-            changes.into_iter().for_each(|change| unmoved.apply(change));
+            changes
+                .into_iter()
+                .for_each(|change| unflushed.apply(change));
         }
-        for (&log, rows) in &unmoved.inventory().rows {
+
+        for (&log, rows) in &unflushed.inventory().rows {
             rows.iter()
                 .for_each(|row| self.add_row(broker, log, row.clone()));
-            let spans = unmoved
+            let spans = unflushed
                 .chunks(log)
                 .into_iter()
                 .map(|chunk| Span::in_memory(broker, chunk, IndexStatus::Indexed));
@@ -128,8 +138,8 @@ impl Survey {
             },
             true,
         );
-        let mut listed_to = 0;
-        let mut previous = None;
+        let mut list_position = 0;
+        let mut previous_log = None;
         for batches in contents
             .batches
             .chunk_by(|a, b| a.bytes.as_ptr_range().end == b.bytes.as_ptr())
@@ -141,20 +151,22 @@ impl Survey {
                 .map(|batch| batch.bytes.len() + 4)
                 .sum::<usize>()
                 + 8;
-            let listed = [&base.0.to_be_bytes()[..], &(size as u32).to_be_bytes()].concat();
-            let skipped = entry[listed_to..start]
+
+            let list_item = [&base.0.to_be_bytes()[..], &(size as u32).to_be_bytes()].concat();
+            let skipped = entry[list_position..start]
                 .windows(LISTED_CHUNK_BYTES)
-                .position(|bytes| bytes == listed);
+                .position(|bytes| bytes == list_item);
             let log = match skipped {
-                Some(0) => previous,
+                Some(0) => previous_log,
                 Some(skipped @ LISTED_LOG_BYTES..) => entry
-                    [listed_to + skipped - LISTED_LOG_BYTES..]
+                    [list_position + skipped - LISTED_LOG_BYTES..]
                     .first_chunk()
                     .map(log_of),
                 _ => None,
             };
-            listed_to += skipped.map_or(0, |skipped| skipped + LISTED_CHUNK_BYTES);
-            previous = log;
+            list_position += skipped.map_or(0, |skipped| skipped + LISTED_CHUNK_BYTES);
+            previous_log = log;
+
             let bytes = entry.slice(start..entry.len().min(start + size));
             let span = Span::in_memory(broker, Chunk { base, bytes }, IndexStatus::Unindexed);
             match log.and_then(|log| self.logs.get_mut(&log)) {

@@ -40,7 +40,8 @@ pub struct File {
 #[derive(Default)]
 struct Index {
     contents: MemoryStorage,
-    /// Each file's log, and the end by the start of each extent that an entry has ever named.
+    /// For each file: its log, and the extents that any entry has listed, as a map from start to
+    /// end.
     history: BTreeMap<u32, (LogId, BTreeMap<u32, u32>)>,
     high_watermarks: Bytes,
     is_whole: bool,
@@ -62,11 +63,12 @@ impl Survey {
         self.brokers.insert(broker);
         self.sound.extend(index.is_whole.then_some(broker));
         self.add_high_watermarks(&index.high_watermarks);
+
         let blobs: BTreeMap<u32, Blob> = files
             .iter()
             .filter_map(|file| Some((file.number?, file.blob)))
             .collect();
-        let mut live: BTreeMap<u32, BTreeMap<u32, u32>> = BTreeMap::new();
+        let mut live_extents: BTreeMap<u32, BTreeMap<u32, u32>> = BTreeMap::new();
         for (&log, rows) in &index.contents.inventory().rows {
             rows.iter()
                 .for_each(|row| self.add_row(broker, log, row.clone()));
@@ -74,7 +76,10 @@ impl Survey {
                 let Some((file, range, last)) = extent_of(&chunk) else {
                     continue;
                 };
-                live.entry(file).or_default().insert(range.start, range.end);
+                live_extents
+                    .entry(file)
+                    .or_default()
+                    .insert(range.start, range.end);
                 let location = blobs
                     .get(&file)
                     .map_or(Location::Memory(Bytes::new()), |blob| {
@@ -89,23 +94,27 @@ impl Survey {
                 });
             }
         }
+
         for file in files {
-            let live = file
+            let live_extents = file
                 .number
-                .and_then(|number| live.remove(&number))
+                .and_then(|number| live_extents.remove(&number))
                 .unwrap_or_default();
-            let (log, named) = file
+            let (log, ever_listed) = file
                 .number
                 .and_then(|number| index.history.remove(&number))
                 .unzip();
-            let named = named.unwrap_or_default();
+            let ever_listed = ever_listed.unwrap_or_default();
             let label = label_of(&host.read(file.blob, 0..LABEL_BYTES).await?);
+
             let mut spans = Vec::new();
-            for dead in outside(0..file.size, &live) {
-                let unnamed = outside(dead.clone(), &named);
+            // Outside the live extents, the bytes that an entry once listed were deleted. The
+            // others never got into the index.
+            for unused_range in outside(0..file.size, &live_extents) {
+                let never_listed = outside(unused_range.clone(), &ever_listed);
                 for range in outside(
-                    dead,
-                    &unnamed
+                    unused_range,
+                    &never_listed
                         .iter()
                         .map(|range| (range.start, range.end))
                         .collect(),
@@ -114,12 +123,13 @@ impl Survey {
                         spans_in(host, broker, file.blob, range, IndexStatus::Deleted).await?,
                     );
                 }
-                for range in unnamed {
+                for range in never_listed {
                     spans.extend(
                         spans_in(host, broker, file.blob, range, IndexStatus::Unindexed).await?,
                     );
                 }
             }
+
             match log.or(label) {
                 Some(log) => self.log(log).spans.append(&mut spans),
                 None if spans.is_empty() => {}
@@ -183,7 +193,7 @@ fn entry_size(bytes: &[u8]) -> Option<usize> {
         .then_some(ENTRY_HEAD_BYTES + body.len())
 }
 
-/// The file, the range in it, and the base of the last chunk.
+/// Decodes an extent: its file, its range of bytes there, and the base of its last chunk.
 fn extent_of(chunk: &Chunk) -> Option<(u32, Range<u32>, Offset)> {
     let mut bytes = chunk.bytes.get(..20)?;
     Some((
@@ -238,9 +248,10 @@ async fn spans_in(
             };
             chunk.base = first.header.base_offset;
         }
+
         let at = range.start + at.start as u32..range.start + at.end as u32;
         match spans.last_mut() {
-            // The label.
+            // A negative base marks the file's label.
             _ if chunk.base < Offset::ZERO => {}
             Some(Span {
                 last,

@@ -32,19 +32,19 @@ impl Coordinators {
     }
 
     pub fn apply_share(&mut self, record: Record) {
-        let found = ShareRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
+        let decoded = ShareRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
         self.shares
-            .extend(found.map(|found| (found.key, found.value)));
+            .extend(decoded.map(|decoded| (decoded.key, decoded.value)));
     }
 
     pub fn apply_transaction(&mut self, record: Record) {
-        let found = TxnRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
+        let decoded = TxnRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
         self.transactions
-            .extend(found.map(|found| (found.id, found.value)));
+            .extend(decoded.map(|decoded| (decoded.id, decoded.value)));
     }
 
-    /// After a gap in their log. A producer may have begun another transaction since its last
-    /// readable commit.
+    /// Forgets all transactions. Call it if their log has a gap, because a producer may have begun
+    /// another transaction since its last readable commit.
     pub fn forget_transactions(&mut self) {
         self.transactions.clear();
     }

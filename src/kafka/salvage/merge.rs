@@ -1,6 +1,6 @@
 //! Reads all replicas of a log as one, in the order of the offsets.
 //!
-//! Where replicas differ, the latest leader epoch wins, and batches of earlier epochs behind its
+//! Where replicas differ, the latest leader epoch wins, and batches of earlier epochs after its
 //! start are dropped, as a follower would truncate them (KIP-101). Offsets that no replica has are
 //! a gap, unless compaction has removed them.
 
@@ -29,18 +29,20 @@ struct Rank {
 /// Reads the replicas of a log as one log, choosing the best copy of each batch.
 #[derive(Clone)]
 pub struct Merge<'a> {
-    /// The unread spans, the last one first.
+    /// The unread spans, in descending order of their offsets.
     spans: Vec<&'a Span>,
     pending: BTreeMap<Rank, Batch>,
     must_be_sealed: bool,
-    /// The end by the base of each compacted segment of which a replica has all bytes.
+    /// For each replica, the compacted segments that it has completely, as a map from base to end.
     sparse: BTreeMap<BrokerId, BTreeMap<Offset, Offset>>,
     /// The replica that is compacted furthest, and how far. The others may have values whose
     /// tombstones are gone.
     cleanest: Option<(Offset, BrokerId)>,
+    /// The damaged batches that can't be markers: by base offset, their end and epoch.
     lost_records: BTreeMap<Offset, (Offset, LeaderEpoch)>,
     /// Retention has deleted the segments below this offset.
     retained_from: Offset,
+    /// The log is known to have reached at least this offset.
     end_min: Offset,
     epoch: LeaderEpoch,
     has_begun: bool,
@@ -57,7 +59,7 @@ impl<'a> Merge<'a> {
     pub async fn new(host: &impl Host, log: &'a Log) -> Result<Merge<'a>, Stopped> {
         let segments = log.segments();
         let rows = || segments.values().flatten();
-        let firsts = log
+        let first_bases = log
             .rows
             .values()
             .filter_map(|rows| rows.keys().next().copied());
@@ -68,7 +70,7 @@ impl<'a> Merge<'a> {
             sparse: BTreeMap::new(),
             cleanest: None,
             lost_records: BTreeMap::new(),
-            retained_from: firsts.min().unwrap_or_default(),
+            retained_from: first_bases.min().unwrap_or_default(),
             end_min: log.high_watermark,
             epoch: LeaderEpoch(0),
             has_begun: false,
@@ -77,10 +79,12 @@ impl<'a> Merge<'a> {
             markers_lost_to: Offset::ZERO,
             has_unindexed: false,
         };
+
         merge.spans.sort_by_key(|span| Reverse(span.first));
         for (broker, rows) in &segments {
             for (at, row) in rows.iter().enumerate() {
-                // The rows in between may be lost, and those of older versions state no end.
+                // A segment ends where its row says, or at the next row's base. Neither is enough
+                // alone: rows in between may be lost, and rows of older versions state no end.
                 let next = rows.get(at + 1).map(|next| next.segment.base);
                 let next = log
                     .segment_end(*broker, row.segment.base)
@@ -109,9 +113,11 @@ impl<'a> Merge<'a> {
         self
     }
 
-    /// The next batch. The epoch in its header never falls, but that in its bytes may be damaged.
+    /// The next batch. The epoch in its `header` never decreases, but the epoch in its `bytes` may
+    /// be damaged.
     pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
         loop {
+            // Load every span that may have a copy of the next batch.
             let base = self.pending.first_key_value().map(|(rank, _)| rank.base);
             if let Some(span) = self
                 .spans
@@ -120,6 +126,7 @@ impl<'a> Merge<'a> {
                 self.load(host, span).await?;
                 continue;
             }
+
             let Some((Rank { base, status, .. }, mut batch)) = self.pending.pop_first() else {
                 if let Some(gap) = self.lost(self.end..self.end_min).first() {
                     self.gaps.push(Gap {
@@ -131,6 +138,7 @@ impl<'a> Merge<'a> {
                 self.end_min = self.end;
                 return Ok(None);
             };
+
             // Only the log start offset may fall into a batch.
             let overlaps = base < self.end && self.has_begun;
             if overlaps || batch.header.next_offset() <= self.end {
@@ -140,15 +148,18 @@ impl<'a> Merge<'a> {
                 }
                 continue;
             }
+
             if let Some((_, epoch)) = self.lost_records.get(&base) {
                 self.epoch = self.epoch.max(*epoch);
             }
+            // A later leader has replaced this batch.
             if batch.header.partition_leader_epoch < self.epoch {
                 if !batch.is_sealed {
                     self.end_min = self.end_min.max(base.plus(1));
                 }
                 continue;
             }
+
             for gap in self.lost(self.end..batch.follows) {
                 self.gaps.push(Gap {
                     from: gap.start,
@@ -162,6 +173,7 @@ impl<'a> Merge<'a> {
                     self.markers_lost_to = gap.end;
                 }
             }
+
             if batch.is_sealed {
                 self.epoch = batch.header.partition_leader_epoch;
             }
@@ -186,8 +198,8 @@ impl<'a> Merge<'a> {
             let header = &batch.header;
             let base = batch.header.base_offset;
             let is_outdated = self.cleanest.is_some_and(|(to, broker)| {
-                let is_own = broker == span.broker && span.status == IndexStatus::Indexed;
-                !is_own && base < to && sparse_end(&self.sparse[&broker], base).is_some()
+                let is_from_cleanest = broker == span.broker && span.status == IndexStatus::Indexed;
+                !is_from_cleanest && base < to && sparse_end(&self.sparse[&broker], base).is_some()
             });
             if !is_outdated {
                 let rank = Rank {
@@ -203,8 +215,8 @@ impl<'a> Merge<'a> {
         Ok(())
     }
 
-    /// Notes a compacted segment if the replica has all of it. Only its size tells: it lacks
-    /// offsets either way.
+    /// Records a compacted segment if the replica has all of it. Only its size shows that, because
+    /// it lacks offsets either way.
     async fn check_sparse(
         &mut self,
         host: &impl Host,
@@ -237,6 +249,7 @@ impl<'a> Merge<'a> {
                 break;
             }
         }
+
         let is_whole = if *closed {
             size == segment.facts.size_bytes
         } else {
@@ -252,7 +265,8 @@ impl<'a> Merge<'a> {
         Ok(())
     }
 
-    /// The parts of a range without batches that neither retention nor compaction explains.
+    /// Takes a range that has no batches, and returns the parts of it that neither retention nor
+    /// compaction explains.
     fn lost(&self, range: Range<Offset>) -> Vec<Range<Offset>> {
         let mut lost = Vec::new();
         let mut at = range.start.max(self.retained_from);

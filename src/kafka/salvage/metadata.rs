@@ -1,5 +1,5 @@
 //! The topics and configs in what is left of the metadata log. Unlike the controller's image, this
-//! takes a record whose earlier ones are lost.
+//! applies a record even if the records that it depends on are lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,15 +43,18 @@ impl Metadata {
     /// the same state again.
     pub async fn read(host: &impl Host, survey: &Survey) -> Result<Metadata, Stopped> {
         let mut metadata = Metadata::default();
-        let none = Log::default();
-        let log = survey.logs.get(&LogId::METADATA).unwrap_or(&none);
-        let stored = survey.logs.get(&LogId::SNAPSHOTS).unwrap_or(&none);
+        let empty_log = Log::default();
+        let log = survey.logs.get(&LogId::METADATA).unwrap_or(&empty_log);
+        let snapshot_log = survey.logs.get(&LogId::SNAPSHOTS).unwrap_or(&empty_log);
         let start = log.start();
         let mut snapshots = Vec::new();
-        let mut covered = Offset::ZERO;
+        let mut snapshots_end = Offset::ZERO;
         for broker in &survey.brokers {
             let mut chunks = BTreeMap::new();
-            for span in stored.live_spans().filter(|span| span.broker == *broker) {
+            for span in snapshot_log
+                .live_spans()
+                .filter(|span| span.broker == *broker)
+            {
                 chunks.extend(
                     span.chunks(host)
                         .await?
@@ -59,23 +62,26 @@ impl Metadata {
                         .map(|chunk| (chunk.base, chunk.bytes)),
                 );
             }
-            let found = snapshots_in(&Vec::from_iter(chunks.into_values()).concat().into());
-            if found.iter().any(|snapshot| snapshot.is_whole) {
-                let row = stored
+            let broker_snapshots =
+                snapshots_in(&Vec::from_iter(chunks.into_values()).concat().into());
+            if broker_snapshots.iter().any(|snapshot| snapshot.is_whole) {
+                let row = snapshot_log
                     .rows
                     .get(broker)
                     .and_then(|rows| rows.values().next_back());
-                covered = covered.max(row.and_then(|row| snapshot_end(row)).unwrap_or(start));
+                snapshots_end =
+                    snapshots_end.max(row.and_then(|row| snapshot_end(row)).unwrap_or(start));
             }
-            snapshots.extend(found);
+            snapshots.extend(broker_snapshots);
         }
+
         snapshots.sort_by_key(|snapshot| (snapshot.timestamp, snapshot.is_whole));
-        let newest = snapshots
+        let newest_complete = snapshots
             .iter()
             .rposition(|snapshot| snapshot.is_whole)
             .unwrap_or(0);
         snapshots
-            .drain(newest..)
+            .drain(newest_complete..)
             .flat_map(|snapshot| snapshot.records)
             .for_each(|record| metadata.apply(record));
 
@@ -83,8 +89,9 @@ impl Metadata {
         batches
             .replay(host, &mut |record| metadata.apply(record))
             .await?;
-        metadata.gaps.extend((covered < start).then_some(Gap {
-            from: covered,
+
+        metadata.gaps.extend((snapshots_end < start).then_some(Gap {
+            from: snapshots_end,
             to: Some(start),
         }));
         metadata.gaps.append(&mut batches.merge.gaps);
@@ -98,7 +105,7 @@ impl Metadata {
         Ok(metadata)
     }
 
-    /// An earlier topic of this name loses it.
+    /// Gives a topic its name. An earlier topic with that name becomes unnamed.
     pub fn name(&mut self, id: TopicId, name: TopicName) {
         if let Some(earlier) = self.ids.insert(name.clone(), id) {
             self.names.remove(&earlier);
@@ -160,32 +167,34 @@ impl Metadata {
     }
 }
 
+/// Finds the snapshots in these bytes, and skips damage. A snapshot is whole if nothing is damaged
+/// between its header and its footer.
 fn snapshots_in(bytes: &Bytes) -> Vec<Snapshot> {
-    let mut found = Vec::new();
-    let mut open = Snapshot::default();
+    let mut snapshots = Vec::new();
+    let mut current = Snapshot::default();
     let mut at = 0;
     let mut is_unbroken = false;
     while at < bytes.len() {
-        let read = batch_at(bytes, at)
+        let decoded = batch_at(bytes, at)
             .and_then(|(header, batch)| Some((header, decode_records(&batch).ok()?, batch)));
-        let Some((header, records, batch)) = read else {
+        let Some((header, records, batch)) = decoded else {
             at += 1;
             is_unbroken = false;
             continue;
         };
         at += batch.len();
         if !header.is_control() {
-            open.records.extend(records);
+            current.records.extend(records);
         } else if begins_snapshot(&batch) {
-            found.push(std::mem::take(&mut open));
+            snapshots.push(std::mem::take(&mut current));
             is_unbroken = true;
         } else {
-            open.is_whole = is_unbroken;
+            current.is_whole = is_unbroken;
         }
-        open.timestamp = header.max_timestamp;
+        current.timestamp = header.max_timestamp;
     }
-    found.push(open);
-    found
+    snapshots.push(current);
+    snapshots
 }
 
 pub fn begins_snapshot(batch: &Bytes) -> bool {

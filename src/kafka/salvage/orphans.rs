@@ -1,5 +1,5 @@
-//! Finds the logs of chunks that neither an index nor a label names, and recognizes internal logs
-//! by their records.
+//! An *orphan* is a run of chunks whose log neither an index nor a file's label names. This module
+//! finds the logs of orphans, and recognizes internal logs by their records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,8 @@ use crate::survey::{Location, Span, Survey};
 
 /// The number of records by which a log is recognized.
 const SAMPLE_RECORDS: usize = 100;
-/// Invented topic ids count from here. Those of real topics are random.
+/// An orphan that fits no known log gets an invented topic id, counted from here. The ids of real
+/// topics are random.
 const FIRST_INVENTED: u128 = 1 << 32;
 
 pub fn is_invented(id: TopicId) -> bool {
@@ -48,6 +49,7 @@ pub async fn recognize(
             break;
         }
     }
+
     let name = sample
         .iter()
         .find(|record| record.value.is_some())
@@ -56,7 +58,8 @@ pub async fn recognize(
     Ok(name.or(are_of_queues(&sample).then_some(QUEUES_TOPIC)))
 }
 
-/// Decoders ignore trailing bytes, so a record counts only if it encodes to the same bytes again.
+/// The internal topic whose format this record has. Decoders ignore trailing bytes, so a record
+/// counts only if it encodes to the same bytes again.
 fn topic_of(Record { key, value, .. }: &Record) -> Option<&'static str> {
     let value = value.as_ref();
     let Some(key) = key else {
@@ -84,8 +87,9 @@ fn topic_of(Record { key, value, .. }: &Record) -> Option<&'static str> {
 /// The batches of known logs around an offset at which an orphan begins.
 #[derive(Default)]
 struct Border {
+    /// For each log, its batch that ends at this offset.
     ending: BTreeMap<LogId, BatchHeader>,
-    /// With the batch's checksum.
+    /// The logs with a batch that begins at this offset, each with that batch's checksum.
     beginning: BTreeSet<(LogId, u32)>,
 }
 
@@ -102,14 +106,16 @@ impl Survey {
             .iter()
             .map(|spans| (spans[0].first, Border::default()))
             .collect();
-        let mut kinds = BTreeMap::new();
+
+        let mut internal_topics = BTreeMap::new();
         for (id, log) in &self.logs {
-            note_borders(host, &mut borders, *id, log.live_spans()).await?;
-            kinds.insert(*id, recognize(host, log.live_spans()).await?);
+            record_borders(host, &mut borders, *id, log.live_spans()).await?;
+            internal_topics.insert(*id, recognize(host, log.live_spans()).await?);
         }
+
         for (number, spans) in (FIRST_INVENTED..).zip(orphans) {
-            let kind = recognize(host, spans.iter()).await?;
-            let mut found = match spans[0].chunks(host).await?.first() {
+            let internal_topic = recognize(host, spans.iter()).await?;
+            let mut owner = match spans[0].chunks(host).await?.first() {
                 Some(chunk)
                     if batch_at(&chunk.bytes, 0).is_some_and(|(header, batch)| {
                         header.is_control() && begins_snapshot(&batch)
@@ -117,29 +123,34 @@ impl Survey {
                 {
                     Some(LogId::SNAPSHOTS)
                 }
-                _ => (kind == Some(METADATA_TOPIC)).then_some(LogId::METADATA),
+                _ => (internal_topic == Some(METADATA_TOPIC)).then_some(LogId::METADATA),
             };
-            if found.is_none()
+            if owner.is_none()
                 && let Some(Batch { header, .. }) =
                     spans[0].read(host, false).await?.batches.first()
             {
                 let border = &borders[&spans[0].first];
-                found = self.replica_of(host, &spans, header, border).await?;
-                found = found
-                    .or_else(|| continued(header, border, |log| kinds.get(log) == Some(&kind)));
+                owner = self.replica_of(host, &spans, header, border).await?;
+                owner = owner.or_else(|| {
+                    only_continued_log(header, border, |log| {
+                        internal_topics.get(log) == Some(&internal_topic)
+                    })
+                });
             }
+
             let invented = LogId {
                 topic_id: TopicId(Uuid::from_u128(number)),
                 partition: PartitionIndex(0),
             };
-            let id = found.unwrap_or(invented);
-            kinds.entry(id).or_insert(kind);
-            note_borders(host, &mut borders, id, spans.iter()).await?;
+            let id = owner.unwrap_or(invented);
+            internal_topics.entry(id).or_insert(internal_topic);
+            record_borders(host, &mut borders, id, spans.iter()).await?;
             self.log(id).spans.extend(spans);
         }
         Ok(())
     }
 
+    /// The log of which the orphan `spans`, whose first batch is `first`, is a replica.
     async fn replica_of(
         &self,
         host: &impl Host,
@@ -148,15 +159,16 @@ impl Survey {
         border: &Border,
     ) -> Result<Option<LogId>, Stopped> {
         for (id, _) in border.beginning.iter().filter(|(_, crc)| *crc == first.crc) {
-            let known = &self.logs[id].spans;
-            let own = &spans[0];
-            // Two partitions may begin with equal batches. Only the write-ahead log repeats a
-            // broker's chunks.
-            let is_taken = !matches!(own.location, Location::Memory(_))
-                && known.iter().any(|span| {
-                    span.broker == own.broker && (span.first..=span.last).contains(&own.first)
+            let log_spans = &self.logs[id].spans;
+            let orphan = &spans[0];
+            // Two partitions may begin with equal batches. If this broker already has the offset in
+            // that log, the orphan belongs to another one, unless it comes from the write-ahead
+            // log, which does repeat a broker's chunks.
+            let broker_has_offset = !matches!(orphan.location, Location::Memory(_))
+                && log_spans.iter().any(|span| {
+                    span.broker == orphan.broker && (span.first..=span.last).contains(&orphan.first)
                 });
-            if !is_taken && agree(host, spans, known).await? {
+            if !broker_has_offset && are_consistent(host, spans, log_spans).await? {
                 return Ok(Some(*id));
             }
         }
@@ -165,21 +177,22 @@ impl Survey {
 }
 
 /// False if the spans have different batches at one offset of one epoch.
-async fn agree(host: &impl Host, spans: &[Span], known: &[Span]) -> Result<bool, Stopped> {
+async fn are_consistent(host: &impl Host, spans: &[Span], known: &[Span]) -> Result<bool, Stopped> {
     let location = |header: &BatchHeader| (header.base_offset, header.partition_leader_epoch);
     for span in spans {
-        let own = span.read(host, false).await?.batches;
-        let own: BTreeMap<(Offset, LeaderEpoch), u32> = own
+        let checksums = span.read(host, false).await?.batches;
+        let checksums: BTreeMap<(Offset, LeaderEpoch), u32> = checksums
             .iter()
-            .map(|it| (location(&it.header), it.header.crc))
+            .map(|batch| (location(&batch.header), batch.header.crc))
             .collect();
         for other in known
             .iter()
             .filter(|other| other.first <= span.last && span.first <= other.last)
         {
-            let differs = |it: &Batch| {
-                own.get(&location(&it.header))
-                    .is_some_and(|crc| *crc != it.header.crc)
+            let differs = |batch: &Batch| {
+                checksums
+                    .get(&location(&batch.header))
+                    .is_some_and(|crc| *crc != batch.header.crc)
             };
             if other.read(host, false).await?.batches.iter().any(differs) {
                 return Ok(false);
@@ -190,12 +203,12 @@ async fn agree(host: &impl Host, spans: &[Span], known: &[Span]) -> Result<bool,
 }
 
 /// The only log that ends where this batch begins. Among several, the batch's producer decides.
-fn continued(
+fn only_continued_log(
     first: &BatchHeader,
     border: &Border,
-    is_alike: impl Fn(&LogId) -> bool,
+    is_same_kind: impl Fn(&LogId) -> bool,
 ) -> Option<LogId> {
-    let goes_on = |log: LogId| {
+    let has_next_batch = |log: LogId| {
         border
             .beginning
             .range((log, 0)..=(log, u32::MAX))
@@ -203,8 +216,8 @@ fn continued(
             .is_some()
     };
     let mut logs = Vec::from_iter(border.ending.iter().filter(|(log, last)| {
-        is_alike(log)
-            && !goes_on(**log)
+        is_same_kind(log)
+            && !has_next_batch(**log)
             && last.partition_leader_epoch <= first.partition_leader_epoch
     }));
     if logs.len() > 1 {
@@ -217,7 +230,7 @@ fn continued(
     }
 }
 
-async fn note_borders(
+async fn record_borders(
     host: &impl Host,
     borders: &mut BTreeMap<Offset, Border>,
     log: LogId,

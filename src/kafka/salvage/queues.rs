@@ -13,7 +13,7 @@ use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record};
 
 /// True if these records can only be the queue server's.
 pub fn are_of_queues(records: &[Record]) -> bool {
-    let is_telling = |record: &Record| match record.key.as_deref().unwrap_or_default() {
+    let is_distinctive = |record: &Record| match record.key.as_deref().unwrap_or_default() {
         key @ [CONTENT, 0, ..] => key.len() == 13,
         key @ [ENTRY, 0, ..] => key.len() == 17,
         key => key == FENCE_KEY,
@@ -23,20 +23,24 @@ pub fn are_of_queues(records: &[Record]) -> bool {
     let has_format = records
         .iter()
         .any(|record| record.key.as_deref() == Some(&[FORMAT]));
-    (has_format || records.iter().any(is_telling))
+    (has_format || records.iter().any(is_distinctive))
         && records
             .iter()
-            .all(|one| is_telling(one) || is_definition(one))
+            .all(|record| is_distinctive(record) || is_definition(record))
 }
 
 /// A summary of the records in `__queues`.
 #[derive(Default)]
 pub struct Queues {
-    /// How far a queue has taken a partition, by the record's key.
+    /// The offset up to which a queue has consumed a partition, with the queue's id and the log, by
+    /// the record's key.
     pub positions: BTreeMap<Vec<u8>, (u64, LogId, Offset)>,
+    /// The ids of the queues that have a definition.
     defined: BTreeSet<u64>,
+    /// The ids of the queues that have had messages.
     with_messages: BTreeSet<u64>,
-    /// The keys of their records.
+    /// The record keys of the vhosts that are defined, and of those that a queue or an exchange
+    /// uses.
     vhosts_defined: BTreeSet<Vec<u8>>,
     vhosts_used: BTreeSet<Vec<u8>>,
     timestamp: i64,
@@ -50,6 +54,7 @@ impl Queues {
         if let Some(original) = record::original_key(&key) {
             (key, value) = (original, value.as_deref().map(record::original));
         }
+
         if let Some(QueuePosition {
             queue,
             partition,
@@ -69,7 +74,8 @@ impl Queues {
             });
             self.positions.extend(at.map(|at| (key.to_vec(), at)));
         }
-        // Any version will do, so that a newer queue is not defined twice.
+        // The record's version is ignored, so that a queue in a newer format is not defined a
+        // second time.
         match (
             key.first().copied(),
             value.filter(|value| !value.is_empty()),
@@ -97,8 +103,8 @@ impl Queues {
             .map(|id| (*id, format!("salvaged-{id}")))
     }
 
-    /// A batch that defines the lost queues and vhosts again. The queue server would delete their
-    /// messages.
+    /// A batch that defines the lost queues and vhosts again. Without it, the queue server would
+    /// delete their messages.
     pub fn definitions(&self) -> Option<Bytes> {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         let mut vhosts = self.vhosts_used.clone();

@@ -40,6 +40,7 @@ pub async fn salvage(host: &impl Host, mut survey: Survey) -> Result<Report, Sto
         .orphans
         .extend(misnumbered.filter(|spans| !spans.is_empty()));
     survey.place_orphans(host).await?;
+
     let metadata = Metadata::read(host, &survey).await?;
     let mut topics: BTreeMap<TopicId, Partitions> = BTreeMap::new();
     for (id, log) in survey.logs {
@@ -66,12 +67,13 @@ pub async fn salvage(host: &impl Host, mut survey: Survey) -> Result<Report, Sto
         ..Salvage::default()
     };
     if salvage.sound.is_empty() || !salvage.metadata.gaps.is_empty() {
-        salvage.doubted = &survey.brokers - &salvage.sound;
+        salvage.suspect_brokers = &survey.brokers - &salvage.sound;
     }
     salvage
         .report
         .lacks(METADATA_TOPIC, PartitionIndex(0), &salvage.metadata.gaps);
     salvage.has_unindexed = salvage.metadata.has_unindexed;
+
     salvage.read_internal_topics(host).await?;
     salvage.name_topics();
     salvage.write_topics(host).await?;
@@ -83,15 +85,18 @@ pub async fn salvage(host: &impl Host, mut survey: Survey) -> Result<Report, Sto
 #[derive(Default)]
 struct Salvage {
     metadata: Metadata,
-    /// Those that are not read yet.
+    /// The topics that are not read yet.
     topics: BTreeMap<TopicId, Partitions>,
     coordinators: Coordinators,
     queues: Queues,
     /// The end of each partition that is written.
     ends: BTreeMap<LogId, Offset>,
+    /// The brokers whose index or write-ahead log is intact, so that they know where their logs
+    /// end.
     sound: BTreeSet<BrokerId>,
     /// Brokers that are not sound, and may have had records that no sound one has.
-    doubted: BTreeSet<BrokerId>,
+    suspect_brokers: BTreeSet<BrokerId>,
+    /// True if some records were found in data files whose index does not list them.
     has_unindexed: bool,
     report: Report,
 }
@@ -109,7 +114,8 @@ impl Salvage {
                 .or_default()
                 .push(*id);
         }
-        // Real ids first: invented ones are the least.
+        // Go backwards to take the real ids first. The ids that were invented for logs without a
+        // known topic (`orphans.rs`) sort lowest.
         for id in internal
             .remove(QUEUES_TOPIC)
             .unwrap_or_default()
@@ -118,7 +124,7 @@ impl Salvage {
         {
             match self.metadata.ids.get(&QUEUES_TOPIC.into()) {
                 None => self.metadata.name(id, QUEUES_TOPIC.into()),
-                Some(&topic_id) if is_invented(id) => self.join(
+                Some(&topic_id) if is_invented(id) => self.move_spans(
                     id,
                     LogId {
                         topic_id,
@@ -128,6 +134,7 @@ impl Salvage {
                 Some(_) => {}
             }
         }
+
         let readers = [
             (
                 TRANSACTIONS_TOPIC.name,
@@ -139,7 +146,8 @@ impl Salvage {
         for (name, apply) in readers {
             let mut ids = internal.remove(name).unwrap_or_default();
             let committing = self.coordinators.committing();
-            // What an index lacks is newer than what it has.
+            // Replay the logs with invented ids last: the index lacks them, so they are newer than
+            // what it lists.
             ids.sort_by_key(|id| is_invented(*id));
             for topic_id in ids {
                 for (partition, log) in self.topics.remove(&topic_id).unwrap_or_default() {
@@ -150,7 +158,7 @@ impl Salvage {
                     if name == TRANSACTIONS_TOPIC.name && !batches.merge.gaps.is_empty() {
                         self.coordinators.forget_transactions();
                     }
-                    self.note_losses(
+                    self.report_losses(
                         name,
                         LogId {
                             topic_id,
@@ -165,7 +173,7 @@ impl Salvage {
     }
 
     /// Makes the spans of an invented topic part of a log.
-    fn join(&mut self, invented: TopicId, to: LogId) {
+    fn move_spans(&mut self, invented: TopicId, to: LogId) {
         let spans = self
             .topics
             .remove(&invented)
@@ -182,7 +190,7 @@ impl Salvage {
     }
 
     fn name_topics(&mut self) {
-        // A commit has both the name and the id of its topic.
+        // An offset commit has both the name and the id of its topic.
         for ((_, name, _), value) in &self.coordinators.offsets {
             if let Some(id) = value.as_ref().and_then(|value| value.topic_id)
                 && self.topics.contains_key(&id)
@@ -192,6 +200,7 @@ impl Salvage {
                 self.metadata.name(id, name.clone());
             }
         }
+
         let mut unnamed = Vec::from_iter(
             self.topics
                 .keys()
@@ -205,6 +214,8 @@ impl Salvage {
                 partition,
             })
         }));
+        // If there is exactly one log without a topic, and exactly one partition without records,
+        // they belong together.
         if let (&[id], &[log]) = (&unnamed[..], &empty[..])
             && is_invented(id)
             && self.metadata.gaps.is_empty()
@@ -213,9 +224,10 @@ impl Salvage {
                 .flat_map(Log::live_spans)
                 .any(|span| span.first == Offset::ZERO)
         {
-            self.join(id, log);
+            self.move_spans(id, log);
             unnamed.clear();
         }
+
         let mut names =
             (1..u32::MAX).map(|number| TopicName::from(format!("salvaged-{number}").as_str()));
         for id in unnamed {
@@ -243,6 +255,7 @@ impl Salvage {
                 ));
                 continue;
             }
+
             let mut configs = self
                 .metadata
                 .configs
@@ -251,6 +264,7 @@ impl Salvage {
             if name.as_str() == QUEUES_TOPIC && configs.is_empty() {
                 configs.extend(tabmq_files::journal::topic_configs());
             }
+
             let mut partitions = Vec::new();
             let mut replication_factor = 1;
             for partition in
@@ -270,6 +284,7 @@ impl Salvage {
                 self.ends.insert(id, entry.end);
                 partitions.push(entry);
             }
+
             self.report.topics.push(TopicEntry {
                 topic: name.to_string(),
                 replication_factor,
@@ -288,22 +303,23 @@ impl Salvage {
         log: &Log,
     ) -> Result<PartitionEntry, Stopped> {
         let mut merge = Merge::new(host, log).await?;
-        let is_of_queues = topic == QUEUES_TOPIC;
-        if is_of_queues {
-            let mut trial = merge.clone();
-            while trial.next(host).await?.is_some() {}
-            // Old messages are written again before the log is trimmed. If the end is lost, their
-            // old copies must do.
-            if trial.gaps.last().is_some_and(|gap| gap.to.is_none()) {
+        let is_journal = topic == QUEUES_TOPIC;
+        if is_journal {
+            let mut dry_run = merge.clone();
+            while dry_run.next(host).await?.is_some() {}
+            // The queue server copies old messages to the journal's end before it trims the
+            // journal. If that end is lost, read the trimmed part too, for the old copies.
+            if dry_run.gaps.last().is_some_and(|gap| gap.to.is_none()) {
                 merge = merge.with_deleted(log);
             }
         }
+
         let start = merge.end;
         let mut writer = Writer::new(topic, id.partition, start);
         let mut batches = Committed::new(merge, &self.coordinators.committing());
         while let Some(batch) = batches.next(host).await? {
             writer.push(host, &batch.header, &batch.bytes).await?;
-            if is_of_queues {
+            if is_journal {
                 let records = decode_records(&batch.bytes).unwrap_or_default();
                 records
                     .iter()
@@ -311,7 +327,7 @@ impl Salvage {
                     .for_each(|record| self.queues.apply(record));
             }
         }
-        if is_of_queues
+        if is_journal
             && !batches.merge.gaps.is_empty()
             && let Some(batch) = self.queues.definitions()
             && let Ok(header) = BatchHeader::parse(&batch)
@@ -327,25 +343,28 @@ impl Salvage {
                     )
                 }));
         }
-        self.note_losses(topic, id, &batches.merge);
+
+        self.report_losses(topic, id, &batches.merge);
         writer.finish(host).await
     }
 
-    fn note_losses(&mut self, topic: &str, id: LogId, merge: &Merge<'_>) {
+    fn report_losses(&mut self, topic: &str, id: LogId, merge: &Merge<'_>) {
         self.report.lacks(topic, id.partition, &merge.gaps);
         self.has_unindexed |= merge.has_unindexed;
         let Some(state) = self.metadata.partitions.get(&id) else {
             return;
         };
+
         let in_sync = [&state.isr[..], &state.elr, &state.last_known_elr].concat();
         if !in_sync.iter().any(|broker| self.sound.contains(broker)) {
-            self.doubted.extend(
+            self.suspect_brokers.extend(
                 state
                     .replicas
                     .iter()
                     .filter(|broker| !self.sound.contains(broker)),
             );
-            // Most partitions of an internal topic never had a record.
+            // An empty partition may have lost everything. Internal topics are exempt, because most
+            // of their partitions never had a record.
             if merge.end == Offset::ZERO
                 && merge.gaps.is_empty()
                 && InternalTopic::named(topic).is_none()
@@ -362,8 +381,8 @@ impl Salvage {
         }
     }
 
-    /// The topic of a reader's position, and its offset. Beyond the end, the reader would skip new
-    /// records.
+    /// The topic's name and the offset for a reader's position. The offset is capped at the
+    /// salvaged end, because beyond it the reader would skip new records.
     fn position(&self, log: LogId, offset: Offset) -> Option<(String, Offset)> {
         let name = self.metadata.names.get(&log.topic_id)?;
         let end = self.ends.get(&log)?;
@@ -401,7 +420,8 @@ impl Salvage {
                 "",
             ))
         });
-        let new = |group: &String, r#type| GroupEntry {
+
+        let new_entry = |group: &String, r#type| GroupEntry {
             group: group.clone(),
             r#type,
             ..GroupEntry::default()
@@ -411,7 +431,9 @@ impl Salvage {
             let Some((topic, offset)) = self.position(log, offset) else {
                 continue;
             };
-            let entry = groups.entry(group).or_insert_with(|| new(group, kind));
+            let entry = groups
+                .entry(group)
+                .or_insert_with(|| new_entry(group, kind));
             if !metadata.is_empty() {
                 entry
                     .metadata
@@ -425,6 +447,7 @@ impl Salvage {
                 .or_default()
                 .insert(log.partition.to_string(), offset);
         }
+
         for (resource, configs) in self
             .metadata
             .configs
@@ -434,7 +457,7 @@ impl Salvage {
             if let Resource::Group(group) = resource {
                 groups
                     .entry(group)
-                    .or_insert_with(|| new(group, "consumer"))
+                    .or_insert_with(|| new_entry(group, "consumer"))
                     .configs = configs.clone();
             }
         }
@@ -452,13 +475,14 @@ impl Salvage {
                 });
             }
         }
-        if self.has_unindexed && self.doubted.is_empty() {
+
+        if self.has_unindexed && self.suspect_brokers.is_empty() {
             self.report.warnings.push(coded!(
                 "recordsUnindexed",
                 "Some records are newer than their index: a write was interrupted, the index is cut, or the data was copied while the cluster ran. Later records may be lost."
             ));
         }
-        self.report.warnings.extend(self.doubted.iter().map(|id| {
+        self.report.warnings.extend(self.suspect_brokers.iter().map(|id| {
             coded!(
                 "brokerUnsound",
                 "The storage of broker {id} is damaged or missing. More records than those listed may be lost, and deleted ones may be back.",

@@ -17,7 +17,7 @@ use crate::host::{Blob, Host, Stopped, WHOLE};
 #[derive(Debug, Default)]
 pub struct Survey {
     pub(crate) logs: BTreeMap<LogId, Log>,
-    /// Each has spans of one unknown log, ascending.
+    /// The spans whose log is unknown. Each list belongs to one log, and is in ascending order.
     pub(crate) orphans: Vec<Vec<Span>>,
     /// The brokers whose index or write-ahead log is whole, so that they know where their logs end.
     pub(crate) sound: BTreeSet<BrokerId>,
@@ -45,7 +45,8 @@ pub struct Span {
     pub location: Location,
 }
 
-/// What the broker's index says about a span. Among copies of a batch, the least one counts.
+/// What the broker's index says about a span. Among copies of a batch, the one whose status comes
+/// first here is preferred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IndexStatus {
     Indexed,
@@ -149,8 +150,8 @@ impl Span {
         Ok(match &self.location {
             Location::File(blob, range) => {
                 let mut bytes = Vec::from(host.read(*blob, range.clone()).await?);
-                // The chunk in which a short file ends keeps its size, which tells if it had more
-                // batches.
+                // Pad a short file, so that its last chunk keeps its size, which tells whether it
+                // had more batches.
                 bytes.resize(range.len(), 0);
                 chunks_in(&bytes.into(), self.first)
                     .into_iter()

@@ -38,8 +38,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Adds a batch, behind the others even if its offset is lower. That of a transaction becomes
-    /// an ordinary one.
+    /// Appends a batch, and raises its offset if it would overlap the batches before it. A
+    /// transactional batch becomes an ordinary one.
     pub async fn push(
         &mut self,
         host: &impl Host,
@@ -53,11 +53,12 @@ impl<'a> Writer<'a> {
         } else if self.file.len() >= FILE_BYTES || base.0 - self.base.0 > DISTANCE_MAX {
             self.write_log(host).await?;
             self.file.clear();
-            // A restore takes a gap between two files for a missing file, so each gap is within
-            // one.
+            // Name the new file after the previous file's end, because a restore would treat a gap
+            // between two files as a missing file.
             self.base = self.entry.end;
             base = base.min(self.base.plus(DISTANCE_MAX));
         }
+
         let at = self.file.len();
         self.file.extend_from_slice(batch);
         let copy = &mut self.file[at..];
@@ -71,6 +72,7 @@ impl<'a> Writer<'a> {
                 false,
             );
         }
+
         self.entry.end = base.plus(i64::from(header.last_offset_delta) + 1);
         self.entry.records += header.record_count as u64;
         self.entry.bytes += batch.len() as u64;

@@ -1,6 +1,6 @@
 //! A storage in memory with a limit. Once that is reached it refuses clients' records, as a storage
-//! at its quota does (`space`). Groups may go on to one and an eighth of the limit, and metadata
-//! and deletions always do.
+//! at its quota does (`space`). Groups may exceed the limit by an eighth, and metadata and
+//! deletions are always accepted.
 
 use super::change::{Change, size_of};
 use super::memory::MemoryStorage;
@@ -9,7 +9,8 @@ use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::LogId;
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp, IoResult};
 
-/// What a chunk takes beside its bytes: its place in the list, and the allocator's share.
+/// The memory that a chunk takes in addition to its bytes: its entry in the list, and the
+/// allocator's overhead.
 const CHUNK_OVERHEAD_BYTES: usize = 96;
 /// The least that groups may use beyond the limit.
 const RESERVE_BYTES_MIN: u64 = 8 * 1024 * 1024;
@@ -23,12 +24,12 @@ pub struct BoundedMemory {
     memory: MemoryStorage,
     used_bytes: u64,
     /// While the storage is full, the size of the append that it first refused.
-    wanted_bytes: Option<u64>,
+    refused_bytes: Option<u64>,
     poisoned: SortedSet<LogId>,
 }
 
-/// Lifts the limit while a restore writes that is known to fit. It has deleted the old data, so it
-/// must not fail.
+/// Lifts the limit during a restore whose data is known to fit. The restore has deleted the old
+/// data, so it must not fail.
 pub fn set_unbounded(memory: &mut BoundedMemory, is_unbounded: bool) {
     memory.is_unbounded = is_unbounded;
 }
@@ -36,15 +37,15 @@ pub fn set_unbounded(memory: &mut BoundedMemory, is_unbounded: bool) {
 impl BoundedMemory {
     /// True while clients' records are refused.
     pub fn is_full(&self) -> bool {
-        self.wanted_bytes.is_some()
+        self.refused_bytes.is_some()
     }
 
-    /// Takes records again if the refused append fits now. One that can never fit holds up no
-    /// others.
+    /// Accepts records again if the refused append fits now. An append of more than half the limit
+    /// may never fit, so it blocks others only while more than half is in use.
     pub fn look_for_room(&mut self) {
         let used = self.used_bytes;
         let max = self.limit();
-        self.wanted_bytes
+        self.refused_bytes
             .take_if(|wanted| used + *wanted <= max || (*wanted > max / 2 && used <= max / 2));
     }
 
@@ -60,11 +61,13 @@ impl BoundedMemory {
         if self.poisoned.contains(&log) {
             return Err(IoError::Poisoned);
         }
+
         let needed = self.used_bytes + size;
         let max = self.limit();
         if claim == Claim::None && needed > max {
-            self.wanted_bytes.get_or_insert(size);
+            self.refused_bytes.get_or_insert(size);
         }
+
         let fits = match claim {
             Claim::None => !self.is_full(),
             Claim::Half => needed <= max + RESERVE_BYTES_MIN.max(max / 8),
@@ -83,7 +86,7 @@ impl SyncStorage for BoundedMemory {
     fn execute(&mut self, op: IoOp) -> IoResult {
         match (&op, op.log()) {
             (IoOp::Append { log, chunks, .. }, _) => {
-                match self.admit(*log, weight(chunks), op.claim()) {
+                match self.admit(*log, memory_bytes(chunks), op.claim()) {
                     Ok(()) => self.memory.execute(op),
                     Err(error) => IoResult::Failed(error),
                 }
@@ -94,9 +97,9 @@ impl SyncStorage for BoundedMemory {
                     self.poisoned.remove(&log);
                 }
                 Change::each_of(op, &mut |change| {
-                    let freed = weight(self.memory.within(log, &change.chunks_gone));
+                    let freed = memory_bytes(self.memory.within(log, &change.chunks_gone));
                     self.used_bytes =
-                        (self.used_bytes + weight(&change.chunks)).saturating_sub(freed);
+                        (self.used_bytes + memory_bytes(&change.chunks)).saturating_sub(freed);
                     self.memory.apply(change);
                 });
                 IoResult::Done
@@ -105,13 +108,14 @@ impl SyncStorage for BoundedMemory {
     }
 
     fn inventory(&mut self) -> Inventory {
-        // A broker that starts knows of no failed write.
+        // Only a starting broker asks for this. It knows of no failed write, so no log may stay
+        // poisoned.
         self.poisoned.clear();
         self.memory.inventory()
     }
 }
 
-fn weight(chunks: &[Chunk]) -> u64 {
+fn memory_bytes(chunks: &[Chunk]) -> u64 {
     size_of(chunks) as u64 + (chunks.len() * CHUNK_OVERHEAD_BYTES) as u64
 }
 

@@ -9,8 +9,8 @@
 //!          the chunks
 //! ```
 //!
-//! Numbers are big-endian. One flipped bit in the head is corrected. A bundle with more damage
-//! there is taken for one chunk, in which its log then finds the damage.
+//! Numbers are big-endian. One flipped bit in the head is corrected. A bundle with more damage in
+//! its head is treated as a single chunk, which the log then finds to be damaged.
 
 use std::borrow::Cow;
 
@@ -28,7 +28,7 @@ const MARK: [u8; 4] = *b"\xffBDL";
 /// The bytes that each chunk adds to the head.
 const BYTES_EACH: usize = 12;
 
-/// One row for these chunks, of which there must be some.
+/// Makes one row of these chunks. There must be at least one.
 pub fn bundle(chunks: &[Chunk]) -> Chunk {
     if let [only] = chunks
         && !only.bytes.starts_with(&MARK)
@@ -52,7 +52,7 @@ pub fn bundle(chunks: &[Chunk]) -> Chunk {
     }
 }
 
-/// Rows for these chunks. Small chunks share one of up to `CHUNK_BYTES_MAX`.
+/// Makes rows of these chunks. Small chunks share a row of up to `CHUNK_BYTES_MAX`.
 pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
     let mut rows = Vec::new();
     let mut first = 0;
@@ -71,8 +71,8 @@ pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
     rows
 }
 
-/// The chunks in these rows. If a row has lost its end, so has one of its chunks, and the later
-/// ones are missing.
+/// The chunks in these rows. If a row is cut short, the chunk at the cut is incomplete, and the
+/// later ones are missing.
 pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
     let mut chunks = Vec::new();
     for row in rows {
@@ -134,20 +134,20 @@ pub fn ends_of(change: &Change) -> Vec<Offset> {
 /// range falls: the chunks of such a row that are outside the range are put again.
 pub fn in_rows(change: &mut Change, rows: &MemoryStorage) {
     let range = change.chunks_gone.clone();
-    let across = |end: Offset| {
+    let split_row_at = |end: Offset| {
         let mut before = unbundle(rows.below(change.log, end).as_slice());
         let after = before.split_off(before.partition_point(|chunk| chunk.base < end));
         (before, after)
     };
     if !range.is_empty() {
-        let (mut before, within) = across(range.start);
-        // The truncation after a failed write puts the last chunk again. On a full disk it must not
-        // copy a row for that.
+        let (mut before, within) = split_row_at(range.start);
+        // The truncation after a failed write stores the last chunk again. If that changes nothing,
+        // write no row, because the disk may be full.
         if !within.is_empty() && within == change.chunks && range.end == ALL.end {
             change.chunks.clear();
             return;
         }
-        change.chunks.append(&mut across(range.end).1);
+        change.chunks.append(&mut split_row_at(range.end).1);
         if !within.is_empty() {
             change.chunks_gone.start = before.first().map_or(range.start, |first| first.base);
             before.append(&mut change.chunks);

@@ -38,8 +38,9 @@ impl Change {
         }
     }
 
-    /// Passes on the changes of an operation, in order. A read and a small value have none.
-    pub fn each_of(op: IoOp, take: &mut dyn FnMut(Change)) {
+    /// Calls `on_change` with each change of an operation, in order. `Read` and `WriteMeta` have
+    /// none.
+    pub fn each_of(op: IoOp, on_change: &mut dyn FnMut(Change)) {
         let Some(log) = op.log() else { return };
         let (chunks_gone, rows_gone, chunks, rows) = match op {
             IoOp::Append { chunks, rows, .. } => (NONE, NONE, chunks, rows),
@@ -56,7 +57,7 @@ impl Change {
                 ..
             } => {
                 for base in gone.into_iter().filter(|base| *base >= Offset::ZERO) {
-                    take(Change::deletion(log, NONE, base..base.plus(1)));
+                    on_change(Change::deletion(log, NONE, base..base.plus(1)));
                 }
                 (from..to, NONE, chunks, rows)
             }
@@ -66,7 +67,7 @@ impl Change {
             IoOp::DeleteLog { .. } => (ALL, ALL, Vec::new(), Vec::new()),
             IoOp::Read { .. } | IoOp::WriteMeta { .. } => return,
         };
-        take(Change {
+        on_change(Change {
             log,
             chunks_gone,
             rows_gone,

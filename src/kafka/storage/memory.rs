@@ -10,7 +10,8 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
 
-/// Both lists ascend by base. The rows have the shape of chunks, so that they share the code.
+/// The chunks and segment rows of one log, each in ascending order of base. Rows are kept as
+/// `Chunk`s, so that the same functions handle both lists.
 #[derive(Debug, Clone, Default)]
 struct StoredLog {
     chunks: Vec<Chunk>,
@@ -42,12 +43,12 @@ impl MemoryStorage {
     /// Applies one change. A log that has no chunk and no row left is removed.
     pub fn apply(&mut self, change: Change) {
         let log = self.logs.entry(change.log).or_default();
-        for (stored, gone) in [
+        for (stored, deleted) in [
             (&mut log.chunks, change.chunks_gone),
             (&mut log.rows, change.rows_gone),
         ] {
-            if !gone.is_empty() {
-                stored.drain(count_below(stored, gone.start)..count_below(stored, gone.end));
+            if !deleted.is_empty() {
+                stored.drain(count_below(stored, deleted.start)..count_below(stored, deleted.end));
             }
         }
         for chunk in change.chunks {
@@ -118,16 +119,16 @@ impl MemoryStorage {
             return Vec::new();
         };
         let first = count_below(&log.chunks, Offset(from.0.saturating_add(1))).saturating_sub(1);
-        let mut found = Vec::new();
+        let mut chunks = Vec::new();
         let mut size = 0;
         for chunk in &log.chunks[first..] {
-            if size >= bytes_max && found.len() >= 2 {
+            if size >= bytes_max && chunks.len() >= 2 {
                 break;
             }
             size += chunk.bytes.len();
-            found.push(chunk.clone());
+            chunks.push(chunk.clone());
         }
-        found
+        chunks
     }
 
     /// The contents that a broker gets when it opens this storage.
@@ -135,11 +136,11 @@ impl MemoryStorage {
         let mut logs = SortedMap::new();
         for (id, log) in &self.logs {
             let active = log.rows.last().map_or(Offset(i64::MIN), |row| row.base);
-            let found = RecoveredLog {
+            let recovered = RecoveredLog {
                 rows: log.rows.iter().map(to_row).collect(),
                 tail: log.chunks[count_below(&log.chunks, active)..].to_vec(),
             };
-            logs.insert(*id, found);
+            logs.insert(*id, recovered);
         }
         Recovered {
             meta: self.meta.clone(),
@@ -153,7 +154,7 @@ impl MemoryStorage {
             .logs
             .values()
             .flat_map(|log| log.chunks.iter().chain(&log.rows))
-            .map(|one| &one.bytes);
+            .map(|stored| &stored.bytes);
         of_logs.chain(self.meta.values()).map(Bytes::len).sum()
     }
 
@@ -208,7 +209,7 @@ impl SyncStorage for MemoryStorage {
 }
 
 fn count_below(stored: &[Chunk], end: Offset) -> usize {
-    // Most are asked for to append a chunk.
+    // A shortcut for the most common caller, an append.
     if stored.last().is_none_or(|last| last.base < end) {
         return stored.len();
     }

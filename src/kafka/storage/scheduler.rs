@@ -1,7 +1,6 @@
 //! Decides which of a broker's storage operations run at the same time: one run of writes, and a
-//! few runs of reads beside it. The operations of one log still take effect, and complete, in the
-//! order of their submission, and so do all writes: the mark of a clean shutdown confirms those
-//! before it.
+//! few runs of reads. The operations of one log still take effect, and complete, in the order of
+//! their submission, and so do all writes: the mark of a clean shutdown confirms those before it.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::LogId;
@@ -18,9 +17,9 @@ pub type Run = Vec<(IoId, IoOp)>;
 pub struct Scheduler {
     waiting: Run,
     /// The logs of the writes under way.
-    written: Option<Vec<LogId>>,
+    logs_being_written: Option<Vec<LogId>>,
     /// The logs of each run of reads under way, by its first operation.
-    read: SortedMap<IoId, Vec<LogId>>,
+    logs_being_read: SortedMap<IoId, Vec<LogId>>,
 }
 
 impl Scheduler {
@@ -29,84 +28,93 @@ impl Scheduler {
         self.waiting.push((io, op));
     }
 
-    /// True if `take_writes` has writes.
+    /// True if `take_writes` would return any writes.
     pub fn may_write(&self) -> bool {
         let Some(at) = self.waiting.iter().position(|(_, op)| !is_read(op)) else {
             return false;
         };
         let Some(log) = self.waiting[at].1.log() else {
-            return self.written.is_none();
+            return self.logs_being_written.is_none();
         };
-        let is_read = self.read.values().any(|logs| logs.contains(&log))
+        let is_log_busy = self
+            .logs_being_read
+            .values()
+            .any(|logs| logs.contains(&log))
             || self.waiting[..at]
                 .iter()
                 .any(|(_, op)| op.log() == Some(log));
-        self.written.is_none() && !is_read
+        self.logs_being_written.is_none() && !is_log_busy
     }
 
     /// True if reads are under way.
     pub fn is_reading(&self) -> bool {
-        !self.read.is_empty()
+        !self.logs_being_read.is_empty()
     }
 
     /// The writes that may begin, if the previous ones have ended. Call `writes_ended` after they
     /// have completed.
     pub fn take_writes(&mut self) -> Run {
-        let run = if self.written.is_none() {
-            self.take(false)
+        let run = if self.logs_being_written.is_none() {
+            self.take_run(false)
         } else {
             Vec::new()
         };
         if !run.is_empty() {
-            self.written = Some(logs_of(&run));
+            self.logs_being_written = Some(logs_of(&run));
         }
         run
     }
 
-    /// See `take_writes`.
+    /// Reports that the run from `take_writes` has completed.
     pub fn writes_ended(&mut self) {
-        self.written = None;
+        self.logs_being_written = None;
     }
 
     /// Reads that may begin. Call `reads_ended` with the id of the first after they have completed.
     pub fn take_reads(&mut self) -> Run {
-        let may_begin =
-            self.read.len() < READ_RUNS_MAX && self.waiting.iter().any(|(_, op)| is_read(op));
+        let may_begin = self.logs_being_read.len() < READ_RUNS_MAX
+            && self.waiting.iter().any(|(_, op)| is_read(op));
         let run = if may_begin {
-            self.take(true)
+            self.take_run(true)
         } else {
             Vec::new()
         };
         if let Some((first, _)) = run.first() {
-            self.read.insert(*first, logs_of(&run));
+            self.logs_being_read.insert(*first, logs_of(&run));
         }
         run
     }
 
-    /// See `take_reads`.
+    /// Reports that the run from `take_reads` that began with `first` has completed.
     pub fn reads_ended(&mut self, first: IoId) {
-        self.read.remove(&first);
+        self.logs_being_read.remove(&first);
     }
 
-    /// Takes the operations of one kind before which no operation of their log waits or is under
-    /// way.
-    fn take(&mut self, reads: bool) -> Run {
+    /// Takes the reads, or else the writes, that can start: no earlier operation of their log is
+    /// waiting or under way.
+    fn take_run(&mut self, reads: bool) -> Run {
         let mut busy = SortedSet::new();
-        for logs in self.read.values().chain(&self.written) {
+        for logs in self
+            .logs_being_read
+            .values()
+            .chain(&self.logs_being_written)
+        {
             for log in logs {
                 busy.insert(*log);
             }
         }
+
         let mut run = Vec::new();
-        let mut is_held_up = false;
+        let mut is_write_blocked = false;
         for (io, op) in std::mem::take(&mut self.waiting) {
             if is_read(&op) == reads
-                && !is_held_up
+                && !is_write_blocked
                 && op.log().is_none_or(|log| !busy.contains(&log))
             {
                 run.push((io, op));
             } else {
-                is_held_up |= !reads && !is_read(&op);
+                // Writes stay in order across logs, so one that must wait blocks all later ones.
+                is_write_blocked |= !reads && !is_read(&op);
                 busy.extend(op.log());
                 self.waiting.push((io, op));
             }

@@ -9,8 +9,7 @@
 //! | half spent | the same as full | all spent: the second half is released |
 //! | all spent | metadata, and operations that free space | the write fails |
 //!
-//! A storage is open again as soon as it can reserve the whole reserve anew and still has room
-//! beside it.
+//! A storage is open again as soon as it can set the whole reserve aside and still has room left.
 
 use tabmq_log::io::{Claim, IoOp};
 
@@ -46,12 +45,12 @@ pub enum Remedy {
 impl Space {
     /// False for an operation that the storage refuses without trying it.
     pub fn takes(self, op: &IoOp) -> bool {
-        let least = match self {
+        let required_claim = match self {
             Space::Open => Claim::None,
             Space::Full | Space::HalfSpent => Claim::Half,
             Space::AllSpent => Claim::Whole,
         };
-        op.claim() >= least
+        op.claim() >= required_claim
     }
 
     /// True while clients' records are refused.

@@ -26,7 +26,7 @@ pub struct Committed {
     /// The offsets that the fetch covers. The first and the last batch may have records outside of
     /// them.
     pub offsets: Range<Offset>,
-    /// The first of them whose record the broker has lost to damage.
+    /// The first of these offsets whose record the broker has lost to damage.
     pub lost: Option<Offset>,
     pub(super) batches: VecDeque<(BatchHeader, Bytes)>,
 }
@@ -41,11 +41,11 @@ impl Committed {
         let mut kept = VecDeque::new();
         let mut next = wanted.start;
         let mut lost = None;
-        for found in batches(bytes) {
-            let (header, range) = match found {
+        for parsed in batches(bytes) {
+            let (header, range) = match parsed {
                 // A broker truncates a response at its size limit.
                 Err(BatchError::CutShort) => break,
-                found => found?,
+                parsed => parsed?,
             };
             if is_filler(&header) && next < wanted.end {
                 lost.get_or_insert(next);

@@ -76,7 +76,7 @@ pub struct Outcome {
     pub gone: u64,
     /// The offsets after the last equal records.
     pub matched: Position,
-    /// For `Goal::Translate`.
+    /// The target offsets that `Goal::Translate` has found so far.
     pub translated: Vec<Offset>,
     /// What ended the comparison early.
     pub difference: Option<Difference>,
@@ -87,7 +87,7 @@ pub struct Outcome {
 pub enum Step {
     /// Fetch from this offset on, and call `feed`.
     Fetch(Side, Offset),
-    /// See `outcome`.
+    /// The comparison has ended; `outcome` has its result.
     Done,
 }
 
@@ -100,14 +100,18 @@ pub struct Comparison {
     target: Cursor,
     /// The shifts at the start and at the end.
     shifts: (i64, i64),
-    source_has_lost: bool,
+    /// True if compaction or retention may have removed records of the source since they were
+    /// copied.
+    source_may_lack_records: bool,
     /// The offsets of the target below this one are accounted for.
     target_next: Offset,
-    /// The offsets that the target lacks, minus the records that were found to be gone.
-    absent: i64,
+    /// The number of offsets that the target lacks, minus the source records that were skipped to
+    /// account for them.
+    unexplained_gaps: i64,
     /// The first record of the target without a match since the last one with a match.
     unmatched: Option<Offset>,
-    /// Records of the source that may still match, in order. There are at most `absent + 1`.
+    /// Records of the source that may still match, in order. There are at most `unexplained_gaps +
+    /// 1`.
     candidates: VecDeque<Candidate>,
     by_digest: BTreeSet<(u64, Offset)>,
     outcome: Outcome,
@@ -121,7 +125,7 @@ struct Candidate {
     digest: u64,
 }
 
-/// Why `advance` can't go on.
+/// Why `advance` has stopped.
 enum Stop {
     Step(Step),
     Differs(Difference),
@@ -133,14 +137,14 @@ impl Comparison {
     pub fn new(start: Position, end: Position, goal: Goal, rules: Rules) -> Self {
         let shift = |position: Position| position.source.0 - position.target.0;
         Self {
-            source_has_lost: rules.source_compacts && goal != Goal::FindEnd,
+            source_may_lack_records: rules.source_compacts && goal != Goal::FindEnd,
             goal,
             rules,
             source: Cursor::new(Side::Source, start.source, end.source),
             target: Cursor::new(Side::Target, start.target, end.target),
             shifts: (shift(start), shift(end)),
             target_next: start.target,
-            absent: 0,
+            unexplained_gaps: 0,
             unmatched: None,
             candidates: VecDeque::new(),
             by_digest: BTreeSet::new(),
@@ -159,20 +163,20 @@ impl Comparison {
         &self.outcome
     }
 
-    /// Takes the fetch that `step` has asked for. It begins later if the log start offset has
-    /// passed that offset.
+    /// Takes the fetch that `step` has asked for. The fetch begins after the requested offset if
+    /// the log start offset has passed it.
     pub fn feed(&mut self, side: Side, fetched: Committed) {
         let cursor = if side == Side::Source {
             &mut self.source
         } else {
             &mut self.target
         };
-        self.source_has_lost |= side == Side::Source && fetched.offsets.start > cursor.next;
+        self.source_may_lack_records |= side == Side::Source && fetched.offsets.start > cursor.next;
         cursor.next = fetched.offsets.end;
         cursor.fetched = Some(fetched);
     }
 
-    /// Compares the records that it has.
+    /// Compares the records that were fetched so far, and returns what is needed next.
     pub fn step(&mut self) -> Result<Step, BatchError> {
         loop {
             match self.advance() {
@@ -191,14 +195,15 @@ impl Comparison {
         let is_done = match &self.goal {
             Goal::Verify => false,
             Goal::Translate(offsets) => offsets.len() == self.outcome.translated.len(),
-            Goal::FindEnd => self.source_has_lost,
+            Goal::FindEnd => self.source_may_lack_records,
         };
         if is_done {
             return Err(Stop::Step(Step::Done));
         }
+
         let copy = self.target.peek()?.map(|record| record.offset);
         let at = copy.unwrap_or(self.target.end);
-        self.absent += at.0 - self.target_next.0;
+        self.unexplained_gaps += at.0 - self.target_next.0;
         self.target_next = at;
         let original = self.source.peek()?.map(|record| record.offset);
         match (original, copy) {
@@ -207,13 +212,13 @@ impl Comparison {
                 self.translate_up_to(Offset(i64::MAX), at);
                 Err(Stop::Step(Step::Done))
             }
-            (_, None) => self.skip_original(),
-            (_, Some(copy)) if self.source_has_lost => self.search(original, copy),
+            (_, None) => self.skip_source_record(),
+            (_, Some(copy)) if self.source_may_lack_records => self.search_match(original, copy),
             (None, Some(copy)) => Err(Stop::Differs(Difference::Extra(copy))),
-            (Some(_), Some(_)) if self.absent > 0 => self.skip_original(),
+            (Some(_), Some(_)) if self.unexplained_gaps > 0 => self.skip_source_record(),
             (Some(source), Some(target)) if self.are_next_equal() => {
                 self.source.records.pop_front();
-                self.accept(Position { source, target });
+                self.accept_match(Position { source, target });
                 Ok(())
             }
             (Some(source), Some(target)) => Err(Stop::Differs(Difference::Changed(Position {
@@ -225,44 +230,47 @@ impl Comparison {
 
     /// Looks for the match of the target's next record, at `target`. `original` is the source's
     /// next offset.
-    fn search(&mut self, original: Option<Offset>, target: Offset) -> Result<(), Stop> {
-        let first = target.plus(self.shifts.0);
-        let last = target.plus(self.shifts.1);
+    fn search_match(&mut self, original: Option<Offset>, target: Offset) -> Result<(), Stop> {
+        let source_min = target.plus(self.shifts.0);
+        let source_max = target.plus(self.shifts.1);
         let oldest = self
             .candidates
             .front()
             .map(|candidate| candidate.offset)
             .or(original);
-        if oldest.is_some_and(|oldest| oldest < first) {
-            return self.skip_original();
+        if oldest.is_some_and(|oldest| oldest < source_min) {
+            return self.skip_source_record();
         }
-        let original = original.filter(|original| *original <= last);
+
+        let original = original.filter(|original| *original <= source_max);
         if let Some(source) =
             original.filter(|_| self.candidates.is_empty() && self.are_next_equal())
         {
             self.source.records.pop_front();
-            self.accept(Position { source, target });
+            self.accept_match(Position { source, target });
             return Ok(());
         }
+
         let digest = self.target.digest(self.rules);
-        let found = self
+        let equal_candidate = self
             .by_digest
             .range((digest, Offset(i64::MIN))..)
             .next()
             .filter(|it| it.0 == digest);
-        if let Some(&(_, source)) = found {
+        if let Some(&(_, source)) = equal_candidate {
             while self
                 .candidates
                 .front()
                 .is_some_and(|candidate| candidate.offset < source)
             {
-                self.skip_original()?;
+                self.skip_source_record()?;
             }
             self.pop_candidate();
-            self.accept(Position { source, target });
-        } else if original.is_some() && self.candidates.len() as i64 <= self.absent {
+            self.accept_match(Position { source, target });
+        } else if original.is_some() && self.candidates.len() as i64 <= self.unexplained_gaps {
+            // No match yet, but the target's gaps allow a look at one more record of the source.
             if self.candidates.len() == CANDIDATES_MAX {
-                self.skip_original()?;
+                self.skip_source_record()?;
             }
             let digest = self.source.digest(self.rules);
             if let Some(Record {
@@ -276,14 +284,14 @@ impl Comparison {
                 });
                 self.by_digest.insert((digest, offset));
             }
-        } else if first == last && oldest == Some(first) {
+        } else if source_min == source_max && oldest == Some(source_min) {
             return Err(Stop::Differs(Difference::Changed(Position {
-                source: first,
+                source: source_min,
                 target,
             })));
         } else {
             self.unmatched.get_or_insert(target);
-            self.pass_copy(target);
+            self.advance_target(target);
         }
         Ok(())
     }
@@ -296,7 +304,7 @@ impl Comparison {
             && (&a.key, &a.value, &a.headers) == (&b.key, &b.value, &b.headers)
     }
 
-    fn accept(&mut self, Position { source, target }: Position) {
+    fn accept_match(&mut self, Position { source, target }: Position) {
         self.translate_up_to(source, target);
         self.outcome.records += 1;
         self.outcome.matched = Position {
@@ -304,16 +312,17 @@ impl Comparison {
             target: target.plus(1),
         };
         self.unmatched = None;
-        self.pass_copy(target);
+        self.advance_target(target);
     }
 
-    fn pass_copy(&mut self, offset: Offset) {
+    fn advance_target(&mut self, offset: Offset) {
         self.target.records.pop_front();
         self.target_next = offset.plus(1);
     }
 
-    /// The source's oldest record that is left has no match.
-    fn skip_original(&mut self) -> Result<(), Stop> {
+    /// Skips the oldest remaining record of the source, which has no match. Fails unless a gap in
+    /// the target explains that.
+    fn skip_source_record(&mut self) -> Result<(), Stop> {
         let candidate = self.pop_candidate().map(|it| (it.offset, it.timestamp));
         let next = || {
             self.source
@@ -324,26 +333,28 @@ impl Comparison {
         let Some((source, timestamp)) = candidate.or_else(next) else {
             return Ok(());
         };
-        if let Some(target) = self.unmatched.filter(|_| self.absent == 0) {
+
+        if let Some(target) = self.unmatched.filter(|_| self.unexplained_gaps == 0) {
             return Err(Stop::Differs(Difference::Changed(Position {
                 source,
                 target,
             })));
         }
-        if self.absent == 0 || timestamp >= self.rules.removable_before {
+        if self.unexplained_gaps == 0 || timestamp >= self.rules.removable_before {
             return Err(Stop::Differs(Difference::Missing(source)));
         }
-        // Otherwise it is unknown on which side of the unmatched records it was, and the next match
-        // counts.
+
+        // If the target has unmatched records, it is unknown on which side of them this record was.
+        // Its offset is then translated at the next match.
         if self.unmatched.is_none() {
             self.translate_up_to(
                 source,
                 self.target_next
-                    .plus(-self.absent)
+                    .plus(-self.unexplained_gaps)
                     .max(self.outcome.matched.target),
             );
         }
-        self.absent -= 1;
+        self.unexplained_gaps -= 1;
         self.outcome.gone += 1;
         Ok(())
     }

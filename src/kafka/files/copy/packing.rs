@@ -22,7 +22,8 @@ const BATCHES_MAX: usize = 64;
 const DECODED_BYTES_MAX: usize = 8 << 20;
 /// The size up to which records are merged, before compression.
 const MERGED_BYTES_MAX: usize = 1 << 20;
-/// From these sizes on, a request for a batch costs less than rebuilding it.
+/// A batch of at least this size is sent unchanged, because a request of its own costs less than
+/// rebuilding it. The first size is for uncompressed batches, the second for compressed ones.
 const PLAIN_BYTES_MIN: usize = 128 << 10;
 const COMPRESSED_BYTES_MIN: usize = 8 << 10;
 /// The most bytes that the format adds to a record, and to each header.
@@ -46,12 +47,13 @@ pub struct Chunk {
     pub bytes: Vec<u8>,
     /// For each batch, the offsets after its last record.
     pub ends: Vec<Position>,
-    /// The offset at which to read on.
+    /// The source offset from which to continue.
     pub next: Offset,
 }
 
 impl Packing {
-    /// Packs the first records of a fetch, or all. The first one should get the offset `target`.
+    /// Packs as many records of a fetch as fit into a chunk. The first one should get the offset
+    /// `target`.
     pub fn pack(self, fetched: &Committed, target: Offset) -> Result<Chunk, BatchError> {
         let mut packer = Packer {
             packing: self,
@@ -60,6 +62,7 @@ impl Packing {
             target,
             open: None,
         };
+
         let mut is_complete = true;
         let mut decoded_bytes = 0;
         for (header, batch) in &fetched.batches {
@@ -70,8 +73,8 @@ impl Packing {
             }
         }
         packer.close_batch();
-        let rest = packer.ends.last().filter(|_| !is_complete);
-        let next = rest.map_or(fetched.offsets.end, |end| end.source);
+        let resume_after = packer.ends.last().filter(|_| !is_complete);
+        let next = resume_after.map_or(fetched.offsets.end, |end| end.source);
         Ok(Chunk {
             bytes: packer.bytes,
             ends: packer.ends,
@@ -111,7 +114,7 @@ impl Packer {
             codec: target_codec,
         } = self.packing;
         let codec = header.compression().unwrap_or_default();
-        let can_stay = is_producible(header)
+        let can_copy_unchanged = is_producible(header)
             && batch.len() <= batch_bytes_max
             && target_codec.is_none_or(|target_codec| target_codec == codec)
             && fetched.offsets.start <= header.base_offset
@@ -121,21 +124,25 @@ impl Packer {
         } else {
             COMPRESSED_BYTES_MIN
         };
-        if can_stay && batch.len() >= bytes_min {
-            // The batch gets a new checksum with its new producer, which would hide damage.
+        if can_copy_unchanged && batch.len() >= bytes_min {
+            // Verify the checksum here: it is recomputed when the batch gets its new producer id,
+            // and that would hide any damage.
             validate_stored(batch)?;
             return Ok(self.add_unchanged(header, batch));
         }
+
         let records = fetched.records_of(batch)?;
         *decoded_bytes += records.iter().map(bytes_at_most).sum::<usize>();
-        // Our encoder may compress such a record less well than its producer did.
-        if can_stay
+        // Keep a batch whose record fits the limit only when it is compressed, because our encoder
+        // may compress it less well than its producer did.
+        if can_copy_unchanged
             && records
                 .iter()
-                .any(|it| BATCH_HEADER_BYTES + bytes_at_most(it) > batch_bytes_max)
+                .any(|record| BATCH_HEADER_BYTES + bytes_at_most(record) > batch_bytes_max)
         {
             return Ok(self.add_unchanged(header, batch));
         }
+
         let codec = if target_codec == Some(Compression::None) {
             Compression::None
         } else {
@@ -155,7 +162,7 @@ impl Packer {
 
     fn add_record(&mut self, record: &Record, codec: Compression) -> bool {
         let mut bytes_max = self.packing.batch_bytes_max.min(MERGED_BYTES_MAX);
-        // The broker's codec adds bytes to records that it can't compress.
+        // Leave a margin, because the broker's codec adds bytes to records that it can't compress.
         if self
             .packing
             .codec
@@ -163,6 +170,7 @@ impl Packer {
         {
             bytes_max = bytes_max.saturating_sub(bytes_max / 64 + 64);
         }
+
         let fits = |open: &OpenBatch| {
             open.codec == codec && open.builder.size_in_bytes() + bytes_at_most(record) <= bytes_max
         };
@@ -172,6 +180,7 @@ impl Packer {
         if self.ends.len() == BATCHES_MAX {
             return false;
         }
+
         let source_end = record.offset.plus(1);
         let open = self.open.get_or_insert_with(|| {
             let builder = BatchBuilder::new(BatchOptions {

@@ -6,13 +6,13 @@ use tabmq_journal::codec::{read_long, read_table};
 use tabmq_journal::record::{self, EXCHANGE, FORMAT, PARAMETER, PERMISSION, QUEUE, USER, VHOST};
 use tabmq_journal::{Value, streams};
 
-/// What holds messages.
+/// The kinds of definitions that hold messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum QueueKind {
     /// A queue, a destination of JMS or a durable subscription.
     Queue,
-    /// Its messages are in its topic.
+    /// A stream, whose messages are in its topic.
     Stream,
     /// An exchange with delayed or scheduled messages.
     Exchange,
@@ -28,14 +28,14 @@ pub struct Queue {
     pub vhost: String,
     /// Its name.
     pub name: String,
-    /// See `QueueKind`.
+    /// Whether it is a queue, a stream or an exchange.
     pub kind: QueueKind,
     /// The topic of a stream, or `x-kafka-topic`.
     pub topic: Option<String>,
 }
 
 impl Queue {
-    /// `None` for other definitions.
+    /// Reads a definition. Returns `None` if it holds no messages.
     pub(super) fn read(mut key: Bytes, mut value: Bytes) -> Option<Self> {
         let kind = key
             .try_get_u8()
@@ -43,6 +43,7 @@ impl Queue {
             .filter(|kind| matches!(*kind, EXCHANGE | QUEUE))?;
         let is_separate = value.try_get_u8().ok()? >= record::SEPARATE_STREAM_VERSION;
         let (vhost, name, id, _) = record::read_head(&mut key, &mut value).ok()?;
+
         let queue = |kind, topic: Option<&str>| Self {
             id,
             vhost: (*vhost).into(),
@@ -53,6 +54,7 @@ impl Queue {
         if kind == EXCHANGE {
             return (id != 0).then(|| queue(QueueKind::Exchange, None));
         }
+
         let arguments = read_table(&mut value).ok()?;
         let text = |name| arguments.get(name).and_then(Value::as_str);
         Some(match text("x-queue-type") {

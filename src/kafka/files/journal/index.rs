@@ -15,7 +15,8 @@ use super::job_files::files_of;
 use super::marker::{FENCE_KEY, Marker};
 use crate::positions::QueuePosition;
 
-/// Added to the number of a content's piece, which then is no queue's id.
+/// A message's content is stored in pieces. This is added to a piece's number in the keys of
+/// `Index::messages`, to keep it apart from queue ids.
 const PIECE: u64 = 1 << 63;
 
 /// How a copy differs from its source. Positions count as equal, because a migration translates
@@ -44,8 +45,8 @@ pub struct Index {
     pub is_newer: bool,
     /// True if damage has destroyed records.
     pub has_holes: bool,
-    /// The sources of the migrations under way. With false if a server has written between the
-    /// migration's check and its marker.
+    /// The sources of the migrations under way. The value is false if a server has written between
+    /// the migration's check and its marker.
     pub markers: BTreeMap<String, bool>,
     /// The messages of the jobs whose files are outside the journal.
     pub jobs_with_files: BTreeSet<u64>,
@@ -79,6 +80,7 @@ impl Index {
                 self.skip_to(until);
                 break;
             }
+
             self.has_holes |= is_filler(&header);
             let mut records = decode_records(&log.slice(range))?;
             records.retain(|record| record.offset.0 >= from);
@@ -92,7 +94,7 @@ impl Index {
         Ok(())
     }
 
-    /// The journal has no records from `next` up to this offset.
+    /// Records that the journal has nothing from `next` up to this offset.
     pub fn skip_to(&mut self, offset: i64) {
         self.gaps += (offset - self.next).max(0);
         self.next = self.next.max(offset);
@@ -108,6 +110,7 @@ impl Index {
         if let Some(source) = Marker::source_in(&key) {
             return self.apply_marker(String::from_utf8_lossy(source).into_owned(), value);
         }
+
         self.is_unused = false;
         if key != FENCE_KEY {
             self.changed_to = offset.0 + 1;
@@ -118,6 +121,7 @@ impl Index {
                 None => self.jobs_with_files.remove(&message),
             };
         }
+
         match (message_key(&key), value) {
             (Some(key), Some(value)) => {
                 self.last_id = self.last_id.max(key.1);
@@ -147,7 +151,7 @@ impl Index {
             .or_insert(marker.is_some_and(|it| self.changed_to <= it.checked_to));
     }
 
-    /// The definitions, also those that only a copy is left of.
+    /// The definitions, including those of which only the backup copy is left.
     fn all_definitions(&self) -> impl Iterator<Item = (Bytes, Bytes)> {
         self.definitions
             .iter()
@@ -189,7 +193,8 @@ impl Index {
             .count()
     }
 
-    /// The positions of the queues with `x-kafka-topic`. One of version 1 has the nil id.
+    /// The positions of the queues with `x-kafka-topic`. A position in format version 1 has the nil
+    /// id.
     pub fn positions(&self) -> impl Iterator<Item = QueuePosition> {
         self.definitions
             .iter()
@@ -199,17 +204,19 @@ impl Index {
     /// How this journal differs from its source.
     pub fn difference(&self, source: &Self) -> Difference {
         let is_missing = |(key, value): &(&Bytes, &Bytes)| match self.definitions.get(*key) {
-            Some(own) => own != *value && QueuePosition::stored(key, value).is_none(),
+            Some(own_value) => own_value != *value && QueuePosition::stored(key, value).is_none(),
             None => true,
         };
-        // A server writes the copy of a definition later, or at its next start.
-        let counts = |(key, _): &(&Bytes, &Bytes)| {
+        // Ignore the backup copy of a definition whose original exists: a server writes it later,
+        // or at its next start.
+        let is_compared = |(key, _): &(&Bytes, &Bytes)| {
             record::original_key(key).is_none_or(|key| !source.definitions.contains_key(&key))
         };
+
         let missing = source
             .definitions
             .iter()
-            .filter(counts)
+            .filter(is_compared)
             .filter(is_missing)
             .count()
             + source
@@ -217,7 +224,12 @@ impl Index {
                 .iter()
                 .filter(|(key, sum)| self.messages.get(key) != Some(sum))
                 .count();
-        let keys = self.definitions.iter().filter(counts).map(|(key, _)| key);
+
+        let keys = self
+            .definitions
+            .iter()
+            .filter(is_compared)
+            .map(|(key, _)| key);
         let definitions = keys.filter(|key| !source.definitions.contains_key(*key));
         let messages = self
             .messages

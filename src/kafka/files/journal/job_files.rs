@@ -9,17 +9,17 @@ use tabmq_journal::record::{self, CONTENT, ENTRY, PIECE_BYTES};
 use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::decode_records;
 
-/// Where the bytes of the body are counted in an entry's value.
+/// The position of the body's size in an entry's value.
 const BODY_BYTES_AT: usize = 3;
 
 /// The records of a job whose files are outside the journal.
 #[derive(Debug, Clone, Default)]
 struct Job {
-    /// `None` until its content has come. After a crash, compaction may leave an entry before its
-    /// content.
+    /// The name of its files; `None` until its content was read. After a crash, compaction may
+    /// leave an entry before its content.
     files: Option<String>,
     pieces: BTreeMap<u32, Bytes>,
-    /// By the id of the queue.
+    /// The values of its entries, by the id of the queue.
     entries: BTreeMap<u64, Bytes>,
 }
 
@@ -88,9 +88,9 @@ impl JobsWithFiles {
         None
     }
 
-    /// Each message, with the name of its files and the bytes of its body.
+    /// Each job's message id, with the name of its files and the size of its body.
     pub fn all(&self) -> impl Iterator<Item = (u64, &str, u32)> {
-        let bytes = |job: &Job| {
+        let body_bytes = |job: &Job| {
             job.entries
                 .values()
                 .next()?
@@ -100,7 +100,7 @@ impl JobsWithFiles {
         };
         self.0.iter().filter_map(move |(id, job)| {
             let job = job.as_deref()?;
-            Some((*id, job.files.as_deref()?, bytes(job).unwrap_or(0)))
+            Some((*id, job.files.as_deref()?, body_bytes(job).unwrap_or(0)))
         })
     }
 
@@ -108,14 +108,16 @@ impl JobsWithFiles {
     /// content is not whole.
     pub fn records(&self, message: u64, files: &[u8]) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
         let job = self.0.get(&message)?.as_ref()?;
-        let old = Bytes::from(Vec::from_iter(job.pieces.values().cloned()).concat());
-        let mut rest = old.clone();
+        let old_content = Bytes::from(Vec::from_iter(job.pieces.values().cloned()).concat());
+        let mut rest = old_content.clone();
+        // Skip the version, check the length, and skip the exchange and the routing key.
         rest.try_get_u8().ok()?;
-        (rest.try_get_u32().ok()? as usize == old.len()).then_some(())?;
+        (rest.try_get_u32().ok()? as usize == old_content.len()).then_some(())?;
         read_short(&mut rest)
             .and_then(|_| read_short(&mut rest))
             .ok()?;
-        let mut content = old[..old.len() - rest.len()].to_vec();
+
+        let mut content = old_content[..old_content.len() - rest.len()].to_vec();
         let mut properties = read_properties(&mut rest).ok()?;
         properties.headers.as_mut()?.remove(jobs::FILES);
         write_properties(&mut content, &properties);
@@ -125,7 +127,7 @@ impl JobsWithFiles {
         (&mut content[1..]).put_u32(length);
 
         let pieces = content.chunks(PIECE_BYTES).zip(0..);
-        let mut all = Vec::from_iter(pieces.map(|(piece, number)| {
+        let mut records = Vec::from_iter(pieces.map(|(piece, number)| {
             (
                 record::content_key(message, number).to_vec(),
                 piece.to_vec(),
@@ -136,9 +138,9 @@ impl JobsWithFiles {
             entry
                 .get_mut(BODY_BYTES_AT..BODY_BYTES_AT + 4)?
                 .put_u32((rest.len() + files.len()) as u32);
-            all.push((record::entry_key(*queue, message).to_vec(), entry));
+            records.push((record::entry_key(*queue, message).to_vec(), entry));
         }
-        Some(all)
+        Some(records)
     }
 }
 

@@ -1,5 +1,5 @@
-//! The record that keeps queue servers from a journal while a migration writes it. Its tombstone
-//! ends the migration.
+//! The record that keeps queue servers away from a journal while a migration writes it. Its
+//! tombstone ends the migration.
 //!
 //! ```text
 //! key     0xff, "move", a text that names the source
@@ -9,8 +9,8 @@
 //! Each source has its own key, because the copied records may include the markers of the migration
 //! that wrote them.
 
-/// The key of the record that each queue server writes first. A server ends when it finds
-/// another's.
+/// The key of the record that each queue server writes first. A server stops when it finds another
+/// server's fence.
 pub const FENCE_KEY: &[u8] = b"\xfffence";
 const PREFIX: &[u8] = b"\xffmove";
 const VERSION: u8 = 1;
@@ -24,7 +24,7 @@ pub struct Marker {
 }
 
 impl Marker {
-    /// A fence that no server has: version 0, and no producer.
+    /// The value of a fence that belongs to no server: version 0, and no producer.
     pub const FENCE: [u8; 11] = [0, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255];
 
     /// The key for this source.

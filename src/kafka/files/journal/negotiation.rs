@@ -48,14 +48,15 @@ pub struct Negotiation {
     tuning: Vec<Setting>,
     step: Step,
     accepted: (i16, Configs),
-    /// The broker's reasons in this step.
+    /// The reasons for which the broker has refused the attempts of this step.
     reasons: Vec<String>,
     refusals: Vec<String>,
 }
 
 impl Negotiation {
-    /// For a topic with a replica on each of up to three brokers, of which a majority must be in
-    /// sync. It needs a choice of the first setting, and can do without the others.
+    /// Starts a negotiation for a topic with a replica on each of up to three brokers, of which a
+    /// majority must be in sync. One choice of the first setting is required; the other settings
+    /// are optional.
     pub fn new(brokers: usize, mut settings: Vec<Setting>) -> Self {
         let replicas = brokers.clamp(1, REPLICAS_MAX);
         let in_sync = (MIN_ISR.to_owned(), replicas.div_ceil(2).to_string());
@@ -82,15 +83,16 @@ impl Negotiation {
         }
     }
 
-    /// For the copy of a topic, which the cluster has refused as it is wanted. It can do without
-    /// any config.
+    /// Starts a negotiation for the copy of a topic, after the cluster has refused the wanted
+    /// configs. Every config is optional.
     pub fn for_copy(brokers: i16, replicas: i16, keeps_replicas: bool, wanted: &Configs) -> Self {
-        let is_other = |factor: &i16| !keeps_replicas && *factor <= brokers && *factor != replicas;
+        let is_alternative =
+            |factor: &i16| !keeps_replicas && *factor <= brokers && *factor != replicas;
         let mut bases = Vec::new();
         for factor in [replicas].into_iter().chain(
             [3, 5, 4, 2, DEFAULT_REPLICAS, 1]
                 .into_iter()
-                .filter(is_other),
+                .filter(is_alternative),
         ) {
             let in_sync_max = if factor == DEFAULT_REPLICAS {
                 brokers
@@ -101,11 +103,12 @@ impl Negotiation {
                 .into_iter()
                 .filter(|count| *count <= in_sync_max)
             {
-                // A policy may insist on being told the retention, or any other config.
+                // A policy may require the retention configs, or any other. So try none of the
+                // wanted configs, then those of retention, then all.
                 for prefixes in [&[][..], &["cleanup.", "retention."], &[""]] {
                     let mut configs = wanted.clone();
                     configs.retain(|(name, _)| {
-                        name != MIN_ISR && prefixes.iter().any(|it| name.starts_with(it))
+                        name != MIN_ISR && prefixes.iter().any(|prefix| name.starts_with(prefix))
                     });
                     configs
                         .extend((in_sync > 0).then(|| (MIN_ISR.to_owned(), in_sync.to_string())));
@@ -151,7 +154,7 @@ impl Negotiation {
         }
     }
 
-    /// The cluster has accepted the attempt. True if that was the last one.
+    /// Records that the cluster has accepted the attempt. Returns true if it created the topic.
     pub fn accepted(&mut self) -> bool {
         let Attempt {
             replication_factor,
@@ -162,19 +165,19 @@ impl Negotiation {
         match self.step {
             Step::Wanted | Step::Agreed => return true,
             Step::Base(at) => {
-                let [wanted, got] = [0, at].map(|at| described(&self.bases[at]));
+                let [wanted, got] = [0, at].map(|at| format_base(&self.bases[at]));
                 self.end_step(0, &wanted, &format!("has {got}"));
             }
             Step::Tuning { setting, choice } => {
-                let [wanted, got] = [0, choice].map(|at| listed(&self.tuning[setting][at]));
+                let [wanted, got] = [0, choice].map(|at| format_configs(&self.tuning[setting][at]));
                 self.end_step(setting + 1, &wanted, &format!("has {got}"));
             }
         }
         false
     }
 
-    /// The cluster has refused the attempt for this reason. The error says why the topic can't be
-    /// created.
+    /// Records that the cluster has refused the attempt. If no attempt is left, the error says why
+    /// the topic can't be created.
     pub fn refused(&mut self, reason: &str) -> Result<(), String> {
         if !matches!(self.step, Step::Wanted) && !self.reasons.iter().any(|known| known == reason) {
             self.reasons.push(reason.to_owned());
@@ -192,7 +195,7 @@ impl Negotiation {
             Step::Tuning { setting, .. } => {
                 self.end_step(
                     setting + 1,
-                    &listed(&self.tuning[setting][0]),
+                    &format_configs(&self.tuning[setting][0]),
                     "has the cluster's default",
                 );
             }
@@ -208,17 +211,17 @@ impl Negotiation {
             .collect()
     }
 
-    fn end_step(&mut self, next: usize, wanted: &str, outcome: &str) {
+    fn end_step(&mut self, next_setting: usize, wanted: &str, outcome: &str) {
         if !self.reasons.is_empty() {
             let reasons = std::mem::take(&mut self.reasons).join("; ");
             self.refusals.push(format!(
                 "{outcome} instead of {wanted}, which the cluster refuses: {reasons}"
             ));
         }
-        let is_left = next < self.tuning.len();
-        self.step = if is_left {
+        let has_more_settings = next_setting < self.tuning.len();
+        self.step = if has_more_settings {
             Step::Tuning {
-                setting: next,
+                setting: next_setting,
                 choice: 0,
             }
         } else {
@@ -227,8 +230,8 @@ impl Negotiation {
     }
 }
 
-/// A policy's limit for messages is usually above the cluster's default, so powers of two down to 1
-/// MiB follow.
+/// The values to try for a config. For `max.message.bytes`, the wanted value is followed by the
+/// powers of two down to 1 MiB, because a policy's limit is usually above the cluster's default.
 fn choices((name, value): &(String, String)) -> Setting {
     let bytes: u64 = if name == "max.message.bytes" {
         value.parse().unwrap_or(0)
@@ -247,7 +250,7 @@ fn choices((name, value): &(String, String)) -> Setting {
         .collect()
 }
 
-fn listed(configs: &Configs) -> String {
+fn format_configs(configs: &Configs) -> String {
     Vec::from_iter(
         configs
             .iter()
@@ -256,10 +259,16 @@ fn listed(configs: &Configs) -> String {
     .join(" ")
 }
 
-fn described((replicas, configs): &(i16, Configs)) -> String {
+fn format_base((replicas, configs): &(i16, Configs)) -> String {
     match *replicas {
-        DEFAULT_REPLICAS => format!("{} and the default replication factor", listed(configs)),
-        _ => format!("{} and replication factor {replicas}", listed(configs)),
+        DEFAULT_REPLICAS => format!(
+            "{} and the default replication factor",
+            format_configs(configs)
+        ),
+        _ => format!(
+            "{} and replication factor {replicas}",
+            format_configs(configs)
+        ),
     }
 }
 
@@ -375,7 +384,10 @@ mod tests {
         ];
         for (policy, configs, warning) in cases {
             let (attempt, warnings, _) = create(policy).unwrap();
-            assert!(listed(&attempt.configs).contains(configs), "{attempt:?}");
+            assert!(
+                format_configs(&attempt.configs).contains(configs),
+                "{attempt:?}"
+            );
             assert!(warnings.contains(warning), "{warnings}");
         }
     }

@@ -5,10 +5,12 @@ use super::negotiation::{Configs, Setting};
 
 /// The topic's name.
 pub const TOPIC: &str = "__queues";
-/// The largest batch of messages is a little smaller. Kafka's default limit is a little larger.
+/// The batch size that the topic must accept. It is a little above the queue server's largest
+/// batch, and a little below Kafka's default limit.
 const BATCH_BYTES_MAX: u64 = 1_000_000;
 
-/// For a `Negotiation`.
+/// The settings for a `Negotiation`, each with its choices, best first. Only the first setting is
+/// required.
 const SETTINGS: [&[&[(&str, &str)]]; 9] = [
     &[
         &[
@@ -24,8 +26,9 @@ const SETTINGS: [&[&[(&str, &str)]]; 9] = [
             ("retention.bytes", "-1"),
         ],
     ],
-    // Trimming frees whole segments only, and the last one stays on each replica. The first is
-    // Kafka's least, and holds each batch. The second is Confluent Cloud's.
+    // Trimming frees whole segments only, and the last one stays on each replica. So segments
+    // should be small: the first size is Kafka's minimum, which holds any batch, and the second is
+    // Confluent Cloud's.
     &[
         &[("segment.bytes", "1048576")],
         &[("segment.bytes", "52428800")],

@@ -87,7 +87,7 @@ pub fn decompress(codec: Compression, bytes: &[u8]) -> Result<Vec<u8>, BatchErro
         Compression::Lz4 => lz4::decompress(bytes),
         Compression::Zstd => zstd::decompress(bytes),
     };
-    // Broken data may fail at its very end.
+    // A failure counts as the most work possible, because broken data may fail at its very end.
     count_work(SETUP_WORK + records.as_ref().map_or(DECOMPRESSED_BYTES_MAX, Vec::len));
     records
 }

@@ -2,8 +2,8 @@
 //! its epoch began.
 //!
 //! A new leader can't tell which of them were acknowledged, so a follower needs them all to join
-//! the ISR. Below `min.insync.replicas` the high watermark stands still, and after a restart it
-//! would hide acknowledged records.
+//! the ISR. Below `min.insync.replicas` the high watermark does not advance. After a restart it may
+//! be out of date, so acknowledged records would stay hidden until the follower joins.
 
 use bytes::Bytes;
 
@@ -15,8 +15,8 @@ use crate::state::partition::Partition;
 /// Groups need the rest.
 const TAIL_BYTES_MAX: usize = 512 << 10;
 
-/// The tail among fetched records, if the partition needs it and it fits. Adds its size to
-/// `taken_bytes`.
+/// Returns the part of the fetched records that belongs to the tail, if the partition needs it and
+/// it fits the limit. Adds its size to `taken_bytes`.
 pub(super) fn admit(
     partition: &Partition,
     records: &Bytes,

@@ -39,7 +39,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) struct Checkpoint {
     written: SortedMap<LogId, Offset>,
     /// True if a high watermark has moved since the last write.
-    is_old: bool,
+    is_outdated: bool,
     /// True if it must be written in this turn.
     is_urgent: bool,
 }
@@ -49,7 +49,7 @@ impl Checkpoint {
     pub(crate) fn new(stored: Option<&Bytes>) -> Self {
         Self {
             written: stored.map(|bytes| decode(bytes)).unwrap_or_default(),
-            is_old: false,
+            is_outdated: false,
             is_urgent: false,
         }
     }
@@ -64,27 +64,27 @@ impl Checkpoint {
         self.written.iter().map(|(log, offset)| (*log, *offset))
     }
 
-    /// A high watermark has moved over these offsets.
+    /// Records that a log's high watermark has moved over these offsets.
     pub(crate) fn moved(&mut self, log: &PartitionLog, over: Range<Offset>) {
         self.is_urgent |= has_abort_within_epoch(log, over);
-        self.is_old = true;
+        self.is_outdated = true;
     }
 
-    /// The log is deleted.
+    /// Forgets a log that was deleted.
     pub(crate) fn forget(&mut self, log: LogId) {
-        self.is_old |= self.written.remove(&log).is_some();
+        self.is_outdated |= self.written.remove(&log).is_some();
     }
 
-    /// A write has ended. If it failed, it is repeated.
+    /// Handles the result of a write. A failed write is repeated.
     pub(crate) fn write_ended(&mut self, result: &IoResult) {
-        self.is_old |= matches!(result, IoResult::Failed(_));
+        self.is_outdated |= matches!(result, IoResult::Failed(_));
     }
 
-    /// Writes the checkpoint if it is urgent, or schedules the write if it is old.
+    /// Writes the checkpoint if it is urgent, or schedules the write if it is outdated.
     pub(crate) fn plan(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         if std::mem::take(&mut self.is_urgent) {
             self.write(replicas, turn);
-        } else if std::mem::take(&mut self.is_old)
+        } else if std::mem::take(&mut self.is_outdated)
             && replicas
                 .periodic_tasks
                 .deadline(&PeriodicTask::Checkpoint)
@@ -99,9 +99,10 @@ impl Checkpoint {
     /// Writes the checkpoint.
     pub(crate) fn write(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
         replicas.periodic_tasks.cancel(&PeriodicTask::Checkpoint);
-        self.is_old = false;
+        self.is_outdated = false;
         for partition in replicas.partitions.values() {
-            // A restarted broker takes a log that ends below this offset for damaged.
+            // Write no offset beyond the durable end: a restarted broker treats a log that ends
+            // below its checkpoint as damaged.
             self.written.insert(
                 partition.id,
                 partition
@@ -124,8 +125,9 @@ impl Checkpoint {
 }
 
 /// True if these offsets have an abort marker that may have left its producer's epoch unchanged.
-/// Above the checkpoint, its loss would pass for a torn write, and the producer's next commit would
-/// apply to the aborted records. A new epoch reveals the loss by itself: see `StaleTransactions`.
+/// The checkpoint must cover such a marker at once. Otherwise its loss would look like a torn
+/// write, and the producer's next commit would apply to the aborted records. A new epoch reveals
+/// the loss by itself: see `StaleTransactions`.
 fn has_abort_within_epoch(log: &PartitionLog, offsets: Range<Offset>) -> bool {
     let first = log
         .segments()

@@ -15,13 +15,14 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
         PeriodicTask::Clean,
         turn.now + replicas.config.log_cleaner_backoff(),
     );
-    let busy = replicas
+    let is_cleaning = replicas
         .partitions
         .values()
         .any(|partition| partition.log.is_cleaning());
-    if busy || !replicas.config.log_cleaner_enable() {
+    if is_cleaning || !replicas.config.log_cleaner_enable() {
         return;
     }
+
     let dirtiest = replicas
         .partitions
         .values()
@@ -34,6 +35,7 @@ pub(crate) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     let Some((_, log, dirt)) = dirtiest else {
         return;
     };
+
     let budget = keys_budget(&replicas.config);
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return;

@@ -51,6 +51,7 @@ pub(crate) fn found(
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return ErrorCode::NotLeaderOrFollower;
     };
+
     let Damaged { at, next } = damaged;
     if partition.damage.reported.insert(at) {
         let TopicPartition { topic, partition } = partition.tp.clone();
@@ -61,21 +62,25 @@ pub(crate) fn found(
             to: next,
         });
     }
+
     let Some(leader) = partition.leading() else {
         return ErrorCode::NotLeaderOrFollower;
     };
     if partition.damage.is_shared {
         return ErrorCode::CorruptMessage;
     }
+
     if partition.isr.len() == 1 {
         let has_copy = leader.followers().any(|(id, follower)| {
             let is_alive = replicas.directory.is_alive(id);
-            // A follower under repair may have kept the records. If not, it gets stuck at this
-            // damage or an earlier one.
-            let may_pass = |end| end > at || is_alive && !partition.damage.reported.contains(&end);
-            // Below `min.insync.replicas` the partition waits for brokers that are down in any
-            // case.
-            (is_alive || partition.is_under_min_isr()) && follower.log_end.is_none_or(may_pass)
+            // A follower that is past the damage has the records. One under repair may have kept
+            // them too; if not, it gets stuck at an offset where damage was reported.
+            let may_have_records =
+                |end| end > at || is_alive && !partition.damage.reported.contains(&end);
+            // A follower that is down counts below `min.insync.replicas`, because the partition has
+            // to wait for it anyway.
+            (is_alive || partition.is_under_min_isr())
+                && follower.log_end.is_none_or(may_have_records)
         });
         return if has_copy {
             ErrorCode::KafkaStorageError
@@ -83,6 +88,8 @@ pub(crate) fn found(
             ErrorCode::CorruptMessage
         };
     }
+
+    // Other replicas are in sync, so give up the leadership to one of them.
     partition.damage.first_offset = Some(
         partition
             .damage

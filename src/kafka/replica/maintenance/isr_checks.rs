@@ -23,7 +23,7 @@ pub(crate) fn maybe_expand(replicas: &mut Replicas, log: LogId, follower: Broker
     }
 }
 
-/// Does the same for every follower that keeps up, without waiting for its next fetch.
+/// Calls `maybe_expand` for every follower that keeps up, without waiting for its next fetch.
 pub(crate) fn maybe_expand_by_any(replicas: &mut Replicas, now: Instant, log: LogId) {
     let Some(partition) = replicas.partitions.get(&log) else {
         return;
@@ -46,9 +46,9 @@ pub(crate) fn maybe_expand_by_any(replicas: &mut Replicas, now: Instant, log: Lo
 }
 
 /// Proposes to remove lagging followers from ISRs. If a failed write has left this leader waiting
-/// for a follower that is gone, makes this broker give up its leaderships. `due`: the planned time
-/// of this check. If it is long ago, this broker was frozen, and its followers get time to fetch
-/// again.
+/// for a follower that is gone, the broker gives up its leaderships. `due` is the planned time of
+/// this check. If that is long ago, this broker was frozen, so the check is skipped to give the
+/// followers time to fetch again.
 pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
     let interval = replicas.isr_check_interval();
     replicas
@@ -58,28 +58,28 @@ pub(crate) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
         return;
     }
     let lag_max = replicas.config.replica_lag_time_max();
-    let mut stuck = false;
+    let mut is_stuck = false;
     for log in std::mem::take(&mut replicas.to_check) {
         let Some(partition) = replicas
             .partitions
             .get(&log)
-            .filter(|it| it.waits_for_followers())
+            .filter(|partition| partition.waits_for_followers())
         else {
             continue;
         };
-        stuck |= partition
+        is_stuck |= partition
             .leading()
             .is_some_and(|leader| leader.is_stuck(now, &partition.isr, lag_max));
         if let Some(isr) = partition.shrunk_isr(now, lag_max) {
             propose(replicas, log, isr);
         }
-        // A silent follower outside the ISR no longer holds back the high watermark. The next check
-        // comes here again.
+        // A silent follower outside the ISR no longer holds back the high watermark. Marking the
+        // log also makes the next check visit it again.
         replicas.touched.insert(log);
     }
-    // With too few in-sync replicas nobody else might be able to lead. Then a partition that
-    // accepts no records is better.
-    replicas.steps_aside |= stuck && replicas.under_min_isr() == 0;
+    // With too few in-sync replicas nobody else might be able to lead. A partition that accepts no
+    // records is better than one without a leader.
+    replicas.steps_aside |= is_stuck && replicas.under_min_isr() == 0;
 }
 
 fn propose(replicas: &mut Replicas, log: LogId, isr: Vec<BrokerId>) {
@@ -116,8 +116,8 @@ fn propose(replicas: &mut Replicas, log: LogId, isr: Vec<BrokerId>) {
 /// Sends the proposals that are due.
 pub(crate) fn send(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     let timeout = replicas.config.request_timeout();
-    let from = (replicas.node_id, replicas.broker_epoch);
-    replicas.isr_changes.send(turn, from, timeout);
+    let sender = (replicas.node_id, replicas.broker_epoch);
+    replicas.isr_changes.send(turn, sender, timeout);
 }
 
 /// Takes the controller's answer to proposals.
@@ -128,11 +128,11 @@ pub(crate) fn answered(
     result: &PeerResult,
 ) {
     for (log, proposal, decision) in replicas.isr_changes.on_response(turn.now, id, result) {
-        decided(replicas, turn, log, &proposal, decision);
+        apply_decision(replicas, turn, log, &proposal, decision);
     }
 }
 
-fn decided(
+fn apply_decision(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
     log: LogId,

@@ -2,8 +2,8 @@
 //! list of it.
 //!
 //! The host learns of it by a `LogRecovered` with the code `recordsMissing`. The offsets `from` to
-//! `to` (exclusive; -1 if unknown) of `log` are lost once `copies` brokers have reported them.
-//! `stays`: later starts may report them again.
+//! `to` (exclusive; -1 if unknown) of `log` are lost once `copies` brokers have reported them. If
+//! `stays` is true, the gap is permanent, and later starts may report it again.
 
 use std::ops::Range;
 
@@ -25,9 +25,11 @@ use crate::state::replicas::Replicas;
 
 /// Offsets that a replica lacks.
 pub(crate) enum Missing {
+    /// A permanent gap, whose offsets are not used again.
     Hole(Range<Offset>),
-    /// New records will get these offsets.
+    /// The lost end of a log. New records will get these offsets.
     End(Range<Offset>),
+    /// The whole log.
     All,
 }
 
@@ -45,7 +47,8 @@ impl Missing {
             Missing::Hole(offsets) | Missing::End(offsets) => (offsets.start, offsets.end),
             Missing::All => (Offset::ZERO, Offset(-1)),
         };
-        // The sentence has every value, because it is the key under which the host finds them.
+        // The message must contain every value, because the host looks up the values by the
+        // message's text.
         let why = coded!(
             "recordsMissing",
             "log {log} lacks the records from offset {from} up to {to}, which are lost if {copies} of its replicas lack them (permanent gap: {stays})",
@@ -67,13 +70,13 @@ impl Missing {
     }
 }
 
-/// The offsets that a read has shown to be unreadable. The damage may go on after them.
+/// The offsets that a read has shown to be unreadable. The damage may extend beyond them.
 pub(crate) fn hole(
     Damaged { at, next }: Damaged,
     chunks: &[Chunk],
     up_to: Offset,
 ) -> Range<Offset> {
-    // A read brings a second chunk if there is one.
+    // A read returns at least two chunks if the log has them, so the last one bounds the hole.
     let last = chunks
         .last()
         .map(|chunk| chunk.base)
@@ -82,19 +85,21 @@ pub(crate) fn hole(
 }
 
 /// The batches that a client or a coordinator gets for a read from storage, or for the hole that it
-/// has found. `waits`: fail while a broker that is down may have what is missing.
+/// has found. With `waits_for_replicas`, it fails while a broker that is down may have what is
+/// missing.
 pub(crate) fn served(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
     log: LogId,
     from: Offset,
     read: Result<Bytes, Range<Offset>>,
-    waits: bool,
+    waits_for_replicas: bool,
 ) -> Result<Bytes, ErrorCode> {
     let partition = replicas
         .partitions
         .get(&log)
         .ok_or(ErrorCode::NotLeaderOrFollower)?;
+
     let (records, lost, damaged) = match read {
         Err(hole) => (
             partition.log.fill(hole.clone()),
@@ -124,16 +129,19 @@ pub(crate) fn served(
             )
         }
     };
+
     let is_down = |id| id != replicas.node_id && !replicas.directory.is_alive(id);
-    let waits =
-        waits && !partition.damage.is_shared && partition.replicas.iter().copied().any(is_down);
+    let waits_for_replicas = waits_for_replicas
+        && !partition.damage.is_shared
+        && partition.replicas.iter().copied().any(is_down);
     let error = damage::found(replicas, turn, log, damaged);
-    let is_lost = error == ErrorCode::CorruptMessage && !waits;
+    let is_lost = error == ErrorCode::CorruptMessage && !waits_for_replicas;
     let partition = replicas
         .partitions
         .get_mut(&log)
         .filter(|_| is_lost)
         .ok_or(error)?;
+
     if partition.damage.lost.insert((lost.start, lost.end)) {
         Missing::Hole(lost).report(turn, log, &partition.tp, 1);
     }
@@ -154,9 +162,9 @@ pub(crate) fn report_stale(partition: &mut Partition, turn: &mut Turn<'_>) {
     }
 }
 
-/// If a replica leads although it has lost its end, no other has that end. It may have had the
-/// markers of the open transactions, so the leader aborts them. Otherwise their producers' next
-/// commits would apply to them.
+/// Aborts the open transactions of a leader that has lost the end of its log. No other replica has
+/// that end, or this one would not lead. The end may have held the markers of these transactions,
+/// and without an abort their producers' next commits would apply to them.
 pub(crate) fn settle_lost_end(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
     let Some(partition) = replicas.partitions.get_mut(&log) else {
         return;
@@ -164,6 +172,7 @@ pub(crate) fn settle_lost_end(replicas: &mut Replicas, turn: &mut Turn<'_>, log:
     if partition.damage.lost_end.is_none() || partition.leading().is_none() {
         return;
     }
+
     let end = partition.log.log_end_offset();
     let Some(lost) = partition
         .damage
@@ -175,6 +184,7 @@ pub(crate) fn settle_lost_end(replicas: &mut Replicas, turn: &mut Turn<'_>, log:
     if end >= lost.stored {
         return;
     }
+
     Missing::End(end..lost.committed).report(turn, log, &partition.tp, 1);
     for (id, producer) in partition.log.producers().clone().iter() {
         let Some(first) = producer.txn_start else {

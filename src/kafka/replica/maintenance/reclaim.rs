@@ -1,4 +1,4 @@
-//! Lets the queue server's journal make room on a full storage.
+//! Lets the queue server's journal make room when the storage is full.
 //!
 //! The journal deletes a message with tombstones, so it must be able to write before it can free
 //! anything. While the storage of an in-sync replica is full, the leader takes only batches of
@@ -24,8 +24,8 @@ const GROWTH_BYTES: u64 = 256 << 10;
 const ACTIVE_BYTES_MAX: u64 = 128 << 10;
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// True for the journal while this broker's storage is full, or that of a follower that it must
-/// wait for.
+/// True if the partition is the journal, and the storage of this broker is full, or, on the leader,
+/// that of an in-sync follower.
 pub(crate) fn lacks_space(replicas: &Replicas, partition: &Partition) -> bool {
     let has_full_follower = replicas
         .reclaim
@@ -45,13 +45,13 @@ pub(crate) fn leader_refuses(replicas: &Replicas, partition: &Partition, records
         .reclaim
         .shortage
         .as_ref()
-        .is_some_and(|it| partition.log.size_bytes() < it.bytes_max);
+        .is_some_and(|shortage| partition.log.size_bytes() < shortage.bytes_max);
     !(has_room && are_tombstones(records))
 }
 
-/// True if a follower takes these records although its storage is full. Besides tombstones, these
-/// are the few batches that the leader took before it knew: no tombstone can be committed before
-/// them.
+/// True if a follower takes these records although its storage is full. It takes tombstones, and
+/// also the few batches that the leader accepted before it learned of the shortage, because no
+/// later tombstone can be committed without them.
 pub(crate) fn follower_takes(
     partition: &Partition,
     records: &Bytes,
@@ -68,7 +68,7 @@ fn are_tombstones(records: &Bytes) -> bool {
     })
 }
 
-/// Notices that the journal has begun to lack space.
+/// Starts a shortage if the journal has begun to lack space.
 pub(crate) fn watch(replicas: &mut Replicas, now: Instant) {
     let may_lack = replicas.storage_full || !replicas.reclaim.full_followers.is_empty();
     if may_lack
@@ -97,23 +97,28 @@ pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     let Some(mut shortage) = replicas.reclaim.shortage.take() else {
         return;
     };
-    let lacks = replicas
+    let is_short_of_space = replicas
         .partitions
         .get(&shortage.log)
-        .is_some_and(|it| lacks_space(replicas, it));
-    if lacks {
+        .is_some_and(|partition| lacks_space(replicas, partition));
+    if is_short_of_space {
         shortage.seen_at = turn.now;
     }
-    let lasts = turn.now.since(shortage.seen_at) < PAUSE;
-    let Some(partition) = replicas.partitions.get_mut(&shortage.log).filter(|_| lasts) else {
+
+    let shortage_continues = turn.now.since(shortage.seen_at) < PAUSE;
+    let Some(partition) = replicas
+        .partitions
+        .get_mut(&shortage.log)
+        .filter(|_| shortage_continues)
+    else {
         return;
     };
-    if lacks {
+    if is_short_of_space {
         partition.log.roll_above(turn.date(), ACTIVE_BYTES_MAX);
     } else {
         shortage.bytes_max = partition.log.size_bytes() + GROWTH_BYTES;
     }
-    if lacks
+    if is_short_of_space
         && !partition.log.is_cleaning()
         && let Some(how) = shortage
             .next(turn.now, partition)
@@ -129,6 +134,7 @@ pub(crate) fn check(replicas: &mut Replicas, turn: &mut Turn<'_>) {
             keys_budget(&replicas.config),
             how,
         );
+
         let has_finished = !log.is_cleaning() && log.io_idle() && !log.storage_failed();
         shortage.round = Some(Round {
             how,

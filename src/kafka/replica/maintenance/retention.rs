@@ -35,7 +35,7 @@ pub(crate) struct DelayedDeletion {
 /// One partition of a DeleteRecords that waits for followers.
 #[derive(Debug, Clone, Copy)]
 struct PendingDeletion {
-    /// Its place in the response.
+    /// The indexes of its topic and its partition in the response.
     topic: usize,
     partition: usize,
     log: LogId,
@@ -43,13 +43,14 @@ struct PendingDeletion {
     start: Offset,
 }
 
-/// In all logs: deletes the segments that retention no longer keeps, and the state of producers
-/// that have expired.
+/// Deletes from all logs the segments that retention no longer keeps, and the state of expired
+/// producers.
 pub(crate) fn retain(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     replicas.periodic_tasks.set(
         PeriodicTask::Retention,
         turn.now + replicas.config.log_retention_check_interval(),
     );
+
     for partition in replicas.partitions.values_mut() {
         partition.log.expire_producers(turn.date());
         let Some(expired) = partition.log.retain(turn.date(), partition.high_watermark) else {
@@ -89,19 +90,21 @@ impl Deletions {
         let mut response = DeleteRecordsResponse::default();
         let mut pending = Vec::new();
         for topic in request.topics {
-            let mut answer = DeleteRecordsTopicResult::default().with_name(topic.name.clone());
-            for wanted in topic.partitions {
+            let mut topic_result =
+                DeleteRecordsTopicResult::default().with_name(topic.name.clone());
+            for requested in topic.partitions {
                 let log = replicas
                     .directory
-                    .named(&topic.name, wanted.partition_index);
-                let deleted = log.and_then(|log| delete_front(replicas, turn, log, wanted.offset));
+                    .named(&topic.name, requested.partition_index);
+                let deleted =
+                    log.and_then(|log| advance_log_start(replicas, turn, log, requested.offset));
                 let result = DeleteRecordsPartitionResult::default()
-                    .with_partition_index(wanted.partition_index)
+                    .with_partition_index(requested.partition_index)
                     .with_low_watermark(-1);
-                answer.partitions.push(match deleted {
+                topic_result.partitions.push(match deleted {
                     Ok((log, start)) => {
                         let topic = response.topics.len();
-                        let partition = answer.partitions.len();
+                        let partition = topic_result.partitions.len();
                         pending.push(PendingDeletion {
                             topic,
                             partition,
@@ -113,14 +116,15 @@ impl Deletions {
                     Err(error) => result.with_error_code(error.code()),
                 });
             }
-            response.topics.push(answer);
+            response.topics.push(topic_result);
         }
+
         let mut deletion = DelayedDeletion {
             token: call.token,
             response,
             pending,
         };
-        deletion.decide(replicas);
+        deletion.remove_completed(replicas);
         if deletion.pending.is_empty() {
             turn.fx.reply(deletion.token, deletion.response);
         } else {
@@ -130,13 +134,13 @@ impl Deletions {
         }
     }
 
-    /// Looks again at the deletions that watch this log.
+    /// Completes the deletions that were only waiting for this log.
     pub(crate) fn wake(&mut self, replicas: &Replicas, turn: &mut Turn<'_>, log: LogId) {
         for id in self.parked.watchers(log) {
             let Some(deletion) = self.parked.operation_mut(id) else {
                 continue;
             };
-            deletion.decide(replicas);
+            deletion.remove_completed(replicas);
             if deletion.pending.is_empty()
                 && let Some(deletion) = self.parked.remove(id)
             {
@@ -161,8 +165,8 @@ impl Deletions {
     }
 }
 
-/// Raises the log start offset here. Returns the offset that every replica must reach.
-fn delete_front(
+/// Raises the log start offset on this broker. Returns the offset that every replica must reach.
+fn advance_log_start(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
     log: LogId,
@@ -179,6 +183,7 @@ fn delete_front(
     if !partition.config.delete {
         return Err(ErrorCode::PolicyViolation);
     }
+
     let to = match offset {
         TO_HIGH_WATERMARK => partition.high_watermark,
         offset => Offset(offset),
@@ -186,6 +191,7 @@ fn delete_front(
     if to < Offset::ZERO || to > partition.high_watermark {
         return Err(ErrorCode::OffsetOutOfRange);
     }
+
     let start = partition.log.delete_before(to, turn.date());
     if start < to {
         return Err(ErrorCode::KafkaStorageError);
@@ -196,8 +202,9 @@ fn delete_front(
 }
 
 impl DelayedDeletion {
-    /// Fills in the results of the partitions that are decided.
-    fn decide(&mut self, replicas: &Replicas) {
+    /// Removes from `pending` the partitions whose live followers have caught up, and fails those
+    /// that this broker no longer leads.
+    fn remove_completed(&mut self, replicas: &Replicas) {
         for pending in std::mem::take(&mut self.pending) {
             let leader = replicas
                 .partitions
@@ -207,11 +214,11 @@ impl DelayedDeletion {
                 self.fail(pending, ErrorCode::NotLeaderOrFollower);
                 continue;
             };
-            let behind = |(id, follower): (BrokerId, &FollowerProgress)| {
+            let is_behind = |(id, follower): (BrokerId, &FollowerProgress)| {
                 replicas.directory.is_alive(id)
                     && follower.log_start.is_none_or(|start| start < pending.start)
             };
-            if leader.followers().any(behind) {
+            if leader.followers().any(is_behind) {
                 self.pending.push(pending);
             }
         }
@@ -219,9 +226,9 @@ impl DelayedDeletion {
 
     fn fail(&mut self, pending: PendingDeletion, error: ErrorCode) {
         let topic = self.response.topics.get_mut(pending.topic);
-        if let Some(place) = topic.and_then(|topic| topic.partitions.get_mut(pending.partition)) {
-            place.error_code = error.code();
-            place.low_watermark = -1;
+        if let Some(result) = topic.and_then(|topic| topic.partitions.get_mut(pending.partition)) {
+            result.error_code = error.code();
+            result.low_watermark = -1;
         }
     }
 }

@@ -31,7 +31,7 @@ struct Stray {
     knows_start: bool,
 }
 
-/// The logs in storage that are not those of a replica here.
+/// The logs in storage that belong to no replica of this broker.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct StoredLogs {
     strays: SortedMap<LogId, Stray>,
@@ -48,13 +48,13 @@ impl StoredLogs {
         replicas: &mut Replicas,
         turn: &mut Turn<'_>,
         id: LogId,
-        found: LogOpening,
+        opening: LogOpening,
     ) {
         self.incarnations += 1;
         let incarnation = self.incarnations;
-        let knows_start = found.has_rows();
+        let knows_start = opening.has_rows();
         let (log, ops, reports) =
-            PartitionLog::recover(id, LogConfig::default(), found, turn.date());
+            PartitionLog::recover(id, LogConfig::default(), opening, turn.date());
         for op in ops {
             replicas.ios.submit(
                 turn,
@@ -97,8 +97,8 @@ impl StoredLogs {
         self.strays.keys().copied().collect()
     }
 
-    /// Opens a replica with the log found in storage, or with a new one. `high_watermark`: the
-    /// checkpointed one.
+    /// Opens a replica with the log found in storage, or with a new one. `high_watermark` comes
+    /// from the checkpoint.
     pub(crate) fn open(
         &mut self,
         turn: &mut Turn<'_>,
@@ -106,7 +106,7 @@ impl StoredLogs {
         high_watermark: Offset,
     ) -> Partition {
         let id = spec.log_id();
-        let mut found = self.strays.remove(&id).unwrap_or_else(|| {
+        let mut stored = self.strays.remove(&id).unwrap_or_else(|| {
             self.incarnations += 1;
             let (mut log, _, _) =
                 PartitionLog::recover(id, log_config(spec), LogOpening::default(), turn.date());
@@ -120,12 +120,13 @@ impl StoredLogs {
                 knows_start: true,
             }
         });
+
         for RecoveryReport {
             end,
             bytes_cut,
             reason,
             ..
-        } in found.reports
+        } in stored.reports
         {
             let topic = spec.tp.topic.clone();
             let partition = spec.tp.partition;
@@ -138,17 +139,20 @@ impl StoredLogs {
             };
             turn.fx.event_because(reason.coded(), event);
         }
-        // With other replicas, the log may have been truncated on purpose since the checkpoint, and
-        // is filled again.
+
+        // An only replica that ends below its checkpoint has lost records. With other replicas, the
+        // log may have been truncated on purpose since the checkpoint, and replication fills it
+        // again.
         if spec.replicas.len() == 1 {
-            found.log.expect_end(high_watermark);
+            stored.log.expect_end(high_watermark);
         }
+
         let missing_start =
-            (!found.knows_start).then(|| Offset::ZERO..found.log.log_start_offset());
-        let missing_end = found.log.log_end_offset()..high_watermark;
+            (!stored.knows_start).then(|| Offset::ZERO..stored.log.log_start_offset());
+        let missing_end = stored.log.log_end_offset()..high_watermark;
         let missing = missing_start
             .iter()
-            .chain(found.log.holes())
+            .chain(stored.log.holes())
             .chain([&missing_end]);
         for hole in missing.filter(|offsets| !offsets.is_empty()) {
             let topic = spec.tp.topic.clone();
@@ -159,7 +163,7 @@ impl StoredLogs {
                 from: hole.start,
                 to: Some(hole.end),
             });
-            let is_cut_off = spec.replicas.len() > 1 && hole.end >= found.log.log_end_offset();
+            let is_cut_off = spec.replicas.len() > 1 && hole.end >= stored.log.log_end_offset();
             let missing = if is_cut_off {
                 Missing::End(hole.clone())
             } else {
@@ -167,10 +171,10 @@ impl StoredLogs {
             };
             missing.report(turn, id, &spec.tp, spec.replicas.len());
         }
-        for txn in found.log.withheld() {
+        for txn in stored.log.withheld() {
             Missing::Hole(txn.first..txn.marker).report(turn, id, &spec.tp, spec.replicas.len());
         }
-        Partition::new(spec, found.incarnation, found.log, high_watermark)
+        Partition::new(spec, stored.incarnation, stored.log, high_watermark)
     }
 
     /// Deletes a log that belongs to no known partition. False if there is none with this id.
@@ -214,12 +218,14 @@ impl StoredLogs {
             }
             return false;
         }
+
         let partition = replicas.partitions.get_mut(&log);
         let Some(partition) = partition.filter(|partition| partition.incarnation == incarnation)
         else {
             // The log has been deleted meanwhile.
             return false;
         };
+
         let failed_before = partition.log.storage_failed();
         let end_before = partition.log.log_end_offset();
         let outcome = partition.log.io_done(result);
@@ -235,7 +241,8 @@ impl StoredLogs {
             }
         }
         if let IoOutcome::Failed { error, .. } = outcome {
-            // A full storage tells it itself, once.
+            // An exceeded quota needs no event here, because the storage reports once that it is
+            // full.
             if !failed_before && error != IoError::QuotaExceeded {
                 turn.fx
                     .event_because(error.coded(), |reason| ClusterEvent::StorageFailed {
@@ -298,13 +305,14 @@ impl StoredLogs {
                 .ios
                 .submit(turn, IoPurpose::Deletion(log), IoOp::DeleteLog { log });
         }
-        let mut failed = false;
+
+        let mut has_failures = false;
         for stray in self
             .strays
             .values_mut()
             .filter(|stray| stray.log.storage_failed())
         {
-            failed = true;
+            has_failures = true;
             stray.log.retry_storage();
             replicas
                 .ios
@@ -313,13 +321,13 @@ impl StoredLogs {
         for partition in replicas
             .partitions
             .values_mut()
-            .filter(|p| p.log.storage_failed())
+            .filter(|partition| partition.log.storage_failed())
         {
-            failed = true;
+            has_failures = true;
             partition.log.retry_storage();
             replicas.ios.submit_log(turn, partition);
         }
-        if failed {
+        if has_failures {
             replicas
                 .periodic_tasks
                 .set(PeriodicTask::RetryStorage, turn.now + RETRY);

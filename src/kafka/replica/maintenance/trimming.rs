@@ -18,8 +18,8 @@ pub struct Trim {
 }
 
 impl Trim {
-    /// After a reset, a consumer that is behind `offset` goes on there. Otherwise it is out of
-    /// range, as after retention.
+    /// If `is_reset`, a consumer below `offset` resumes at `offset`. If not, it gets
+    /// OFFSET_OUT_OF_RANGE, as after retention.
     pub fn new(log: LogId, offset: Offset, is_reset: bool) -> Self {
         Self {
             log,
@@ -29,13 +29,14 @@ impl Trim {
     }
 
     fn is_done_in(&self, partition: &Partition) -> bool {
-        // A crash after a reset must not bring the records back.
+        // A reset also waits until the deletion is stored, so that a crash can't bring the records
+        // back.
         partition.log.log_start_offset() >= self.offset
             && (!self.is_reset || partition.log.io_idle())
     }
 }
 
-/// What the host needs to know of a log to choose a `Trim`.
+/// The state of a log that this broker leads, from which the host chooses a `Trim`.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct LedLog {
@@ -64,8 +65,8 @@ pub(crate) fn led_log(partition: &Partition) -> Option<LedLog> {
     })
 }
 
-/// Does what can be done now, and keeps the rest in `trims`. Returns the followers of the logs that
-/// have got shorter.
+/// Applies the trims whose offset is committed, and keeps the unfinished ones in `trims`. Returns
+/// the followers of the logs that have got shorter.
 pub(crate) fn apply(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
@@ -93,7 +94,7 @@ pub(crate) fn apply(
                     partition
                         .leading()
                         .into_iter()
-                        .flat_map(|it| it.followers())
+                        .flat_map(|leader| leader.followers())
                         .map(|(id, _)| id),
                 );
             }

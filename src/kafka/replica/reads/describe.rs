@@ -41,14 +41,15 @@ pub(crate) fn log_dirs(
     space: Option<Space>,
     request: &DescribeLogDirsRequest,
 ) -> DescribeLogDirsResponse {
-    let mut asked = SortedSet::new();
+    let mut requested_logs = SortedSet::new();
     for topic in request.topics.iter().flatten() {
         for index in &topic.partitions {
             if let Ok(log) = replicas.directory.named(&topic.topic, *index) {
-                asked.insert(log);
+                requested_logs.insert(log);
             }
         }
     }
+
     let mut topics: Vec<DescribeLogDirsTopic> = Vec::new();
     // The partitions of a topic follow each other.
     for partition in replicas.partitions.values() {
@@ -56,7 +57,7 @@ pub(crate) fn log_dirs(
             topic,
             partition: index,
         } = &partition.tp;
-        if request.topics.is_some() && !asked.contains(&partition.id) {
+        if request.topics.is_some() && !requested_logs.contains(&partition.id) {
             continue;
         }
         let lag = match partition.leading() {
@@ -69,16 +70,17 @@ pub(crate) fn log_dirs(
             .with_offset_lag(lag.max(0));
         match topics
             .last_mut()
-            .filter(|known| known.name.as_str() == topic.as_str())
+            .filter(|last| last.name.as_str() == topic.as_str())
         {
-            Some(known) => known.partitions.push(described),
+            Some(last) => last.partitions.push(described),
             None => topics.push(
                 DescribeLogDirsTopic::default()
-                    .with_name(wire(topic))
+                    .with_name(to_wire_name(topic))
                     .with_partitions(vec![described]),
             ),
         }
     }
+
     let space = space.unwrap_or_else(|| {
         let used: u64 = replicas
             .partitions
@@ -90,6 +92,7 @@ pub(crate) fn log_dirs(
             usable_bytes: (MEMORY_BYTES - used as i64).max(0),
         }
     });
+
     let result = DescribeLogDirsResult::default()
         .with_log_dir(StrBytes::from_static_str(LOG_DIR))
         .with_topics(topics)
@@ -134,16 +137,16 @@ pub(crate) fn producers(
     replicas: &Replicas,
     request: &DescribeProducersRequest,
 ) -> DescribeProducersResponse {
-    let topics = request.topics.iter().map(|asked| {
-        let partitions = asked.partition_indexes.iter().map(|index| {
+    let topics = request.topics.iter().map(|requested| {
+        let partitions = requested.partition_indexes.iter().map(|index| {
             let answer = PartitionResponse::default().with_partition_index(*index);
-            match producers_of(replicas, &asked.name, *index) {
+            match producers_of(replicas, &requested.name, *index) {
                 Ok(producers) => answer.with_active_producers(producers),
                 Err(error) => answer.with_error_code(error.code()),
             }
         });
         TopicResponse::default()
-            .with_name(asked.name.clone())
+            .with_name(requested.name.clone())
             .with_partitions(partitions.collect())
     });
     DescribeProducersResponse::default().with_topics(topics.collect())
@@ -172,6 +175,6 @@ fn producers_of(
     Ok(producers.collect())
 }
 
-fn wire(topic: &TopicName) -> messages::TopicName {
+fn to_wire_name(topic: &TopicName) -> messages::TopicName {
     messages::TopicName(StrBytes::from_string(topic.to_string()))
 }

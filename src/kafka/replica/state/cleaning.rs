@@ -9,7 +9,8 @@ use tabmq_log::{Dirt, PartitionLog};
 
 /// An event is emitted each time the cleaning advances by this much, in thousandths.
 const REPORT_STEP_PERMILLE: u32 = 50;
-/// Settings made for Kafka ask for more, which a broker's memory should not have to give.
+/// The upper limit for `log.cleaner.dedupe.buffer.size`. Configs written for Kafka ask for more
+/// memory than a broker here should use.
 const KEYS_BYTES_MAX: i64 = 64 << 20;
 
 /// The most bytes of keys that a cleaning holds.
@@ -89,7 +90,8 @@ impl Cleaning {
         }
     }
 
-    /// Emits an event if the cleaning has advanced. True when it has ended.
+    /// Emits an event if the cleaning has advanced. Returns true if it has finished; a cleaning
+    /// that was stopped early does not count.
     pub(crate) fn tell(
         &mut self,
         tp: &TopicPartition,
@@ -99,6 +101,7 @@ impl Cleaning {
         let Some(cleaning) = &mut self.0 else {
             return false;
         };
+
         let TopicPartition { topic, partition } = tp.clone();
         if let Some(progress) = log.cleaning_progress() {
             if cleaning
@@ -117,6 +120,7 @@ impl Cleaning {
             }
             return false;
         }
+
         self.0 = None;
         let Some(cleaned) = log.take_cleaned() else {
             fx.event(ClusterEvent::LogCompactionStopped {

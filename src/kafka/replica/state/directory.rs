@@ -57,7 +57,7 @@ impl Directory {
         self.topics.insert(spec.tp.topic.clone(), spec.topic_id);
     }
 
-    /// The partition was deleted.
+    /// Forgets a partition that was deleted.
     pub(crate) fn forget(&mut self, log: LogId) {
         let Some(KnownPartition { tp, .. }) = self.partitions.remove(&log) else {
             return;

@@ -61,8 +61,8 @@ impl IsrChanges {
         }
     }
 
-    /// Sets the controller, and sends the proposals to it at once. False if the controller is the
-    /// same as before.
+    /// Sets the controller. A new one gets the proposals at the next `send`, without a delay.
+    /// Returns false if the controller is the same as before.
     pub(crate) fn set_controller(&mut self, controller: Option<BrokerId>) -> bool {
         let changed = self.controller != controller;
         if changed {
@@ -76,14 +76,14 @@ impl IsrChanges {
     pub(crate) fn send(
         &mut self,
         turn: &mut Turn<'_>,
-        from: (BrokerId, Option<BrokerEpoch>),
+        sender: (BrokerId, Option<BrokerEpoch>),
         timeout: Duration,
     ) {
-        let held = self.retry_at.is_some_and(|at| at > turn.now);
-        if self.waiting.is_empty() || self.in_flight.is_some() || held {
+        let is_backing_off = self.retry_at.is_some_and(|at| at > turn.now);
+        if self.waiting.is_empty() || self.in_flight.is_some() || is_backing_off {
             return;
         }
-        let (Some(controller), (node_id, Some(epoch))) = (self.controller, from) else {
+        let (Some(controller), (node_id, Some(epoch))) = (self.controller, sender) else {
             self.retry_at = Some(turn.now + RETRY);
             return;
         };
@@ -118,6 +118,7 @@ impl IsrChanges {
         else {
             return decisions;
         };
+
         if let Ok(Response::AlterPartition(response)) = result
             && response.error_code == 0
         {
@@ -137,6 +138,7 @@ impl IsrChanges {
                 }
             }
         }
+
         if !proposals.is_empty() {
             self.retry_at = Some(now + RETRY);
         }
@@ -167,6 +169,7 @@ fn request(
                 .with_new_isr_with_epochs(proposal.isr.iter().map(member).collect()),
         );
     }
+
     let topics = topics
         .into_iter()
         .map(|(id, partitions)| {
@@ -181,6 +184,8 @@ fn request(
         .with_topics(topics)
 }
 
+/// The decision in a partition's result; `None` for an error after which the proposal is sent
+/// again.
 fn decision(partition: &messages::alter_partition_response::PartitionData) -> Option<IsrDecision> {
     match ErrorCode::try_from_code(partition.error_code) {
         None => Some(IsrDecision::Committed {

@@ -1,6 +1,7 @@
-//! The batches that a repair keeps of a log that it truncates, because the leader can't read them.
-//! They are stored as the small value `repair/LOG`, which is emptied when the replica is in sync
-//! again. The storage's version guards the format.
+//! A repair truncates a follower's log and fetches it again. This file keeps the batches that could
+//! not be fetched again, because the leader can't read its copy. They are stored as the metadata
+//! value `repair/LOG`, which is emptied when the replica is in sync again. The storage's version
+//! guards the format.
 //!
 //! ```text
 //! for each run of batches:
@@ -27,7 +28,7 @@ const KEY_PREFIX: &str = "repair/";
 pub(crate) struct KeptBatches(SortedMap<Offset, (Option<LeaderEpoch>, Bytes)>);
 
 impl KeptBatches {
-    /// What a storage's small values hold for each log.
+    /// Reads each log's kept batches from a storage's metadata.
     pub(crate) fn of_logs(meta: &SortedMap<String, Bytes>) -> SortedMap<LogId, KeptBatches> {
         let read = |key: &str, value| {
             Some((
@@ -94,7 +95,8 @@ impl KeptBatches {
     pub(crate) fn after(&self, log: &PartitionLog) -> Option<Bytes> {
         let end = log.log_end_offset();
         let (previous_epoch, batches) = self.0.get(&end)?;
-        // A later leader may have other records before them.
+        // Compare the epochs, because a later leader may have written other records before these
+        // batches.
         (end == log.log_start_offset() || *previous_epoch == log.epoch_at(end.plus(-1)))
             .then(|| batches.clone())
     }

@@ -1,4 +1,4 @@
-//! What a replica knows of its own losses. `damage` has its reactions.
+//! What a replica knows of its own losses. `maintenance/damage.rs` describes how it reacts to them.
 
 use std::ops::Range;
 
@@ -43,7 +43,7 @@ pub(crate) struct LostEnd {
 
 impl KnownDamage {
     /// The damage of a log that was just opened, as far as other replicas can repair it.
-    /// `high_watermark`: the checkpointed one.
+    /// `high_watermark` comes from the checkpoint.
     pub(crate) fn at_opening(
         log: &mut PartitionLog,
         high_watermark: Offset,
@@ -52,14 +52,17 @@ impl KnownDamage {
         if replicas == 1 {
             return KnownDamage::default();
         }
+
         let end = log.log_end_offset();
-        // Followers could not fetch past a hole, and no readable record follows this one.
+        // Truncate a hole at the log's end: followers could not fetch past it, and no readable
+        // record follows it.
         if let Some(hole) = log.holes().last().filter(|hole| hole.end >= end).cloned() {
             log.truncate_to(hole.start);
         }
+
         let has_lost_end = log.log_end_offset() < end.max(high_watermark);
-        // A power cut hits all replicas, and their last checkpoints may be older than what it
-        // takes.
+        // Short files suggest a power cut, which hits all replicas. Their last checkpoints may be
+        // older than the lost records, so the log's former end counts too.
         let stored = if log.had_short_files() {
             end.max(high_watermark)
         } else {
@@ -77,9 +80,9 @@ impl KnownDamage {
         }
     }
 
-    /// Takes the replica's new role.
+    /// Updates the state of the repair for the replica's new role.
     pub(crate) fn assigned(&mut self, follows: bool, is_in_sync: bool) {
-        // A member of the ISR must keep every record that it has.
+        // A repair truncates the log, but a member of the ISR must keep every record that it has.
         self.awaits_repair =
             follows && !is_in_sync && self.first_offset.is_some() && !self.is_shared;
         self.has_lost_end &= !is_in_sync;

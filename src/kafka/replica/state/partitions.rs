@@ -5,13 +5,14 @@ use tabmq_base::types::{LogId, PartitionIndex};
 
 use super::partition::Partition;
 
-/// Each topic's replicas by their index, under the id of its first log: a request for many
-/// partitions needs no search for each.
+/// One list of replicas for each topic, indexed by partition and keyed by the id of the topic's
+/// first log. A request for many partitions then needs no search for each.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Partitions(SortedMap<LogId, Vec<Option<Box<Partition>>>>);
 
-/// The key of a log's topic, and its index there. A negative one is beyond the end of any list.
-fn place_of(log: &LogId) -> (LogId, usize) {
+/// The key of a log's topic, and its index there. A negative index wraps around, and is beyond the
+/// end of any list.
+fn key_and_index(log: &LogId) -> (LogId, usize) {
     (
         LogId {
             partition: PartitionIndex(0),
@@ -23,12 +24,12 @@ fn place_of(log: &LogId) -> (LogId, usize) {
 
 impl Partitions {
     pub fn get(&self, log: &LogId) -> Option<&Partition> {
-        let (topic, at) = place_of(log);
+        let (topic, at) = key_and_index(log);
         self.0.get(&topic)?.get(at)?.as_deref()
     }
 
     pub fn get_mut(&mut self, log: &LogId) -> Option<&mut Partition> {
-        let (topic, at) = place_of(log);
+        let (topic, at) = key_and_index(log);
         self.0.get_mut(&topic)?.get_mut(at)?.as_deref_mut()
     }
 
@@ -37,14 +38,14 @@ impl Partitions {
     }
 
     pub fn insert(&mut self, log: LogId, partition: Partition) {
-        let (topic, at) = place_of(&log);
+        let (topic, at) = key_and_index(&log);
         let replicas = self.0.entry(topic).or_default();
         replicas.resize_with(replicas.len().max(at + 1), || None);
         replicas[at] = Some(Box::new(partition));
     }
 
     pub fn remove(&mut self, log: &LogId) -> Option<Partition> {
-        let (topic, at) = place_of(log);
+        let (topic, at) = key_and_index(log);
         let replicas = self.0.get_mut(&topic)?;
         let removed = replicas.get_mut(at)?.take()?;
         while replicas.pop_if(|last| last.is_none()).is_some() {}

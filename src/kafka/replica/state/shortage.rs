@@ -1,4 +1,4 @@
-//! The state of the queue server's journal on a full storage, and when it is cleaned next.
+//! The state of the queue server's journal when the storage is full, and when it is cleaned next.
 //! `reclaim` acts on it.
 
 use tabmq_base::sorted::SortedSet;
@@ -9,8 +9,8 @@ use tabmq_log::Reclaiming;
 use super::partition::Partition;
 
 pub(crate) const JOURNAL_TOPIC: &str = "__queues";
-/// A follower whose storage is full fetches with this `max_bytes`, by which its leader knows. Fetch
-/// has no field for that.
+/// A follower whose storage is full fetches with this `max_bytes`, which signals the condition to
+/// its leader. Fetch has no field for it.
 pub(crate) const FULL_FETCH_BYTES: i32 = (2 << 20) - 7;
 /// The room for tombstones after a cleaning, however little it has freed.
 const GROWTH_BYTES_MIN: u64 = 16 << 10;
@@ -29,13 +29,16 @@ pub(crate) struct Reclaim {
 #[derive(Debug, Clone)]
 pub(crate) struct Shortage {
     pub(crate) log: LogId,
-    /// The size of the log from which tombstones are refused too.
+    /// Once the log has this size, even tombstones are refused.
     pub(crate) bytes_max: u64,
+    /// The cleaning that is under way.
     pub(crate) round: Option<Round>,
+    /// The cleaning that has ended last.
     pub(crate) last: Option<Round>,
+    /// When the pause before the next cleaning ends.
     pub(crate) next_at: Instant,
-    /// A storage without a reserve seems to have room until its next write fails, so a short break
-    /// does not end the shortage.
+    /// When the lack of space was last seen. A storage without a reserve seems to have room until
+    /// its next write fails, so a short break does not end the shortage.
     pub(crate) seen_at: Instant,
 }
 
@@ -51,7 +54,7 @@ pub(crate) struct Round {
 }
 
 impl Reclaim {
-    /// A follower has fetched with this `max_bytes`.
+    /// Records whether a follower's storage is full, from the `max_bytes` of its fetch.
     pub(crate) fn fetched(&mut self, follower: BrokerId, bytes_max: i32) {
         if bytes_max == FULL_FETCH_BYTES {
             self.full_followers.insert(follower);
@@ -60,7 +63,7 @@ impl Reclaim {
         }
     }
 
-    /// A cleaning of this log has reached its end.
+    /// Records that a cleaning of this log has finished.
     pub(crate) fn cleaned(&mut self, log: LogId) {
         if let Some(round) = self
             .shortage
@@ -78,7 +81,8 @@ pub(crate) fn is_journal(partition: &Partition) -> bool {
 }
 
 impl Shortage {
-    /// The cleaning that is due, while none is under way.
+    /// Ends the current round, and returns the kind of cleaning that is due. Call it only while no
+    /// cleaning is under way.
     pub(crate) fn next(&mut self, now: Instant, partition: &Partition) -> Option<Reclaiming> {
         let bytes = partition.log.size_bytes();
         if let Some(round) = self.round.take() {
@@ -88,27 +92,32 @@ impl Shortage {
                 self.bytes_max = self.bytes_max.max(bytes + GROWTH_BYTES_MIN);
             }
         }
-        // A cleaning applies only committed tombstones.
+
+        // Skip the pause if tombstones are being refused. The log must be committed for that,
+        // because a cleaning applies only committed tombstones.
         let is_committed = partition.high_watermark == partition.log.log_end_offset();
-        let do_tombstones_wait = bytes >= self.bytes_max
+        let are_tombstones_blocked = bytes >= self.bytes_max
             && is_committed
             && self.last.is_none_or(|last| last.has_finished);
-        if now < self.next_at && !do_tombstones_wait {
+        if now < self.next_at && !are_tombstones_blocked {
             return None;
         }
+
         let Some(last) = self.last else {
             return Some(Reclaiming::Quick);
         };
         let has_grown = partition.high_watermark != last.high_watermark;
         if last.how == Reclaiming::Quick {
-            let is_enough = !last.has_finished || has_grown && bytes < last.bytes;
-            return Some(if is_enough {
+            let is_quick_enough = !last.has_finished || has_grown && bytes < last.bytes;
+            return Some(if is_quick_enough {
                 Reclaiming::Quick
             } else {
                 Reclaiming::Thorough
             });
         }
-        // The buffer may not have held all keys, and tombstones expire.
+
+        // Another thorough cleaning may free more: the offset map may not have held all keys, and
+        // tombstones expire.
         let has_more = partition.log.first_dirty() > last.first_dirty
             || now.since(self.next_at)
                 > if last.has_finished {

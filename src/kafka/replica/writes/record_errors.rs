@@ -39,7 +39,7 @@ impl Refusal {
     /// Adds the log start offset if the records or their producer are invalid. Kafka's responses
     /// have it only with these errors (`ReplicaManager.appendToLocalLog`).
     pub(crate) fn with_log_start(self, log_start: Option<Offset>) -> Refusal {
-        let is_told = matches!(
+        let reports_log_start = matches!(
             self.code,
             ErrorCode::InvalidRecord
                 | ErrorCode::InvalidTimestamp
@@ -47,7 +47,7 @@ impl Refusal {
                 | ErrorCode::InvalidProducerEpoch
         );
         Refusal {
-            log_start: log_start.filter(|_| is_told),
+            log_start: log_start.filter(|_| reports_log_start),
             ..self
         }
     }
@@ -84,12 +84,15 @@ pub(crate) fn check(
                 .saturating_add(config.timestamp_after_max_ms),
         ),
     };
-    let keyed = checked.all_keyed || !config.compact;
-    if keyed && checked.min_timestamp >= oldest && checked.max_timestamp <= newest {
+
+    // Most batches pass, and are not decoded again.
+    let has_required_keys = checked.all_keyed || !config.compact;
+    if has_required_keys && checked.min_timestamp >= oldest && checked.max_timestamp <= newest {
         return Ok(());
     }
+
     let lacks_key = |record: &Record| config.compact && record.key.is_none();
-    let is_untimely = |record: &Record| {
+    let is_out_of_range = |record: &Record| {
         record.timestamp != NO_TIMESTAMP && !(oldest..=newest).contains(&record.timestamp)
     };
     let error_of = |record: &Record| match lacks_key(record) {
@@ -103,14 +106,15 @@ pub(crate) fn check(
             record.timestamp, record.offset
         ),
     };
+
     let records = decode_records(checked.batch()).map_err(|error| Refusal::from(error.code()))?;
     let invalid = || {
         records
             .iter()
             .zip(0..)
-            .filter(|(record, _)| lacks_key(record) || is_untimely(record))
+            .filter(|(record, _)| lacks_key(record) || is_out_of_range(record))
     };
-    let untimely = invalid().any(|(record, _)| !lacks_key(record));
+    let has_bad_timestamp = invalid().any(|(record, _)| !lacks_key(record));
     let errors: Vec<(i32, String)> = invalid()
         .take(listed_max.max(1))
         .map(|(record, at)| (at, error_of(record)))
@@ -118,7 +122,8 @@ pub(crate) fn check(
     if errors.is_empty() {
         return Ok(());
     }
-    let (code, message) = match untimely {
+
+    let (code, message) = match has_bad_timestamp {
         true => (
             ErrorCode::InvalidTimestamp,
             "One or more records have been rejected due to invalid timestamp".to_owned(),

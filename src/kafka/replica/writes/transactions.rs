@@ -1,7 +1,7 @@
-//! Which transactional batches may be appended. A producer's first one in a partition needs the
-//! word of the transaction coordinator that the partition belongs to the transaction (KIP-890).
-//! Otherwise a late batch could begin a transaction that nobody ends, and consumers with
-//! `read_committed` would stop there for ever.
+//! Decides which transactional batches may be appended. Before a transaction's first batch in a
+//! partition, the transaction coordinator must confirm that the partition belongs to the
+//! transaction (KIP-890). Otherwise a late batch could begin a transaction that nobody ends, and
+//! consumers with `read_committed` would stop there forever.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicPartition};
@@ -37,10 +37,11 @@ pub(crate) fn unverified(
     partition: &Partition,
     producer: (ProducerId, ProducerEpoch),
 ) -> Option<Unverified> {
-    let leads = partition.leading().is_some() && !has_open(partition, producer.0, producer.1);
+    let needs_verification =
+        partition.leading().is_some() && !has_open_txn(partition, producer.0, producer.1);
     let tp = partition.tp.clone();
     let end = partition.log.log_end_offset();
-    leads.then_some(Unverified {
+    needs_verification.then_some(Unverified {
         tp,
         end,
         producer,
@@ -54,7 +55,7 @@ pub(crate) fn to_verify(
     by_id: bool,
     request: &ProduceRequest,
 ) -> Vec<Unverified> {
-    let mut found = Vec::new();
+    let mut partitions = Vec::new();
     for topic in &request.topic_data {
         for data in &topic.partition_data {
             let records = data.records.as_deref().unwrap_or_default();
@@ -71,19 +72,20 @@ pub(crate) fn to_verify(
             else {
                 continue;
             };
+
             let sequence = partition
                 .log
                 .producers()
                 .producer(id)
                 .is_none()
                 .then_some(header.base_sequence);
-            found.extend(
+            partitions.extend(
                 unverified(partition, (id, header.producer_epoch))
-                    .map(|one| Unverified { sequence, ..one }),
+                    .map(|entry| Unverified { sequence, ..entry }),
             );
         }
     }
-    found
+    partitions
 }
 
 /// Checks that a transactional batch may be appended: it continues an open transaction, or the
@@ -96,26 +98,28 @@ pub(crate) fn check(
 ) -> Result<(), ErrorCode> {
     // A follower refuses every batch later, with the error that tells the client to look for the
     // leader.
-    if partition.leading().is_none() || has_open(partition, id, epoch) {
+    if partition.leading().is_none() || has_open_txn(partition, id, epoch) {
         return Ok(());
     }
-    // This broker has become leader, or the transaction has ended, since the coordinator was asked
-    // about the request's other partitions. The client tries again.
-    let since = (*verified.ok_or(ErrorCode::NotLeaderOrFollower)?)?;
-    let last = partition
+
+    // If the partition was not verified, this broker has become leader, or the transaction has
+    // ended, since the coordinator was asked about the request's other partitions. The error makes
+    // the client try again.
+    let verified_at = (*verified.ok_or(ErrorCode::NotLeaderOrFollower)?)?;
+    let last_marker = partition
         .log
         .producers()
         .producer(id)
         .and_then(|producer| producer.last_marker);
-    match last {
-        Some(marker) if marker.offset >= since => Err(ErrorCode::InvalidTxnState),
+    match last_marker {
+        Some(marker) if marker.offset >= verified_at => Err(ErrorCode::InvalidTxnState),
         _ => Ok(()),
     }
 }
 
 /// Refuses a marker that does not raise the producer's epoch. From transaction version 2 on each
 /// transaction has an epoch of its own, so such a marker is late: it would end the producer's next
-/// transaction (KIP-1228). One that is only repeated is appended again.
+/// transaction (KIP-1228). A marker that only repeats the last one is accepted.
 pub(crate) fn check_marker(
     partition: &Partition,
     id: ProducerId,
@@ -127,15 +131,16 @@ pub(crate) fn check_marker(
         .producer(id)
         .filter(|_| partition.leading().is_some());
     let Some(producer) = known else { return Ok(()) };
-    let repeats = epoch == producer.epoch && (producer.txn_start.is_none() || epoch.0 == i16::MAX);
-    if epoch > producer.epoch || repeats {
+    let is_repeated =
+        epoch == producer.epoch && (producer.txn_start.is_none() || epoch.0 == i16::MAX);
+    if epoch > producer.epoch || is_repeated {
         Ok(())
     } else {
         Err(ErrorCode::InvalidProducerEpoch)
     }
 }
 
-fn has_open(partition: &Partition, id: ProducerId, epoch: ProducerEpoch) -> bool {
+fn has_open_txn(partition: &Partition, id: ProducerId, epoch: ProducerEpoch) -> bool {
     let producer = partition.log.producers().producer(id);
     producer.is_some_and(|producer| producer.epoch == epoch && producer.txn_start.is_some())
 }

@@ -17,7 +17,7 @@
 //! 4   CRC-32C of both
 //! ```
 //!
-//! The index has an extent as a chunk, under the base of its first chunk:
+//! The index stores each extent in the form of a chunk, under the base of the extent's first chunk:
 //!
 //! ```text
 //! 4   number of the file
@@ -58,7 +58,8 @@ pub struct PositionedChunk {
 }
 
 impl Extent {
-    /// `indexed` comes from `to_chunk`, through an entry with a checksum.
+    /// Decodes what `to_chunk` has written. It checks nothing, because the index entry had a
+    /// checksum.
     pub fn of(indexed: &Chunk) -> Extent {
         let mut bytes = &indexed.bytes[..];
         let file = FileId(bytes.get_u32());
@@ -73,6 +74,7 @@ impl Extent {
         }
     }
 
+    /// The extent as the index stores it.
     pub fn to_chunk(self) -> Chunk {
         let mut bytes = Vec::with_capacity(20);
         for number in [self.file.0, self.start, self.end] {
@@ -85,57 +87,58 @@ impl Extent {
         }
     }
 
-    /// The bytes from a damaged head to the next whole one are taken for one chunk, which its log
-    /// then checks.
+    /// Reads the extent's chunks. The bytes from a damaged head to the next intact one are returned
+    /// as one chunk, which the log then checks.
     pub fn read(self, files: &mut dyn Files) -> Result<Vec<PositionedChunk>, IoError> {
         let mut bytes = vec![0; (self.end - self.start) as usize];
         files.read(self.file, self.start.into(), &mut bytes)?;
         let mut rest = Bytes::from(bytes);
-        let mut found = Vec::new();
+        let mut chunks = Vec::new();
         let mut start = self.start;
-        let mut least = self.first;
+        let mut base_min = self.first;
         while !rest.is_empty() {
-            let head = head_of(&rest).filter(|(base, _)| (least..=self.last).contains(base));
-            let (base, size) = head.unwrap_or_else(|| self.guess_head(&rest, least));
+            let head = head_of(&rest).filter(|(base, _)| (base_min..=self.last).contains(base));
+            let (base, size) = head.unwrap_or_else(|| self.guess_head(&rest, base_min));
             let bytes = rest.split_to(size).slice(size.min(HEAD_BYTES as usize)..);
             let end = self.end - rest.len() as u32;
-            found.push(PositionedChunk {
+            chunks.push(PositionedChunk {
                 chunk: Chunk { base, bytes },
                 start,
                 end,
             });
             start = end;
-            least = base.plus(1);
+            base_min = base.plus(1);
         }
-        Ok(found)
+        Ok(chunks)
     }
 
-    /// What `head_of` would give without the damage. The base is at least `least`.
-    fn guess_head(self, bytes: &[u8], least: Offset) -> (Offset, usize) {
+    /// Guesses what `head_of` would return without the damage. The base is at least `base_min`.
+    fn guess_head(self, bytes: &[u8], base_min: Offset) -> (Offset, usize) {
         let base_at = |at: usize| Some(Offset(bytes.get(at..)?.try_get_i64().ok()?));
         let next_at = |at: usize| {
-            base_at(at).filter(|base| *base > least && *base <= self.last)?;
+            base_at(at).filter(|base| *base > base_min && *base <= self.last)?;
             head_of(&bytes[at..]).map(|(base, _)| (base.plus(-1), at))
         };
-        let (most, size) = (HEAD_BYTES as usize..bytes.len())
+        let (base_max, size) = (HEAD_BYTES as usize..bytes.len())
             .find_map(next_at)
             .unwrap_or((self.last, bytes.len()));
-        // A chunk begins with its base, too. A guess that is too low would hide the end of the
-        // chunk before.
-        let is_there = bytes.get(HEAD_BYTES as usize + MAGIC_AT) == Some(&2);
-        let base =
-            base_at(HEAD_BYTES as usize).filter(|base| is_there && (least..=most).contains(base));
+
+        // The chunk's first batch also has the base. If that is unreadable too, guess the highest
+        // base, because one that is too low would hide the end of the chunk before.
+        let has_batch_header = bytes.get(HEAD_BYTES as usize + MAGIC_AT) == Some(&2);
+        let base = base_at(HEAD_BYTES as usize)
+            .filter(|base| has_batch_header && (base_min..=base_max).contains(base));
         (
-            if least == self.first {
-                least
+            if base_min == self.first {
+                base_min
             } else {
-                base.unwrap_or(most)
+                base.unwrap_or(base_max)
             },
             size,
         )
     }
 
-    /// The part that has these chunks of it, if there are any.
+    /// The part of this extent that consists of `chunks`; `None` if there are none.
     pub fn part(self, chunks: &[PositionedChunk]) -> Option<Extent> {
         let first = chunks.first()?;
         let last = chunks.last()?;

@@ -23,8 +23,8 @@ pub trait Files {
     /// Each file with its size in bytes.
     fn list(&mut self) -> Result<Vec<(FileId, u64)>, IoError>;
 
-    /// Fills `into` with the bytes from position `at`. What the file lacks stays as it is, also if
-    /// there is no file.
+    /// Fills `into` with the bytes from position `at`. The part of `into` beyond the file's end
+    /// stays unchanged. A missing file counts as empty.
     fn read(&mut self, file: FileId, at: u64, into: &mut [u8]) -> Result<(), IoError>;
 
     /// Writes at a position, and creates the file if needed. After an error, a part may be written.
@@ -52,17 +52,18 @@ pub trait Files {
     fn free_bytes(&mut self) -> u64;
 }
 
-/// Fails if another program has truncated a file of this size. A write at its former end would hide
-/// that behind zeros.
+/// Fails if the file is shorter than `size`, because another program has truncated it. A write at
+/// its former end would hide that behind zeros.
 pub(super) fn check_size(files: &mut dyn Files, file: FileId, size: u64) -> Result<(), IoError> {
     let Some(last) = size.checked_sub(1) else {
         return Ok(());
     };
-    // A byte that exists differs from one of the two.
-    for unread in [[0xfe], [0xfd]] {
-        let mut byte = unread;
+    // A read beyond the end leaves the buffer unchanged. Try two filler values, because the file's
+    // last byte may equal one of them.
+    for filler in [[0xfe], [0xfd]] {
+        let mut byte = filler;
         files.read(file, last, &mut byte)?;
-        if byte != unread {
+        if byte != filler {
             return Ok(());
         }
     }

@@ -1,5 +1,6 @@
 //! The index says what a folder contains: the extents and segment rows of each log, and the small
-//! values. Its file is a series of entries, each of which commits one operation:
+//! values (the storage's key-value metadata). Its file is a series of entries, each of which
+//! commits one operation:
 //!
 //! ```text
 //! 4   size of the body
@@ -15,8 +16,8 @@
 //! ```
 //!
 //! Numbers are big-endian. The version of the cluster's folder guards the format. A broken entry at
-//! the end is a torn write, and is dropped. One before a whole entry is damage: the index does not
-//! open, and nothing is changed.
+//! the end is a torn write, and is dropped. A broken entry that is followed by an intact one is
+//! damage: the index does not open, and nothing is changed.
 
 use bytes::{Buf, BufMut, Bytes};
 
@@ -33,7 +34,7 @@ use tabmq_protocol::checksum::crc32c;
 const HEAD_BYTES: usize = 12;
 const CHANGES: u8 = 0;
 const SMALL_VALUE: u8 = 1;
-/// The file is written anew when it has this many bytes more than twice its contents.
+/// The file is compacted when its size exceeds twice that of its contents by this many bytes.
 const SLACK_BYTES: u64 = if cfg!(test) { 512 } else { 1024 * 1024 };
 
 /// A folder's index in memory, with the size of its file.
@@ -61,27 +62,32 @@ impl Index {
         let mut index = Index::default();
         let mut bytes = vec![0; size as usize];
         files.read(FileId::INDEX, 0, &mut bytes)?;
+
         let mut at = 0;
-        let mut listed = SortedMap::new();
-        let mut has_start = false;
+        let mut listed_ends = SortedMap::new();
+        let mut has_compacted_part = false;
         let no_changes = [&[CHANGES], &entry::encode(&[])[..]].concat();
         while let Some(body) = body_of(&bytes[at..]) {
             index.apply(body, &mut |extent| {
-                let end = listed.entry(extent.file).or_default();
+                let end = listed_ends.entry(extent.file).or_default();
                 *end = extent.end.max(*end);
             });
-            has_start |= body == no_changes;
+            has_compacted_part |= body == no_changes;
             at += HEAD_BYTES + body.len();
         }
-        // The entries up to the first empty one came by a rename, and so are never torn.
-        if !has_start || (at..bytes.len()).any(|later| body_of(&bytes[later..]).is_some()) {
+
+        // `compact` writes the entries up to the first empty one and installs them by an atomic
+        // rename, so they are never torn. A broken entry among them is damage.
+        if !has_compacted_part || (at..bytes.len()).any(|later| body_of(&bytes[later..]).is_some())
+        {
             return Err(IoError::Other(format!(
                 "its index is damaged at byte {at}; the files stay as they are"
             )));
         }
+
         index.size = at as u64;
         index.compact_at = 2 * index.contents.size_bytes() as u64 + SLACK_BYTES;
-        Ok((index, listed))
+        Ok((index, listed_ends))
     }
 
     /// Removes a torn entry from the end of a file of `size` bytes.
@@ -96,7 +102,7 @@ impl Index {
     pub fn commit(&mut self, files: &mut dyn Files, changes: &[Change]) -> Result<(), IoError> {
         let mut entry = Vec::new();
         put_changes(&mut entry, changes);
-        self.add(files, &entry)
+        self.append_entry(files, &entry)
     }
 
     pub fn commit_small_value(
@@ -107,10 +113,10 @@ impl Index {
     ) -> Result<(), IoError> {
         let mut entry = Vec::new();
         put_small_value(&mut entry, key, value);
-        self.add(files, &entry)
+        self.append_entry(files, &entry)
     }
 
-    /// Writes the file anew if most of it is outdated. After a failure the old one goes on.
+    /// Compacts the file if most of it is outdated. After a failure the old file stays in use.
     pub fn tidy(&mut self, files: &mut dyn Files) {
         if self.size > self.compact_at && self.compact(files).is_err() {
             let _ = files.remove(FileId::NEXT_INDEX);
@@ -118,10 +124,10 @@ impl Index {
         }
     }
 
-    fn add(&mut self, files: &mut dyn Files, entry: &[u8]) -> Result<(), IoError> {
+    fn append_entry(&mut self, files: &mut dyn Files, entry: &[u8]) -> Result<(), IoError> {
         check_size(files, FileId::INDEX, self.size)?;
         if let Err(error) = files.write(FileId::INDEX, self.size, entry) {
-            // If the part stays, the next entry overwrites it.
+            // If the partial entry can't be removed, the next entry overwrites it.
             let _ = files.truncate(FileId::INDEX, self.size);
             return Err(error);
         }
@@ -130,8 +136,9 @@ impl Index {
         Ok(())
     }
 
-    /// Copies what it keeps, so that no entry stays in memory.
-    fn apply(&mut self, mut body: &[u8], each: &mut dyn FnMut(Extent)) {
+    /// Applies an entry to the contents, and calls `on_extent` for each of its extents. It copies
+    /// what it keeps, so that the entry's buffer can be freed.
+    fn apply(&mut self, mut body: &[u8], on_extent: &mut dyn FnMut(Extent)) {
         if body.get_u8() == SMALL_VALUE {
             let key_bytes = body.get_u32() as usize;
             let (key, value) = body.split_at(key_bytes);
@@ -144,9 +151,10 @@ impl Index {
             });
             return;
         }
+
         for mut change in entry::decode(&Bytes::copy_from_slice(body)) {
             for chunk in &mut change.chunks {
-                each(Extent::of(chunk));
+                on_extent(Extent::of(chunk));
                 chunk.bytes = Bytes::copy_from_slice(&chunk.bytes);
             }
             for row in &mut change.rows {
@@ -164,13 +172,16 @@ impl Index {
         for (key, value) in &self.contents.inventory().meta {
             put_small_value(&mut bytes, key, value);
         }
-        // So that there is a first entry, and that a cut end costs nothing of the contents.
+        // An empty entry marks the end of the compacted part for `open`. There are two, so that the
+        // marker and the contents survive if the last entry is cut off.
         put_changes(&mut bytes, &[]);
         put_changes(&mut bytes, &[]);
+
         files.remove(FileId::NEXT_INDEX)?;
         files.write(FileId::NEXT_INDEX, 0, &bytes)?;
         files.sync(FileId::NEXT_INDEX)?;
         files.rename(FileId::NEXT_INDEX, FileId::INDEX)?;
+
         self.size = bytes.len() as u64;
         self.compact_at = 2 * self.size + SLACK_BYTES;
         Ok(())
@@ -199,6 +210,7 @@ fn put_entry(to: &mut Vec<u8>, parts: &[&[u8]]) {
     for part in parts {
         to.put_slice(part);
     }
+
     let (head, body) = to[start..].split_at_mut(HEAD_BYTES);
     let mut sums = &mut head[..8];
     sums.put_u32(body.len() as u32);

@@ -1,10 +1,11 @@
 //! A storage in a folder of files. The host provides the files (`Files`), and makes sure that
 //! nobody else uses them.
 //!
-//! Chunks lie in data files (`extent`): one for each segment of a log, or more if it is large. An
-//! operation first adds its chunks to the ends of data files, and then one entry to the index
-//! (`index`), which commits it. So a process may end at any byte. A data file is deleted when the
-//! index no longer names it. Memory holds only the index.
+//! Chunks are stored in data files: one for each segment of a log, or more if it is large. An
+//! *extent* is a run of chunks in a data file, which the index lists as one item. An operation
+//! first adds its chunks to the ends of data files, and then one entry to the index (`index`),
+//! which commits it. So the process may be killed in the middle of any write. A data file is
+//! deleted when the index no longer names it. Memory holds only the index.
 //!
 //! After a power cut or damage, the index and the data files may disagree. `opening` deals with
 //! that. Nothing that was stored is deleted before what replaces it is on the disk.
@@ -37,7 +38,8 @@ use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult};
 const EXTENT_BYTES_MAX: u32 = if cfg!(test) { 300 } else { 512 * 1024 };
 /// A data file of this size gets no more chunks.
 const FILE_BYTES_MAX: u32 = if cfg!(test) { 400 } else { 32 * 1024 * 1024 };
-/// The broker's last small value. It confirms all writes before it, so they must be on the disk.
+/// The key of the last metadata value that a broker writes. That value confirms all writes before
+/// it, so they must be synced first.
 const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 
 /// A broker's storage in a folder of data files and an index. In a `RefCell` it is a `Storage`.
@@ -47,14 +49,16 @@ pub struct Folder {
     /// The data files that the index names.
     data: SortedMap<FileId, DataFile>,
     next_file: FileId,
+    /// The logs in which a write has failed. They refuse appends until they are truncated or
+    /// deleted.
     poisoned: SortedSet<LogId>,
     space: Space,
-    /// The size of the chunks with which the disk was last found full.
+    /// The size of the last append that failed because the disk was full.
     refused_bytes: u64,
     /// Data files that the index no longer names.
     unused: Vec<FileId>,
-    /// Data files whose end was truncated from their log, with the size that stays. Opening would
-    /// take that end back.
+    /// Data files whose end was truncated from their log, with the size that stays. The files must
+    /// be shortened too, or opening could restore the truncated chunks.
     overlong: Vec<(FileId, u32)>,
     findings: opening::Findings,
     is_repaired: bool,
@@ -92,14 +96,14 @@ impl Folder {
         self.space.is_full()
     }
 
-    /// Takes records again if the reserve fits, and there is room beside it.
+    /// Accepts records again if the disk has room for the whole reserve and for further writes.
     pub fn look_for_room(&mut self) {
         if self.is_full() {
             self.space = reserve::restored(&mut *self.files, self.space, self.refused_bytes);
         }
     }
 
-    /// Executes operations in order. Those that flush share the wait for the disk.
+    /// Executes operations in order. All that ask for a flush share one sync at the end.
     pub fn execute(&mut self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
         let mut results = Vec::new();
         let mut flushed = Vec::new();
@@ -111,8 +115,8 @@ impl Folder {
                     from,
                     bytes_max,
                 } => self.read(*log, *from, *bytes_max).map(IoResult::Read),
-                // Opening relies on it that a power cut takes at most one write of the metadata log
-                // from the index.
+                // Sync the index between two flushed writes of the metadata log, because opening
+                // assumes that a power cut takes at most one of them from the index.
                 IoOp::Append {
                     log: LogId::METADATA,
                     ..
@@ -128,21 +132,24 @@ impl Folder {
             }
             results.push((io, result.unwrap_or_else(IoResult::Failed)));
         }
+
         if !flushed.is_empty()
             && let Err(error) = self.sync(Some(&logs))
         {
-            // It is not certain what the disk has. Each log truncates what it was not told to be
-            // stored.
+            // It is not certain what the disk has. So these writes fail, and each log truncates to
+            // its last confirmed write.
             for (at, log) in flushed {
                 results[at].1 = IoResult::Failed(error.clone());
                 self.poisoned.extend(log);
             }
         }
+
         if !self.is_repaired {
             return results;
         }
         self.remove_unused();
-        // Only the old entries tell that what is left was deleted on purpose.
+        // Compact the index only when no deleted data is left on the disk: without the old entries,
+        // opening could not tell that it was deleted on purpose.
         if self.unused.is_empty() && self.overlong.is_empty() {
             self.index.tidy(&mut *self.files);
         }
@@ -150,36 +157,38 @@ impl Folder {
     }
 
     fn read(&mut self, log: LogId, from: Offset, bytes_max: usize) -> Result<Vec<Chunk>, IoError> {
-        let mut found = Vec::new();
+        let mut result = Vec::new();
         let mut size = 0;
         let mut at = from;
         loop {
-            // The extent that has `at`, and the next.
-            let near = self.index.contents.read(log, at, 0);
-            let Some(extent) = near.first().map(Extent::of) else {
-                return Ok(found);
+            // This reads the extent that contains `at`, and the next one.
+            let extents = self.index.contents.read(log, at, 0);
+            let Some(extent) = extents.first().map(Extent::of) else {
+                return Ok(result);
             };
+
             let chunks = extent.read(&mut *self.files)?;
             let first = chunks
                 .partition_point(|placed| placed.chunk.base <= from)
                 .saturating_sub(1);
-            let is_alone = chunks.len() == 1;
+            let is_only_chunk = chunks.len() == 1;
             for placed in &chunks[first..] {
                 let Chunk { base, bytes } = &placed.chunk;
-                // A slice would keep the whole extent in memory.
-                let bytes = if is_alone {
+                // Copy the chunk, because a slice would keep the whole extent in memory.
+                let bytes = if is_only_chunk {
                     bytes.clone()
                 } else {
                     Bytes::copy_from_slice(bytes)
                 };
                 size += bytes.len();
-                found.push(Chunk { base: *base, bytes });
-                if size >= bytes_max && found.len() >= 2 {
-                    return Ok(found);
+                result.push(Chunk { base: *base, bytes });
+                if size >= bytes_max && result.len() >= 2 {
+                    return Ok(result);
                 }
             }
-            let Some(next) = near.get(1) else {
-                return Ok(found);
+
+            let Some(next) = extents.get(1) else {
+                return Ok(result);
             };
             at = next.base;
         }
@@ -191,6 +200,7 @@ impl Folder {
             IoOp::Append { log, .. } if self.poisoned.contains(log) => Err(IoError::Poisoned),
             _ => self.with_reserve(&mut |folder| folder.write_once(op), Some(op)),
         };
+
         match (op.log(), &result) {
             (Some(log), Err(_)) => drop(self.poisoned.insert(log)),
             (Some(log), Ok(())) if matches!(op, IoOp::Truncate { .. } | IoOp::DeleteLog { .. }) => {
@@ -231,6 +241,7 @@ impl Folder {
             }
             return self.index.commit_small_value(&mut *self.files, key, value);
         }
+
         let mut changes = Vec::new();
         let mut additions = Vec::new();
         Change::each_of(op.clone(), &mut |change| changes.push(change));
@@ -241,17 +252,19 @@ impl Folder {
         let log = change.log;
         let replaces = change.deletes();
         let end_before = self.last_extent(log).map(|last| (last.file, last.end));
-        self.place(change, &mut additions)?;
-        // A truncated file is still written, so that the next start finds a hole and not a torn
-        // write.
-        let sizes = additions
-            .iter()
-            .try_for_each(|it| files::check_size(&mut *self.files, it.file, it.at.into()));
-        if !matches!(sizes, Ok(()) | Err(IoError::Deleted)) {
-            return sizes;
+        self.place_chunks(change, &mut additions)?;
+
+        // Write even if a file turns out to be shorter than expected, so that the next start finds
+        // a hole and not a torn write.
+        let size_check = additions.iter().try_for_each(|addition| {
+            files::check_size(&mut *self.files, addition.file, addition.at.into())
+        });
+        if !matches!(size_check, Ok(()) | Err(IoError::Deleted)) {
+            return size_check;
         }
+
         let result = self
-            .add(&additions, replaces || log.topic_id == TopicId::METADATA)
+            .write_additions(&additions, replaces || log.topic_id == TopicId::METADATA)
             .and_then(|()| self.commit(&changes));
         for Addition { file, at, bytes } in additions {
             if result.is_ok() {
@@ -265,7 +278,8 @@ impl Folder {
                     },
                 );
             } else {
-                // If the bytes stay, the index does not name them.
+                // Undo the write. A failure is harmless, because the index does not list these
+                // bytes.
                 let _ = if at == 0 {
                     self.files.remove(file)
                 } else {
@@ -273,6 +287,8 @@ impl Folder {
                 };
             }
         }
+
+        // If the log's last file now has bytes beyond the log's end, shorten it later.
         if replaces
             && let Some(last) = self.last_extent(log)
             && self
@@ -284,14 +300,14 @@ impl Folder {
             self.overlong.retain(|(file, _)| *file != last.file);
             self.overlong.push((last.file, last.end));
         }
-        sizes.and(result)
+        size_check.and(result)
     }
 
     fn last_extent(&self, log: LogId) -> Option<Extent> {
         self.index.contents.last_chunk(log).as_ref().map(Extent::of)
     }
 
-    fn add(&mut self, additions: &[Addition], syncs: bool) -> Result<(), IoError> {
+    fn write_additions(&mut self, additions: &[Addition], syncs: bool) -> Result<(), IoError> {
         for Addition { file, at, bytes } in additions {
             self.files.write(*file, (*at).into(), bytes)?;
             if syncs {
@@ -303,36 +319,42 @@ impl Folder {
 
     /// Turns a change of chunks into one of extents, and into the bytes that have to be written
     /// before it.
-    fn place(&mut self, change: &mut Change, additions: &mut Vec<Addition>) -> Result<(), IoError> {
+    fn place_chunks(
+        &mut self,
+        change: &mut Change,
+        additions: &mut Vec<Addition>,
+    ) -> Result<(), IoError> {
         let log = change.log;
         let chunks = std::mem::take(&mut change.chunks);
-        let mut gone = change.chunks_gone.clone();
+        let mut replaced = change.chunks_gone.clone();
         if let (Some(first), Some(last)) = (chunks.first(), chunks.last()) {
-            // A chunk replaces one with its base.
-            let put = first.base..last.base.plus(1);
-            gone = if gone.is_empty() {
-                put
+            // A new chunk replaces a stored one with the same base.
+            let written = first.base..last.base.plus(1);
+            replaced = if replaced.is_empty() {
+                written
             } else {
-                gone.start.min(put.start)..gone.end.max(put.end)
+                replaced.start.min(written.start)..replaced.end.max(written.end)
             };
         }
-        if gone.is_empty() {
+        if replaced.is_empty() {
             return Ok(());
         }
-        let mut open = self.part_within(log, gone.start, ALL.start..gone.start)?;
-        let after = self.part_within(log, gone.end, gone.end..ALL.end)?;
+
+        // Keep the parts of the existing extents before and after the replaced range.
+        let mut open_extent = self.part_within(log, replaced.start, ALL.start..replaced.start)?;
+        let after = self.part_within(log, replaced.end, replaced.end..ALL.end)?;
         for chunk in &chunks {
             let size = HEAD_BYTES + chunk.bytes.len() as u32;
-            // A file for each segment, so that retention frees the disk.
+            // Each segment begins a new file, so that retention frees the disk.
             let begins_segment = self.index.contents.has_row(log, chunk.base)
                 || change.rows.iter().any(|row| row.base == chunk.base);
-            let previous = open.filter(|open| {
-                let is_last = !additions.is_empty()
+            let previous = open_extent.filter(|open_extent| {
+                let ends_file = !additions.is_empty()
                     || self
                         .data
-                        .get(&open.file)
-                        .is_some_and(|file| file.size == open.end && !file.is_closed);
-                is_last && !begins_segment && open.end < FILE_BYTES_MAX
+                        .get(&open_extent.file)
+                        .is_some_and(|file| file.size == open_extent.end && !file.is_closed);
+                ends_file && !begins_segment && open_extent.end < FILE_BYTES_MAX
             });
             let (file, start) = previous.map_or((self.next_file, LABEL_BYTES), |previous| {
                 (previous.file, previous.end)
@@ -345,6 +367,7 @@ impl Folder {
                     bytes: extent::label(log),
                 });
             }
+
             let mut extent = Extent {
                 first: chunk.base,
                 last: chunk.base,
@@ -354,9 +377,10 @@ impl Folder {
             };
             match previous.filter(|previous| extent.end - previous.start <= EXTENT_BYTES_MAX) {
                 Some(previous) => (extent.first, extent.start) = (previous.first, previous.start),
-                None => change.chunks.extend(open.map(Extent::to_chunk)),
+                None => change.chunks.extend(open_extent.map(Extent::to_chunk)),
             }
-            open = Some(extent);
+            open_extent = Some(extent);
+
             if additions.last().is_none_or(|last| last.file != file) {
                 additions.push(Addition {
                     file,
@@ -370,16 +394,17 @@ impl Folder {
                 bytes.extend_from_slice(&chunk.bytes);
             }
         }
-        change.chunks.extend(open.map(Extent::to_chunk));
+
+        change.chunks.extend(open_extent.map(Extent::to_chunk));
         change.chunks.extend(after.map(Extent::to_chunk));
         // A plain append deletes nothing, and its entry is shorter.
         if self
             .index
             .contents
-            .below(log, gone.end)
-            .is_some_and(|last| last.base >= gone.start)
+            .below(log, replaced.end)
+            .is_some_and(|last| last.base >= replaced.start)
         {
-            change.chunks_gone = gone;
+            change.chunks_gone = replaced;
         }
         Ok(())
     }
@@ -416,6 +441,7 @@ impl Folder {
                 .map(|extent| Extent::of(extent).file)
                 .collect()
         };
+
         let before = files_of(&self.index);
         self.index.commit(&mut *self.files, changes)?;
         let after = files_of(&self.index);
@@ -437,9 +463,10 @@ impl Folder {
         self.files.sync(FileId::INDEX)
     }
 
-    /// What can't be removed now is tried again after the next operation.
+    /// Deletes the unused files and shortens the overlong ones. What fails is tried again after the
+    /// next operation.
     fn remove_unused(&mut self) {
-        // Or a power cut could bring back an index that names the files.
+        // Sync the index first, or a power cut could bring back an index that names the files.
         if !(self.unused.is_empty() && self.overlong.is_empty())
             && self.files.sync(FileId::INDEX).is_ok()
         {

@@ -24,7 +24,8 @@ use tabmq_log::io::{Chunk, IoError};
 use tabmq_log::{CHUNK_BYTES_MAX, Opened, intact_batches, unsealed};
 
 const SHORT_INDEX: &str = "its index is cut short, or older than its other files";
-/// More than any data file has. A foreign file may be larger than the memory.
+/// The most unlisted bytes that are read of a file. No data file has that many, but a foreign file
+/// may be larger than the memory.
 const UNLISTED_BYTES_MAX: u32 = 256 << 20;
 
 /// Bytes of a data file that the index did not list when the folder was opened.
@@ -41,11 +42,12 @@ struct Unlisted {
 pub(super) struct Findings {
     sizes: SortedMap<FileId, u64>,
     cuts: Vec<Cut>,
-    /// The offsets that missing and short files had. At a log's end, they reach to the base of the
-    /// last chunk.
+    /// The offsets that were lost with missing and short files. At a log's end, a range reaches to
+    /// the base of the last chunk.
     missing: Vec<(LogId, Range<Offset>)>,
     unlisted: Vec<Unlisted>,
-    /// What the index has in memory, and not in its file yet.
+    /// The changes that restore unlisted chunks. They are applied in memory, and `repair` writes
+    /// them to the index file.
     restored: Vec<Change>,
     restored_chunks: usize,
     to_set_aside: Vec<FileId>,
@@ -59,25 +61,28 @@ impl Folder {
         Ok(folder)
     }
 
-    /// Opens a folder for reading, and changes no file. The only voter of a quorum refuses a
-    /// metadata log that is not whole: it would forget topics, and then delete their records.
+    /// Opens a folder for reading, and changes no file. The only voter of a quorum refuses an
+    /// incomplete metadata log, because it would forget topics, and then delete their records.
     pub fn inspect(mut files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
         let sizes: SortedMap<FileId, u64> = files.list()?.into_iter().collect();
         let data_files: Vec<FileId> = sizes
             .range(FileId::FIRST_DATA..)
             .map(|(file, _)| *file)
             .collect();
-        let (index, listed) = match sizes.get(&FileId::INDEX) {
+        let (index, listed_ends) = match sizes.get(&FileId::INDEX) {
             Some(size) => Index::open(&mut *files, *size)?,
             None if data_files.is_empty() => Default::default(),
             None => return Err(refusal("its index is missing")),
         };
-        let last = data_files.last().max(listed.keys().next_back());
+        let last_file = data_files.last().max(listed_ends.keys().next_back());
+
         let mut folder = Folder {
             files,
             index,
             data: SortedMap::new(),
-            next_file: last.map_or(FileId::FIRST_DATA, |last| FileId(last.0.saturating_add(1))),
+            next_file: last_file.map_or(FileId::FIRST_DATA, |last_file| {
+                FileId(last_file.0.saturating_add(1))
+            }),
             poisoned: SortedSet::new(),
             space: Space::Open,
             refused_bytes: 0,
@@ -89,24 +94,27 @@ impl Folder {
             },
             is_repaired: false,
         };
+
         for log in folder.index.contents.log_ids() {
-            folder.check_log(log, &listed, is_only_voter)?;
+            folder.check_log(log, &listed_ends, is_only_voter)?;
         }
         for file in data_files {
-            match listed.get(&file) {
+            match listed_ends.get(&file) {
                 _ if folder.data.contains_key(&file) => {}
                 Some(end) if folder.size_of(file) <= *end => folder.unused.push(file),
                 end => folder.check_unlisted(file, end.copied().unwrap_or(0))?,
             }
         }
-        // Files without a label do not say which of them has the metadata log.
-        let unknown = folder
+
+        // A file without a label does not name its log, so any of them could hold the metadata log
+        // that the index lacks.
+        let unlabelled_count = folder
             .findings
             .unlisted
             .iter()
             .filter(|unlisted| unlisted.log.is_none())
             .count();
-        if unknown > 1 && !folder.index.contents.has_log(LogId::METADATA) {
+        if unlabelled_count > 1 && !folder.index.contents.has_log(LogId::METADATA) {
             return Err(refusal(SHORT_INDEX));
         }
         Ok(folder)
@@ -121,14 +129,17 @@ impl Folder {
             Some(size) => self.index.cut_torn(&mut *self.files, *size)?,
             None => self.index = Index::create(&mut *self.files)?,
         }
+
         let reserved = self.size_of(FileId::RESERVE);
         self.space = reserve::found(&mut *self.files, reserved.into());
+
         let restored = self.findings.restored.clone();
         if !restored.is_empty() {
             self.sync(Some(&restored.iter().map(|change| change.log).collect()))?;
             self.with_reserve(&mut |folder| folder.commit(&restored), None)?;
             self.files.sync(FileId::INDEX)?;
         }
+
         for file in &self.findings.to_set_aside {
             // After a failure, the next opening finds the file again.
             let _ = self.files.set_aside(*file);
@@ -140,34 +151,35 @@ impl Folder {
 
     /// Tells the logs what their files or the index lacked.
     pub fn tell_logs(&mut self, opened: &mut Opened) {
-        // Any crash may leave a single chunk.
-        let is_usual = self.findings.restored_chunks == 1;
+        // Any crash may leave one unlisted chunk, so that is not worth a warning.
+        let is_ordinary_crash = self.findings.restored_chunks == 1;
         self.findings.unlisted.retain(|unlisted| {
             let log = unlisted.log.filter(|log| *log != LogId::SNAPSHOTS);
             let Some(opening) = log.and_then(|log| opened.logs.get_mut(&log)) else { return true };
             if !unlisted.is_restored {
                 opening
                     .note_finding("its files have bytes that the index does not list, which are set aside");
-            } else if !is_usual {
+            } else if !is_ordinary_crash {
                 opening.note_finding(
                     "the index lacked its last writes, as after a power cut or in a copy of a running folder",
                 );
             }
             false
         });
+
         for (log, offsets) in &self.findings.missing {
             let Some(opening) = opened.logs.get_mut(log) else {
                 continue;
             };
             opening.note_missing(offsets.clone());
-            // A torn write takes only the last chunk.
+            // A torn write loses only the last chunk, so a larger loss is damage.
             if offsets.end > offsets.start.plus(1) {
                 opening.note_stored(offsets.end);
             }
         }
     }
 
-    /// What the data files lacked at the opening.
+    /// Takes the list of what the data files lacked when the folder was opened.
     pub fn take_cuts(&mut self) -> Vec<Cut> {
         std::mem::take(&mut self.findings.cuts)
     }
@@ -195,10 +207,10 @@ impl Folder {
     fn check_log(
         &mut self,
         log: LogId,
-        listed: &SortedMap<FileId, u32>,
+        listed_ends: &SortedMap<FileId, u32>,
         is_only_voter: bool,
     ) -> Result<(), IoError> {
-        let listed_end = |file| listed.get(&file).copied().unwrap_or(0);
+        let listed_end = |file| listed_ends.get(&file).copied().unwrap_or(0);
         for extent in self.index.contents.chunks(log).iter().map(Extent::of) {
             let file = extent.file;
             let size = self.size_of(extent.file);
@@ -238,25 +250,27 @@ impl Folder {
     /// Finds the offsets of an extent that its file lacks.
     fn check_short(&mut self, log: LogId, extent: Extent) -> Result<(), IoError> {
         let size = self.size_of(extent.file);
-        let left = if size > extent.start {
+        let remaining_chunks = if size > extent.start {
             extent.read(&mut *self.files)?
         } else {
             Vec::new()
         };
-        let last = left
+        let last_intact = remaining_chunks
             .iter()
             .rev()
             .find_map(|placed| intact_batches(&placed.chunk, true).pop());
-        let from = last.map_or(extent.first, |(header, _)| header.next_offset());
+        let from = last_intact.map_or(extent.first, |(header, _)| header.next_offset());
+
         let contents = &self.index.contents;
-        let later = extent.last.plus(1);
+        let after_extent = extent.last.plus(1);
         let next = contents
-            .within(log, &(later..ALL.end))
+            .within(log, &(after_extent..ALL.end))
             .first()
             .map(|next| next.base);
         let to = next
             .or(contents.last_base(log))
-            .map_or(later, |next| next.max(later));
+            .map_or(after_extent, |next| next.max(after_extent));
+
         self.findings.missing.push((log, from..to));
         let bytes = (extent.end - size.max(extent.start)).into();
         self.findings.cuts.push(Cut {
@@ -267,7 +281,8 @@ impl Folder {
         Ok(())
     }
 
-    /// Decides about the bytes of a file from `start` on, which the index has never listed.
+    /// Decides whether to restore, set aside or delete the bytes of a file from `start` on, which
+    /// the index has never listed.
     fn check_unlisted(&mut self, file: FileId, start: u32) -> Result<(), IoError> {
         let mut label = [0; LABEL_BYTES as usize];
         self.files.read(file, 0, &mut label)?;
@@ -280,6 +295,7 @@ impl Folder {
         } else {
             start
         };
+
         let size = self.size_of(file).saturating_sub(start);
         let mut bytes = vec![0; size.min(UNLISTED_BYTES_MAX) as usize];
         self.files.read(file, start.into(), &mut bytes)?;
@@ -288,16 +304,20 @@ impl Folder {
             self.unused.extend(owner.is_none().then_some(file));
             return Ok(());
         }
-        // One write would have put these batches into one chunk.
+
+        // Two chunks that would fit into one come from separate writes, because a single write
+        // would have packed them together.
         let are_two_writes =
             |pair: &[Chunk]| pair[0].bytes.len() + pair[1].bytes.len() <= CHUNK_BYTES_MAX;
         if log == Some(LogId::METADATA) && chunks.windows(2).any(are_two_writes) {
             return Err(refusal(SHORT_INDEX));
         }
+
         // Without a label, the file may still have the records that a truncation has removed from
         // its log.
-        let continued = labelled.filter(|log| !is_deleted && self.is_continued_by(*log, &chunks));
-        match continued {
+        let continued_log =
+            labelled.filter(|log| !is_deleted && self.is_continued_by(*log, &chunks));
+        match continued_log {
             Some(log) => self.restore(log, file, start, &chunks),
             None if owner.is_none() => self.findings.to_set_aside.push(file),
             None => {}
@@ -306,11 +326,12 @@ impl Folder {
             file,
             log,
             bytes: size.into(),
-            is_restored: continued.is_some(),
+            is_restored: continued_log.is_some(),
         });
         Ok(())
     }
 
+    /// True if these unlisted chunks can be appended to the log.
     fn is_continued_by(&self, log: LogId, chunks: &[Chunk]) -> bool {
         let is_next = |first: &Chunk| {
             self.last_extent(log)
@@ -356,6 +377,7 @@ impl Folder {
             }
             start = end;
         }
+
         self.findings.restored_chunks += chunks.len();
         let chunks = extents.into_iter().map(Extent::to_chunk).collect();
         let change = Change {

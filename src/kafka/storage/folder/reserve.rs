@@ -7,8 +7,8 @@ use tabmq_log::io::IoError;
 
 pub const PART_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
 
-/// The state of a folder that opens with a reserve of `size` bytes. A new one sets its reserve
-/// aside.
+/// The state of a folder that opens with a reserve of `size` bytes. If the reserve is incomplete,
+/// as in a new folder, this tries to fill it.
 pub fn found(files: &mut dyn Files, size: u64) -> Space {
     match size / PART_BYTES {
         0 => restored(files, Space::AllSpent, 0),
@@ -17,12 +17,13 @@ pub fn found(files: &mut dyn Files, size: u64) -> Space {
     }
 }
 
-/// Sets the whole reserve aside, if one more part and `wanted_bytes` are free beside it.
+/// Sets the whole reserve aside, if one more part and `wanted_bytes` remain free after that.
+/// Returns the new state.
 pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space {
     let from = size_in(space);
     let to = (PARTS as u64 + 1) * PART_BYTES;
-    // Asked first, because a write that fails takes for a moment what other brokers have released
-    // for themselves.
+    // Check the free space before writing: even a write that fails would briefly occupy the space
+    // that other brokers have released for their own use.
     let fits = files.free_bytes() >= to - from + wanted_bytes && fill(files, from, to).is_ok();
     // With one part back, acknowledgements can be stored again, which may free the rest.
     let fits_part = |files: &mut dyn Files| {
@@ -37,7 +38,7 @@ pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space
     space
 }
 
-/// Releases what this state does not keep.
+/// Shortens the reserve's file to the size that it has in this state.
 pub fn shrink(files: &mut dyn Files, space: Space) {
     // If it fails, so does the write that needs the space.
     let _ = files.truncate(FileId::RESERVE, size_in(space));
@@ -51,7 +52,7 @@ fn size_in(space: Space) -> u64 {
     }
 }
 
-/// With noise, which a file system can't compress.
+/// Fills this range of the reserve's file with noise, which a file system can't compress.
 fn fill(files: &mut dyn Files, from: u64, to: u64) -> Result<(), IoError> {
     let mut rng = Rng::new(from);
     let mut noise = vec![0; (to - from) as usize];
