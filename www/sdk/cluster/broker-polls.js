@@ -1,5 +1,5 @@
-// Asks the brokers for their progress, on behalf of the waits. It goes through their workers, so that no fault hits it
-// and no metric counts it.
+// Asks the brokers for their progress, for `drained()` and `waitFor()`. A poll goes through their workers, so that no
+// injected fault hits it and no metric counts it.
 import { isFrozen } from '../broker/index.js'
 import { within } from '../platform/index.js'
 
@@ -9,7 +9,7 @@ import { within } from '../platform/index.js'
 
 /** A broker that owes an answer may have been killed or paused meanwhile. That is checked at this interval, in ms. */
 const CHECK_EVERY_MS = 1000
-/** A running broker is left out after so many checks. A joined tab waits only 10 s for the whole answer. */
+/** A running broker is left out after this many checks. A joined tab waits only 10 s for the whole answer. */
 const CHECKS_MAX = 8
 
 /** Sends one poll to all running brokers, and collects their responses. */
@@ -20,7 +20,7 @@ export class BrokerPolls {
    * The workers that were left out, and still owe their answer. They get no further questions.
    * @type {WeakSet<BrokerWorker>}
    */
-  #late = new WeakSet()
+  #overdue = new WeakSet()
 
   /** @param {() => Map<number, BrokerWorker>} running the workers of the running brokers, by id */
   constructor(running) {
@@ -44,7 +44,7 @@ export class BrokerPolls {
   }
 
   #reachable() {
-    return new Map([...this.#running()].filter(([, worker]) => !isFrozen(worker) && !this.#late.has(worker)))
+    return new Map([...this.#running()].filter(([, worker]) => !isFrozen(worker) && !this.#overdue.has(worker)))
   }
 
   /**
@@ -60,8 +60,8 @@ export class BrokerPolls {
       if (![...this.#reachable().values()].includes(worker)) return null
     }
 
-    this.#late.add(worker)
-    answer.then(() => this.#late.delete(worker))
+    this.#overdue.add(worker)
+    answer.then(() => this.#overdue.delete(worker))
     return null
   }
 }

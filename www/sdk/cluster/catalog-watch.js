@@ -1,4 +1,4 @@
-// Notices that a cluster's stored data is gone. Its brokers would not, while they are idle. Nothing here creates a
+// Notices that a cluster's stored data is gone. Idle brokers would not notice. Nothing here creates a
 // database.
 import { sleep, within } from '../platform/index.js'
 
@@ -6,20 +6,20 @@ const RETRY_MS = 1000
 const ANSWER_WAIT_MS = 10000
 
 /**
- * Calls `deleted` when a script deletes the catalog or the site's data is cleared, until the signal is aborted.
+ * Calls `onDeleted` when a script deletes the catalog or the site's data is cleared, until the signal is aborted.
  * @param {string} name
  * @param {string} clusterId
- * @param {() => void} deleted
+ * @param {() => void} onDeleted
  * @param {AbortSignal} signal
  */
-export async function watchCatalog(name, clusterId, deleted, signal) {
+export async function watchCatalog(name, clusterId, onDeleted, signal) {
   while (!signal.aborted) {
     const database = await openCatalog(name).catch(() => undefined)
     if (database === null || (database && (await untilClosed(database, clusterId, signal)))) break
     // Browsers also close a connection for other reasons, so only the next one shows that the data is gone.
     if (!database) await sleep(RETRY_MS, signal)
   }
-  if (!signal.aborted) deleted()
+  if (!signal.aborted) onDeleted()
 }
 
 /**
@@ -30,7 +30,7 @@ export async function watchCatalog(name, clusterId, deleted, signal) {
 export function isDeleted(name, clusterId) {
   const probe = async () => {
     const database = await openCatalog(name)
-    return !database || isOfOther(database, clusterId).finally(() => database.close())
+    return !database || isOfOtherCluster(database, clusterId).finally(() => database.close())
   }
   return within(ANSWER_WAIT_MS, probe(), Error).catch(() => false)
 }
@@ -48,7 +48,7 @@ export function warnOfWipe(name) {
 }
 
 /**
- * Null if there is none.
+ * Opens the catalog's database without creating it. Resolves with null if there is none.
  * @param {string} name
  * @returns {Promise<IDBDatabase | null>}
  */
@@ -70,7 +70,8 @@ function openCatalog(name) {
 }
 
 /**
- * Keeps a connection for as long as it may. Resolves with true if the catalog is deleted.
+ * Keeps a connection open until the browser closes it, or a script upgrades or deletes the database. Resolves with true
+ * if the catalog is deleted.
  * @param {IDBDatabase} database
  * @param {string} clusterId
  * @param {AbortSignal} signal
@@ -88,7 +89,7 @@ function untilClosed(database, clusterId, signal) {
     signal.addEventListener('abort', closed)
     database.onclose = closed
     database.onversionchange = ({ newVersion }) => end(newVersion === null)
-    isOfOther(database, clusterId).then(
+    isOfOtherCluster(database, clusterId).then(
       (isOther) => isOther && end(true),
       () => sleep(RETRY_MS, signal).then(closed),
     )
@@ -96,11 +97,11 @@ function untilClosed(database, clusterId, signal) {
 }
 
 /**
- * Rejects if the catalog can't be read.
+ * True if the catalog is empty or has another cluster's id. Rejects if it can't be read.
  * @param {IDBDatabase} database
  * @param {string} clusterId
  */
-async function isOfOther(database, clusterId) {
+async function isOfOtherCluster(database, clusterId) {
   /** @type {Uint8Array | undefined} */
   const stored = await new Promise((resolve, reject) => {
     const request = database.transaction('meta').objectStore('meta').get('cluster')

@@ -40,7 +40,8 @@ export function isReady(model) {
       coded('brokerCrashed', 'Broker {id} crashed: {cause}', { id: failed.id, cause: failed.coded }),
     )
 
-  // Only a majority of the voters can have let a broker run. A full storage still takes what a broker needs to start.
+  // If a broker runs, a majority of the voters must be up. A broker whose storage is full is still waited for, because
+  // such a storage has enough room for it to start.
   return (
     model.controller !== null &&
     brokers.some(({ state }) => state === 'running') &&

@@ -46,7 +46,7 @@ const config = {
  *   Rule<unknown>, memoryBytes: Rule<number | undefined>, clusterId: Rule<string | undefined>, kafkaVersion: typeof
  *   kafkaVersion, rabbitmqVersion: typeof rabbitmqVersion }}
  */
-const CLUSTER = {
+const CLUSTER_RULES = {
   name: {
     default: 'default',
     check: (v) => typeof v === 'string' && /^[A-Za-z0-9._-]{1,100}$/.test(v),
@@ -74,18 +74,19 @@ const CLUSTER = {
   },
 }
 
-/** @typedef {ReturnType<typeof checkOptions>} ClusterOptions a cluster's, checked; `config` as text */
+/** @typedef {ReturnType<typeof checkOptions>} ClusterOptions the checked options, with `config` as text */
 /**
  * @param {any} given
- * @param {Rule<'indexeddb' | 'memory'>} storage the platform's
+ * @param {Rule<'indexeddb' | 'memory'>} storage this platform's rule for the option `storage`
  */
 export function checkOptions(given, storage) {
-  const options = check(given, { ...CLUSTER, storage })
+  const options = check(given, { ...CLUSTER_RULES, storage })
   if (options.dataDir && storage.default === 'indexeddb')
     throw new TabmqOptionError('dataDir', 'is for Node: a browser stores in IndexedDB')
   if (options.dataDir && given.storage) throw new TabmqOptionError('dataDir', "can't be used with storage: 'memory'")
   if (options.memoryBytes && (options.dataDir || options.storage !== 'memory'))
     throw new TabmqOptionError('memoryBytes', 'is for a cluster in memory')
+
   const topics = startTopics(options.topics ?? [])
   warnOfIgnored(options, storage.default === 'memory')
   /** @type {string[] | undefined} */
@@ -104,7 +105,7 @@ export function checkOptions(given, storage) {
 }
 
 /**
- * @param {import('../base/options.js').OptionsOf<typeof CLUSTER>} options
+ * @param {import('../base/options.js').OptionsOf<typeof CLUSTER_RULES>} options
  * @param {boolean} isNode
  */
 function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubUrl }, isNode) {

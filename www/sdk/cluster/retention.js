@@ -11,7 +11,7 @@ import { keyOf } from './logs.js'
  */
 
 /**
- * The records of a partition that a call was the first to see.
+ * The records of a partition that one call of `advanceTime` was the first to see.
  * @typedef {Object} AgeMark
  * @property {number} end the offset after them
  * @property {number} date of the call, by the brokers' clock
@@ -27,7 +27,7 @@ import { keyOf } from './logs.js'
 /** The marks of all partitions, from which the age of their records follows. */
 export class Retention {
   /**
-   * By partition, oldest first.
+   * The marks of each partition, oldest first.
    * @type {Map<string, AgeMark[]>}
    */
   #marks = new Map()
@@ -82,7 +82,7 @@ export class Retention {
         const firstStamped = await firstSince(partition, 1)
         if (firstStamped >= kept) break
 
-        // Records that were too old without any step go when Kafka would next check.
+        // Records that were too old even without an advance are deleted only when Kafka would next check retention.
         const wereTooOld = (await firstKeptAt(mark.date)) > firstStamped
         if (wereTooOld && skippedMs < retentionCheckMs) break
         if (wereTooOld) this.#warnOfOldTimestamps(partition.topic)

@@ -44,7 +44,7 @@ export function settle(stored, { profile, config, defaults }) {
 }
 
 /**
- * As in Kafka, config files count anew at each start: they replace all that earlier files have set. A start without
+ * As in Kafka, config files are read again at each start, and replace all that earlier files have set. A start without
  * files keeps those configs, because it may only want to look at the data.
  * @param {{ settings: Settings | null, fromFiles?: Record<string, string> }} catalog
  * @param {RequestedSettings['config']} config
@@ -52,17 +52,22 @@ export function settle(stored, { profile, config, defaults }) {
  * @returns {{ stored: Settings | null, fromFiles?: Record<string, string> }} stored: the settings that still count
  */
 export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
-  const all = Object.entries(settings?.config ?? {})
+  const storedEntries = Object.entries(settings?.config ?? {})
   // An older release may have changed a value since, and left `fromFiles` as it was.
   const isFromFile = (/** @type {string[]} */ [name, value]) => fromFiles?.[name] === value
   if (!namesInFiles) {
-    const untouched = all.filter(isFromFile).filter(([name]) => !Object.hasOwn(config, name))
+    const untouched = storedEntries.filter(isFromFile).filter(([name]) => !Object.hasOwn(config, name))
     return { stored: settings, fromFiles: fromFiles && Object.fromEntries(untouched) }
   }
-  const read = namesInFiles.flatMap((name) => (typeof config[name] === 'string' ? [[name, config[name]]] : []))
+  const fromCurrentFiles = namesInFiles.flatMap((name) =>
+    typeof config[name] === 'string' ? [[name, config[name]]] : [],
+  )
   return {
-    stored: settings && { ...settings, config: Object.fromEntries(all.filter((entry) => !isFromFile(entry))) },
-    fromFiles: Object.fromEntries(read),
+    stored: settings && {
+      ...settings,
+      config: Object.fromEntries(storedEntries.filter((entry) => !isFromFile(entry))),
+    },
+    fromFiles: Object.fromEntries(fromCurrentFiles),
   }
 }
 

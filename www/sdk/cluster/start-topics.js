@@ -3,7 +3,7 @@ import { KafkaJSNonRetriableError, TabmqOptionError, list, topicOf, unproxied } 
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
 
-/** Of one request. */
+/** How many partitions one CreateTopics request may create. */
 const PARTITIONS_MAX = 10000
 const TRIES_MAX = 50
 const SHORT_FORM =
@@ -58,12 +58,13 @@ export async function createStartTopics(cluster, topics, { signal, replace }) {
   if (topics.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
   /**
-   * False if one of them exists.
-   * @param {TopicSpec[]} some
+   * Creates topics, and resolves with false if one of them exists already.
+   * @param {TopicSpec[]} batch
    */
-  const create = (some) => admin.createTopics({ topics: some, signal })
+  const create = (batch) => admin.createTopics({ topics: batch, signal })
   /**
-   * A client that still runs has a deleted topic created again, with the defaults.
+   * Replaces a topic. This may take several tries, because a client that still runs can auto-create the deleted topic
+   * with the default configs.
    * @param {TopicSpec} spec
    */
   async function createAgain(spec) {
@@ -74,8 +75,8 @@ export async function createStartTopics(cluster, topics, { signal, replace }) {
     throw new KafkaJSNonRetriableError(`A client keeps creating the topic ${spec.topic}`)
   }
   try {
-    for (const some of inRequests(topics))
-      if (!(await create(some)) && replace) for (const spec of some) await createAgain(spec)
+    for (const batch of splitIntoRequests(topics))
+      if (!(await create(batch)) && replace) for (const spec of batch) await createAgain(spec)
   } catch (error) {
     const refused = error.errors?.[0] ?? error
     if (!refused.topic && !(refused instanceof TabmqOptionError)) throw error
@@ -86,7 +87,7 @@ export async function createStartTopics(cluster, topics, { signal, replace }) {
 }
 
 /** @param {TopicSpec[]} topics */
-function inRequests(topics) {
+function splitIntoRequests(topics) {
   /** @type {TopicSpec[][]} */
   const requests = []
   let room = 0

@@ -23,30 +23,32 @@ export function warnOfStorage(feed, cluster, closed) {
    */
   const printed = new Map()
   /** @type {Map<number, ReturnType<typeof setTimeout>>} */
-  const quiet = new Map()
+  const quietTimers = new Map()
   /** @param {number} id */
   function report(id) {
     const broker = feed.model.brokers.get(id)
     if (!broker) return
     const kind = kindOf(broker)
     const before = printed.get(id)
-    if (kind === before || (quiet.has(id) && kind !== 'down') || (!kind && broker.state !== 'running')) return
+    if (kind === before || (quietTimers.has(id) && kind !== 'down') || (!kind && broker.state !== 'running')) return
+
     printed.set(id, kind)
     if (kind === 'down') return console.warn(`tabmq: broker ${id} is down: ${causeAndRemedy(broker, cluster)}`)
-    const over = before === 'full' ? 'Its storage has room again.' : 'Its storage works again.'
-    console.warn(`tabmq: broker ${id}: ${broker.storageProblem ?? over}`)
+    const recovery = before === 'full' ? 'Its storage has room again.' : 'Its storage works again.'
+    console.warn(`tabmq: broker ${id}: ${broker.storageProblem ?? recovery}`)
     if (before)
-      quiet.set(
+      quietTimers.set(
         id,
-        setTimeout(() => quiet.delete(id) && report(id), QUIET_MS),
+        setTimeout(() => quietTimers.delete(id) && report(id), QUIET_MS),
       )
   }
+
   if (closed.aborted) return
   for (const id of feed.model.brokers.keys()) report(id)
   const unwatch = feed.watch((event) => EVENTS.includes(event.type) && report(event.broker))
   closed.addEventListener('abort', () => {
     unwatch()
-    for (const timer of quiet.values()) clearTimeout(timer)
+    for (const timer of quietTimers.values()) clearTimeout(timer)
   })
 }
 

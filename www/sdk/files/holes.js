@@ -1,4 +1,4 @@
-// A hole is a range of offsets that a cluster has lost to damage. Exports go on behind it, and say what they lack.
+// A hole is a range of offsets that a cluster has lost to damage. Exports continue after it, and say what they lack.
 
 /**
  * `to` is exclusive, and null if it is unknown.
@@ -36,13 +36,13 @@ export function merged(holes) {
  * @param {Hole[]} holes
  */
 export function lackOf(what, holes) {
-  const places = holes
+  const ranges = holes
     .slice(0, NAMED_MAX)
     .map(
       ({ topic, partition, from, to }) => `${topic}-${partition}, offsets ${from} ${to ? `to ${to - 1}` : 'and later'}`,
     )
-  if (holes.length > NAMED_MAX) places.push(`${holes.length - NAMED_MAX} more ranges`)
-  return `${what} lacks records that were lost to damage: ${places.join('; ')}`
+  if (holes.length > NAMED_MAX) ranges.push(`${holes.length - NAMED_MAX} more ranges`)
+  return `${what} lacks records that were lost to damage: ${ranges.join('; ')}`
 }
 
 /**

@@ -8,7 +8,7 @@ const NOTHING_LEFT_OUT = new Float64Array()
 
 /** @typedef {import('../tabmq.js').CopierHost} Copier */
 /**
- * Bytes of a file. `producer`: set for a transaction. `commits`: set for its marker.
+ * A byte range of a file. `producer` is set if it belongs to a transaction, and `commits` if it is a marker.
  * @typedef {object} Part
  * @property {number} from
  * @property {number} to
@@ -20,7 +20,7 @@ const NOTHING_LEFT_OUT = new Float64Array()
 export class ImportedTransactions {
   #parts
   /** @type {ReturnType<typeof Kafka.openCopier>[]} */
-  #all = []
+  #copiers = []
 
   /**
    * The copiers without an open transaction.
@@ -29,7 +29,7 @@ export class ImportedTransactions {
   #idle = []
 
   /**
-   * The others, by the producer id in the files.
+   * The copiers with an open transaction, by the producer id in the files.
    * @type {Map<number, Copier>}
    */
   #open = new Map()
@@ -72,12 +72,14 @@ export class ImportedTransactions {
 
   /** Closes the copiers. Resolves with the transactional ids that may have an open transaction. */
   async close() {
-    await Promise.all(this.#all.map(({ close }) => close()))
-    return this.#all.flatMap(({ copier }, number) => (this.#idle.includes(copier) ? [] : [this.#id(number)]))
+    await Promise.all(this.#copiers.map(({ close }) => close()))
+    return this.#copiers.flatMap(({ copier }, number) =>
+      this.#idle.includes(copier) ? [] : [this.#transactionalId(number)],
+    )
   }
 
   /** @param {number} number */
-  #id(number) {
+  #transactionalId(number) {
     return `tabmq-import:${this.#parts.topic}:${this.#parts.partition}:${number}`
   }
 
@@ -85,8 +87,12 @@ export class ImportedTransactions {
   #copierOf(producer) {
     let copier = this.#open.get(producer) ?? this.#idle.pop()
     if (!copier) {
-      const opened = Kafka.openCopier(this.#parts.kafka, this.#parts.timeout, this.#id(this.#all.length))
-      this.#all.push(opened)
+      const opened = Kafka.openCopier(
+        this.#parts.kafka,
+        this.#parts.timeout,
+        this.#transactionalId(this.#copiers.length),
+      )
+      this.#copiers.push(opened)
       copier = opened.copier
     }
     this.#open.set(producer, copier)
@@ -94,7 +100,7 @@ export class ImportedTransactions {
   }
 
   /**
-   * Leaves out a marker without records.
+   * Commits or aborts a producer's transaction. A marker without records before it is left out.
    * @param {number} producer
    * @param {boolean} commits
    */
@@ -109,7 +115,7 @@ export class ImportedTransactions {
 }
 
 /**
- * Splits a checked .log file into markers, and rows of batches that one append can write.
+ * Splits a checked .log file into markers, and runs of batches that one append can write.
  * @param {Uint8Array} log
  * @returns {Generator<Part>}
  */

@@ -11,28 +11,28 @@ const RETENTION = 'retention.ms'
 export async function configsToSave(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
   /** @type {Record<'configs' | 'inherited', Record<string, string>>} */
-  const found = { configs: {}, inherited: {} }
+  const saved = { configs: {}, inherited: {} }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     // The right min.insync.replicas depends on the brokers that a cluster has.
     const isSet = configSource !== ConfigSource.DEFAULT_CONFIG && configName !== 'min.insync.replicas'
-    if (configSource === ConfigSource.TOPIC_CONFIG) found.configs[configName] = configValue ?? ''
-    else if (configValue !== null && (isSet || configName === RETENTION)) found.inherited[configName] = configValue
+    if (configSource === ConfigSource.TOPIC_CONFIG) saved.configs[configName] = configValue ?? ''
+    else if (configValue !== null && (isSet || configName === RETENTION)) saved.inherited[configName] = configValue
   }
-  return found
+  return saved
 }
 
 /**
- * The configs of a restored topic. They lack an inherited retention that would empty the topic at once, or else an old
- * snapshot would be of no use.
+ * The configs of a restored topic. An inherited retention is left out if it would empty the topic at once, because an
+ * old snapshot would otherwise be of no use.
  * @param {import('./manifest.js').TopicEntry & { facts: import('./topic-files.js').Facts }} topic
  */
 export function configsToRestore({ configs, inherited = {}, facts }) {
   const all = { ...inherited, ...configs }
   // A hole's filler has a timestamp, but is no record.
-  const filled = facts.partitions.filter(({ records }) => records > 0)
-  const newest = filled.reduce((latest, { newest }) => Math.max(latest, newest), -1)
-  const ms = Number(inherited[RETENTION])
+  const nonEmpty = facts.partitions.filter(({ records }) => records > 0)
+  const newest = nonEmpty.reduce((latest, { newest }) => Math.max(latest, newest), -1)
+  const retentionMs = Number(inherited[RETENTION])
   const deletes = all['cleanup.policy']?.includes('delete') ?? true
-  if (deletes && ms >= 0 && newest >= 0 && newest + ms < Date.now()) delete all[RETENTION]
+  if (deletes && retentionMs >= 0 && newest >= 0 && newest + retentionMs < Date.now()) delete all[RETENTION]
   return all
 }

@@ -22,7 +22,7 @@ export class Positions {
     this.#topics = new Map([...ids].map(([topic, id]) => [id, topic]))
   }
 
-  /** @param {Uint8Array} batches the next ones of the journal */
+  /** @param {Uint8Array} batches the journal's next batches */
   read(batches) {
     for (const { queue, partition, topicId, offset } of queuePositions(batches)) {
       const key = `${queue} ${partition}`

@@ -13,7 +13,7 @@ import { ownConfigs } from '../kafka/index.js'
  */
 
 /**
- * Those among `names`, each as it is to be created again if the restore fails.
+ * The replaceable topics among `names`, each with the spec by which it is created again if the restore fails.
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
  * @param {import('../kafka/admin/admin.js').Admin} admin
  * @param {TopicSpec[]} startTopics
@@ -35,7 +35,8 @@ export async function replaceableTopics(cluster, admin, startTopics, names, foll
 }
 
 /**
- * The list of queues has every topic; the definitions tell which are declared.
+ * The topics of the declared streams. The list of queues shows every topic as a stream, so the definitions must tell
+ * which are declared.
  * @param {Pick<import('../amqp.js').Queues, 'api'>} queues
  */
 async function streamTopics(queues) {

@@ -24,7 +24,7 @@ const HAS_MEMBERS = ['NON_EMPTY_GROUP', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGR
 export async function withoutMembers(admin, group, closed, change) {
   const until = performance.now() + WAIT_MS
   for (;;) {
-    // The model does not learn the id with which a static member has come back.
+    // The brokers are asked, because the model does not learn the id with which a static member has come back.
     const [{ members, protocolType }] = (await admin.describeGroups([group])).groups
     const ids = members.map(({ memberId }) => memberId)
     try {

@@ -19,7 +19,10 @@ export class SavedPartition {
   #entry
   #output
   #pause
-  /** Counts the committed records, and refuses what `restore` would refuse while the cluster still exists. */
+  /**
+   * Counts the committed records. It also refuses what `restore` would refuse, so that such a problem shows while the
+   * cluster still exists.
+   */
   #reader = new FilesReader(true)
   /** @type {string[]} */
   #written = []
@@ -59,12 +62,12 @@ export class SavedPartition {
   /** @param {{ start: number, end: number }} offsets */
   async end({ start, end }) {
     await this.#writeFile()
-    const [found] = this.#checked(() => this.#reader.finish()).partitions
+    const [scanned] = this.#checked(() => this.#reader.finish()).partitions
     this.#reader.free()
     this.#entry.partitions.push({
-      start: Math.max(start, found.start),
+      start: Math.max(start, scanned.start),
       end,
-      records: found.records,
+      records: scanned.records,
       bytes: this.#logBytes,
     })
   }
@@ -77,7 +80,7 @@ export class SavedPartition {
     this.#written.push(path)
     for (const [from, to] of path.endsWith('.log') ? partsOf(bytes) : []) {
       await this.#pause()
-      // A reader expects the partitions of a topic from 0 on.
+      // The path is rewritten to partition 0, because a reader expects the partitions of a topic from 0 on.
       this.#checked(() => this.#reader.read(path.replace(/\d+\//, '0/'), bytes.subarray(from, to), from))
       for (const reader of this.#output.readers) reader.read(bytes.subarray(from, to))
       this.#logBytes += to - from

@@ -19,7 +19,7 @@ export const forWasm = (log) => /** @type {Uint8Array} */ (log)
  */
 const baseOf = (path) => Number(path.slice(-24, -4))
 /**
- * With its slash.
+ * The directory of a path, with its trailing slash.
  * @param {string} path
  */
 export const directoryOf = (path) => path.slice(0, path.lastIndexOf('/') + 1)
@@ -60,7 +60,7 @@ export function piecesOf(path, log) {
 /**
  * Throws `{ file, at, coded }` if a segment is missing.
  * @param {Record<string, Readable>} files that the wasm has checked
- * @param {string[]} logs the partition's, in order
+ * @param {string[]} logs the paths of the partition's .log files, in order
  * @param {boolean} [isDense] true if the topic is not compacted, as far as its configs tell
  * @returns {Extent}
  */

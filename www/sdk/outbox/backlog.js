@@ -2,7 +2,7 @@
 // the markers of transactions, records of aborted ones, and records that compaction has removed.
 
 /**
- * Offsets without a gap. `isCommitted` is false in a transaction that is open or aborted.
+ * A run of consecutive offsets. `isCommitted` is false in a transaction that is open or aborted.
  * @typedef {object} Run
  * @property {number} first
  * @property {number} end
@@ -19,7 +19,7 @@
 /** The offsets of one partition's records, from which it counts those that are left. */
 export class Backlog {
   /**
-   * In the order of their offsets.
+   * All runs, in the order of their offsets.
    * @type {Run[]}
    */
   #runs = []
@@ -28,7 +28,7 @@ export class Backlog {
    * The runs of each producer's open transaction.
    * @type {Map<number, Run[]>}
    */
-  #open = new Map()
+  #openTransactions = new Map()
 
   /** The number of records in committed runs. */
   #count = 0
@@ -41,14 +41,14 @@ export class Backlog {
   add({ lastOffset, control, transactional, producerId, messages }) {
     if (lastOffset < this.end) return
     if (control) {
-      // The key is two numbers of 2 bytes: the version, and 1 for a commit.
-      if (messages[0]?.key?.[3] === 1) for (const run of this.#open.get(producerId) ?? []) this.#commit(run)
-      this.#open.delete(producerId)
+      // A control record's key is two numbers of 2 bytes: the version, and 1 for a commit.
+      if (messages[0]?.key?.[3] === 1) for (const run of this.#openTransactions.get(producerId) ?? []) this.#commit(run)
+      this.#openTransactions.delete(producerId)
     } else {
       const runs = runsOf(messages.map(({ offset }) => Number(offset)).filter((offset) => offset >= this.end))
-      if (transactional && !this.#open.has(producerId)) this.#open.set(producerId, [])
+      if (transactional && !this.#openTransactions.has(producerId)) this.#openTransactions.set(producerId, [])
       for (const run of runs) {
-        if (transactional) this.#open.get(producerId)?.push(run)
+        if (transactional) this.#openTransactions.get(producerId)?.push(run)
         else this.#commit(run)
         const last = this.#runs.at(-1)
         if (run.isCommitted && last?.isCommitted && last.end === run.first) last.end = run.end
@@ -83,13 +83,13 @@ export class Backlog {
    */
   forget(offset) {
     this.#count = this.countFrom(offset)
-    let gone = 0
+    let emptiedRuns = 0
     for (const run of this.#runs) {
       if (run.first >= offset) break
       run.first = Math.min(run.end, offset)
-      if (run.first === run.end) gone++
+      if (run.first === run.end) emptiedRuns++
     }
-    this.#runs.splice(0, gone)
+    this.#runs.splice(0, emptiedRuns)
     this.start = Math.max(this.start, offset)
     this.end = Math.max(this.end, offset)
   }

@@ -2,8 +2,8 @@
 import { after } from './timer.js'
 
 /**
- * As it is stored. `until`: its end by this machine's clock, in ms since the Unix epoch. `ms`: its length, which bounds
- * the wait after the clock was set back.
+ * A hold as it is stored in a commit. `until`: its end by this machine's clock, in ms since the Unix epoch. `ms`: its
+ * length, which bounds the wait after the clock was set back.
  * @typedef {object} StoredHold
  * @property {number} until
  * @property {number} ms
@@ -17,7 +17,7 @@ export class Hold {
   /** The end by `performance.now()`. */
   #deadline = -Infinity
   /** The `until` that `restore` has met last. */
-  #restored = 0
+  #lastRestoredUntil = 0
   /** When the program last asked to try now, in ms since the Unix epoch. */
   #liftedAt = 0
   /** @type {StoredHold | null} */
@@ -39,7 +39,7 @@ export class Hold {
    */
   extend(ms, held = { until: Date.now() + ms, ms }) {
     const deadline = performance.now() + ms
-    // After sleep, less is left of the hold than its deadline says.
+    // The dates are compared too, because `performance.now()` may stand still while the computer sleeps.
     const isCovered = deadline <= this.#deadline && held.until <= (this.current?.until ?? 0)
     if (ms <= 0 || isCovered) return
     this.#cancel()
@@ -55,15 +55,15 @@ export class Hold {
    */
   restore(stored) {
     const [held] = stored.flatMap((one) => one ?? []).sort((a, b) => b.until - a.until)
-    if (!held || held.until === this.#restored) return
-    this.#restored = held.until
+    if (!held || held.until === this.#lastRestoredUntil) return
+    this.#lastRestoredUntil = held.until
     if (held.until === this.current?.until || held.until - held.ms <= this.#liftedAt) return
-    const left = held.until - Date.now()
-    if (left > held.ms) this.extend(held.ms)
-    else this.extend(left, held)
+    const remainingMs = held.until - Date.now()
+    if (remainingMs > held.ms) this.extend(held.ms)
+    else this.extend(remainingMs, held)
   }
 
-  /** Ends the hold, and those that were stored before. */
+  /** Ends the hold, and makes `restore` ignore the holds that began before now. */
   lift() {
     this.#liftedAt = Date.now()
     if (this.current) this.#end()

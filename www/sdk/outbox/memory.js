@@ -2,7 +2,7 @@
 
 /** Any partition may use this many bytes. */
 const SHARED_BYTES = 16 << 20
-/** So many further bytes are divided among the partitions, so that one with failing keys does not block the others. */
+/** These further bytes are divided among the partitions, so that one with failing keys does not block the others. */
 const RESERVED_BYTES = 4 << 20
 
 /** @typedef {import('./undelivered.js').Undelivered} Undelivered */

@@ -1,5 +1,5 @@
-// An assigner that gives all partitions to one member of the group: the one that runs longest. The others wait to take
-// its place. So a member that joins takes nothing from the one that works.
+// An assigner that gives all partitions to one member of the group: the one that has run longest. The others wait to
+// take its place. So a member that joins takes nothing from the one that works.
 import { AssignerProtocol } from '../kafka/index.js'
 
 const NAME = 'tabmq-only-one'
@@ -16,19 +16,19 @@ export function onlyOne({ cluster }) {
       metadata: AssignerProtocol.MemberMetadata.encode({ version: 0, topics, userData: utf8.encode(since) }),
     }),
     async assign({ members, topics }) {
-      const begun = members.map(({ memberId, memberMetadata }) => ({
+      const startTimes = members.map(({ memberId, memberMetadata }) => ({
         memberId,
         since: Number(AssignerProtocol.MemberMetadata.decode(memberMetadata).userData.text()),
       }))
-      const [first] = begun.sort((a, b) => a.since - b.since || (a.memberId < b.memberId ? -1 : 1))
-      const all = Object.fromEntries(
+      const [oldest] = startTimes.sort((a, b) => a.since - b.since || (a.memberId < b.memberId ? -1 : 1))
+      const allPartitions = Object.fromEntries(
         topics.map((topic) => [topic, cluster.findTopicPartitionMetadata(topic).map(({ partitionId }) => partitionId)]),
       )
       return members.map(({ memberId }) => ({
         memberId,
         memberAssignment: AssignerProtocol.MemberAssignment.encode({
           version: 0,
-          assignment: memberId === first.memberId ? all : {},
+          assignment: memberId === oldest.memberId ? allPartitions : {},
         }),
       }))
     },

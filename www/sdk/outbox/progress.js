@@ -1,6 +1,6 @@
 // How far the outbox is in a partition, and how that is stored.
 //
-// A record that fails waits, together with those of the same key after it. All others are sent on. So the accepted
+// A record that fails waits, together with those of the same key after it. Other keys are still sent. So the accepted
 // records have gaps, which one committed offset can't describe. The outbox commits the offset of the first record that
 // is not accepted, and describes the rest in the commit's metadata:
 //
@@ -53,8 +53,8 @@ export async function commitsOf(admin, topic) {
 }
 
 /**
- * Null if the commit is for another topic of this name. Where the metadata is damaged, no record from the committed
- * offset on counts as accepted.
+ * Parses a commit. Returns null if it is for another topic of this name. If the metadata is damaged, no record from the
+ * committed offset on counts as accepted.
  * @param {CommittedOffset} committed
  * @param {{ topic: string, topicId: string }} place
  * @returns {Progress | null}
@@ -64,9 +64,11 @@ export function progressOf({ offset, metadata }, { topic, topicId }) {
   if (base < 0) return noProgress()
   const { upTo, tries, hold, ...fields } = fieldsOf(metadata, VERSION, groupFor(topic))
   if ((fields.topicId ?? topicId) !== topicId) return null
+
   const entries = tries && typeof tries === 'object' ? Object.entries(tries) : null
   if (!isCount(upTo) || !entries?.every(([at, count]) => /^\d+$/.test(at) && Number(at) < upTo && isCount(count)))
     return { ...noProgress(), upTo: base }
+
   const { until, ms } = Object(hold)
   return {
     upTo: base + upTo,

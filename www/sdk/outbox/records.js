@@ -1,4 +1,4 @@
-// The outbox's copies of records, which fail instead of changing their bytes in JSON.
+// The outbox's copies of records, which throw in `JSON.stringify` if JSON would corrupt their bytes.
 import { RejectError, Value } from '../base/index.js'
 
 /** @typedef {import('../index.js').KafkaMessage} KafkaMessage */
@@ -13,7 +13,8 @@ const refuse = () => {
   throw new RejectError(NOT_TEXT)
 }
 /**
- * Throws only when it is serialized, because a replacer of JSON.stringify runs after `toJSON` and may encode the bytes.
+ * Returns a value that throws when it is serialized. `toJSON` itself must not throw, because a replacer of
+ * JSON.stringify runs after it and may encode the bytes.
  * JSON.stringify converts a String object even with a list of keys. Other serializers read the property.
  */
 const unserializable = () =>

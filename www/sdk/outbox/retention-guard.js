@@ -3,11 +3,11 @@
 import { ConfigResourceTypes } from '../base/index.js'
 import { KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 
-const FOR_LETTERS = [
+const DEAD_LETTER_CONFIGS = [
   ...KEEP,
-  // A letter has its record's timestamp, which is in the future after the clock was set back.
+  // A dead letter has its record's timestamp, which is in the future after the clock was set back.
   { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' },
-  // A letter is larger than its record, and is not compressed.
+  // A dead letter is larger than its record, and is not compressed.
   { name: 'max.message.bytes', value: String(100 << 20) },
 ]
 
@@ -27,7 +27,7 @@ export class RetentionGuard {
   }
 
   /**
-   * Resolves with the topic's id.
+   * Ensures that the outbox's topic exists and keeps its records. Resolves with the topic's id.
    * @param {string} topic
    */
   records(topic) {
@@ -35,13 +35,13 @@ export class RetentionGuard {
   }
 
   /**
-   * What the program has set on this topic itself stays.
+   * Ensures that the dead-letter topic exists and keeps its records. Configs that the program has set on it stay.
    * @param {string} topic
    */
   letters(topic) {
     return this.#keep(topic, async () => {
-      const own = await ownConfigs(this.#admin, ConfigResourceTypes.TOPIC, topic).catch(unlessUnknown)
-      return FOR_LETTERS.filter(({ name }) => own?.[name] === undefined)
+      const existing = await ownConfigs(this.#admin, ConfigResourceTypes.TOPIC, topic).catch(unlessUnknown)
+      return DEAD_LETTER_CONFIGS.filter(({ name }) => existing?.[name] === undefined)
     })
   }
 
@@ -50,8 +50,8 @@ export class RetentionGuard {
    * @param {() => Promise<typeof KEEP>} configs
    */
   async #keep(topic, configs) {
-    const known = this.#ids.get(topic)
-    if (known && known === (await topicIdOf(this.#admin, topic).catch(unlessUnknown))) return known
+    const configuredId = this.#ids.get(topic)
+    if (configuredId && configuredId === (await topicIdOf(this.#admin, topic).catch(unlessUnknown))) return configuredId
     await this.#admin.ensureTopics({ topics: [{ topic, configEntries: await configs() }] })
     const id = await topicIdOf(this.#admin, topic)
     this.#ids.set(topic, id)

@@ -13,7 +13,7 @@ const DATES = [
 /**
  * The time to wait in ms; undefined if the header is missing or invalid.
  * @param {string} retryAfter
- * @param {string} date the header Date: with it, this machine's clock may be wrong
+ * @param {string} date the response's Date header. If it is there, a wrong clock on this machine does no harm
  */
 export function waitOf(retryAfter, date) {
   // A header that a proxy has repeated arrives as a list.
@@ -29,10 +29,10 @@ export function waitOf(retryAfter, date) {
  * @param {string} text
  */
 function timeOf(text) {
-  const found = DATES.map((form) => form.exec(text.trim())?.groups).find(Boolean)
-  if (!found || !MONTHS.includes(found.month)) return NaN
-  const [hour, minute, second] = found.time.split(':').map(Number)
-  let year = Number(found.year)
-  if (found.year.length === 2) year += year + 2000 > new Date().getUTCFullYear() + 50 ? 1900 : 2000
-  return Date.UTC(year, MONTHS.indexOf(found.month), Number(found.day), hour, minute, second)
+  const fields = DATES.map((form) => form.exec(text.trim())?.groups).find(Boolean)
+  if (!fields || !MONTHS.includes(fields.month)) return NaN
+  const [hour, minute, second] = fields.time.split(':').map(Number)
+  let year = Number(fields.year)
+  if (fields.year.length === 2) year += year + 2000 > new Date().getUTCFullYear() + 50 ? 1900 : 2000
+  return Date.UTC(year, MONTHS.indexOf(fields.month), Number(fields.day), hour, minute, second)
 }

@@ -21,12 +21,12 @@ export class Scheduler {
   #hasReservedSlot
 
   /**
-   * The line that is being sent in the reserved slot.
+   * The key that is being sent in the reserved slot.
    * @type {KeyQueue | null}
    */
   #reservedBy = null
 
-  /** Lines with a lower turn were due at the last slow failure. It is 0 once the healthy ones were sent. */
+  /** Keys with a lower turn were due at the last slow failure. It is 0 once the healthy ones were sent. */
   #stalledAt = 0
 
   /** @param {number} concurrency the number of slots */
@@ -36,7 +36,7 @@ export class Scheduler {
   }
 
   /**
-   * Gives a slot to the line that is next. Returns nothing if no line may be sent now.
+   * Gives a slot to the key that is next. Returns nothing if no key may be sent now.
    * @param {Iterable<Undelivered>} partitions
    * @returns {Request | undefined}
    */
@@ -64,9 +64,9 @@ export class Scheduler {
   }
 
   /** @param {Request} request */
-  release({ line }) {
-    line.isBusy = false
-    if (line === this.#reservedBy) this.#reservedBy = null
+  release({ line: keyQueue }) {
+    keyQueue.isBusy = false
+    if (keyQueue === this.#reservedBy) this.#reservedBy = null
     else this.#freeSharedSlots++
   }
 
@@ -76,7 +76,7 @@ export class Scheduler {
   }
 
   /**
-   * The newest of the healthy lines that have been due since the last slow failure.
+   * The newest of the healthy keys that have been due since the last slow failure.
    * @param {Undelivered[]} partitions
    */
   #newestDelayed(partitions) {
@@ -85,9 +85,9 @@ export class Scheduler {
     /** @type {Request | undefined} */
     let newest
     for (const undelivered of partitions) {
-      for (const line of undelivered.dueLines) {
-        const isDelayed = !line.hasFailed && line.turn < this.#stalledAt
-        if (isDelayed && line.turn > (newest?.line.turn ?? 0)) newest = { undelivered, line }
+      for (const keyQueue of undelivered.dueLines) {
+        const isDelayed = !keyQueue.hasFailed && keyQueue.turn < this.#stalledAt
+        if (isDelayed && keyQueue.turn > (newest?.line.turn ?? 0)) newest = { undelivered, line: keyQueue }
       }
     }
 
@@ -97,15 +97,15 @@ export class Scheduler {
 }
 
 /**
- * The line that has been due longest, in the first partition that has one.
+ * The key that has been due longest, in the first partition that has one.
  * @param {Undelivered[]} partitions
  * @param {{ skipRetries: boolean }} options
  * @returns {Request | undefined}
  */
 function oldest(partitions, { skipRetries }) {
   for (const undelivered of partitions) {
-    const lines = undelivered.dueLines.filter(({ hasFailed }) => !(skipRetries && hasFailed))
-    if (lines.length > 0) return { undelivered, line: lines.reduce((a, b) => (a.turn < b.turn ? a : b)) }
+    const keyQueues = undelivered.dueLines.filter(({ hasFailed }) => !(skipRetries && hasFailed))
+    if (keyQueues.length > 0) return { undelivered, line: keyQueues.reduce((a, b) => (a.turn < b.turn ? a : b)) }
   }
   return undefined
 }

@@ -40,10 +40,10 @@ export class Store {
    * @returns {() => boolean} removes the listener
    */
   subscribe = (listener) => {
-    // A function of its own, so that a listener can subscribe twice.
-    const one = (/** @type {T} */ value) => listener(value)
-    one(this.#value)
-    this.#listeners.add(one)
-    return () => this.#listeners.delete(one)
+    // Each subscription gets a function of its own, so that a listener can subscribe twice.
+    const wrapper = (/** @type {T} */ value) => listener(value)
+    wrapper(this.#value)
+    this.#listeners.add(wrapper)
+    return () => this.#listeners.delete(wrapper)
   }
 }

@@ -1,10 +1,11 @@
 /** `setTimeout` fires at once for more than this, in ms. */
 const STEP_MS = 2 ** 31 - 1
 /** Timers stand still while the computer sleeps, so the date is read this often. */
-const LOOK_MS = 5000
+const DATE_CHECK_MS = 5000
 
 /**
- * As `setTimeout`, for any time. It counts the time of sleep, and a clock that is set back does not delay it.
+ * Like `setTimeout`, but for a delay of any length. The time that the computer sleeps counts, and a clock that is set
+ * back does not delay it.
  * @param {number} ms
  * @param {() => void} done
  * @returns {() => void} cancels it
@@ -12,11 +13,11 @@ const LOOK_MS = 5000
 export function after(ms, done) {
   /** @type {ReturnType<typeof setTimeout>} */
   let timer
-  const date = Date.now() + ms
-  const looking = setInterval(() => Date.now() >= date && end(), LOOK_MS)
+  const dueDate = Date.now() + ms
+  const dateCheck = setInterval(() => Date.now() >= dueDate && end(), DATE_CHECK_MS)
   const cancel = () => {
     clearTimeout(timer)
-    clearInterval(looking)
+    clearInterval(dateCheck)
   }
   const end = () => {
     cancel()

@@ -2,7 +2,8 @@
 // relies on its own pauses.
 
 /**
- * True if the browser believes that it has no network. Behind a VPN, or for a server on this machine, that is wrong.
+ * True if the browser believes that it has no network. The server may be reachable all the same, behind a VPN or on
+ * this machine.
  */
 export const isOffline = () => globalThis.navigator?.onLine === false
 
@@ -13,7 +14,7 @@ export const isOffline = () => globalThis.navigator?.onLine === false
  */
 export function onWake(wake) {
   const onVisible = () => document.visibilityState === 'visible' && wake()
-  // Not with the option `signal`: an emulated DOM takes only its own signals.
+  // The listeners are removed by hand, because an emulated DOM accepts only its own signals as the option `signal`.
   globalThis.addEventListener?.('online', wake)
   globalThis.document?.addEventListener('visibilitychange', onVisible)
   return () => {
@@ -30,7 +31,7 @@ export function onWake(wake) {
  * @returns {() => void} asks the others
  */
 export function shareTryNow(name, tryNow, ended) {
-  // jsdom has none, and no other tabs.
+  // jsdom has no BroadcastChannel, and no other tabs.
   if (!globalThis.BroadcastChannel) return () => {}
   const channel = new BroadcastChannel(`tabmq outbox 1 ${name}`)
   channel.onmessage = ({ data }) => data === 'tryNow' && tryNow()

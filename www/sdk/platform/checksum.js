@@ -38,7 +38,7 @@ export async function readWhole(blob) {
   return bytes
 }
 
-/** Chromium's Blobs have not always been able to. */
+/** True if a Blob's stream can read into a given buffer. Older versions of Chromium can't. */
 function readsIntoBuffers() {
   try {
     return Boolean(new Blob().stream().getReader({ mode: 'byob' }))
@@ -69,14 +69,14 @@ async function readThrough(part, scratch, take) {
 
 /**
  * @param {Blob} blob
- * @param {() => void} checkGoesOn is called before each part, and may throw
+ * @param {() => void} throwIfAborted is called before each part, and may throw
  */
-async function checksumOf(blob, checkGoesOn) {
+async function checksumOf(blob, throwIfAborted) {
   const hash = await newHash()
   const usesScratch = (canUseScratch ??= isChromium && readsIntoBuffers())
   const scratch = { buffer: new ArrayBuffer(Math.min(blob.size, SCRATCH_BYTES)) }
   for (let at = 0; at < blob.size; at += PART_BYTES) {
-    checkGoesOn()
+    throwIfAborted()
     const part = blob.size > PART_BYTES ? blob.slice(at, at + PART_BYTES) : blob
     if (usesScratch) await inTime(readThrough(part, scratch, (bytes) => hash.update(bytes)))
     else hash.update(new Uint8Array(await readWhole(part)))
@@ -87,10 +87,10 @@ async function checksumOf(blob, checkGoesOn) {
 /**
  * @param {string} unique
  * @param {Blob} blob
- * @param {() => void} checkGoesOn
+ * @param {() => void} throwIfAborted
  */
-export async function tokenOf(unique, blob, checkGoesOn) {
-  return unique + SEPARATOR + (await checksumOf(blob, checkGoesOn))
+export async function tokenOf(unique, blob, throwIfAborted) {
+  return unique + SEPARATOR + (await checksumOf(blob, throwIfAborted))
 }
 
 /** A job's stored file is missing. */
@@ -110,21 +110,22 @@ class DamagedFileError extends Error {
 }
 
 /**
- * Rejects with the cause, unless these are the files that were added. A DOMException may pass.
+ * Rejects with the cause, unless these are the files that were added. If that is a DOMException, the failure may be
+ * temporary.
  * @param {Blob | undefined} blob
  * @param {string} token
- * @param {() => void} checkGoesOn
+ * @param {() => void} throwIfAborted
  */
-export async function checkFiles(blob, token, checkGoesOn) {
+export async function checkFiles(blob, token, throwIfAborted) {
   if (!blob) throw new LostFileError()
   // A row may outlast the file that holds its bytes.
   await readWhole(blob.slice(-1)).catch(({ message }) => Promise.reject(new LostFileError(message)))
   const expected = token.split(SEPARATOR)[1]
   if (expected === undefined) return blob
-  const found = await checksumOf(blob, checkGoesOn).catch(({ message }) => {
-    checkGoesOn()
+  const actual = await checksumOf(blob, throwIfAborted).catch(({ message }) => {
+    throwIfAborted()
     throw new DOMException(`The job's file can't be read: ${message}`, 'NotReadableError')
   })
-  if (found !== expected) throw new DamagedFileError()
+  if (actual !== expected) throw new DamagedFileError()
   return blob
 }

@@ -15,7 +15,7 @@ export async function compile(given) {
     given === undefined &&
     (await embeddedWasm.load?.().catch((error) => Promise.reject(downloadError(WASM_NAME, error))))
   const url = given ?? wasmFile()
-  const response = embedded ? unpacked(embedded) : await fetched(url)
+  const response = embedded ? unpackEmbedded(embedded) : await fetchWasm(url)
   try {
     return await WebAssembly.compileStreaming(response)
   } catch (error) {
@@ -58,12 +58,13 @@ async function request(url) {
 }
 
 /** @param {string | URL} url */
-async function fetched(url) {
+async function fetchWasm(url) {
   const response = await request(url).catch((error) => {
     throw new TabmqStartError(notLoaded(url, error), { cause: error })
   })
   if (!response.ok) throw new TabmqStartError(notLoaded(url, `HTTP ${response.status}`))
   notePolicy(response)
+
   const type = response.headers.get('content-type') ?? 'no type'
   if (type.startsWith('application/wasm')) return response
   // Some servers send .wasm files with another type, which compileStreaming refuses. Others answer every path with
@@ -76,7 +77,7 @@ async function fetched(url) {
 }
 
 /** @param {string} text */
-function unpacked(text) {
+function unpackEmbedded(text) {
   const packed = atob(text)
   const bytes = new Uint8Array(packed.length)
   for (let at = 0; at < bytes.length; at++) bytes[at] = packed.charCodeAt(at)

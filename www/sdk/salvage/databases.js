@@ -13,16 +13,16 @@ import { joined } from '../files/index.js'
  * @property {IDBValidKey[]} keys
  */
 
-/** With the newest entries of the write-ahead log last. */
+/** The object stores, in an order that puts the newest entries of the write-ahead log last. */
 const STORES = ['segments', 'chunks', 'journal', 'meta']
 /** The longest waits for the lock of a tab that was just closed, and for one request, in ms. */
 const LOCK_WAIT_MS = 2000
 const REQUEST_WAIT_MS = 60000
-/** The brokers that are looked for in a browser that does not list its databases. */
+/** How many broker ids are tried in a browser that does not list its databases. */
 const IDS_TRIED = 64
 
 /**
- * Holds the owner's lock meanwhile, so that no tab opens the cluster.
+ * Runs `work` with a cluster's stored data. It holds the owner's lock meanwhile, so that no tab opens the cluster.
  * @template T
  * @param {string} name
  * @param {(stored: StoredCluster) => Promise<T>} work
@@ -66,12 +66,12 @@ async function withDatabases(name, work) {
   }
   try {
     for (const id of await brokersOf(name)) {
-      const failed = (/** @type {unknown} */ error) => void failures.set(`tabmq/${name}/${id}`, error)
-      const database = await openExisting(`tabmq/${name}/${id}`).catch(failed)
+      const recordFailure = (/** @type {unknown} */ error) => void failures.set(`tabmq/${name}/${id}`, error)
+      const database = await openExisting(`tabmq/${name}/${id}`).catch(recordFailure)
       if (!database) continue
       databases.push(database)
-      if (database.version > DATABASE_VERSION) throw newer(database)
-      brokers.push({ id, rows: await rowsOf(database, values, failed) })
+      if (database.version > DATABASE_VERSION) throw newerVersionError(database)
+      brokers.push({ id, rows: await rowsOf(database, values, recordFailure) })
     }
     if (brokers.length > 0)
       return await work({ brokers, read, failures, catalog: await catalogOf(name).catch(() => undefined) })
@@ -130,13 +130,15 @@ function openExisting(name) {
  * Adds the value of each row to `values`.
  * @param {IDBDatabase} database
  * @param {Value[]} values
- * @param {(error: unknown) => undefined} failed
+ * @param {(error: unknown) => undefined} recordFailure
  */
-async function rowsOf(database, values, failed) {
+async function rowsOf(database, values, recordFailure) {
   /** @type {NonNullable<import('./salvage.js').StoredBroker['rows']>} */
   const rows = []
   for (const store of STORES.filter((store) => database.objectStoreNames.contains(store))) {
-    const keys = await inTime(resultOf(database.transaction(store).objectStore(store).getAllKeys())).catch(failed)
+    const keys = await inTime(resultOf(database.transaction(store).objectStore(store).getAllKeys())).catch(
+      recordFailure,
+    )
     for (const key of keys ?? []) {
       const [name, base, piece] = Array.isArray(key) ? key : [key]
       const isTurn = store === 'meta' && Array.isArray(key)
@@ -164,14 +166,14 @@ const resultOf = (request) =>
   new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result)
     request.onerror = (event) => {
-      // Or the other requests of the transaction would fail, too.
+      // Otherwise the other requests of the transaction would fail, too.
       event.preventDefault()
       reject(request.error)
     }
   })
 
 /**
- * A frozen tab may keep a database locked.
+ * Limits the time of a request, because a frozen tab may keep a database locked.
  * @template T
  * @param {Promise<T>} request
  */
@@ -182,7 +184,7 @@ const inTime = (request) =>
   })
 
 /** @param {IDBDatabase} database */
-const newer = ({ name, version }) =>
+const newerVersionError = ({ name, version }) =>
   new KafkaJSNonRetriableError(
     coded('newer', 'The cluster was written by a newer version of tabmq. Salvage it with that version: {cause}', {
       cause: `${name} has version ${version}`,

@@ -8,10 +8,10 @@ export class MemoryPresence {
   id
 
   /**
-   * Resolves when the page is gone.
+   * For each page that has joined, a promise that resolves when it is gone.
    * @type {Map<string, Promise<void>>}
    */
-  #here = new Map()
+  #joinedPages = new Map()
 
   /**
    * @param {boolean} isStored true for a data folder, whose members and producers of earlier runs must count as gone
@@ -25,14 +25,14 @@ export class MemoryPresence {
    * @param {Promise<void>} gone
    */
   enter(tab, gone) {
-    this.#here.set(
+    this.#joinedPages.set(
       tab,
-      gone.then(() => void this.#here.delete(tab)),
+      gone.then(() => void this.#joinedPages.delete(tab)),
     )
   }
 
   async living() {
-    return new Set([this.id, ...this.#here.keys()])
+    return new Set([this.id, ...this.#joinedPages.keys()])
   }
 
   /**
@@ -40,11 +40,11 @@ export class MemoryPresence {
    * @param {string} tab
    */
   async gone(tab) {
-    return this.#here.get(tab)
+    return this.#joinedPages.get(tab)
   }
 
   /**
-   * Those who joined hear of everything through their ports.
+   * Does nothing, because the pages that have joined get all messages through their ports.
    * @param {any} _message
    */
   say(_message) {}

@@ -46,7 +46,7 @@ export class OwnerLock {
 
   /**
    * Waits for the lock until the signal is aborted.
-   * @param {string | undefined} why for the error that follows
+   * @param {string | undefined} why why the tabs can't share the cluster, for the error if the wait fails
    */
   claimSoon(why, signal = AbortSignal.timeout(LOCK_WAIT_MS)) {
     return this.#presence.claim({ signal }).catch((error) => {
@@ -94,7 +94,7 @@ export class OwnerLock {
       const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
       if (isNeedless() || (from && !owners.includes(from))) return null
       beforeAsking()
-      if (!from && owners.length > 0) await this.#askForIt(owners)
+      if (!from && owners.length > 0) await this.#requestHandOver(owners)
       if (isNeedless()) return null
       this.leaveQueue()
       beforeStealing()
@@ -106,7 +106,7 @@ export class OwnerLock {
   }
 
   /** @param {string[]} owners */
-  #askForIt(owners) {
+  #requestHandOver(owners) {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, HAND_OVER_WAIT_MS)
       this.stopAsking = () => {

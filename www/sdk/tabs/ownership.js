@@ -11,7 +11,8 @@
 //   waiting -> owner      this tab got the lock
 //   owner   -> waiting    this tab handed over; or it was frozen, and another tab took the lock
 //   any     -> waiting    the page entered the back/forward cache
-//   any     -> closed     by a call; because the cluster was destroyed or its data deleted; or taken over from a tab that
+//   any     -> closed     by a call; because the cluster was destroyed or its data deleted; or taken over from a tab
+// that
 //                         does not share
 //
 // An owner that has lost the cluster without noticing (because it was frozen, or because its worker outlives the page)
@@ -55,7 +56,7 @@ import { opensJobs } from './queue-router.js'
 
 const otherVersion = (/** @type {string} */ sentence) => coded('otherVersion', sentence)
 
-const APART = coded('tabsApart', "the browser keeps the two apart since the site's data was cleared: reload both")
+const TABS_APART = coded('tabsApart', "the browser keeps the two apart since the site's data was cleared: reload both")
 
 /** The pause before an owner that failed to start tries again, unless another tab becomes the owner, in ms. */
 const RETRY_MS = 3000
@@ -82,7 +83,7 @@ export class Ownership {
   /** @type {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} */
   #role = 'opening'
   /** @type {OwnedCluster | null} */
-  #owning = null
+  #ownedCluster = null
   /** @type {Joined | null} */
   #joined = null
   /** @type {Search | null} */
@@ -96,7 +97,7 @@ export class Ownership {
    */
   #opening = null
 
-  /** The number of the latest ownership that this tab knows. */
+  /** The latest epoch that this tab knows. Each new owner gets a higher one. */
   #epoch = 0
 
   /**
@@ -108,7 +109,7 @@ export class Ownership {
   /** True if this tab has failed to start a cluster that had nothing stored. */
   isNew = false
   /** The reason why the last owner stopped. */
-  #reason = 'closed'
+  #lastOwnerEndReason = 'closed'
   /** The `JOBS_VERSION` of the last owner that this tab has joined. */
   #ownerJobsVersion = 0
   /** True if this tab has used jobs under an owner of its own version. */
@@ -151,7 +152,7 @@ export class Ownership {
   queueLink
 
   /**
-   * The same.
+   * Set by the tab's `ClusterTab`, like `queueLink`.
    * @type {import('../cluster/external-listener.js').LoadQueues}
    */
   loadQueues
@@ -220,7 +221,7 @@ export class Ownership {
   async #prepareForOffline() {
     // A hub runs as long as a page that has connected to it, and then needs no file. A joined tab has connected
     // already.
-    if (this.#owning?.hold && this.#options.tabs === 'shared' && !whyUnshared())
+    if (this.#ownedCluster?.hold && this.#options.tabs === 'shared' && !whyUnshared())
       try {
         connectHub(hubFor(this.#options.hubUrl), () => {}).close()
       } catch {
@@ -239,23 +240,26 @@ export class Ownership {
     this.#module = await openModule(wasmUrl)
     await turn()
     this.closed.throwIfAborted()
+
     if (dataDir) this.#options.folder = await (temporary?.openFolder ?? openFolder)?.(dataDir, this.closed, wait)
     if (temporary || dataDir || storage !== 'memory') this.#feed.watch(temporary?.onEvent ?? damageWarner())
-    if (storage === 'memory') return this.#own(null)
+    if (storage === 'memory') return this.#becomeOwner(null)
+
     this.#presence = new Presence(this.#name, (message) => this.#handleMessage(message))
     this.#lock = new OwnerLock(this.#name, this.#presence)
     this.#deletion = new Deletion(this.#name, this.#presence, this.#lock, {
       closed: this.closed,
       state: () => ({
-        owning: this.#owning,
+        owning: this.#ownedCluster,
         joined: this.#joined,
         starting: this.#starting,
         released: this.#released,
-        reason: this.#reason,
+        reason: this.#lastOwnerEndReason,
       }),
-      nobody: () => this.#nobody(),
+      nobody: () => this.#noOwnerError(),
       close: (reason) => this.#close(reason),
     })
+
     this.#host = hostOf(this.#presence.id)
     await this.#presence.enter()
     this.closed.throwIfAborted()
@@ -264,12 +268,15 @@ export class Ownership {
       () => this.#resume(),
     )
     this.closed.addEventListener('abort', unlisten)
-    const hold = (await this.#presence.claimIfFree()) ?? (takeOver && (await this.#take()))
-    if (hold && (await this.#own(hold))) return
+
+    const hold = (await this.#presence.claimIfFree()) ?? (takeOver && (await this.#takeLock()))
+    if (hold && (await this.#becomeOwner(hold))) return
     this.closed.throwIfAborted()
-    const alone = tabs === 'exclusive' ? undefined : whyUnshared()
-    if (alone !== null) return this.#ownSoon(alone)
-    const asked = { ...this.#options }
+
+    const unsharedReason = tabs === 'exclusive' ? undefined : whyUnshared()
+    if (unsharedReason !== null) return this.#becomeOwnerOrFail(unsharedReason)
+
+    const requested = { ...this.#options }
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer
     await new Promise((resolve, reject) => {
@@ -283,14 +290,16 @@ export class Ownership {
           ),
         READY_WAIT_MS,
       )
-      this.#wait()
+      this.#waitForOwnership()
     }).finally(() => {
       clearTimeout(timer)
       this.#opening = null
     })
-    const names = unmet(this.settings, asked)
+
+    const names = unmet(this.settings, requested)
     if (names.length === 0) return
-    // The owner only looks at the cluster, as the page does. This tab is the first to bring its rules.
+    // The owner has stored no settings, because it only looks at the cluster, as tabmq's page does. This tab is the
+    // first to bring some, so it takes over to apply them.
     if (!this.settings) return this.takeOver()
     console.warn(
       `tabmq: another tab runs the cluster '${this.#name}', so these settings have no effect: ${names.join(', ')}. To apply them, pass takeOver: true.`,
@@ -301,9 +310,9 @@ export class Ownership {
    * Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment.
    * @param {string} [why]
    */
-  async #ownSoon(why) {
+  async #becomeOwnerOrFail(why) {
     const hold = await this.#lock.claimSoon(why, this.#options.wait ? this.closed : undefined)
-    if (!(await this.#own(hold))) throw new TabmqClusterInUseError(this.#name)
+    if (!(await this.#becomeOwner(hold))) throw new TabmqClusterInUseError(this.#name)
   }
 
   /**
@@ -311,7 +320,7 @@ export class Ownership {
    * not start.
    * @param {import('./presence.js').Hold | null} hold
    */
-  async #own(hold) {
+  async #becomeOwner(hold) {
     if (this.#role === 'closed') {
       hold?.release()
       return false
@@ -328,7 +337,7 @@ export class Ownership {
 
   /** @param {Hold | null} hold */
   async #startBrokers(hold) {
-    const fresh = this.#role === 'opening'
+    const isFirstOpen = this.#role === 'opening'
     const owning = new OwnedCluster(hold, {
       options: this.#options,
       feed: this.#feed,
@@ -337,33 +346,37 @@ export class Ownership {
       loadQueues: () => this.loadQueues(),
       undoAdvanceTime: () => this.queueLink && (this.queueLink.aheadMs = 0),
     })
-    this.#owning = owning
+    this.#ownedCluster = owning
     this.#search?.stop()
     this.#joined?.end('gone')
-    const isOurs = () => this.#owning === owning
-    hold?.stolen.then(() => this.#dethroned(owning, 'taken over'))
+
+    const isOurs = () => this.#ownedCluster === owning
+    hold?.stolen.then(() => this.#loseOwnership(owning, 'taken over'))
     try {
       if (hold && this.#clusterId) await this.#closeIfDeleted()
       if (!isOurs()) return false
       const epoch = hold && (await nextEpoch(this.#name))
-      // A tab that was frozen since it got the lock may have lost it. Its ownership number would be the latest all the
-      // same.
-      if (hold && !(await this.#presence.owners())?.includes(this.#presence.id)) this.#dethroned(owning, 'taken over')
+      // A tab that was frozen since it got the lock may have lost it. Its epoch would be the latest all the same.
+      if (hold && !(await this.#presence.owners())?.includes(this.#presence.id))
+        this.#loseOwnership(owning, 'taken over')
       if (!isOurs()) return false
+
       this.#feed.forget()
       this.#role = 'owner'
       const cluster = owning.create(this.#departed, {
         module: this.#module,
         pool: this.#pool,
         epoch,
-        fenced: () => this.#dethroned(owning, 'fenced'),
-        dataDeleted: () => isOurs() && this.#dataDeleted(),
+        fenced: () => this.#loseOwnership(owning, 'fenced'),
+        dataDeleted: () => isOurs() && this.#onDataDeleted(),
       })
       if (epoch !== null) this.#epoch = epoch
       owning.invite(cluster, epoch ?? 0, () => this.destroy())
-      if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, ...ownerReason(this.#reason) })
+      if (!isFirstOpen)
+        this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, ...ownerReason(this.#lastOwnerEndReason) })
+
       await cluster.open()
-      this.#settled(cluster)
+      this.#adoptSettings(cluster)
       owning.guests?.ready()
       return true
     } catch (error) {
@@ -379,7 +392,7 @@ export class Ownership {
    * A tab that inherits the cluster continues with the stored settings, whatever it has asked for at its start.
    * @param {{ settings: import('../cluster/settings.js').Settings | null, clusterId?: string }} cluster
    */
-  #settled({ settings, clusterId }) {
+  #adoptSettings({ settings, clusterId }) {
     this.#clusterId ??= clusterId
     this.settings = settings
     if (settings) Object.assign(this.#options, UNCHANGED)
@@ -393,7 +406,7 @@ export class Ownership {
    */
   admit(page, port, gone) {
     this.#visitors.enter(page, gone)
-    this.#owning?.guests?.admit(page, port)
+    this.#ownedCluster?.guests?.admit(page, port)
   }
 
   /**
@@ -401,11 +414,11 @@ export class Ownership {
    * @param {string} reason
    */
   #resign(reason) {
-    const owning = this.#owning
+    const owning = this.#ownedCluster
     if (!owning) return
-    this.#owning = null
+    this.#ownedCluster = null
     owning.end(reason)
-    this.#reason = reason
+    this.#lastOwnerEndReason = reason
     if (this.#role === 'owner') this.#role = this.#opening ? 'opening' : 'waiting'
   }
 
@@ -414,27 +427,30 @@ export class Ownership {
    * @param {OwnedCluster} owning
    * @param {string} reason
    */
-  #dethroned(owning, reason) {
-    if (this.#owning !== owning) return
+  #loseOwnership(owning, reason) {
+    if (this.#ownedCluster !== owning) return
     this.#resign(reason)
     owning.hold?.release()
     this.#makeWay()
   }
 
-  /** Closes the cluster, because the browser has deleted its data. `isTold`: the owner has sent the event. */
-  #dataDeleted(isTold = false) {
+  /**
+   * Closes the cluster, because the browser has deleted its data. `hasOwnerReported`: the owner has sent the event
+   * already.
+   */
+  #onDataDeleted(hasOwnerReported = false) {
     const error = new TabmqStorageDeletedError(this.#name)
-    if (!isTold) this.#feed.emit({ type: 'storageDeleted', broker: null, ...because(error) })
+    if (!hasOwnerReported) this.#feed.emit({ type: 'storageDeleted', broker: null, ...because(error) })
     this.#close('storage deleted', error)
   }
 
   /**
-   * Only the owner watches the data, because the connection of a frozen tab would block its deletion. The others look
+   * Only the owner watches the data, because the connection of a frozen tab would block its deletion. The others check
    * when the owner changes. Resolves with true if the data is gone.
    */
   async #closeIfDeleted() {
     if (!this.#clusterId || !(await isDeleted(this.#name, this.#clusterId))) return false
-    if (this.#role !== 'closed' && !this.#deletion.hasBegun) this.#dataDeleted()
+    if (this.#role !== 'closed' && !this.#deletion.hasBegun) this.#onDataDeleted()
     return true
   }
 
@@ -444,12 +460,12 @@ export class Ownership {
    * @param {OwnedCluster} owning
    * @param {{ tab: string, epoch: number }} later
    */
-  async #succeeded(owning, { tab, epoch }) {
+  async #onLaterOwner(owning, { tab, epoch }) {
     const mayBeApart = this.#role === 'owner' && epoch > this.#epoch
     const owners = mayBeApart ? await this.#presence.owners() : null
-    if (!owners?.includes(this.#presence.id) || owners.includes(tab)) return this.#dethroned(owning, 'taken over')
+    if (!owners?.includes(this.#presence.id) || owners.includes(tab)) return this.#loseOwnership(owning, 'taken over')
     if ((await this.#closeIfDeleted()) || this.closed.aborted) return
-    const error = new TabmqClusterInUseError(this.#name, APART)
+    const error = new TabmqClusterInUseError(this.#name, TABS_APART)
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
     this.#close('taken over', error)
   }
@@ -459,8 +475,8 @@ export class Ownership {
    * @param {string} to
    */
   #handOver(to) {
-    if (!this.#owning?.hold || this.#deletion.hasBegun) return
-    const { hold } = this.#owning
+    if (!this.#ownedCluster?.hold || this.#deletion.hasBegun) return
+    const { hold } = this.#ownedCluster
     this.#resign('handed over')
     this.#presence.say({ type: 'handedOver', to })
     this.#makeWay()
@@ -468,13 +484,13 @@ export class Ownership {
   }
 
   #makeWay() {
-    this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(this.#reason) })
+    this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(this.#lastOwnerEndReason) })
     if (!this.#isCached) this.#waitOrClose()
   }
 
   #waitOrClose() {
-    if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#wait()
-    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#reason) })
+    if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#waitForOwnership()
+    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#lastOwnerEndReason) })
     this.#close()
   }
 
@@ -485,7 +501,7 @@ export class Ownership {
     this.#search?.stop()
     this.#lock?.leaveQueue()
     this.#joined?.end('gone')
-    if (this.#owning) this.#dethroned(this.#owning, 'gone')
+    if (this.#ownedCluster) this.#loseOwnership(this.#ownedCluster, 'gone')
     this.#presence.exit()
   }
 
@@ -498,28 +514,28 @@ export class Ownership {
     const isShared = this.#options.tabs === 'shared' && globalThis.SharedWorker
     const signal = AbortSignal.timeout(LOCK_WAIT_MS)
     const hold = isShared ? null : await this.#presence.claim({ signal }).catch(() => null)
-    if (this.#isCached || this.#owning || this.closed.aborted) return hold?.release()
+    if (this.#isCached || this.#ownedCluster || this.closed.aborted) return hold?.release()
     if (hold) return this.#inherit(hold)
-    if (!isShared) this.#reason = 'taken over'
+    if (!isShared) this.#lastOwnerEndReason = 'taken over'
     this.#waitOrClose()
   }
 
   /** Waits until this tab gets the lock, or finds an owner to join. */
-  #wait() {
-    if (this.#role === 'closed' || this.#lock.isTaking || this.#owning || this.#isCached) return
+  #waitForOwnership() {
+    if (this.#role === 'closed' || this.#lock.isTaking || this.#ownedCluster || this.#isCached) return
     void this.#closeIfDeleted()
     this.#search?.stop()
     this.#lock.queue((hold) => this.#inherit(hold))
     this.#search = new Search(this.#presence, this.#options.hubUrl, {
       found: (port) => this.#join(port),
-      refused: (why) => this.#turnedAway(why),
+      refused: (why) => this.#failToJoin(why),
       apart: () => {
         if (this.#opening)
-          this.#turnedAway(
+          this.#failToJoin(
             'its browser does not start the SharedWorker in which the two would meet (see docs/browser/tabs.md)',
           )
       },
-      silent: () => this.#replace(null),
+      silent: () => this.#replaceSilentOwner(null),
     })
   }
 
@@ -529,12 +545,12 @@ export class Ownership {
    */
   async #inherit(hold) {
     try {
-      if (await this.#own(hold)) this.#opening?.resolve()
+      if (await this.#becomeOwner(hold)) this.#opening?.resolve()
     } catch (error) {
       if (this.#opening) return this.#opening.reject(error)
       this.#feed.emit({ type: 'ownerFailed', broker: null, ...because(error) })
       setTimeout(() => {
-        if (!this.#owning) this.#wait()
+        if (!this.#ownedCluster) this.#waitForOwnership()
       }, RETRY_MS)
     }
   }
@@ -544,14 +560,14 @@ export class Ownership {
    * @param {MessagePort} port
    */
   #join(port) {
-    const asked = this.#options.brokers
+    const requested = this.#options.brokers
     const joined = (this.#joined = new Joined({
       port,
       feed: this.#feed,
       presence: this.#presence,
       isBusy: () => this.#presence.isOwnerBusy(),
       welcomed: ({ version, jobsVersion = 0, epoch, known }) => {
-        if (version !== TAB_VERSION) this.#turnedAway(otherVersion(RELOAD_OTHER))
+        if (version !== TAB_VERSION) this.#failToJoin(otherVersion(RELOAD_OTHER))
         if (version !== TAB_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
         this.#ownerJobsVersion = jobsVersion
@@ -560,21 +576,21 @@ export class Ownership {
         joined.departed(this.#departed)
         if (this.#role === 'opening') return true
         this.#role = 'joined'
-        this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#reason) })
+        this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#lastOwnerEndReason) })
         return true
       },
       ready: ({ created, settings, clusterId }) => {
-        this.#settled({ settings, clusterId })
+        this.#adoptSettings({ settings, clusterId })
         this.#role = 'joined'
         try {
-          if (this.#opening) checkBrokers(this.#name, asked, this.#feed.model.brokers.size, created)
+          if (this.#opening) checkBrokers(this.#name, requested, this.#feed.model.brokers.size, created)
           this.#opening?.resolve()
         } catch (error) {
           this.#opening?.reject(error)
         }
       },
       queues: this.#fromQueues,
-      ended: (reason) => this.#parted(joined, reason),
+      ended: (reason) => this.#onOwnerLinkEnded(joined, reason),
     }))
   }
 
@@ -583,11 +599,11 @@ export class Ownership {
    * @param {Joined} joined
    * @param {string} reason
    */
-  #parted(joined, reason) {
+  #onOwnerLinkEnded(joined, reason) {
     if (this.#joined !== joined) return
     this.#joined = null
     if (this.#role === 'joined') this.#role = 'waiting'
-    this.#reason = reason
+    this.#lastOwnerEndReason = reason
     this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(reason) })
     for (const { id } of this.#feed.brokers()) {
       this.#feed.emit({
@@ -600,18 +616,19 @@ export class Ownership {
         },
       })
     }
+
     // A tab that is still opening goes on to create a new cluster.
     if (reason === 'destroyed' && !this.#opening) return this.#close()
-    if (reason === 'storage deleted' && !this.#opening) return this.#dataDeleted(true)
-    if (reason === 'silent' && !this.#lock.isTaking) return this.#replace(joined.owner)
-    this.#wait()
+    if (reason === 'storage deleted' && !this.#opening) return this.#onDataDeleted(true)
+    if (reason === 'silent' && !this.#lock.isTaking) return this.#replaceSilentOwner(joined.owner)
+    this.#waitForOwnership()
   }
 
   /**
    * Fails, because the owner does not let this tab join.
    * @param {string | import('../events.js').Coded} why
    */
-  #turnedAway(why) {
+  #failToJoin(why) {
     const error = new TabmqClusterInUseError(this.#name, why)
     if (this.#opening) return this.#opening.reject(error)
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
@@ -622,23 +639,23 @@ export class Ownership {
    * Takes the cluster from an owner that does not respond.
    * @param {string | null} owner
    */
-  async #replace(owner) {
+  async #replaceSilentOwner(owner) {
     const owners = await this.#presence.owners()
     // The lock is free, so this tab or another one will get it.
-    if (owners === null) return this.#wait()
-    if (owners.length === 0) return this.#turnedAway(otherVersion(RELOAD_OTHER))
-    const hold = await this.#take(owner ?? owners[0]).catch(() => null)
+    if (owners === null) return this.#waitForOwnership()
+    if (owners.length === 0) return this.#failToJoin(otherVersion(RELOAD_OTHER))
+    const hold = await this.#takeLock(owner ?? owners[0]).catch(() => null)
     if (hold) this.#inherit(hold)
-    else this.#wait()
+    else this.#waitForOwnership()
   }
 
   /**
    * Takes the lock, unless this tab becomes the owner or closes meanwhile.
    * @param {string} [from] a silent owner
    */
-  #take(from) {
+  #takeLock(from) {
     return this.#lock.take(from, {
-      isNeedless: () => this.closed.aborted || this.#owning !== null,
+      isNeedless: () => this.closed.aborted || this.#ownedCluster !== null,
       beforeAsking: () => this.#search?.stop(),
       // If the link is still open, the owner has not responded.
       beforeStealing: () => this.#joined?.end('silent'),
@@ -653,7 +670,7 @@ export class Ownership {
     switch (message.type) {
       case 'seek':
         if (this.#deletion.hasBegun) this.#presence.say({ type: 'starting', to: message.tab })
-        else this.#owning?.answerSeek(message)
+        else this.#ownedCluster?.answerSeek(message)
         break
       case 'met':
         // An owner from before there were versions lets any tab join.
@@ -669,13 +686,13 @@ export class Ownership {
         break
       case 'owner':
         if (message.epoch < this.#epoch) break
-        if (this.#owning?.hold) void this.#succeeded(this.#owning, message)
+        if (this.#ownedCluster?.hold) void this.#onLaterOwner(this.#ownedCluster, message)
         else if (this.#joined && this.#joined.owner !== message.tab) this.#joined.end('replaced')
         else this.#search?.ask()
         break
       case 'destroying':
-        if (this.#opening || this.#role !== 'waiting' || this.#owning) break
-        this.#reason = 'destroyed'
+        if (this.#opening || this.#role !== 'waiting' || this.#ownedCluster) break
+        this.#lastOwnerEndReason = 'destroyed'
         this.#close()
         break
       case 'handOver':
@@ -692,24 +709,24 @@ export class Ownership {
    * over anyway.
    */
   async takeOver() {
-    // For the router of the queues.
+    // The router of the queues reads this option to choose the host.
     this.#options.takeOver = true
-    if (this.#owning) return
-    if (this.#role === 'closed') throw this.#nobody()
+    if (this.#ownedCluster) return
+    if (this.#role === 'closed') throw this.#noOwnerError()
     try {
-      const hold = await this.#take()
-      await (hold ? this.#own(hold) : this.#starting)
-      if (this.#owning) return
+      const hold = await this.#takeLock()
+      await (hold ? this.#becomeOwner(hold) : this.#starting)
+      if (this.#ownedCluster) return
       this.closed.throwIfAborted()
     } catch (error) {
-      this.#wait()
+      this.#waitForOwnership()
       throw error
     }
     throw new KafkaJSConnectionError(coded('takenMeanwhile', 'Another tab has taken the cluster over meanwhile'))
   }
 
   /** The error for a call that no tab can carry out. */
-  #nobody() {
+  #noOwnerError() {
     if (this.closed.aborted) return this.closed.reason
     return this.#role === 'closed'
       ? new KafkaJSNonRetriableError(closedHere(this.#name))
@@ -726,27 +743,27 @@ export class Ownership {
    * @param {...any} args
    */
   command(name, ...args) {
-    if (this.#owning?.cluster) {
-      if (name === 'progress') return this.#owning.progress(args[0])
-      if (name === 'nextTurn') return this.#owning.nextTurn(args[0], args[1])
-      if (name === 'empty') return this.#owning.empty()
-      if (name === 'holdQueues') return this.#owning.router.hold(args[0], args[1])
+    if (this.#ownedCluster?.cluster) {
+      if (name === 'progress') return this.#ownedCluster.progress(args[0])
+      if (name === 'nextTurn') return this.#ownedCluster.nextTurn(args[0], args[1])
+      if (name === 'empty') return this.#ownedCluster.empty()
+      if (name === 'holdQueues') return this.#ownedCluster.router.hold(args[0], args[1])
       /** @type {(...args: any[]) => any} */
-      const command = this.#owning.cluster[name]
-      return command.apply(this.#owning.cluster, args)
+      const command = this.#ownedCluster.cluster[name]
+      return command.apply(this.#ownedCluster.cluster, args)
     }
     if (this.#joined) return this.#joined.call(name, args)
-    throw this.#nobody()
+    throw this.#noOwnerError()
   }
 
   /** The brokers, if they run in this tab. */
   get cluster() {
-    return this.#owning?.cluster ?? null
+    return this.#ownedCluster?.cluster ?? null
   }
 
   /** True if this tab runs the brokers, and another one the queue server. */
   get hasQueuesElsewhere() {
-    return this.#owning?.router.isHostedElsewhere ?? false
+    return this.#ownedCluster?.router.isHostedElsewhere ?? false
   }
 
   /**
@@ -755,31 +772,31 @@ export class Ownership {
    * @param {MessagePort} [port]
    */
   toQueues(message, port) {
-    const owning = this.#owning
+    const owning = this.#ownedCluster
     if (message.type === 'join') message = { ...message, jobsVersion: JOBS_VERSION }
-    // The jobs connect again.
-    if (opensJobs(message) && this.#retakesForJobs()) return port?.postMessage(null)
+    // The connection is closed during the takeover. The jobs then connect again.
+    if (opensJobs(message) && this.#retakeForJobs()) return port?.postMessage(null)
     if (!owning?.cluster) return this.#joined?.toQueues(message, port)
-    // Later, as from another tab. Not `queueMicrotask`, which the fake timers of tests replace, and not
-    // `Promise.resolve().then(…)`, which Parcel mistakes for a dynamic import.
+    // Messages are delivered asynchronously, as if they came from another tab. `await` is used because tests' fake
+    // timers replace `queueMicrotask`, and Parcel mistakes `Promise.resolve().then(…)` for a dynamic import.
     /** @type {import('./queue-router.js').Deliver} */
     const deliver = async (...sent) => {
       await undefined
-      if (this.#owning === owning) this.#fromQueues(...sent)
+      if (this.#ownedCluster === owning) this.#fromQueues(...sent)
     }
     owning.router.take(this.#host, deliver, message, port)
   }
 
   /**
    * Takes the cluster back from an older tab that has merely inherited it, whose queue server would refuse this tab's
-   * jobs.
+   * jobs. Returns true while that takeover is under way.
    */
-  #retakesForJobs() {
-    if (this.#owning || this.#ownerJobsVersion === JOBS_VERSION) this.#hasHadJobs = true
+  #retakeForJobs() {
+    if (this.#ownedCluster || this.#ownerJobsVersion === JOBS_VERSION) this.#hasHadJobs = true
     if (!this.#joined || this.#ownerJobsVersion >= JOBS_VERSION) return false
     if (!this.#hasHadJobs && !this.#options.takeOver) return false
     // In these cases, the tabs could take it from each other for ever.
-    if (this.#reason === 'handed over' || this.#reason === 'failed') return false
+    if (this.#lastOwnerEndReason === 'handed over' || this.#lastOwnerEndReason === 'failed') return false
     if (this.#isRetaking) return true
     this.#isRetaking = true
     this.takeOver()
@@ -798,7 +815,7 @@ export class Ownership {
    * @returns {MessagePort}
    */
   connect(host, port, from = this.#host, given = undefined) {
-    const end = this.#owning?.cluster ?? this.#joined
+    const end = this.#ownedCluster?.cluster ?? this.#joined
     if (!end) throw refused(host, port, this.closed.reason)
     return end.connect(host, port, from, given)
   }
@@ -809,11 +826,11 @@ export class Ownership {
    * @param {boolean} leavesGroups
    */
   workerEnded(worker, leavesGroups) {
-    const end = this.#owning?.cluster ?? this.#joined
+    const end = this.#ownedCluster?.cluster ?? this.#joined
     end?.disconnectHost(worker)
     if (!leavesGroups) return
     this.#departed.push(worker)
-    this.#owning?.hostEnded(worker)
+    this.#ownedCluster?.hostEnded(worker)
     this.#joined?.departed([worker])
   }
 
@@ -828,17 +845,17 @@ export class Ownership {
   /** @param {Error} [error] */
   #close(reason = 'closed', error = undefined) {
     if (this.#role === 'closed') return
-    this.#isDeleted = [reason, this.#reason].some((why) => why === 'destroyed' || why === 'storage deleted')
-    const hold = this.#owning?.hold
+    this.#isDeleted = [reason, this.#lastOwnerEndReason].some((why) => why === 'destroyed' || why === 'storage deleted')
+    const hold = this.#ownedCluster?.hold
     this.#pool.close()
     this.#search?.stop()
     this.#lock?.leaveQueue()
     this.#joined?.leave()
     this.#joined = null
-    if (this.#owning) this.#resign(reason)
+    if (this.#ownedCluster) this.#resign(reason)
     this.#role = 'closed'
     this.#released = this.#release(hold)
-    this.#closing.abort(error ?? this.#nobody())
+    this.#closing.abort(error ?? this.#noOwnerError())
     this.#opening?.reject(this.closed.reason)
     this.#lock?.stopAsking()
   }
@@ -856,7 +873,7 @@ export class Ownership {
   /** Closes the cluster in all tabs, and deletes its data. */
   async destroy() {
     if (this.#options.storage === 'memory') {
-      this.#reason = 'destroyed'
+      this.#lastOwnerEndReason = 'destroyed'
       this.#close()
       return this.folder?.destroy()
     }

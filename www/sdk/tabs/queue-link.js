@@ -12,14 +12,14 @@ import { workerOn } from './client-hosts.js'
  */
 export function queueLink(cluster, feed, ownership) {
   const tab = ownership.host
-  // Lent clients count from 1.
+  // The queue server is worker 0 of this tab. Lent clients count from 1.
   const worker = workerOn(tab, 0)
   let resets = 0
   let servers = cluster.bootstrapServers()
   // A new owner may name this tab as the host before it knows its brokers, and a server without any would load for
   // ever.
-  const noteServers = () => cluster.model.brokers.size > 0 && (servers = cluster.bootstrapServers())
-  feed.watch(({ type }) => type === 'ownerGone' && noteServers())
+  const refreshServers = () => cluster.model.brokers.size > 0 && (servers = cluster.bootstrapServers())
+  feed.watch(({ type }) => type === 'ownerGone' && refreshServers())
   /** @param {() => void} listener */
   const onReset = (listener) =>
     feed.watch(({ type, topic }) => type === 'topicDeleted' && topic === JOURNAL_TOPIC && listener())
@@ -40,7 +40,7 @@ export function queueLink(cluster, feed, ownership) {
     storedAs: 'storedAs' in ownership ? ownership.storedAs : undefined,
     isDeleted: () => 'isDeleted' in ownership && ownership.isDeleted,
     journal() {
-      noteServers()
+      refreshServers()
       return { servers }
     },
     connect: (host, port, end) => ownership.connect(host, port, worker, end),

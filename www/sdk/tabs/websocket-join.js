@@ -15,12 +15,12 @@ export class WebSocketJoin {
   #feed
 
   /**
-   * Not there before the other side has answered.
+   * Undefined until the other side has answered.
    * @type {Joined}
    */
   #joined
 
-  #why = coded('commandGone', 'npx tabmq has ended, or has disconnected this page, which did not answer')
+  #endReason = coded('commandGone', 'npx tabmq has ended, or has disconnected this page, which did not answer')
   #closing = closingForMany()
   /** @type {WebAssembly.Module} */
   module
@@ -69,15 +69,17 @@ export class WebSocketJoin {
       (message) => port.handleMessage(message),
       (reason) => {
         if (reason !== COMMAND_ENDED)
-          this.#why = coded('disconnected', 'npx tabmq has disconnected this page: {cause}', { cause: reason })
+          this.#endReason = coded('disconnected', 'npx tabmq has disconnected this page: {cause}', { cause: reason })
         this.#joined?.end('gone')
       },
     )
+
     port = new WebSocketPort(tunnel, () => hangUp('closed on the page'))
     tunnel.say({})
     this.host = hostOf(hello.tab)
     this.restartKey = hello.restartKey ?? ''
     this.compatibility = hello.compatibility
+
     const welcomed = new Promise((resolve) => {
       this.#joined = new Joined({
         port: /** @type {any} */ (port),
@@ -92,7 +94,7 @@ export class WebSocketJoin {
         },
         ready: () => resolve(undefined),
         queues: (message, port) => this.queueLink?.receive?.(message, port),
-        ended: () => this.#parted(),
+        ended: () => this.#onLinkEnded(),
       })
     })
     await within(
@@ -102,8 +104,8 @@ export class WebSocketJoin {
     )
   }
 
-  #parted() {
-    const reason = this.#why
+  #onLinkEnded() {
+    const reason = this.#endReason
     this.#closing.abort(new KafkaJSNonRetriableError(coded('ended', 'The cluster is gone: {cause}', { cause: reason })))
     for (const { id } of this.#feed.brokers())
       this.#feed.emit({
