@@ -38,23 +38,25 @@ fn supported(
     features: &SortedMap<String, i16>,
     replayed: Offset,
 ) -> ApiVersionsResponse {
-    let least = i16::from(version < LEVEL_ZERO_VERSION);
+    let lowest_level = i16::from(version < LEVEL_ZERO_VERSION);
     let supported = FEATURES.iter().chain([&KRAFT_FEATURE]).map(|feature| {
         SupportedFeatureKey::default()
             .with_name(StrBytes::from_static_str(feature.name))
-            .with_min_version(feature.min.max(least))
+            .with_min_version(feature.min.max(lowest_level))
             .with_max_version(feature.max)
     });
-    let voters = (KRAFT_FEATURE.name.to_owned(), KRAFT_FEATURE.max);
+
+    let kraft_level = (KRAFT_FEATURE.name.to_owned(), KRAFT_FEATURE.max);
     let finalized = features
         .iter()
-        .chain([(&voters.0, &voters.1)])
+        .chain([(&kraft_level.0, &kraft_level.1)])
         .map(|(name, level)| {
             FinalizedFeatureKey::default()
                 .with_name(StrBytes::from_string(name.clone()))
                 .with_max_version_level(*level)
                 .with_min_version_level(*level)
         });
+
     let keys = Api::advertised().map(
         |Api {
              key,
@@ -67,6 +69,7 @@ fn supported(
                 .with_max_version(max)
         },
     );
+
     ApiVersionsResponse::default()
         .with_api_keys(keys.collect())
         .with_supported_features(supported.collect())
@@ -86,28 +89,28 @@ fn error_of(
     version: i16,
     config: &BrokerConfig,
 ) -> Option<ErrorCode> {
-    let is_meant = |cluster: &StrBytes| {
+    let is_this_broker = |cluster: &StrBytes| {
         cluster.as_str() == config.cluster_id && request.node_id == config.node_id.0
     };
     match &request.cluster_id {
-        _ if !names_software(request, version) => Some(ErrorCode::InvalidRequest),
+        _ if !has_valid_software(request, version) => Some(ErrorCode::InvalidRequest),
         cluster if cluster.is_some() != (request.node_id != -1) => Some(ErrorCode::InvalidRequest),
-        Some(cluster) if !is_meant(cluster) => Some(ErrorCode::RebootstrapRequired),
+        Some(cluster) if !is_this_broker(cluster) => Some(ErrorCode::RebootstrapRequired),
         _ => None,
     }
 }
 
 /// False if the client's software name or version has characters other than letters, digits, and
 /// `-` and `.` between them (KIP-511). Requests before version 3 have neither and are valid.
-fn names_software(request: &ApiVersionsRequest, version: i16) -> bool {
-    let edge = |byte: u8| byte.is_ascii_alphanumeric();
+fn has_valid_software(request: &ApiVersionsRequest, version: i16) -> bool {
+    let is_alphanumeric = |byte: u8| byte.is_ascii_alphanumeric();
     let valid = |text: &str| {
         let bytes = text.as_bytes();
-        bytes.first().copied().is_some_and(edge)
-            && bytes.last().copied().is_some_and(edge)
+        bytes.first().copied().is_some_and(is_alphanumeric)
+            && bytes.last().copied().is_some_and(is_alphanumeric)
             && bytes
                 .iter()
-                .all(|byte| edge(*byte) || matches!(byte, b'-' | b'.'))
+                .all(|byte| is_alphanumeric(*byte) || matches!(byte, b'-' | b'.'))
     };
     version < SOFTWARE_VERSION
         || (valid(&request.client_software_name) && valid(&request.client_software_version))

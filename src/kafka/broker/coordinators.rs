@@ -98,10 +98,11 @@ impl Broker {
     /// appends their writes to the logs.
     pub(super) fn drive_coordinators(&mut self, now: Instant) {
         for change in self.replicas.take_role_changes() {
-            self.follow_role(now, change);
+            self.apply_role_change(now, change);
         }
-        for (id, found) in self.replicas.take_local_reads() {
-            self.probe_read(id, &found);
+
+        for (id, result) in self.replicas.take_local_reads() {
+            self.probe_read(id, &result);
             let reads = &mut self.coordinators.reads;
             let Some(tp) = reads
                 .iter()
@@ -112,12 +113,14 @@ impl Broker {
             };
             reads.remove(&tp);
             self.each_coordinator(now, Some(&tp.topic), |coordinator, log, turn| {
-                coordinator.read_done(turn, tp.partition, found.clone(), log);
+                coordinator.read_done(turn, tp.partition, result.clone(), log);
             });
         }
+
         self.each_coordinator(now, None, |coordinator, log, turn| {
             coordinator.retry_reads(turn, log)
         });
+
         for (tp, high_watermark) in self.replicas.take_progress() {
             self.each_coordinator(now, Some(&tp.topic), |coordinator, _, turn| {
                 coordinator.committed(turn, tp.partition, high_watermark);
@@ -143,6 +146,7 @@ impl Broker {
     /// producer id that it may need.
     pub(super) fn end_transactions(&mut self, now: Instant) {
         self.verify_again(now);
+
         let transactions = &mut self.coordinators.transactions;
         let turn = &mut Turn {
             now,
@@ -153,6 +157,7 @@ impl Broker {
         {
             transactions.set_spare_id(id);
         }
+
         let timeout = self.config.request_timeout();
         let has_completed = self.markers.tick(turn, transactions, &self.image, timeout);
         if self.add_waiting_partitions(now) || has_completed {
@@ -162,7 +167,7 @@ impl Broker {
         }
     }
 
-    fn follow_role(&mut self, now: Instant, change: RoleChange) {
+    fn apply_role_change(&mut self, now: Instant, change: RoleChange) {
         match change {
             RoleChange::BecameLeader { tp, epoch } => {
                 self.each_coordinator(now, Some(&tp.topic), |coordinator, log, turn| {
@@ -266,6 +271,7 @@ impl Log for TopicLog<'_> {
             self.replicas
                 .check_transaction(&tp, (txn.producer, txn.epoch), txn.verified)?;
         }
+
         self.has_appended = true;
         self.replicas
             .append_one_of_several(turn, &tp, &write.batch(), true)

@@ -93,6 +93,7 @@ impl Serve<DescribeUserScramCredentialsRequest, RequestContext, ()> for Broker {
         if names.is_empty() {
             names.extend(users.with_credentials(changes).iter().copied());
         }
+
         let mut counts: SortedMap<&str, usize> = SortedMap::new();
         names
             .iter()
@@ -126,6 +127,7 @@ impl Serve<DescribeUserScramCredentialsRequest, RequestContext, ()> for Broker {
                     .with_error_message(Some(format!("{text}: {name}").into())),
             )
         });
+
         let response =
             DescribeUserScramCredentialsResponse::default().with_results(results.collect());
         self.fx.reply(context.token, response);

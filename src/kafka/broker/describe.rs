@@ -47,6 +47,7 @@ impl Broker {
                 .fx
                 .reply(token, request.refuse(version, error, message));
         }
+
         let brokers = self
             .image
             .brokers()
@@ -60,6 +61,7 @@ impl Broker {
                     .with_is_fenced(broker.fenced)
             })
             .collect();
+
         let mut response = DescribeClusterResponse::default();
         if request.include_cluster_authorized_operations {
             response.cluster_authorized_operations = CLUSTER_OPERATIONS;
@@ -116,10 +118,11 @@ impl Broker {
         version: i16,
         request: &ListConfigResourcesRequest,
     ) {
-        let wanted = |(kind, _): &(i8, String)| match version {
+        let is_requested = |(kind, _): &(i8, String)| match version {
             0 => *kind == Resource::CLIENT_METRICS,
             _ => request.resource_types.is_empty() || request.resource_types.contains(kind),
         };
+
         let topics = self
             .image
             .topics()
@@ -131,13 +134,14 @@ impl Broker {
                 .collect::<Vec<_>>()
         };
         let others = self.image.configured();
-        let others =
-            others.filter(|of| matches!(of, Resource::Group(_) | Resource::ClientMetrics(_)));
+        let others = others
+            .filter(|resource| matches!(resource, Resource::Group(_) | Resource::ClientMetrics(_)));
+
         let resources = topics
             .chain(brokers(Resource::BROKER))
             .chain(brokers(Resource::BROKER_LOGGER))
-            .chain(others.map(|of| (of.kind(), of.name())))
-            .filter(wanted)
+            .chain(others.map(|resource| (resource.kind(), resource.name())))
+            .filter(is_requested)
             .map(|(kind, name)| {
                 ConfigResource::default()
                     .with_resource_type(kind)
@@ -177,7 +181,7 @@ impl Broker {
                 )),
                 Err(_) => refused(format!("Broker id must be an integer, but it is: {name}")),
             },
-            // Brokers have no loggers here.
+            // tabmq's brokers have no loggers, so the list is empty.
             Resource::BROKER_LOGGER => match name.parse::<i32>() {
                 Ok(id) if id == self.config.node_id.0 => Ok(Vec::new()),
                 Ok(_) => refused(format!(

@@ -38,6 +38,7 @@ impl Broker {
                 .fx
                 .reply(token, request.refuse(0, ErrorCode::InvalidRequest, ""));
         }
+
         let mut names: SortedSet<TopicName> = request
             .topics
             .iter()
@@ -50,26 +51,28 @@ impl Broker {
                 .map(|(_, topic)| topic.name.clone())
                 .collect();
         }
-        let (first, mut from) = match &request.cursor {
+
+        let (first_topic, mut first_partition) = match &request.cursor {
             Some(cursor) => (
                 TopicName::from(cursor.topic_name.as_str()),
                 cursor.partition_index,
             ),
             None => (TopicName::from(""), 0),
         };
-        names.retain(|name| *name >= first);
+        names.retain(|name| *name >= first_topic);
+
         let limit = usize::try_from(request.response_partition_limit).unwrap_or_default();
-        let mut left = limit.clamp(1, PARTITIONS_MAX);
+        let mut partitions_left = limit.clamp(1, PARTITIONS_MAX);
         let mut response = DescribeTopicPartitionsResponse::default();
         for name in names {
-            let start = if name == first {
-                std::mem::take(&mut from)
+            let start = if name == first_topic {
+                std::mem::take(&mut first_partition)
             } else {
                 0
             };
-            let wire = messages::TopicName(StrBytes::from_string(name.to_string()));
+            let wire_name = messages::TopicName(StrBytes::from_string(name.to_string()));
             let mut answer = DescribeTopicPartitionsResponseTopic::default()
-                .with_name(Some(wire.clone()))
+                .with_name(Some(wire_name.clone()))
                 .with_topic_authorized_operations(TOPIC_OPERATIONS);
             let Some((id, topic)) = self.image.topic_named(&name) else {
                 let unknown = match check_topic_name(name.as_str()) {
@@ -80,38 +83,43 @@ impl Broker {
                 response.topics.push(answer);
                 continue;
             };
+
             let next_cursor = |index: i32| {
                 Some(
                     Cursor::default()
-                        .with_topic_name(wire.clone())
+                        .with_topic_name(wire_name.clone())
                         .with_partition_index(index),
                 )
             };
-            if left == 0 {
+            if partitions_left == 0 {
                 response.next_cursor = next_cursor(start);
                 break;
             }
-            let rest: SortedMap<_, _> = topic.partitions.range(PartitionIndex(start)..).collect();
-            let told = rest
+
+            let remaining: SortedMap<_, _> =
+                topic.partitions.range(PartitionIndex(start)..).collect();
+            let described = remaining
                 .iter()
-                .take(left)
-                .map(|(index, state)| self.describe(**index, state))
+                .take(partitions_left)
+                .map(|(index, state)| self.partition_with_elr(**index, state))
                 .collect();
             answer.topic_id = id.0;
             answer.is_internal = InternalTopic::named(name.as_str()).is_some();
-            answer.partitions = told;
-            let told = answer.partitions.len();
+            answer.partitions = described;
+            let described_count = answer.partitions.len();
             response.topics.push(answer);
-            left -= told;
-            if told < rest.len() {
-                response.next_cursor = next_cursor(start + told as i32);
+
+            partitions_left -= described_count;
+            if described_count < remaining.len() {
+                response.next_cursor = next_cursor(start + described_count as i32);
                 break;
             }
         }
+
         self.fx.reply(token, response);
     }
 
-    fn describe(
+    fn partition_with_elr(
         &self,
         partition: PartitionIndex,
         state: &PartitionState,

@@ -20,19 +20,19 @@ pub(super) struct ListenerAddress {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Endpoints {
     ports: SortedMap<(u8, BrokerId), u16>,
-    /// Of the brokers that advertise one.
+    /// The hosts of the brokers that advertise one.
     hosts: SortedMap<(u8, BrokerId), StrBytes>,
 }
 
 /// Replaces the entries of one listener.
-fn replace<T: Clone>(
+fn replace_listener<T: Clone>(
     all: &mut SortedMap<(u8, BrokerId), T>,
     listener: u8,
     entries: impl Iterator<Item = (BrokerId, T)>,
 ) {
     let others = all
         .iter()
-        .filter(|((of, _), _)| *of != listener)
+        .filter(|((entry_listener, _), _)| *entry_listener != listener)
         .map(|(key, value)| (*key, value.clone()));
     *all = others
         .chain(entries.map(|(id, value)| ((listener, id), value)))
@@ -42,20 +42,20 @@ fn replace<T: Clone>(
 impl Endpoints {
     /// Sets the port of each broker on a listener.
     pub fn set_ports(&mut self, listener: u8, ports: Vec<(BrokerId, u16)>) {
-        replace(&mut self.ports, listener, ports.into_iter());
+        replace_listener(&mut self.ports, listener, ports.into_iter());
     }
 
     /// Sets the host of each broker that advertises one on a listener.
     pub fn set_hosts(&mut self, listener: u8, hosts: Vec<(BrokerId, String)>) {
-        replace(
+        replace_listener(
             &mut self.hosts,
             listener,
             hosts.into_iter().map(|(id, host)| (id, host.into())),
         );
     }
 
-    /// Names the brokers in a response. Like Kafka, it leaves out the brokers that lack the
-    /// client's listener.
+    /// Gives the brokers in a response their addresses on the client's listener. Like Kafka, it
+    /// leaves out the brokers that lack the client's listener.
     pub fn readdress(&self, response: &mut Response, reached: &ListenerAddress) {
         let port_of = |id| self.ports.get(&(reached.listener, BrokerId(id)));
         let host_of = |id| {
@@ -74,6 +74,7 @@ impl Endpoints {
                 })
             };
         }
+
         match response {
             Response::Metadata(body) => each!(body.brokers, node_id),
             Response::DescribeCluster(body) => each!(body.brokers, broker_id),
@@ -83,26 +84,28 @@ impl Endpoints {
             Response::ShareAcknowledge(body) => each!(body.node_endpoints, node_id),
             Response::FindCoordinator(body) => {
                 // Before version 4 the coordinator is in the response itself.
-                let alone = (
+                let top_level = (
                     &mut body.error_code,
                     &body.node_id,
                     &mut body.host,
                     &mut body.port,
                 );
                 let listed = body.coordinators.iter_mut();
-                let listed = listed.map(|one| {
+                let listed = listed.map(|coordinator| {
                     (
-                        &mut one.error_code,
-                        &one.node_id,
-                        &mut one.host,
-                        &mut one.port,
+                        &mut coordinator.error_code,
+                        &coordinator.node_id,
+                        &mut coordinator.host,
+                        &mut coordinator.port,
                     )
                 });
-                for (error, id, of, port) in
-                    listed.chain([alone]).filter(|(error, ..)| **error == 0)
+                for (error, id, host, port) in
+                    listed.chain([top_level]).filter(|(error, ..)| **error == 0)
                 {
                     match port_of(id.0) {
-                        Some(own) => (*of, *port) = (host_of(id.0), i32::from(*own)),
+                        Some(listener_port) => {
+                            (*host, *port) = (host_of(id.0), i32::from(*listener_port))
+                        }
                         None => *error = ErrorCode::CoordinatorNotAvailable.code(),
                     }
                 }

@@ -87,13 +87,14 @@ impl Forwarder {
                 self.in_flight.retain(|_, waiting| *waiting != number);
                 continue;
             }
+
             if request.retry_at.is_none_or(|at| at > turn.now) {
                 continue;
             }
             let Some(controller) = controller else {
                 continue;
             };
-            let left = request.deadline.since(turn.now);
+            let time_left = request.deadline.since(turn.now);
             let envelope = envelope(request);
             request.retry_at = None;
             let id = turn.fx.request(
@@ -101,7 +102,7 @@ impl Forwarder {
                 controller,
                 Lane::Forward,
                 envelope.into(),
-                left,
+                time_left,
             );
             self.in_flight.insert(id, number);
         }
@@ -123,7 +124,7 @@ impl Forwarder {
         let Some(request) = self.requests.get_mut(&number) else {
             return;
         };
-        match answer(&request.context, &request.body, result) {
+        match unwrap_response(&request.context, &request.body, result) {
             Some(response) => {
                 turn.fx
                     .replies
@@ -193,7 +194,11 @@ pub fn wrap(reply: Reply, version: i16, correlation_id: i32) -> Reply {
 }
 
 /// The response in the envelope, or `None` if the request must be sent again.
-fn answer(context: &RequestContext, body: &AnyRequest, result: PeerResult) -> Option<Response> {
+fn unwrap_response(
+    context: &RequestContext,
+    body: &AnyRequest,
+    result: PeerResult,
+) -> Option<Response> {
     let Ok(Response::Envelope(envelope)) = result else {
         return None;
     };

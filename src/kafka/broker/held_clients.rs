@@ -1,5 +1,5 @@
-//! Lets the clients' requests wait while the host replaces the cluster's data, so that no client
-//! gets between its steps.
+//! Lets the clients' requests wait while the host replaces the cluster's data, so that no request
+//! is served between the steps of that replacement.
 
 use bytes::Bytes;
 
@@ -41,7 +41,7 @@ impl Hold {
     /// True if this request must wait.
     pub(super) fn stops(&self, frame: &Bytes) -> bool {
         let is_served =
-            client_id(frame).is_some_and(|id| self.0.iter().any(|own| own.as_bytes() == id));
+            client_id(frame).is_some_and(|id| self.0.iter().any(|served| served.as_bytes() == id));
         !is_served && !completes_join(frame)
     }
 }
@@ -51,8 +51,8 @@ fn client_id(frame: &[u8]) -> Option<&[u8]> {
     rest.get(..usize::try_from(i16::from_be_bytes(*length)).ok()?)
 }
 
-/// A group waits for a member that has just got its id (KIP-394), and the host could not remove
-/// that member.
+/// True for the second JoinGroup of a new member (KIP-394). It is not held back, because the group
+/// waits for a member that has just got its id, and the host could not remove that member.
 fn completes_join(frame: &Bytes) -> bool {
     frame.starts_with(&(ApiKey::JoinGroup as i16).to_be_bytes())
         && decode_request(frame.clone()).is_ok_and(

@@ -1,6 +1,6 @@
-//! Keeps the queue server's topics from the clients that come through TCP, for a host whose queues
-//! have other logins than its brokers. Such a client is treated as by Kafka's authorizer: lists
-//! omit these topics, and requests for them fail.
+//! Hides the queue server's topics from the clients that come through TCP, for a host whose queues
+//! have other logins than its brokers. Such a client is treated as Kafka's authorizer would treat
+//! it: lists omit these topics, and requests for them fail.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{TopicId, Uuid};
@@ -34,8 +34,8 @@ impl HiddenTopics {
 }
 
 impl Broker {
-    /// Tells by a topic's name or id whether it is hidden. `None` if the sender of this request
-    /// sees all topics.
+    /// Returns a predicate that tells by a topic's name or id whether it is hidden. `None` if the
+    /// sender of this request sees all topics.
     fn hidden_from(&self, token: ReplyToken) -> Option<impl Fn(&str, Uuid) -> bool> {
         let hidden = self.hidden_topics.as_ref()?;
         self.connections
@@ -91,7 +91,7 @@ impl Broker {
             Response::ListConfigResources(it) => it.config_resources.retain(|it| {
                 it.resource_type != Resource::TOPIC || !is_hidden(&it.resource_name, Uuid::nil())
             }),
-            // A subscription's pattern may match them.
+            // A subscription's pattern may match hidden topics.
             Response::ConsumerGroupHeartbeat(it) => {
                 if let Some(assignment) = &mut it.assignment {
                     assignment
@@ -108,7 +108,7 @@ impl Broker {
                     }
                 }
             }
-            // A fetch session may have them.
+            // A fetch session may include hidden topics that this request does not name.
             Response::Fetch(it) => it.responses.retain(|it| {
                 !is_hidden(&it.topic, it.topic_id)
                     || it.partitions.iter().all(|it| it.error_code == refused)

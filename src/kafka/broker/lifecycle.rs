@@ -37,16 +37,16 @@ pub struct Lifecycle {
     epoch: Option<BrokerEpoch>,
     /// The previous epoch to name in the next registration: the one stored by a clean shutdown, or
     /// given up by `register_anew`.
-    left: Option<BrokerEpoch>,
+    previous_epoch: Option<BrokerEpoch>,
     fenced: bool,
     want_shut_down: bool,
     stopped: bool,
     halted: bool,
     /// True if the heartbeat in flight was sent before this broker had caught up.
-    beats_again: bool,
+    heartbeat_is_stale: bool,
     /// True if the controller waits for a newer offset than that of the last heartbeat.
     owes_offset: bool,
-    /// True while a request is due and no controller is known. `controller_changed` ends that.
+    /// True while a request is due and no controller is known. `controller_changed` clears it.
     lacks_controller: bool,
     in_flight: Option<RequestId>,
     next_at: Instant,
@@ -62,12 +62,12 @@ impl Lifecycle {
             incarnation: rng.uuid(),
             rng,
             epoch: None,
-            left: epoch.map(BrokerEpoch),
+            previous_epoch: epoch.map(BrokerEpoch),
             fenced: true,
             want_shut_down: false,
             stopped: false,
             halted: false,
-            beats_again: false,
+            heartbeat_is_stale: false,
             owes_offset: false,
             lacks_controller: false,
             in_flight: None,
@@ -93,7 +93,7 @@ impl Lifecycle {
             return;
         };
         // During a shutdown, naming the old epoch would claim that nothing was lost.
-        self.left = (!self.want_shut_down).then_some(epoch);
+        self.previous_epoch = (!self.want_shut_down).then_some(epoch);
         self.incarnation = self.rng.uuid();
         self.fenced = true;
         self.in_flight = None;
@@ -103,7 +103,8 @@ impl Lifecycle {
     /// Asks for a controlled shutdown.
     pub fn shut_down(&mut self, now: Instant) {
         self.want_shut_down = true;
-        // The response to a heartbeat in flight must not postpone the one that asks.
+        // The response to a heartbeat in flight must not postpone the heartbeat that asks for the
+        // shutdown.
         self.beat_soon(now);
     }
 
@@ -138,7 +139,7 @@ impl Lifecycle {
     /// Sends the next heartbeat at once: this broker has replayed its registration, so the
     /// controller can unfence it.
     pub fn caught_up(&mut self, now: Instant) {
-        self.beats_again = self.in_flight.is_some();
+        self.heartbeat_is_stale = self.in_flight.is_some();
         if self.fenced && self.in_flight.is_none() {
             self.next_at = now;
         }
@@ -170,13 +171,14 @@ impl Lifecycle {
             self.lacks_controller = true;
             return;
         };
+
         self.owes_offset = false;
         let timeout = config
             .request_timeout()
             .min(config.broker_session_timeout());
         self.in_flight = Some(match self.epoch {
             None => {
-                let body = registration(config, self.incarnation, self.left);
+                let body = registration(config, self.incarnation, self.previous_epoch);
                 turn.fx.request(
                     Asker::Lifecycle,
                     controller,
@@ -221,12 +223,13 @@ impl Lifecycle {
         if self.in_flight != Some(id) {
             return;
         }
+
         self.in_flight = None;
         self.next_at = turn.now + RETRY;
         match result {
             Ok(Response::BrokerRegistration(response)) if response.error_code == 0 => {
                 self.epoch = Some(BrokerEpoch(response.broker_epoch));
-                self.left = None;
+                self.previous_epoch = None;
                 self.fenced = true;
                 turn.fx.event(ClusterEvent::BrokerState {
                     state: "registered",
@@ -239,18 +242,22 @@ impl Lifecycle {
                     let state = if self.fenced { "registered" } else { "running" };
                     turn.fx.event(ClusterEvent::BrokerState { state });
                 }
-                self.next_at = turn.now + config.broker_heartbeat_interval().min(self.pace());
-                if (std::mem::take(&mut self.beats_again) && self.fenced) || self.owes_offset {
+                self.next_at = turn.now
+                    + config
+                        .broker_heartbeat_interval()
+                        .min(self.max_heartbeat_interval());
+                if (std::mem::take(&mut self.heartbeat_is_stale) && self.fenced) || self.owes_offset
+                {
                     self.next_at = turn.now;
                 }
                 self.stopped = self.want_shut_down && response.should_shut_down;
             }
             Ok(Response::BrokerHeartbeat(response)) => {
-                let unknown = [
+                let unregistered_errors = [
                     ErrorCode::StaleBrokerEpoch.code(),
                     ErrorCode::BrokerIdNotRegistered.code(),
                 ];
-                if unknown.contains(&response.error_code) {
+                if unregistered_errors.contains(&response.error_code) {
                     self.epoch = None;
                     self.fenced = true;
                 }
@@ -261,7 +268,7 @@ impl Lifecycle {
 
     /// While this broker waits to be unfenced or to stop, it sends heartbeats more often than the
     /// configured interval.
-    fn pace(&self) -> Duration {
+    fn max_heartbeat_interval(&self) -> Duration {
         if self.fenced || self.want_shut_down {
             RETRY
         } else {
@@ -273,7 +280,7 @@ impl Lifecycle {
 fn registration(
     config: &BrokerConfig,
     incarnation: Uuid,
-    left: Option<BrokerEpoch>,
+    previous_epoch: Option<BrokerEpoch>,
 ) -> BrokerRegistrationRequest {
     let listener = Listener::default()
         .with_name(StrBytes::from_static_str("PLAINTEXT"))
@@ -291,5 +298,5 @@ fn registration(
         .with_listeners(vec![listener])
         .with_features(vec![feature])
         .with_rack(config.rack.clone().map(StrBytes::from_string))
-        .with_previous_broker_epoch(left.map_or(-1, |epoch| epoch.0))
+        .with_previous_broker_epoch(previous_epoch.map_or(-1, |epoch| epoch.0))
 }

@@ -1,4 +1,5 @@
-//! Sends the controller's questions about the ends of a broker's logs (`controller::recovery`).
+//! Sends the requests with which the controller asks a broker for the ends of its logs
+//! (`controller::recovery`).
 
 use tabmq_base::time::Instant;
 use tabmq_base::types::BrokerId;
@@ -7,7 +8,7 @@ use tabmq_protocol::{ControllerRequest, Response};
 
 use super::{Broker, RequestContext};
 
-/// A question in flight.
+/// Such a request, while it is in flight.
 #[derive(Clone)]
 pub(super) struct LogQuery {
     id: RequestId,
@@ -17,8 +18,8 @@ pub(super) struct LogQuery {
 }
 
 impl Broker {
-    /// Serves a request for the active controller. A heartbeat may first cause a question to its
-    /// sender.
+    /// Serves a request for the active controller. A heartbeat may first make the controller ask
+    /// its sender for the ends of its logs.
     pub(super) fn serve_controller(&mut self, context: RequestContext, request: ControllerRequest) {
         let ControllerRequest::BrokerHeartbeat(heartbeat) = &request else {
             return self.decide(context, request);

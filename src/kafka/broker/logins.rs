@@ -25,7 +25,8 @@ use super::{Broker, RequestContext, api_versions};
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Kafka's default of `connection.failed.authentication.delay.ms`.
 const REFUSAL_DELAY: Duration = Duration::from_millis(100);
-/// The unused bytes of all logins. Above this, the connections with the most are closed.
+/// The limit for the buffered bytes of all logins. Above this, the connections with the most are
+/// closed.
 const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// The broker's configured users, and the connections that have not logged in yet.
@@ -49,7 +50,8 @@ pub(super) struct Logins {
 struct PendingLogin {
     login: Login,
     state: State,
-    /// After a wait the login reads the same request again, and a fault must count it once.
+    /// True if the next request was checked for faults. After a wait the login reads the same
+    /// request again, and a fault must count it once.
     is_past_faults: bool,
 }
 
@@ -73,7 +75,7 @@ impl Logins {
         self.pending.contains_key(&conn)
     }
 
-    /// True if more bytes of this client would only be held.
+    /// True if the login can't use more bytes from its client yet, and would only buffer them.
     pub fn is_behind(&self, conn: Conn) -> bool {
         self.pending
             .get(&conn)
@@ -151,7 +153,7 @@ impl Broker {
         }
     }
 
-    /// Goes on with a login that has waited for its client.
+    /// Continues a login that has waited for its client.
     pub(super) fn resume_login(&mut self, now: Instant, conn: Conn) {
         if let Some(PendingLogin {
             state: State::Waits(Need::Bytes) | State::Blocked,
@@ -162,7 +164,7 @@ impl Broker {
         }
     }
 
-    /// Goes on with the logins that wait for keys, up to the first whose keys have to be derived.
+    /// Continues the logins that wait for keys, up to the first whose keys have to be derived.
     pub(super) fn derive_next_keys(&mut self, now: Instant) {
         while let Some(conn) = self.logins.waiting_for_keys.pop_front() {
             if let Some(PendingLogin {
@@ -179,14 +181,15 @@ impl Broker {
         }
     }
 
-    /// Goes on with the logins that have waited for metadata, and closes the connections whose time
-    /// is over.
+    /// Continues the logins that have waited for metadata, and closes the connections whose time is
+    /// over.
     pub(super) fn tick_logins(&mut self, now: Instant) {
         if self.has_current_metadata() {
             for conn in std::mem::take(&mut self.logins.waiting_for_metadata) {
                 self.advance_login(now, conn);
             }
         }
+
         while let Some(conn) = self.logins.deadlines.pop_due(now) {
             if let Some(PendingLogin {
                 state: State::Delayed,
@@ -197,6 +200,7 @@ impl Broker {
                 self.advance_login(now, conn);
                 continue;
             }
+
             let reason = match self
                 .logins
                 .pending
@@ -267,6 +271,7 @@ impl Broker {
                 api_versions::answer(request, version, &self.config, &self.image, self.replayed)
             },
         };
+
         pending.state = loop {
             let request = if pending.is_past_faults {
                 None
@@ -278,6 +283,7 @@ impl Broker {
                 let client_id = request.client_id.as_deref().unwrap_or_default();
                 Some((self.faults.take(request.api.key, client_id)?, request))
             });
+
             let refused = |frame| Step::Refused {
                 frame,
                 reason: "an injected fault ended the login",
@@ -293,6 +299,7 @@ impl Broker {
                 }
                 None => pending.login.next(&context),
             };
+
             match step {
                 Step::Send(frame) => {
                     pending.is_past_faults = false;
@@ -336,6 +343,7 @@ impl Broker {
         logins
             .waiting_for_metadata
             .retain(|conn| logins.pending.contains_key(conn));
+
         let mut held: Vec<_> = logins
             .pending
             .iter()
@@ -354,7 +362,7 @@ impl Broker {
     }
 }
 
-// These reach the dispatch only on a connection that needs no login, or has one.
+// SASL requests reach the dispatch only on a connection that needs no login, or has one.
 impl Serve<SaslHandshakeRequest, RequestContext, ()> for Broker {
     fn serve(
         &mut self,

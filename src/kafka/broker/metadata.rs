@@ -70,7 +70,8 @@ impl Broker {
             let refusal = request.refuse(version, ErrorCode::InvalidRequest, "");
             return self.fx.reply(token, refusal);
         }
-        let all = match &request.topics {
+
+        let wants_all_topics = match &request.topics {
             None => true,
             // Version 0 has no null: there an empty list means all.
             Some(topics) => version == 0 && topics.is_empty(),
@@ -80,16 +81,21 @@ impl Broker {
         let mut topics = Vec::new();
         let mut answered = SortedSet::new();
         let mut missing = Vec::new();
-        if all {
+        if wants_all_topics {
             topics.extend(
                 self.image
                     .topics()
                     .map(|(id, topic)| self.describe_topic(id, topic)),
             );
         }
-        for requested in request.topics.iter().flatten().filter(|_| !all) {
+        for requested in request
+            .topics
+            .iter()
+            .flatten()
+            .filter(|_| !wants_all_topics)
+        {
             let id = TopicId(requested.topic_id);
-            // Java's client leaves an empty name beside the id.
+            // Java's client sends an empty name together with the id.
             let name = requested.name.as_ref().filter(|_| id.0.is_nil());
             // As in Kafka, a topic that is named more than once is described once.
             if !answered.insert((id, name.map(|name| name.as_str()))) {
@@ -123,6 +129,7 @@ impl Broker {
                 }
             });
         }
+
         if !missing.is_empty() {
             let creator = client.clone().map(|client| Creator {
                 client,
@@ -130,6 +137,7 @@ impl Broker {
             });
             self.create_missing_topics(now, creator, &missing);
         }
+
         let brokers = self
             .image
             .brokers()
@@ -146,6 +154,7 @@ impl Broker {
                 topic.topic_authorized_operations = TOPIC_OPERATIONS;
             }
         }
+
         let mut response = MetadataResponse::default();
         if request.include_cluster_authorized_operations {
             response.cluster_authorized_operations = CLUSTER_OPERATIONS;
@@ -160,7 +169,8 @@ impl Broker {
         self.fx.reply(token, response);
     }
 
-    /// Kafka's code differs with ZooKeeper, and kafkajs retries a subscription only after that one.
+    /// The error for a topic that is being created. With ZooKeeper, Kafka answers
+    /// LEADER_NOT_AVAILABLE, and kafkajs retries a subscription only after that error.
     fn error_while_creating(&self) -> ErrorCode {
         match self.config.value("zookeeper.connect") {
             Some(address) if !address.is_empty() => ErrorCode::LeaderNotAvailable,
@@ -171,11 +181,12 @@ impl Broker {
     /// The broker to which clients should send requests for the controller: the active controller
     /// if it is unfenced, else any unfenced broker, since every broker forwards them.
     fn controller_for_clients(&self) -> Option<BrokerId> {
-        let up = |id: &BrokerId| self.image.broker(*id).is_some_and(|broker| !broker.fenced);
+        let is_unfenced =
+            |id: &BrokerId| self.image.broker(*id).is_some_and(|broker| !broker.fenced);
         self.quorum
             .leader()
-            .filter(up)
-            .or_else(|| self.image.brokers().map(|(id, _)| id).find(up))
+            .filter(is_unfenced)
+            .or_else(|| self.image.brokers().map(|(id, _)| id).find(is_unfenced))
     }
 
     fn describe_topic(&self, id: TopicId, topic: &Topic) -> MetadataResponseTopic {
@@ -366,7 +377,8 @@ impl Broker {
             true => vec![request.key.clone()],
             false => request.coordinator_keys.clone(),
         };
-        let mut found = Vec::new();
+
+        let mut coordinators = Vec::new();
         for key in keys {
             let coordinator = Coordinator::default().with_key(key.clone());
             let address = match request.key_type == KeyType::Share as i8 {
@@ -374,7 +386,7 @@ impl Broker {
                     .and_then(|key| self.coordinator_of(now, request.key_type, &key.to_string())),
                 false => self.coordinator_of(now, request.key_type, key.as_str()),
             };
-            found.push(match address {
+            coordinators.push(match address {
                 Ok((id, host, port)) => coordinator
                     .with_node_id(messages::BrokerId(id.0))
                     .with_host(StrBytes::from_string(host))
@@ -386,17 +398,18 @@ impl Broker {
                     .with_error_message(Some(StrBytes::from_static_str(message))),
             });
         }
+
         let response = FindCoordinatorResponse::default();
-        let response = match found.pop() {
-            Some(one) if version < BATCHED_VERSION => response
-                .with_error_code(one.error_code)
-                .with_error_message(one.error_message)
-                .with_node_id(one.node_id)
-                .with_host(one.host)
-                .with_port(one.port),
+        let response = match coordinators.pop() {
+            Some(only) if version < BATCHED_VERSION => response
+                .with_error_code(only.error_code)
+                .with_error_message(only.error_message)
+                .with_node_id(only.node_id)
+                .with_host(only.host)
+                .with_port(only.port),
             last => {
-                found.extend(last);
-                response.with_coordinators(found)
+                coordinators.extend(last);
+                response.with_coordinators(coordinators)
             }
         };
         self.fx.reply(token, response);

@@ -16,7 +16,7 @@ use super::Broker;
 pub struct Metrics {
     meters: Meters,
     requests: SortedMap<&'static str, RequestStats>,
-    /// Requests without a response yet.
+    /// The API key and the arrival time of each request without a response.
     waiting: SortedMap<ReplyToken, (i16, Instant)>,
 }
 
@@ -85,7 +85,7 @@ pub struct Gauges {
 pub struct RequestStats {
     /// The number of responses.
     pub count: u64,
-    /// Sum of the times from request to response, in ms. That of a fetch includes its wait for
+    /// Sum of the times from request to response, in ms. A fetch's time includes its wait for
     /// records.
     pub total_time_ms: u64,
     /// Longest time from request to response, in ms.
@@ -220,27 +220,29 @@ impl Broker {
     fn gauges(&self) -> Gauges {
         let node = self.config.node_id;
         let mut gauges = Gauges::default();
-        let controls = self.control.is_active();
+        let is_controller = self.control.is_active();
+
         for (_, _, _, state) in self.image.partitions() {
             gauges.partition_count += usize::from(state.replicas.contains(&node));
             if state.leader == Some(node) {
-                let out = state
+                let out_of_sync = state
                     .replicas
                     .iter()
                     .filter(|id| !state.isr.contains(id) && !state.adding.contains(id));
                 gauges.leader_count += 1;
-                gauges.under_replicated_partitions += usize::from(out.count() > 0);
+                gauges.under_replicated_partitions += usize::from(out_of_sync.count() > 0);
                 gauges.reassigning_partitions += usize::from(state.is_reassigning());
             }
-            if controls {
+            if is_controller {
                 gauges.global_partition_count += 1;
                 gauges.offline_partitions_count += usize::from(state.leader.is_none());
                 gauges.preferred_replica_imbalance_count +=
                     usize::from(state.leader != state.replicas.first().copied());
             }
         }
+
         gauges.under_min_isr_partition_count = self.replicas.under_min_isr();
-        if controls {
+        if is_controller {
             gauges.active_controller_count = 1;
             gauges.active_broker_count = self
                 .image

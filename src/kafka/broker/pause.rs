@@ -35,10 +35,12 @@ impl Broker {
             return;
         }
         if self.is_asleep {
-            // Its turns are rare, and the pause may have begun right after the last one.
+            // A sleeping broker's turns are rare, and the pause may have begun right after the last
+            // one.
             late = now.since(last_turn);
             self.wake(last_turn);
         }
+
         self.fx.event(ClusterEvent::Paused {
             for_ms: late.as_millis() as u64,
         });

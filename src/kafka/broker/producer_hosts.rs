@@ -7,7 +7,7 @@ use tabmq_effects::{ReplyToken, Turn};
 
 use super::Broker;
 
-/// The start of the host of each tab and worker, as in `www/sdk/tabs/client-hosts.js`.
+/// The prefix of the host name of each tab and worker, as in `www/sdk/tabs/client-hosts.js`.
 const TAB_PREFIX: &str = "/tab-";
 
 /// The tab or worker of the producer that has this transactional id, if this broker is its
@@ -32,7 +32,7 @@ pub fn set_ended_hosts(broker: &mut Broker, now: Instant, hosts: Vec<String>) {
 }
 
 impl Broker {
-    /// The tab or worker with which the sender of a request ends. Only tabmq's own clients are
+    /// The tab or worker whose end also ends the sender of a request. Only tabmq's own clients are
     /// bound to one: any other library may be given a connection from elsewhere, and go on with its
     /// transaction.
     pub(super) fn bound_host(&self, token: ReplyToken) -> Option<String> {

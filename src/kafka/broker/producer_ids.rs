@@ -19,7 +19,7 @@ pub struct ProducerIds {
     block: Range<i64>,
     waiting: VecDeque<(ReplyToken, Instant)>,
     /// True if the transaction coordinator waits for an id.
-    wanted: bool,
+    coordinator_waits: bool,
     in_flight: Option<RequestId>,
     retry_at: Option<Instant>,
 }
@@ -41,8 +41,8 @@ impl ProducerIds {
     /// later.
     pub fn next(&mut self, now: Instant) -> Option<ProducerId> {
         let id = self.block.next();
-        self.wanted = id.is_none();
-        if self.wanted {
+        self.coordinator_waits = id.is_none();
+        if self.coordinator_waits {
             self.retry_at.get_or_insert(now);
         }
         id.map(ProducerId)
@@ -66,6 +66,7 @@ impl ProducerIds {
             turn.fx
                 .reply(token, refusal(ErrorCode::CoordinatorLoadInProgress));
         }
+
         if !self.is_needed()
             || self.in_flight.is_some()
             || self.retry_at.is_none_or(|at| at > turn.now)
@@ -76,12 +77,13 @@ impl ProducerIds {
             self.retry_at = Some(turn.now + RETRY);
             return;
         };
+
         self.retry_at = None;
         let body = AllocateProducerIdsRequest::default()
             .with_broker_id(messages::BrokerId(config.node_id.0))
             .with_broker_epoch(epoch.0);
-        // Shorter than the clients' timeout, so that a lost request can be repeated. A block that
-        // is never used does no harm.
+        // This timeout is shorter than the clients', so that a lost request can be repeated. A
+        // block that is never used does no harm.
         let timeout = config
             .request_timeout()
             .min(config.broker_session_timeout());
@@ -95,7 +97,7 @@ impl ProducerIds {
     }
 
     fn is_needed(&self) -> bool {
-        self.wanted || !self.waiting.is_empty()
+        self.coordinator_waits || !self.waiting.is_empty()
     }
 
     /// The time at which `tick` must be called next.

@@ -26,7 +26,7 @@ pub(super) struct Propagation {
     pub replayed: SortedMap<BrokerId, Offset>,
     /// The end of the last change of topics or configs.
     last_change: Offset,
-    /// Oldest first.
+    /// The replies that wait, oldest first.
     held: Vec<HeldReply>,
 }
 
@@ -67,7 +67,7 @@ pub(super) fn waits_for_propagation(request: &ControllerRequest) -> bool {
     )
 }
 
-/// True for the records of these requests.
+/// True for the records that the requests of `waits_for_propagation` write.
 pub(super) fn is_propagated_record(record: &MetadataRecord) -> bool {
     matches!(
         record,

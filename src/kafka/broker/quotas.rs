@@ -13,7 +13,8 @@
 //! As in Kafka, a rate is averaged over eleven windows of one second, so that a short burst is not
 //! throttled. If several quotas match a client, the most specific one applies
 //! (`MetadataImage::quota_of_user`). A quota of a user has one rate for all of that user's
-//! connections, and so on for a client id and for both.
+//! connections, and the same holds for the quota of a client id, or of a user together with a
+//! client id.
 
 use std::collections::VecDeque;
 
@@ -29,9 +30,9 @@ use super::connections::Request;
 use super::metrics::batch_bytes;
 use super::{Broker, RequestContext};
 
-const PRODUCED: &str = "producer_byte_rate";
-const FETCHED: &str = "consumer_byte_rate";
-const WORKED: &str = "request_percentage";
+const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
+const CONSUMER_BYTE_RATE: &str = "consumer_byte_rate";
+const REQUEST_PERCENTAGE: &str = "request_percentage";
 
 /// Kafka's `quota.window.size.seconds`, in ms, and `quota.window.num`.
 const WINDOW_MS: u64 = 1000;
@@ -39,7 +40,7 @@ const WINDOWS: u64 = 11;
 /// Old rates are removed when the number of rates has doubled, counted from at least this many.
 const RATES_MIN: usize = 500;
 /// Longest throttle time of one response for `request_percentage`.
-const WORKED_THROTTLE_MAX: Duration = Duration::from_millis(WINDOW_MS);
+const REQUEST_THROTTLE_MAX: Duration = Duration::from_millis(WINDOW_MS);
 
 /// A component's `MatchType`.
 const EXACT: i8 = 0;
@@ -101,7 +102,7 @@ impl Rate {
 /// Maximum bytes of one fetch response: a larger one would be throttled even if the client had
 /// fetched nothing before.
 pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i32 {
-    let quota = image.quota_of_user(user, client_id, FETCHED);
+    let quota = image.quota_of_user(user, client_id, CONSUMER_BYTE_RATE);
     quota.map_or(i32::MAX, |(_, limit)| {
         (limit * ((WINDOWS - 1) * WINDOW_MS / 1000) as f64) as i32
     })
@@ -109,11 +110,11 @@ pub fn fetch_bytes_max(image: &MetadataImage, user: &str, client_id: &str) -> i3
 
 /// True if any client has a quota for `request_percentage`.
 pub fn counts_time(image: &MetadataImage) -> bool {
-    image.has_quota(WORKED)
+    image.has_quota(REQUEST_PERCENTAGE)
 }
 
 impl Quotas {
-    /// Notes that a client's request is served in this turn. `client` returns its user and its
+    /// Records that a client's request is served in this turn. `client` returns its user and its
     /// client id.
     pub fn serves(&mut self, image: &MetadataImage, client: impl FnOnce() -> (StrBytes, String)) {
         match counts_time(image) {
@@ -127,9 +128,9 @@ impl Quotas {
         let clients = std::mem::take(&mut self.served);
         let percent = took.as_secs_f64() * 100.0 / clients.len().max(1) as f64;
         for (user, client_id) in &clients {
-            if let Some((entity, _)) = image.quota_of_user(user, client_id, WORKED) {
+            if let Some((entity, _)) = image.quota_of_user(user, client_id, REQUEST_PERCENTAGE) {
                 self.rates
-                    .entry((WORKED, entity))
+                    .entry((REQUEST_PERCENTAGE, entity))
                     .or_default()
                     .record(now, percent);
             }
@@ -154,8 +155,9 @@ impl Quotas {
         if image.quotas().is_empty() {
             return controller_throttle;
         }
-        // Under a default quota each client id has a rate. Those of clients that have gone would
-        // stay.
+
+        // Under a default quota each client id has a rate. Old rates are removed, or those of
+        // departed clients would stay for ever.
         if self.rates.len() > self.rates_kept.max(RATES_MIN) * 2 {
             let is_recent =
                 |(begun, _): &(Instant, f64)| now.0.saturating_sub(begun.0) < WINDOW_MS * WINDOWS;
@@ -163,46 +165,52 @@ impl Quotas {
                 .retain(|_, rate| rate.windows.back().is_some_and(is_recent));
             self.rates_kept = self.rates.len();
         }
-        let carried = match reply {
+
+        let byte_usage = match reply {
             // A Produce with acks=0 counts as well, although it has no response.
-            _ if request.is_produce => Some((PRODUCED, request.bytes as f64)),
-            Reply::Response(Response::Fetch(fetch)) => Some((FETCHED, batch_bytes(fetch) as f64)),
+            _ if request.is_produce => Some((PRODUCER_BYTE_RATE, request.bytes as f64)),
+            Reply::Response(Response::Fetch(fetch)) => {
+                Some((CONSUMER_BYTE_RATE, batch_bytes(fetch) as f64))
+            }
             _ => None,
         };
-        let carried = carried.and_then(|(key, bytes)| {
+        let byte_usage = byte_usage.and_then(|(key, bytes)| {
             let (entity, limit) = image.quota_of_user(request.user, request.client_id, key)?;
             Some(((key, entity), limit, bytes))
         });
-        let mut time = controller_throttle;
-        if let Some((key, limit, bytes)) = &carried {
+        let mut throttle_time = controller_throttle;
+        if let Some((key, limit, bytes)) = &byte_usage {
             let rate = self.rates.entry(key.clone()).or_default();
             rate.record(now, *bytes);
-            time = time.max(rate.excess(now, *limit));
+            throttle_time = throttle_time.max(rate.excess(now, *limit));
         }
+
         let Reply::Response(response) = reply else {
-            return time;
+            return throttle_time;
         };
-        if let Some((entity, limit)) = image.quota_of_user(request.user, request.client_id, WORKED)
+        if let Some((entity, limit)) =
+            image.quota_of_user(request.user, request.client_id, REQUEST_PERCENTAGE)
         {
             let excess = self
                 .rates
-                .get(&(WORKED, entity))
+                .get(&(REQUEST_PERCENTAGE, entity))
                 .map_or(Duration::ZERO, |rate| rate.excess(now, limit));
-            time = time.max(excess.min(WORKED_THROTTLE_MAX));
+            throttle_time = throttle_time.max(excess.min(REQUEST_THROTTLE_MAX));
         }
-        if time == Duration::ZERO {
-            return time;
+        if throttle_time == Duration::ZERO {
+            return throttle_time;
         }
+
         if let Some(field) = response.throttle_time_ms() {
-            *field = i32::try_from(time.as_millis()).unwrap_or(i32::MAX);
+            *field = i32::try_from(throttle_time.as_millis()).unwrap_or(i32::MAX);
         }
         if let Response::Fetch(fetch) = response {
             fetch.responses.clear();
-            if let Some((key, _, bytes)) = carried {
+            if let Some((key, _, bytes)) = byte_usage {
                 self.rates.entry(key).or_default().record(now, -bytes);
             }
         }
-        time
+        throttle_time
     }
 }
 
@@ -212,14 +220,14 @@ fn describe(
     request: &DescribeClientQuotasRequest,
 ) -> Result<Vec<EntryData>, (ErrorCode, String)> {
     let refused = |message: String| Err((ErrorCode::InvalidRequest, message));
-    let mut wanted: Vec<(&str, i8, Option<&str>)> = Vec::new();
+    let mut filters: Vec<(&str, i8, Option<&str>)> = Vec::new();
     for component in &request.components {
         let kind = component.entity_type.as_str();
         let name = component.matched.as_ref().map(StrBytes::as_str);
         if kind.is_empty() {
             return refused("Invalid empty entity type.".to_owned());
         }
-        if wanted.iter().any(|(other, ..)| *other == kind) {
+        if filters.iter().any(|(other, ..)| *other == kind) {
             return refused(format!(
                 "Entity type {kind} cannot appear more than once in the filter."
             ));
@@ -232,7 +240,7 @@ fn describe(
         }
         match (component.match_type, name) {
             (EXACT, Some(_)) | (DEFAULT | ANY, None) => {
-                wanted.push((kind, component.match_type, name))
+                filters.push((kind, component.match_type, name))
             }
             (EXACT, None) => {
                 return refused(
@@ -247,29 +255,32 @@ fn describe(
             (other, _) => return refused(format!("Unknown match type {other}")),
         }
     }
-    if wanted.len() > 1 && wanted.iter().any(|(kind, ..)| *kind == QuotaEntity::IP) {
+    if filters.len() > 1 && filters.iter().any(|(kind, ..)| *kind == QuotaEntity::IP) {
         return refused(
             "Invalid entity filter component combination. IP filter component should not be used with user or \
              clientId filter component."
                 .to_owned(),
         );
     }
+
     let matches = |entity: &QuotaEntity| {
-        let has = |(kind, how, name): &(&str, i8, Option<&str>)| {
+        let has = |(kind, match_type, name): &(&str, i8, Option<&str>)| {
             let part = entity.parts().iter().find(|(other, _)| other == kind);
-            part.is_some_and(|(_, found)| *how == ANY || found.as_deref() == *name)
+            part.is_some_and(|(_, entity_name)| {
+                *match_type == ANY || entity_name.as_deref() == *name
+            })
         };
-        wanted.iter().all(has) && (!request.strict || entity.parts().len() == wanted.len())
+        filters.iter().all(has) && (!request.strict || entity.parts().len() == filters.len())
     };
     Ok(image
         .quotas()
         .iter()
         .filter(|(entity, _)| matches(entity))
-        .map(described)
+        .map(entry_of)
         .collect())
 }
 
-fn described((entity, quotas): (&QuotaEntity, &SortedMap<String, QuotaValue>)) -> EntryData {
+fn entry_of((entity, quotas): (&QuotaEntity, &SortedMap<String, QuotaValue>)) -> EntryData {
     let entity = entity.parts().iter().map(|(kind, name)| {
         EntityData::default()
             .with_entity_type(StrBytes::from_string(kind.clone()))

@@ -1,6 +1,6 @@
 //! Refuses requests that name the same thing again and again. The response has a part for each
-//! naming, and a part may be as large as a group or a broker's configs. So a request of some kB
-//! could ask for a response of gigabytes.
+//! occurrence of a name, and a part may be as large as a group or a broker's configs. So a request
+//! of some kB could ask for a response of gigabytes.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_controller::Resource;
@@ -9,7 +9,7 @@ use tabmq_protocol::Request;
 /// How often a request may name the same group, transactional id, resource or partition.
 const REPEATS_MAX: usize = 16;
 
-/// The message for a request that is above the limit.
+/// Fails with a message if the request names something more than `REPEATS_MAX` times.
 pub(super) fn check(request: &Request) -> Result<(), String> {
     let mut names = Names::default();
     match request {
@@ -49,7 +49,7 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
         }
         Request::DescribeProducers(request) => {
             request.topics.iter().for_each(|topic| {
-                names.partitions(0, topic.name.as_bytes(), &topic.partition_indexes)
+                names.count_partitions(0, topic.name.as_bytes(), &topic.partition_indexes)
             });
         }
         Request::OffsetDelete(request) => {
@@ -59,12 +59,12 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
                     .iter()
                     .map(|partition| partition.partition_index)
                     .collect();
-                names.partitions(0, topic.name.as_bytes(), &indexes);
+                names.count_partitions(0, topic.name.as_bytes(), &indexes);
             }
         }
         Request::OffsetFetch(request) => {
             for topic in request.topics.iter().flatten() {
-                names.partitions(0, topic.name.as_bytes(), &topic.partition_indexes);
+                names.count_partitions(0, topic.name.as_bytes(), &topic.partition_indexes);
             }
             for group in &request.groups {
                 let owner = names.group(&group.group_id, group.topics.is_none());
@@ -74,7 +74,7 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
                     } else {
                         topic.name.as_bytes()
                     };
-                    names.partitions(owner, name, &topic.partition_indexes);
+                    names.count_partitions(owner, name, &topic.partition_indexes);
                 }
             }
         }
@@ -82,12 +82,13 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
             for group in &request.groups {
                 let owner = names.group(&group.group_id, group.topics.is_none());
                 for topic in group.topics.iter().flatten() {
-                    names.partitions(owner, topic.topic_name.as_bytes(), &topic.partitions);
+                    names.count_partitions(owner, topic.topic_name.as_bytes(), &topic.partitions);
                 }
             }
         }
         _ => {}
     }
+
     match names.counts.values().max() {
         Some(count) if *count > REPEATS_MAX => Err(format!(
             "A request may name the same thing at most {REPEATS_MAX} times, not {count}."
@@ -96,12 +97,13 @@ pub(super) fn check(request: &Request) -> Result<(), String> {
     }
 }
 
-/// Counts namings. Names may be long, so each gets a number.
+/// Counts how often each name occurs. Names may be long, so each gets a number.
 #[derive(Default)]
 struct Names<'a> {
-    /// By the number of the name's owner, which is 0 for none.
+    /// The number of each name. The key begins with the number of the group that the name is listed
+    /// under, or 0 for none.
     numbers: SortedMap<(usize, &'a [u8]), usize>,
-    /// By the name's number and an index.
+    /// The occurrences, by the name's number and a partition index or a resource type.
     counts: SortedMap<(usize, i32), usize>,
 }
 
@@ -112,18 +114,18 @@ impl<'a> Names<'a> {
     }
 
     fn count(&mut self, name: &'a str, index: i32) {
-        self.partitions(0, name.as_bytes(), &[index]);
+        self.count_partitions(0, name.as_bytes(), &[index]);
     }
 
-    /// The number of a group. Its naming counts only if it asks for all partitions.
-    fn group(&mut self, name: &'a str, is_whole: bool) -> usize {
-        if is_whole {
+    /// Returns a group's number. The occurrence counts only if the request asks for all partitions.
+    fn group(&mut self, name: &'a str, has_all_partitions: bool) -> usize {
+        if has_all_partitions {
             self.count(name, 0);
         }
         self.number(0, name.as_bytes())
     }
 
-    fn partitions(&mut self, owner: usize, topic: &'a [u8], indexes: &[i32]) {
+    fn count_partitions(&mut self, owner: usize, topic: &'a [u8], indexes: &[i32]) {
         let topic = self.number(owner, topic);
         indexes
             .iter()

@@ -22,17 +22,18 @@ use super::propagation::is_propagated_record;
 impl Broker {
     /// Replays the newly committed records, and acts on the changes.
     pub(super) fn replay_committed(&mut self, now: Instant) {
-        let mut any = false;
+        let mut has_replayed = false;
         while let Some(committed) = self.quorum.next_committed(&mut Turn {
             now,
             fx: &mut self.fx,
         }) {
-            any = true;
+            has_replayed = true;
             match committed {
-                Committed::Snapshot(snapshot) => self.load(&snapshot),
+                Committed::Snapshot(snapshot) => self.load_snapshot(&snapshot),
                 Committed::Batches(bytes) => self.replay(&bytes),
             }
         }
+
         if self.quorum.wants_snapshot(now) {
             let values = self
                 .image
@@ -47,10 +48,12 @@ impl Broker {
                 values,
             );
         }
+
         if std::mem::take(&mut self.unapplied.configs) {
-            self.follow_configs();
+            self.apply_configs();
         }
         self.release_committed();
+
         // Until this broker has replayed its own registration, its image is out of date, and the
         // broker could lead in an epoch that has ended. Therefore all changes up to the
         // registration are applied at once.
@@ -58,41 +61,42 @@ impl Broker {
             .lifecycle
             .broker_epoch()
             .is_some_and(|epoch| self.replayed > Offset(epoch.0));
-        if registered && (any || !self.caught_up) {
+        if registered && (has_replayed || !self.caught_up) {
             let changes = std::mem::take(&mut self.unapplied);
-            self.act_on(now, changes);
+            self.apply_changes(now, changes);
         }
     }
 
     /// Applies the dynamic configs of brokers and groups. Topics inherit from those of brokers, so
     /// each partition's configuration is resolved again.
-    fn follow_configs(&mut self) {
-        let own = self
+    fn apply_configs(&mut self) {
+        let overrides = self
             .image
             .configs(&Resource::Broker(Some(self.config.node_id)));
-        let shared = self.image.configs(&Resource::Broker(None));
-        if !self.config.has_dynamic(&own, &shared) {
-            self.config.set_dynamic(own, shared);
+        let cluster_defaults = self.image.configs(&Resource::Broker(None));
+        if !self.config.has_dynamic(&overrides, &cluster_defaults) {
+            self.config.set_dynamic(overrides, cluster_defaults);
             self.control.controller.set_config(&self.config);
             self.replicas.set_config(&self.config);
             self.unapplied
                 .partitions
                 .extend(self.image.partitions().map(|(id, _, index, _)| (id, index)));
         }
-        let group = |resource: &Resource| match resource {
+
+        let group_config = |resource: &Resource| match resource {
             Resource::Group(name) => {
-                let own = self.image.configs(resource);
-                Some((name.clone(), GroupConfig::new(&self.config, &own)))
+                let overrides = self.image.configs(resource);
+                Some((name.clone(), GroupConfig::new(&self.config, &overrides)))
             }
             _ => None,
         };
-        let groups = self.image.configured().filter_map(group).collect();
-        let others = GroupConfig::new(&self.config, &SortedMap::new());
-        self.coordinators.groups.configure(others, groups);
+        let groups = self.image.configured().filter_map(group_config).collect();
+        let default_config = GroupConfig::new(&self.config, &SortedMap::new());
+        self.coordinators.groups.configure(default_config, groups);
     }
 
     /// Replaces the image with a snapshot. Comparing the two images gives the changes.
-    fn load(&mut self, snapshot: &Snapshot) {
+    fn load_snapshot(&mut self, snapshot: &Snapshot) {
         let before = std::mem::take(&mut self.image);
         self.replay(&snapshot.bytes);
         self.replayed = snapshot.id.end;
@@ -105,6 +109,7 @@ impl Broker {
             if header.is_control() {
                 continue;
             }
+
             // This broker checked every batch when it appended it, so decoding cannot fail.
             let records = match decode_records(&bytes.slice(range)) {
                 Ok(records) => records,
@@ -122,6 +127,7 @@ impl Broker {
                     );
                 };
                 decoded.replay(&mut self.image, &mut self.unapplied);
+
                 let must_report = match &decoded {
                     LogRecord::Metadata(record) => {
                         is_propagated_record(record) && self.caught_up && !self.control.is_active()
@@ -129,18 +135,19 @@ impl Broker {
                     other => matches!(other, LogRecord::Credential(_)),
                 };
                 if must_report {
-                    // The response to this change waits for it: see `propagation`.
+                    // The response to this change waits until the brokers report that they have
+                    // replayed it: see `propagation.rs`.
                     self.lifecycle.beat_soon(self.turn_at);
                 }
             }
         }
     }
 
-    fn act_on(&mut self, now: Instant, changes: Changes) {
-        let changed = self.specs(&changes);
+    fn apply_changes(&mut self, now: Instant, changes: Changes) {
+        let changed = self.changed_specs(&changes);
         if changes.brokers {
-            // Other live brokers may raise a high watermark. A leader that loses its replica now
-            // acknowledges nothing by that.
+            // A change of the live brokers may raise a high watermark. The leaders that lose their
+            // replica step down first, so that they acknowledge nothing because of it.
             let is_lost = |spec: &&PartitionSpec| {
                 !spec.replicas.contains(&self.config.node_id)
                     && self.replicas.led(spec.log_id()).is_some()
@@ -164,16 +171,18 @@ impl Broker {
                 live,
             );
         }
-        let mut removed = Vec::new();
-        let mut gone = Vec::new();
+
+        let mut removed_logs = Vec::new();
+        let mut removed_names = Vec::new();
         for (id, topic) in &changes.removed {
             let logs = topic.partitions.keys().map(|index| LogId {
                 topic_id: *id,
                 partition: *index,
             });
-            removed.extend(logs);
-            gone.push(topic.name.clone());
+            removed_logs.extend(logs);
+            removed_names.push(topic.name.clone());
         }
+
         // Visits only the changed topics: ISRs change often, and there may be many topics.
         let topics: SortedMap<TopicName, KnownTopic> = changed
             .iter()
@@ -188,6 +197,7 @@ impl Broker {
                 ))
             })
             .collect();
+
         if changed.iter().any(|spec| self.is_in_recovery(spec)) {
             // The controller asks for the end of a log only when it gets a heartbeat.
             self.lifecycle.beat_soon(now);
@@ -199,10 +209,11 @@ impl Broker {
                 fx: &mut self.fx,
             },
             changed,
-            removed,
+            removed_logs,
             epoch,
         );
-        if !gone.is_empty() || !topics.is_empty() {
+
+        if !removed_names.is_empty() || !topics.is_empty() {
             let turn = &mut Turn {
                 now,
                 fx: &mut self.fx,
@@ -212,22 +223,27 @@ impl Broker {
                     .get(&TopicName::from(topic.name))
                     .map(|topic| topic.partitions)
             };
-            let own = count(TRANSACTIONS_TOPIC);
+            let transactions = count(TRANSACTIONS_TOPIC);
             let offsets = count(OFFSETS_TOPIC);
             self.coordinators.shares.set_partitions(count(SHARES_TOPIC));
-            self.coordinators.transactions.set_partitions(own, offsets);
-            self.coordinators.groups.topics_changed(turn, topics, &gone);
+            self.coordinators
+                .transactions
+                .set_partitions(transactions, offsets);
+            self.coordinators
+                .groups
+                .topics_changed(turn, topics, &removed_names);
         }
         if !changes.removed.is_empty() {
-            let removed: Vec<TopicId> = changes.removed.keys().copied().collect();
+            let removed_ids: Vec<TopicId> = changes.removed.keys().copied().collect();
             self.coordinators.shares.topics_deleted(
                 &mut Turn {
                     now,
                     fx: &mut self.fx,
                 },
-                &removed,
+                &removed_ids,
             );
         }
+
         if !std::mem::replace(&mut self.caught_up, true) {
             // By now every existing topic has claimed its logs. The remaining logs belong to
             // deleted topics.
@@ -263,11 +279,11 @@ impl Broker {
     }
 
     /// The changed partitions, in the form that the replicas need.
-    fn specs(&self, changes: &Changes) -> Vec<PartitionSpec> {
-        // The partitions of a topic follow each other and share one configuration, and so do most
-        // topics.
+    fn changed_specs(&self, changes: &Changes) -> Vec<PartitionSpec> {
+        // Resolving a configuration is cached in two ways: the partitions of a topic are adjacent
+        // and share one, and most topics have the same overrides.
         let mut resolved: SortedMap<Vec<(String, String)>, TopicConfig> = SortedMap::new();
-        let mut last: Option<(TopicId, TopicConfig)> = None;
+        let mut last_topic: Option<(TopicId, TopicConfig)> = None;
         let mut specs = Vec::with_capacity(changes.partitions.len());
         for (topic_id, partition) in &changes.partitions {
             let Some(topic) = self.image.topic(*topic_id) else {
@@ -276,17 +292,17 @@ impl Broker {
             let Some(state) = topic.partitions.get(partition) else {
                 continue;
             };
-            let config = match last.take().filter(|(id, _)| id == topic_id) {
+            let config = match last_topic.take().filter(|(id, _)| id == topic_id) {
                 Some((_, config)) => config,
                 None => {
                     let overrides = self.image.configs(&Resource::Topic(topic.name.clone()));
-                    let known = resolved.entry(overrides.clone().into_iter().collect());
-                    known
+                    let cached = resolved.entry(overrides.clone().into_iter().collect());
+                    cached
                         .or_insert_with(|| TopicConfig::resolve(&self.config, &overrides))
                         .clone()
                 }
             };
-            last = Some((*topic_id, config.clone()));
+            last_topic = Some((*topic_id, config.clone()));
             specs.push(PartitionSpec {
                 tp: TopicPartition {
                     topic: topic.name.clone(),

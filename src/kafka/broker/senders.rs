@@ -1,5 +1,5 @@
-//! Which clients have written which records, for the page. A record does not name its sender, but
-//! its Produce request does.
+//! Tracks which clients have written which records, so that the page can show it. A record does not
+//! name its sender, but its Produce request does.
 
 use std::collections::VecDeque;
 
@@ -15,11 +15,11 @@ use tabmq_protocol::messages::ProduceRequest;
 
 use super::Broker;
 
-/// The most pairs of a client id and a topic. The one that has written longest ago makes room.
+/// The maximum number of `Sender`s. Beyond it, the one that wrote longest ago is forgotten.
 const SENDERS_MAX: usize = 100;
-/// The most runs of each.
+/// The maximum number of runs that a sender keeps.
 const RUNS_MAX: usize = 64;
-/// The most characters of a client id.
+/// A client id is cut to this many characters.
 const CLIENT_ID_CHARS_MAX: usize = 100;
 
 /// What the clients with one id have written to one topic, in the partitions that this broker has
@@ -32,7 +32,7 @@ pub struct Sender {
     topic: TopicName,
     #[serde(skip)]
     topic_id: TopicId,
-    /// The acknowledged records, and those with acks=0.
+    /// The number of records that were acknowledged or sent with acks=0.
     records: u64,
     /// The last runs of consecutive records, oldest first: the partition, the first offset, and the
     /// offset after the last.
@@ -51,8 +51,9 @@ struct Batch {
 /// yet.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Senders {
-    /// The one that has written last is last.
+    /// The senders, in the order of their last writes.
     all: Vec<Sender>,
+    /// The client id and the batches of each Produce request without a response.
     waiting: SortedMap<ReplyToken, (String, Vec<Batch>)>,
 }
 
@@ -81,6 +82,7 @@ impl Senders {
                 }));
             }
         }
+
         self.waiting.insert(
             token,
             (
@@ -109,18 +111,20 @@ impl Senders {
                         .iter()
                         .filter(|answer| answer.error_code == 0)
                     {
-                        let is_meant = |at: &usize| {
+                        let is_answered_batch = |at: &usize| {
                             Some(batches[*at].topic_id) == topic_id
                                 && batches[*at].partition == answer.index
                         };
-                        let Some(found) = (at..batches.len()).chain(0..at).find(is_meant) else {
+                        let Some(batch_index) =
+                            (at..batches.len()).chain(0..at).find(is_answered_batch)
+                        else {
                             continue;
                         };
-                        at = found;
+                        at = batch_index;
                         self.add(
                             image,
                             &client_id,
-                            &batches[found],
+                            &batches[batch_index],
                             Some(answer.base_offset).filter(|it| *it >= 0),
                         );
                     }
@@ -130,7 +134,13 @@ impl Senders {
         }
     }
 
-    fn add(&mut self, image: &MetadataImage, client_id: &str, batch: &Batch, first: Option<i64>) {
+    fn add(
+        &mut self,
+        image: &MetadataImage,
+        client_id: &str,
+        batch: &Batch,
+        base_offset: Option<i64>,
+    ) {
         let &Batch {
             topic_id,
             partition,
@@ -139,6 +149,7 @@ impl Senders {
         let Some(topic) = image.topic(topic_id) else {
             return;
         };
+
         let mut sender = match self
             .all
             .iter()
@@ -153,7 +164,8 @@ impl Senders {
                 runs: VecDeque::new(),
             },
         };
-        sender.add(partition, first, records);
+        sender.add(partition, base_offset, records);
+
         if self.all.len() == SENDERS_MAX {
             self.all.remove(0);
         }
@@ -162,17 +174,18 @@ impl Senders {
 }
 
 impl Sender {
-    fn add(&mut self, partition: i32, first: Option<i64>, records: i64) {
-        if let Some(first) = first {
+    fn add(&mut self, partition: i32, base_offset: Option<i64>, records: i64) {
+        if let Some(base_offset) = base_offset {
             match self.runs.iter_mut().rfind(|run| run.0 == partition) {
                 // An idempotent producer has sent the batch again.
-                Some((_, from, to)) if (*from..*to).contains(&first) => return,
-                Some((_, _, to)) if *to == first => *to += records,
+                Some((_, from, to)) if (*from..*to).contains(&base_offset) => return,
+                Some((_, _, to)) if *to == base_offset => *to += records,
                 _ => {
                     if self.runs.len() == RUNS_MAX {
                         self.runs.pop_front();
                     }
-                    self.runs.push_back((partition, first, first + records));
+                    self.runs
+                        .push_back((partition, base_offset, base_offset + records));
                 }
             }
         }
@@ -190,12 +203,12 @@ fn id_of(image: &MetadataImage, name: &str, id: TopicId) -> Option<TopicId> {
 }
 
 impl Broker {
-    /// From now on, notes which clients write records.
+    /// From now on, records which clients write records.
     pub fn watch_senders(&mut self) {
         self.senders.get_or_insert_default();
     }
 
-    /// Those that have written to topics that still exist, since `watch_senders`.
+    /// The clients that have written to topics that still exist, since `watch_senders`.
     pub fn senders(&self) -> Vec<&Sender> {
         let all = self.senders.iter().flat_map(|senders| &senders.all);
         all.filter(|sender| self.image.topic(sender.topic_id).is_some())

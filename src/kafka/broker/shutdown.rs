@@ -17,7 +17,8 @@ impl Broker {
         while self.deliver_effects(now) {}
     }
 
-    /// True if the input must be dropped, because the mark of a halt is the last write.
+    /// True if the input must be dropped, because the broker has halted and its mark of a clean
+    /// shutdown must stay the last write.
     pub(super) fn ignores(&self, input: &Input) -> bool {
         self.lifecycle.is_halted()
             && !matches!(input, Input::Completed { io, .. } if self.ios.get(io) == Some(&StorageUser::Lifecycle))
@@ -28,6 +29,7 @@ impl Broker {
         if !self.lifecycle.has_stopped() || std::mem::replace(&mut self.stopped, true) {
             return;
         }
+
         let turn = &mut Turn {
             now,
             fx: &mut self.fx,
@@ -36,6 +38,7 @@ impl Broker {
         if !self.lifecycle.is_halted() {
             self.quorum.resign(turn);
         }
+
         // Submitted last, because it confirms that everything before it is in storage.
         let value = self.lifecycle.clean_shutdown().unwrap_or_default();
         let op = IoOp::WriteMeta {

@@ -3,7 +3,7 @@
 //! and keeps their timers and those of its logs.
 //!
 //! The hosts decide together, because only they know that no broker and no link has failed. They
-//! let the brokers sleep while each one `is_idle`. A broker wakes as if it had just heard of all
+//! let the brokers sleep while each one `is_idle`. A broker wakes as if it had just heard from all
 //! others, so a failure takes one timeout to notice, as always.
 
 use tabmq_base::time::{Duration, Instant};
@@ -13,17 +13,19 @@ use super::Broker;
 /// A broker is idle after this time without a write, an event, or a request to a peer other than a
 /// heartbeat or a fetch.
 const IDLE_AFTER: Duration = Duration::from_secs(2);
-/// A heartbeat or fetch without a response for this long may be lost, and its timeout must run.
-/// Less than `IDLE_AFTER`, which follows the end of each fault of a link.
+/// A heartbeat or fetch without a response for this long may be lost, and its timeout must run. It
+/// is shorter than `IDLE_AFTER`, for which a broker stays awake after each fault of a link has
+/// ended.
 const POLL_AGE_MAX: Duration = Duration::from_secs(1);
-/// Each turn of a sleeping broker puts these timers off by this time. One is due at least as often.
-const PUT_OFF: Duration = Duration::from_secs(3600);
+/// Each turn of a sleeping broker postpones the timers for its peers by this time. The broker has a
+/// turn at least this often.
+const POSTPONEMENT: Duration = Duration::from_secs(3600);
 
 impl Broker {
     /// True if this broker has had nothing to do with its peers for a while, and all of them are
     /// connected and running.
     pub fn is_idle(&self, now: Instant) -> bool {
-        let is_here = |id| id == self.config.node_id || self.connections.has_peer(id);
+        let is_connected = |id| id == self.config.node_id || self.connections.has_peer(id);
         now.since(self.active_at) >= IDLE_AFTER
             && self.lifecycle.is_running()
             && self.quorum.is_steady()
@@ -32,7 +34,7 @@ impl Broker {
             && self
                 .image
                 .brokers()
-                .all(|(id, broker)| broker.is_active() && is_here(id))
+                .all(|(id, broker)| broker.is_active() && is_connected(id))
     }
 
     /// True between the two calls of `set_asleep`, unless the broker has woken by itself.
@@ -49,8 +51,8 @@ impl Broker {
         }
     }
 
-    /// Something happens that concerns the peers: the broker wakes, and is not idle for a while. A
-    /// host calls this when a fault of a link ends.
+    /// Wakes the broker and keeps it from being idle for a while, because something concerns its
+    /// peers. A host calls this when a fault of a link ends.
     pub fn wake(&mut self, now: Instant) {
         self.active_at = now;
         if std::mem::take(&mut self.is_asleep) {
@@ -58,9 +60,14 @@ impl Broker {
         }
     }
 
-    /// Sets the timers as if all peers were heard now, or much later while the broker sleeps.
+    /// Sets the timers as if all peers had been heard from now, or much later while the broker
+    /// sleeps.
     pub(super) fn renew_peers(&mut self, now: Instant) {
-        let at = if self.is_asleep { now + PUT_OFF } else { now };
+        let at = if self.is_asleep {
+            now + POSTPONEMENT
+        } else {
+            now
+        };
         self.connections.renew_polls(at);
         self.quorum.renew_peers(now, at);
         self.control.controller.renew_sessions(at);

@@ -1,5 +1,5 @@
 //! Lets the host delete old records for `reset` and `advanceTime` (`www/sdk/cluster/logs.js`).
-//! These are no requests, so faults, quotas and a hold of the clients don't affect them.
+//! These calls are not requests, so faults, quotas and a hold of the clients don't affect them.
 
 use serde::Serialize;
 
@@ -32,7 +32,7 @@ struct ListedPartition {
     index: i32,
     replicas: Vec<i32>,
     epoch: i32,
-    /// Only from the leader in that epoch.
+    /// `None` unless this broker leads the partition in that epoch.
     log: Option<ListedLog>,
 }
 
@@ -83,8 +83,8 @@ pub fn list_logs(broker: &Broker, now: Instant) -> LogList {
     }
 }
 
-/// Applies `trims` to this broker's replicas, and removes those that are done. Call it with the
-/// others after each turn.
+/// Applies `trims` to this broker's replicas, and removes those that are done. Call it again with
+/// the remaining ones after each turn.
 pub fn trim_logs(broker: &mut Broker, now: Instant, trims: &mut Vec<Trim>) {
     broker.wake(now);
     broker.replicas.trim(

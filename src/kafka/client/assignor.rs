@@ -92,6 +92,7 @@ impl Assignor {
         for (member, topics) in members {
             subscribed.insert(member.clone(), topics.iter().cloned().collect());
         }
+
         let wants = |member: &String, topic: &TopicName| {
             subscribed
                 .get(member)
@@ -102,7 +103,8 @@ impl Assignor {
                 assignment.entry(topic.clone()).or_default().push(partition);
             }
         };
-        let names: Vec<&String> = members.keys().collect();
+
+        let member_ids: Vec<&String> = members.keys().collect();
         match self {
             Assignor::CooperativeSticky => {
                 let owns = |member: &String, topic: &TopicName, partition: i32| {
@@ -114,7 +116,7 @@ impl Assignor {
                 let mut owners = Vec::new();
                 for (topic, count) in counts {
                     for partition in 0..*count {
-                        let member = names
+                        let member = member_ids
                             .iter()
                             .position(|m| wants(m, topic) && owns(m, topic, partition));
                         owners.push(PartitionOwner {
@@ -124,8 +126,9 @@ impl Assignor {
                         });
                     }
                 }
-                balance(&mut owners, names.len(), |member, topic| {
-                    wants(names[member], topic)
+
+                balance(&mut owners, member_ids.len(), |member, topic| {
+                    wants(member_ids[member], topic)
                 });
                 for PartitionOwner {
                     topic,
@@ -133,12 +136,12 @@ impl Assignor {
                     member,
                 } in owners
                 {
-                    let Some(member) = member.map(|member| names[member]) else {
+                    let Some(member) = member.map(|member| member_ids[member]) else {
                         continue;
                     };
-                    // A partition that moves goes to nobody. Its owner gives it up, and starts a
-                    // second rebalance.
-                    if names
+                    // A partition that changes its owner is assigned to nobody in this round. Its
+                    // owner gives it up, and starts a second rebalance.
+                    if member_ids
                         .iter()
                         .all(|other| *other == member || !owns(other, topic, partition))
                     {
@@ -148,44 +151,48 @@ impl Assignor {
             }
             Assignor::Range => {
                 for (topic, count) in counts {
-                    let takers: Vec<&String> =
-                        names.iter().copied().filter(|m| wants(m, topic)).collect();
-                    let Ok(takers_count) = i32::try_from(takers.len()) else {
+                    let subscribers: Vec<&String> = member_ids
+                        .iter()
+                        .copied()
+                        .filter(|m| wants(m, topic))
+                        .collect();
+                    let Ok(subscriber_count) = i32::try_from(subscribers.len()) else {
                         continue;
                     };
-                    if takers_count == 0 {
+                    if subscriber_count == 0 {
                         continue;
                     }
-                    let each = count / takers_count;
-                    let extra = count % takers_count;
+
+                    let per_member = count / subscriber_count;
+                    let extra = count % subscriber_count;
                     let mut next = 0;
-                    for (index, member) in takers.into_iter().enumerate() {
-                        let take = each + i32::from((index as i32) < extra);
-                        for partition in next..next + take {
+                    for (index, member) in subscribers.into_iter().enumerate() {
+                        let share = per_member + i32::from((index as i32) < extra);
+                        for partition in next..next + share {
                             give(member, topic, partition);
                         }
-                        next += take;
+                        next += share;
                     }
                 }
             }
             Assignor::RoundRobin | Assignor::KafkaJsRoundRobin => {
-                let mut at = 0;
+                let mut turn = 0;
                 for (topic, count) in counts {
-                    if !names.iter().any(|member| wants(member, topic)) {
+                    if !member_ids.iter().any(|member| wants(member, topic)) {
                         continue;
                     }
                     for partition in 0..*count {
                         // Members that are not subscribed to the topic are skipped.
-                        while !names
-                            .get(at % names.len())
+                        while !member_ids
+                            .get(turn % member_ids.len())
                             .is_some_and(|member| wants(member, topic))
                         {
-                            at += 1;
+                            turn += 1;
                         }
-                        if let Some(member) = names.get(at % names.len()) {
+                        if let Some(member) = member_ids.get(turn % member_ids.len()) {
                             give(member, topic, partition);
                         }
-                        at += 1;
+                        turn += 1;
                     }
                 }
             }
@@ -213,12 +220,17 @@ fn balance(
         .iter()
         .filter_map(|owner| owner.member)
         .for_each(|member| loads[member] += 1);
-    // Each pass takes one partition from the members that have `level` partitions. The free ones
-    // count as the most.
-    let free = owners.len() + 2;
-    for level in (2..=free).rev() {
+
+    // Each pass takes one partition from the members that have `level` partitions. Unassigned
+    // partitions count as the highest level.
+    let unassigned_level = owners.len() + 2;
+    for level in (2..=unassigned_level).rev() {
         for owner in &mut *owners {
-            if owner.member.map_or(free, |member| loads[member]) < level {
+            if owner
+                .member
+                .map_or(unassigned_level, |member| loads[member])
+                < level
+            {
                 continue;
             }
             let takers = (0..members)

@@ -13,7 +13,7 @@ use bytes::{Buf, Bytes};
 use tabmq_protocol::login::SaslHandshakeRequest;
 use tabmq_protocol::{ApiKey, ApiMessage, decode_metadata_brokers};
 
-/// The API key and the version of a request.
+/// The bytes of a request that are read: its API key and its version.
 const REQUEST_BYTES: usize = 4;
 /// The bytes of a response that are read. The brokers come first, and take about 100 bytes each.
 const RESPONSE_BYTES: usize = 256 * 1024;
@@ -24,7 +24,7 @@ pub struct BrokerWatch {
     requests: FrameStarts,
     responses: FrameStarts,
     /// For each request without a response, its version if it is Metadata.
-    asked: VecDeque<Option<i16>>,
+    pending_requests: VecDeque<Option<i16>>,
     has_ended: bool,
 }
 
@@ -43,12 +43,13 @@ impl BrokerWatch {
                 self.has_ended = true;
                 return;
             };
-            // Produce may get no response, and after version 0 of the handshake frames have no
-            // headers. Fetch is only costly.
+            // The order becomes uncertain with Produce, which may get no response, and with version
+            // 0 of SaslHandshake, after which frames have no headers. Fetch ends the watch only
+            // because its responses are costly to follow.
             self.has_ended = key == ApiKey::Produce as i16
                 || key == ApiKey::Fetch as i16
                 || (key == SaslHandshakeRequest::KEY && version == 0);
-            self.asked
+            self.pending_requests
                 .push_back((key == ApiKey::Metadata as i16 && version >= 0).then_some(version));
         }
     }
@@ -56,37 +57,37 @@ impl BrokerWatch {
     /// Takes bytes of the broker. Returns the hosts and ports of the last Metadata response among
     /// them that names any.
     pub fn received(&mut self, mut bytes: &[u8]) -> Option<Vec<(String, i32)>> {
-        let mut named = None;
+        let mut addresses = None;
         while !self.has_ended
             && let Some(start) = self.responses.next(&mut bytes, RESPONSE_BYTES)
         {
-            let Some(version) = self.asked.pop_front().flatten() else {
+            let Some(version) = self.pending_requests.pop_front().flatten() else {
                 continue;
             };
             let brokers = decode_metadata_brokers(version, start).unwrap_or_default();
             if !brokers.is_empty() {
-                named = Some(
+                addresses = Some(
                     brokers
                         .iter()
-                        .map(|one| (one.host.as_str().to_owned(), one.port))
+                        .map(|broker| (broker.host.as_str().to_owned(), broker.port))
                         .collect(),
                 );
             }
         }
-        named
+        addresses
     }
 }
 
 /// Cuts a stream into frames, and keeps only the start of each.
 #[derive(Default)]
 struct FrameStarts {
-    /// With the length prefix.
+    /// The bytes of the current frame so far, with its length prefix.
     start: Vec<u8>,
     /// What is left of a frame whose start is complete.
     to_skip: usize,
 }
 
-/// Without the bytes, which may be a user's.
+/// Leaves out the bytes, which may be a user's data.
 impl std::fmt::Debug for FrameStarts {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("FrameStarts").finish_non_exhaustive()
@@ -94,15 +95,16 @@ impl std::fmt::Debug for FrameStarts {
 }
 
 impl FrameStarts {
-    /// Consumes `bytes` until it has a frame's first `kept` bytes after the length prefix, or all
-    /// of a shorter frame.
-    fn next(&mut self, bytes: &mut &[u8], kept: usize) -> Option<Bytes> {
+    /// Consumes `bytes` until it has a frame's first `start_bytes` bytes after the length prefix,
+    /// or all of a shorter frame.
+    fn next(&mut self, bytes: &mut &[u8], start_bytes: usize) -> Option<Bytes> {
         let skipped = self.to_skip.min(bytes.len());
         self.to_skip -= skipped;
         bytes.advance(skipped);
+
         let length = self.fill(bytes, 4)?.get_u32() as usize;
-        self.fill(bytes, 4 + length.min(kept))?;
-        self.to_skip = length.saturating_sub(kept);
+        self.fill(bytes, 4 + length.min(start_bytes))?;
+        self.to_skip = length.saturating_sub(start_bytes);
         Some(Bytes::from(std::mem::take(&mut self.start)).slice(4..))
     }
 

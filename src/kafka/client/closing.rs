@@ -9,8 +9,8 @@ use super::net::Net;
 /// How long the last commit or acknowledgements and leaving the group may take, unless the link is
 /// slow.
 const LEAVE_WAIT: Duration = Duration::from_secs(5);
-/// The same in round trips: a request in flight, the commit or acknowledgements, leaving, and one
-/// to spare.
+/// On a slow link they may take this many round trips: a request in flight, the commit or
+/// acknowledgements, leaving, and one to spare.
 const LEAVE_ROUND_TRIPS: u32 = 4;
 
 /// A `Close` call that has no result yet, and the deadlines of its two waits.
@@ -37,13 +37,13 @@ impl Closing {
         }
     }
 
-    /// Handlers still work. Leaving the group has its own time after they have finished, or have
-    /// had their time.
+    /// Records that handlers are still working. The time for leaving the group begins only when
+    /// they have finished, or their own time is up.
     pub fn handlers_work(&mut self, now: Instant) {
         self.leave_until = now.min(self.handlers_until) + self.leave_wait;
     }
 
-    /// True when the handlers have had their time.
+    /// True when the handlers' time is up.
     pub fn handlers_are_late(&self, now: Instant) -> bool {
         self.handlers_until <= now
     }

@@ -34,8 +34,8 @@ pub struct Coordinator {
     broker: Option<BrokerId>,
     finding: Option<Tag>,
     find_at: Option<Instant>,
-    /// A successful `find` does not reset it, because the other brokers name a dead coordinator
-    /// until it is fenced.
+    /// The pauses between lookups. A successful `find` does not reset them, because the other
+    /// brokers name a dead coordinator until it is fenced.
     backoff: Backoff,
     /// The next of the short pauses. `None` after the last one, and once a coordinator was found.
     short_pause: Option<Duration>,
@@ -64,7 +64,8 @@ impl Turn<'_> {
     ) -> Option<Tag> {
         let broker = self.coordinator.broker?;
         let body = body.into();
-        // The answer decides the protocol of the producer's transactions.
+        // The cluster's features decide the protocol of the producer's transactions, so a producer
+        // that is not on version 2 yet requests them again with each InitProducerId.
         if body.key() == ApiKey::InitProducerId
             && self.net.transaction_protocol() != TransactionProtocol::V2
         {

@@ -95,7 +95,7 @@ pub struct ClientError {
     pub partition: Option<i32>,
     /// The errors of other topics of the same call, when topics are created.
     pub others: Vec<ClientError>,
-    /// The code of `message`, if there is one beside Kafka's. See [`ClientError::coded`].
+    /// The code of `message`, if it has one in addition to Kafka's. See [`ClientError::coded`].
     pub own_code: Option<Box<Coded>>,
 }
 
@@ -183,6 +183,7 @@ impl ClientError {
             Resource::TransactionalId(id) => ("transactionalId", id),
             Resource::Cluster => return self,
         };
+
         if denied.is_some_and(|denied| denied != kind) {
             return self;
         }
@@ -193,6 +194,7 @@ impl ClientError {
                 self.at(&name, None)
             };
         }
+
         let mut coded = self.bare_coded();
         if coded.values.iter().all(|(known, _)| *known != kind) {
             coded.values.push((kind, name));
@@ -201,7 +203,7 @@ impl ClientError {
         self
     }
 
-    /// Adds to a timeout the last error that the client has retried.
+    /// Adds the last error that the client has retried to the message of a timeout.
     pub(crate) fn after(mut self, last: Option<ErrorCode>) -> Self {
         if let Some(last) = last {
             self.message = format!("{} The last error was {}.", self.message, wire_name(last));
@@ -235,6 +237,7 @@ impl ClientError {
         }
     }
 
+    /// Names the topic and the partition that the failure concerns.
     pub(crate) fn at(mut self, topic: &str, partition: Option<i32>) -> Self {
         if self.kind == FailureKind::Protocol(ErrorCode::InvalidTopicException) {
             self.own_code = topic_name_fault(topic).map(Box::new);
@@ -251,8 +254,8 @@ impl ClientError {
 }
 
 impl Net {
-    /// The failure of a request without a response. If it is unsupported, the message has the
-    /// versions.
+    /// The failure of a request without a response. If the broker does not support the request, the
+    /// message names the versions that are needed.
     pub(crate) fn failure(&self, error: &NetError) -> ClientError {
         match error {
             NetError::Unsupported(api) => {
@@ -271,8 +274,8 @@ impl Net {
             .filter(|error| !error.retriable())
     }
 
-    /// Why the brokers will never name the topic's leaders. Other errors of metadata may end when
-    /// somebody creates it.
+    /// Why the brokers will never name the topic's leaders. Other errors in the metadata don't
+    /// count, because they may end when somebody creates the topic.
     pub(crate) fn topic_refusal(&self, topic: &TopicName) -> Option<ClientError> {
         let error = self
             .topic(topic)?

@@ -10,7 +10,7 @@ use tabmq_protocol::{ApiKey, ErrorCode, Request, Response};
 use super::net::{Net, TransactionProtocol};
 use super::{ClientError, NetError, wire_topic};
 
-/// Who sends a request. Id and epoch are -1 until it has any.
+/// The producer in whose name a request is sent. Its id and epoch are -1 until it has got them.
 pub struct Writer {
     pub transactional_id: Option<TransactionalId>,
     pub producer_id: i64,
@@ -28,7 +28,7 @@ impl Writer {
             .into()
     }
 
-    /// `partitions` are sorted by topic.
+    /// Adds partitions to the transaction. `partitions` must be sorted by topic.
     pub fn add_partitions<'a>(
         self,
         partitions: impl Iterator<Item = (&'a TopicName, i32)>,
@@ -97,16 +97,22 @@ pub fn failure_of(
                 topic
                     .results_by_partition
                     .iter()
-                    .any(|one| one.partition_error_code == denied)
+                    .any(|partition| partition.partition_error_code == denied)
             })
             .map(|topic| topic.name.as_str()),
         Ok(Response::TxnOffsetCommit(body)) => body
             .topics
             .iter()
-            .find(|topic| topic.partitions.iter().any(|one| one.error_code == denied))
+            .find(|topic| {
+                topic
+                    .partitions
+                    .iter()
+                    .any(|partition| partition.error_code == denied)
+            })
             .map(|topic| topic.name.as_str()),
         _ => None,
     };
+
     let failure = ClientError::protocol(error, None).to(api);
     Some(match topic {
         Some(topic) => failure.at(topic, None),
@@ -114,7 +120,8 @@ pub fn failure_of(
     })
 }
 
-/// The error of such a request. Of several, one that a retry does not help.
+/// The error in the response to one of these requests. If there are several, a fatal one is
+/// preferred.
 pub fn error_of(result: &Result<Response, NetError>) -> Option<ErrorCode> {
     let codes = match result {
         Ok(Response::InitProducerId(body)) => vec![body.error_code],

@@ -15,7 +15,7 @@ pub struct Credential {
     pub salt: Vec<u8>,
     /// The iterations of PBKDF2.
     pub iterations: u32,
-    /// The result.
+    /// The keys derived from the salted password.
     pub keys: Keys,
 }
 
@@ -43,7 +43,7 @@ pub struct ConfiguredUsers {
 struct User {
     plain: Option<Secret>,
     scram: SortedMap<ScramMechanism, Secret>,
-    /// Derived at the first login, because each takes milliseconds.
+    /// The keys are derived at the first login, because each takes milliseconds.
     keys: SortedMap<ScramMechanism, Keys>,
 }
 
@@ -101,7 +101,7 @@ impl ConfiguredUsers {
         ScramMechanism::ALL.into_iter().any(has)
     }
 
-    /// All users that have one.
+    /// All users that have a SCRAM credential after `changes`.
     pub fn with_credentials<'a>(&'a self, changes: &'a Changes) -> SortedSet<&'a str> {
         let names = self.users.keys().chain(changes.keys()).map(String::as_str);
         names
@@ -146,8 +146,8 @@ impl ConfiguredUsers {
     pub(crate) fn has_password(&self, name: &str, password: &[u8]) -> bool {
         // Comparing hashes hides the password's length.
         let hash = |bytes| ScramMechanism::Sha256.hash(bytes);
-        let own = self.users.get(name).and_then(|user| user.plain.as_ref());
-        own.is_some_and(|own| hash(own.expose()) == hash(password))
+        let configured = self.users.get(name).and_then(|user| user.plain.as_ref());
+        configured.is_some_and(|configured| hash(configured.expose()) == hash(password))
     }
 }
 

@@ -1,5 +1,5 @@
 //! Finds the records for a member's fetch. They come from the caches of the group's partitions. If
-//! those lack records that the logs have, the fetch waits until they are read.
+//! a cache lacks records that the log has, the fetch waits until they are read.
 //!
 //! A read is about as large as the fetch that needs it. When a member has got records, those for
 //! its next fetches are read while it works and while its acknowledgements are written.
@@ -40,8 +40,8 @@ struct Offer {
 }
 
 impl Shares {
-    /// Acquires records for a fetch, or has them read first. True if a partition's records have
-    /// changed.
+    /// Acquires records for a fetch, or starts the reads that it must wait for. True if a
+    /// partition's records have changed.
     pub(super) fn acquire_for(
         &mut self,
         cx: &mut Context<'_>,
@@ -50,18 +50,20 @@ impl Shares {
     ) -> bool {
         let now = cx.turn.now;
         let may_read = fetch.reading.is_empty() || now <= fetch.deadline;
-        let mut ends = std::mem::take(&mut fetch.reading);
-        if ends.is_empty() {
-            ends = self.unread_partitions(cx, session, fetch);
+        let mut unread = std::mem::take(&mut fetch.reading);
+        if unread.is_empty() {
+            unread = self.unread_partitions(cx, session, fetch);
         }
+
+        // Collect what the caches have, and start reads for what they lack.
         let mut offers = Vec::new();
         let mut has_skipped = false;
-        let mut left = fetch.records_max;
+        let mut records_left = fetch.records_max;
         let mut bytes = 0;
         let mut reads = 0;
         let mut is_full = false;
-        for (key, end) in &ends {
-            if is_full || reads == READS_MAX || (left <= 0 && bytes >= fetch.bytes_min) {
+        for (key, high_watermark) in &unread {
+            if is_full || reads == READS_MAX || (records_left <= 0 && bytes >= fetch.bytes_min) {
                 break;
             }
             let Some(shared) = self.partitions.get_mut(key) else {
@@ -73,7 +75,8 @@ impl Shares {
             let Some(position) = records.position(&shared.config) else {
                 continue;
             };
-            let (until, count) = records.reach(left.max(0), &shared.config);
+
+            let (until, count) = records.reach(records_left.max(0), &shared.config);
             let demand = Demand {
                 until,
                 bytes_min: fetch.bytes_min.saturating_sub(bytes),
@@ -89,20 +92,29 @@ impl Shares {
             }
             bytes += stretch.bytes;
             is_full = stretch.is_full || bytes >= fetch.bytes_max;
-            // What follows a record that comes again is mostly with other members, and not worth a
-            // read.
-            let lacks =
+
+            // The records after a redelivered one are mostly acquired by other members, so they are
+            // not worth a read.
+            let lacks_records =
                 stretch.lacking > 0 && (stretch.bytes == 0 || stretch.next >= records.end());
-            let is_short = (lacks || bytes < fetch.bytes_min) && stretch.next < *end && !is_full;
-            let wanted = shared
+            let is_short = (lacks_records || bytes < fetch.bytes_min)
+                && stretch.next < *high_watermark
+                && !is_full;
+            let read_bytes = shared
                 .cache
                 .bytes_for(stretch.lacking)
                 .max(fetch.bytes_min.saturating_sub(bytes));
-            let waits = is_short
+            let awaits_read = is_short
                 && (shared.is_reading
-                    || (may_read && self.read_shared(cx, key, stretch.next, wanted)));
-            reads += usize::from(waits);
-            left -= (if waits { *end } else { stretch.next } - position).clamp(0, count);
+                    || (may_read && self.read_shared(cx, key, stretch.next, read_bytes)));
+            reads += usize::from(awaits_read);
+
+            records_left -= (if awaits_read {
+                *high_watermark
+            } else {
+                stretch.next
+            } - position)
+                .clamp(0, count);
             if stretch.bytes > 0 {
                 offers.push(Offer {
                     key: key.clone(),
@@ -111,8 +123,10 @@ impl Shares {
                 });
             }
         }
+
+        // The fetch acquires nothing while it waits for reads, or for its minimum of bytes.
         if reads > 0 {
-            fetch.reading = ends;
+            fetch.reading = unread;
             return has_skipped;
         }
         if offers.is_empty() || (bytes < fetch.bytes_min && !is_full && now < fetch.deadline) {
@@ -126,29 +140,32 @@ impl Shares {
     fn unread_partitions(
         &mut self,
         cx: &mut Context<'_>,
-        member: &SessionKey,
+        session_key: &SessionKey,
         fetch: &Fetch,
     ) -> Vec<(ShareKey, i64)> {
         let mut cached = Vec::new();
         let mut others = Vec::new();
         let has_spare = self.cached_bytes <= SPARE_BYTES;
-        let Some(session) = self.sessions.get_mut(member) else {
+        let Some(session) = self.sessions.get_mut(session_key) else {
             return Vec::new();
         };
+
+        // Each fetch begins with another partition, so that the partitions take turns.
         let mut logs: Vec<LogId> = std::mem::take(&mut session.candidates)
             .into_iter()
             .collect();
-        let before = logs.partition_point(|log| Some(*log) < fetch.first);
-        logs.rotate_left(before);
-        let group = member.0.as_str();
-        let mut stay = Vec::new();
+        let first_index = logs.partition_point(|log| Some(*log) < fetch.first);
+        logs.rotate_left(first_index);
+
+        let group = session_key.0.as_str();
+        let mut still_candidates = Vec::new();
         for log in logs {
             let Some((_, _, high_watermark)) = cx
                 .replicas
                 .led(log)
                 .filter(|_| !fetch.skipped.contains(&log))
             else {
-                stay.push(log);
+                still_candidates.push(log);
                 continue;
             };
             let Some(shared) = self.shared(cx, group, log) else {
@@ -182,16 +199,19 @@ impl Shares {
                     &mut others
                 };
                 list.push((key(), high_watermark.0));
-                stay.push(log);
+                still_candidates.push(log);
             }
         }
-        if let Some(session) = self.sessions.get_mut(member) {
-            session.candidates.extend(stay);
+
+        if let Some(session) = self.sessions.get_mut(session_key) {
+            session.candidates.extend(still_candidates);
         }
         cached.append(&mut others);
         cached
     }
 
+    /// Locks the offered records for the member, and reads ahead for its next fetches. True if a
+    /// partition's records have changed.
     fn acquire_offers(
         &mut self,
         cx: &mut Context<'_>,
@@ -200,7 +220,7 @@ impl Shares {
         offers: Vec<Offer>,
     ) -> bool {
         let now = cx.turn.now;
-        let mut left = fetch.records_max;
+        let mut records_left = fetch.records_max;
         let mut has_changed = false;
         let reads_ahead = self.cached_bytes <= SPARE_BYTES;
         for Offer {
@@ -209,7 +229,7 @@ impl Shares {
             stretch,
         } in offers
         {
-            if left <= 0 {
+            if records_left <= 0 {
                 break;
             }
             self.touch(&key);
@@ -219,6 +239,7 @@ impl Shares {
             let Some(records) = &mut shared.records else {
                 continue;
             };
+
             let config = &shared.config;
             let exactly = fetch.exactly;
             let together = fetch.batch_size;
@@ -231,28 +252,34 @@ impl Shares {
                 now,
                 member,
                 config,
-                records: left,
+                records: records_left,
                 exactly,
                 together,
             };
             let acquired = records.acquire(wanted, position, &offsets);
             has_changed |= !acquired.is_empty() || records.position(config) != Some(position);
-            let count: i64 = acquired.iter().map(|one| one.last - one.first + 1).sum();
+            let count: i64 = acquired
+                .iter()
+                .map(|range| range.last - range.first + 1)
+                .sum();
             if count == 0 {
                 continue;
             }
-            left -= count;
+            records_left -= count;
             shared.used_at = now;
+
             let needed = shared.cache.batches(&stretch).filter(|span| {
-                let at = acquired.partition_point(|one| one.last < span.first);
-                acquired.get(at).is_some_and(|one| one.first <= span.last)
+                let at = acquired.partition_point(|range| range.last < span.first);
+                acquired
+                    .get(at)
+                    .is_some_and(|range| range.first <= span.last)
             });
             let bytes = match needed
                 .map(|span| span.batch.clone())
                 .collect::<Vec<Bytes>>()
                 .as_slice()
             {
-                [one] => one.clone(),
+                [only] => only.clone(),
                 several => several.concat().into(),
             };
             fetch.found.push(FetchedRecords {
@@ -260,6 +287,8 @@ impl Shares {
                 records: bytes,
                 acquired,
             });
+
+            // Read ahead, unless the cache has enough for two more fetches of this size.
             let end = records.end();
             let ahead = shared
                 .cache
@@ -274,7 +303,7 @@ impl Shares {
     }
 
     /// Begins to read about `bytes` of a partition into its cache. False if there is nothing to
-    /// read, or not now.
+    /// read, if a read is in flight, or during the pause after a failed read.
     fn read_shared(
         &mut self,
         cx: &mut Context<'_>,
@@ -289,13 +318,14 @@ impl Shares {
         let Some(shared) = self.partitions.get_mut(key) else {
             return false;
         };
-        let seen = Some((from, high_watermark.0));
-        let waits = shared.is_reading || shared.retry_at.is_some_and(|at| at > now);
-        if waits || from >= high_watermark.0 || shared.nothing_at == seen {
+        let read_range = Some((from, high_watermark.0));
+        let must_wait = shared.is_reading || shared.retry_at.is_some_and(|at| at > now);
+        if must_wait || from >= high_watermark.0 || shared.nothing_at == read_range {
             return false;
         }
+
         shared.is_reading = true;
-        shared.nothing_at = seen;
+        shared.nothing_at = read_range;
         shared.used_at = now;
         let read_committed = shared.config.read_committed;
         let purpose = InternalRequest::Records(key.clone(), shared.epoch);
@@ -310,15 +340,16 @@ impl Shares {
         true
     }
 
-    /// The read that `read_shared` began has ended.
+    /// Handles the result of a read that `read_shared` began.
     pub(super) fn shared_read(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: PeerResult) {
         let Some(shared) = self.partitions.get_mut(key) else {
             return;
         };
         shared.is_reading = false;
         // `None` if the group's isolation level has changed meanwhile.
-        let seen = shared.nothing_at.take();
-        let Some((from, _)) = seen else { return };
+        let read_range = shared.nothing_at.take();
+        let Some((from, _)) = read_range else { return };
+
         let topic = match result {
             Ok(Response::Fetch(response)) => response.responses.into_iter().next(),
             _ => None,
@@ -330,7 +361,7 @@ impl Shares {
                 if !shared.change_cache(&mut self.cached_bytes, |cache| {
                     cache.add(from, &records, aborted)
                 }) {
-                    shared.nothing_at = seen;
+                    shared.nothing_at = read_range;
                 }
             }
             _ => shared.retry_at = Some(cx.turn.now + RETRY),
@@ -342,6 +373,8 @@ impl Shares {
         if self.cached_bytes <= CACHED_BYTES_MAX {
             return;
         }
+
+        // First drop the batches that have been delivered.
         let mut trimmed = Vec::new();
         for (key, shared) in self.partitions.iter_mut() {
             let Some(records) = &shared.records else {
@@ -354,6 +387,8 @@ impl Shares {
                 trimmed.push(key.clone());
             }
         }
+
+        // Then drop whole caches, the least recently used first.
         while self.cached_bytes > CACHED_BYTES_MAX {
             let fetches = || {
                 self.waiting
@@ -361,7 +396,7 @@ impl Shares {
                     .filter_map(|waiting| waiting.fetch.as_ref())
             };
             let is_awaited = |key: &ShareKey| {
-                fetches().any(|fetch| fetch.reading.iter().any(|(one, _)| one == key))
+                fetches().any(|fetch| fetch.reading.iter().any(|(awaited, _)| awaited == key))
             };
             let idle = self
                 .partitions
@@ -373,6 +408,7 @@ impl Shares {
             oldest.change_cache(&mut self.cached_bytes, std::mem::take);
             trimmed.push(key.clone());
         }
+
         trimmed.iter().for_each(|key| self.touch(key));
     }
 }

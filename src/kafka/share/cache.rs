@@ -19,7 +19,7 @@ pub(super) struct Span {
     from: i64,
     /// The batch's first offset.
     pub first: i64,
-    /// The last offset of both.
+    /// The last offset of the span, which is also the batch's.
     pub last: i64,
     /// Empty if the read ended without another batch for members.
     pub batch: Bytes,
@@ -30,14 +30,14 @@ pub(super) struct Span {
 pub(super) struct Demand {
     /// The offset up to which it wants records (exclusive), if each offset has one.
     pub until: i64,
-    /// It also wants to know if there are this many bytes.
+    /// The stretch goes on beyond `until` while it has fewer bytes than this.
     pub bytes_min: usize,
     pub bytes_max: usize,
-    /// The first batch may be larger than `bytes_max`.
+    /// True if the first batch may be larger than `bytes_max`.
     pub min_one: bool,
 }
 
-/// Spans that follow each other.
+/// The consecutive spans of a cache that answer a `Demand`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Stretch {
     spans: Range<usize>,
@@ -46,14 +46,15 @@ pub(super) struct Stretch {
     pub bytes: usize,
     /// The number of offsets from `next` on that the member still wants.
     pub lacking: i64,
-    /// The next batch is beyond `bytes_max`.
+    /// True if the next batch would exceed `bytes_max`.
     pub is_full: bool,
 }
 
 /// The batches of one partition that a share group has read and not finished.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Cache {
-    /// Ascending. Between two spans there may be offsets that were not read.
+    /// The spans in the order of their offsets. Between two spans there may be offsets that were
+    /// not read.
     spans: VecDeque<Span>,
     bytes: usize,
     /// The mean size of an offset in the last read.
@@ -74,50 +75,60 @@ impl Cache {
     /// Adds the result of a read at `from`. False if it has no batch.
     pub fn add(&mut self, from: i64, read: &[u8], aborted: Vec<AbortedTransaction>) -> bool {
         let mut aborted = Aborted::new(aborted);
-        let mut new = Vec::new();
-        let mut covered = from;
+        let mut new_spans = Vec::new();
+        let mut covered_to = from;
         let mut next = from;
-        let mut base = None;
+        let mut base_offset = None;
         for (header, range) in batches(read).map_while(Result::ok) {
             let first = header.base_offset.0;
-            base.get_or_insert(first);
+            base_offset.get_or_insert(first);
             next = header.next_offset().0;
             if header.is_control() {
                 aborted.end(&header);
             } else if !aborted.has(&header) {
                 // A slice would keep the whole read in memory.
                 let batch = Bytes::copy_from_slice(read.get(range).unwrap_or_default());
-                new.push(Span {
-                    from: covered.min(first),
+                new_spans.push(Span {
+                    from: covered_to.min(first),
                     first,
                     last: next - 1,
                     batch,
                 });
-                covered = next;
+                covered_to = next;
             }
         }
-        if covered < next {
-            new.push(Span {
-                from: covered,
+
+        // The offsets after the last batch for members get a span without a batch.
+        if covered_to < next {
+            new_spans.push(Span {
+                from: covered_to,
                 first: next,
                 last: next - 1,
                 batch: Bytes::new(),
             });
         }
-        let (Some(begins), Some(base)) = (new.first().map(|span| span.from), base) else {
+
+        let (Some(first_offset), Some(base_offset)) =
+            (new_spans.first().map(|span| span.from), base_offset)
+        else {
             return false;
         };
-        self.offset_bytes = read.len() / usize::try_from(next - base).unwrap_or(usize::MAX).max(1);
-        let mut later = self.spans.split_off(self.index_of(begins));
+        self.offset_bytes = read.len()
+            / usize::try_from(next - base_offset)
+                .unwrap_or(usize::MAX)
+                .max(1);
+
+        // The new spans replace those that they overlap.
+        let mut later = self.spans.split_off(self.index_of(first_offset));
         while let Some(replaced) = later.pop_front_if(|span| span.from < next) {
             self.bytes -= replaced.batch.len();
         }
-        self.bytes += new.iter().map(|span| span.batch.len()).sum::<usize>();
-        self.spans.extend(new.into_iter().chain(later));
+        self.bytes += new_spans.iter().map(|span| span.batch.len()).sum::<usize>();
+        self.spans.extend(new_spans.into_iter().chain(later));
         true
     }
 
-    /// The first span that ends at or after `offset`.
+    /// The index of the first span that ends at or after `offset`.
     fn index_of(&self, offset: i64) -> usize {
         self.spans.partition_point(|span| span.last < offset)
     }
@@ -125,31 +136,37 @@ impl Cache {
     /// The spans from `position` on, until the demand is met or the next offset was not read.
     pub fn stretch(&self, position: i64, demand: Demand) -> Stretch {
         let start = self.index_of(position);
-        let mut found = Stretch {
+        let mut stretch = Stretch {
             spans: start..start,
             next: position,
             bytes: 0,
             lacking: 0,
             is_full: false,
         };
+
         let mut until = demand.until;
         for span in self.spans.range(start..) {
-            if span.from > found.next || (found.next >= until && found.bytes >= demand.bytes_min) {
-                break;
-            }
-            if found.bytes + span.batch.len() > demand.bytes_max
-                && !(demand.min_one && found.bytes == 0)
+            if span.from > stretch.next
+                || (stretch.next >= until && stretch.bytes >= demand.bytes_min)
             {
-                found.is_full = true;
                 break;
             }
-            until = until.saturating_add((span.first - found.next).max(0));
-            found.spans.end += 1;
-            found.next = span.last + 1;
-            found.bytes += span.batch.len();
+            if stretch.bytes + span.batch.len() > demand.bytes_max
+                && !(demand.min_one && stretch.bytes == 0)
+            {
+                stretch.is_full = true;
+                break;
+            }
+
+            // Offsets without records don't count toward the demand.
+            until = until.saturating_add((span.first - stretch.next).max(0));
+            stretch.spans.end += 1;
+            stretch.next = span.last + 1;
+            stretch.bytes += span.batch.len();
         }
-        found.lacking = (until - found.next).max(0);
-        found
+
+        stretch.lacking = (until - stretch.next).max(0);
+        stretch
     }
 
     /// The spans of a stretch that have a batch.

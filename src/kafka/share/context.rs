@@ -21,8 +21,8 @@ pub struct Context<'a> {
     /// True once the image has this broker's registration. Before, it may lack features that the
     /// cluster has.
     pub caught_up: bool,
-    /// For the epochs and the ends of the partitions that this broker leads. Records are read with
-    /// Fetch.
+    /// Used for the epochs and the ends of the partitions that this broker leads. Records are read
+    /// with Fetch.
     pub replicas: &'a ReplicaManager,
     /// The requests about a group's offsets check and change the group, too.
     pub groups: &'a mut GroupCoordinator,
@@ -59,15 +59,15 @@ pub struct Requester {
 }
 
 impl Context<'_> {
-    /// True if the cluster's features are without share groups.
+    /// True if the cluster's features disable share groups.
     pub(super) fn lacks_share_groups(&self) -> bool {
         self.caught_up && self.image.feature(SHARE_VERSION) == 0
     }
 
     /// The newest configs of a group.
     pub(super) fn share_config(&self, group: &str) -> ShareGroupConfig {
-        let own = self.image.configs(&Resource::Group(group.to_owned()));
-        let config = ShareGroupConfig::new(self.config, &own);
+        let overrides = self.image.configs(&Resource::Group(group.to_owned()));
+        let config = ShareGroupConfig::new(self.config, &overrides);
         let dead_letters =
             config.dead_letters && self.image.feature(SHARE_VERSION) >= DEAD_LETTERS_VERSION;
         ShareGroupConfig {

@@ -16,7 +16,8 @@ pub fn share_key(version: i16, key: &str) -> Result<ShareKey, (ErrorCode, &'stat
             "Share coordinators need version 6 of FindCoordinator.",
         ));
     }
-    let read = || {
+
+    let parse = || {
         let (rest, partition) = key.rsplit_once(':')?;
         let (group, topic) = rest
             .rsplit_once(':')
@@ -30,7 +31,7 @@ pub fn share_key(version: i16, key: &str) -> Result<ShareKey, (ErrorCode, &'stat
             log,
         })
     };
-    read().ok_or((
+    parse().ok_or((
         ErrorCode::InvalidRequest,
         "The key of a share coordinator is group:topic id:partition.",
     ))

@@ -1,4 +1,4 @@
-//! How far the share groups are, for the waits of tests.
+//! Reports the progress of share groups, so that a test can wait until records are finished.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use tabmq_base::types::LogId;
 
 use super::Shares;
 
-/// One group in one partition.
+/// The progress of one share group in one partition.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -14,14 +14,14 @@ pub struct ShareProgress {
     group: String,
     /// The first offset that is not finished.
     start: i64,
-    /// False while a new leader could begin elsewhere.
+    /// True once the start offset is stored. Until then, a new leader could choose another one.
     has_begun: bool,
     read_committed: bool,
-    /// Those that fetch it.
+    /// The ids of the members that fetch this partition.
     members: Vec<String>,
 }
 
-/// The partitions whose state this broker has loaded.
+/// The progress in each share partition whose state this broker has loaded.
 pub fn share_progress(shares: &Shares) -> impl Iterator<Item = (LogId, ShareProgress)> {
     shares.partitions.iter().filter_map(|(key, shared)| {
         let records = shared.records.as_ref()?;

@@ -1,5 +1,5 @@
-//! Which share partitions and which waiting requests to visit. A turn visits those that have
-//! changed, those whose log has changed and those whose timer is due. The others cost nothing.
+//! Decides which share partitions and waiting requests the broker visits. A turn visits those that
+//! have changed, those whose log has changed and those whose timer is due. The others cost nothing.
 
 use std::rc::Rc;
 
@@ -9,21 +9,21 @@ use tabmq_base::types::LogId;
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::ReplyToken;
 
-/// What to visit. In the order of a pass: requests see their partitions up to date, and the oldest
-/// request gets records first.
+/// Something to visit. A pass visits tasks in the order of this type, so requests see their
+/// partitions up to date, and the oldest request gets records first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Task {
     Partition(ShareKey),
     Request(ReplyToken),
 }
 
-/// A group and a member.
+/// A group's id and a member's id.
 pub(super) type SessionKey = (String, String);
 
-/// What a group has of a partition on this broker.
+/// The ways in which a group uses a partition on this broker.
 #[derive(Debug, Clone, Default)]
 struct Interest {
-    /// `Shares` has the share partition.
+    /// True if `Shares` has loaded the share partition.
     is_loaded: bool,
     /// The sessions that fetch it.
     sessions: Vec<Rc<SessionKey>>,
@@ -34,8 +34,8 @@ struct Interest {
 /// The share partitions and waiting requests that are due, and the timers of the others.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Schedule {
-    /// By partition and group. One request may name very many partitions, so they share the group's
-    /// name.
+    /// The interests by partition and group. One request may name very many partitions, so they
+    /// share the group's name.
     interests: SortedMap<LogId, SortedMap<Rc<str>, Interest>>,
     /// The name that the next interest of the same group shares.
     last_group: Rc<str>,
@@ -44,8 +44,8 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// Has a task visited: in this pass if the pass is still before it, otherwise in the next.
-    /// False if it was marked.
+    /// Marks a task to be visited: in this pass if the pass has not reached it yet, otherwise in
+    /// the next. False if it was marked already.
     pub(super) fn mark(&mut self, task: Task) -> bool {
         self.due.insert(task, ()).is_none()
     }
@@ -97,7 +97,7 @@ impl Schedule {
         });
     }
 
-    /// A session begins or ceases to fetch a partition.
+    /// Records that a session begins or ceases to fetch a partition.
     pub(super) fn set_fetched(&mut self, member: &Rc<SessionKey>, log: LogId, is_fetched: bool) {
         let group = member.0.as_str();
         let mut is_loaded = false;
@@ -108,7 +108,8 @@ impl Schedule {
             }
             is_loaded = interest.is_loaded;
         });
-        // Without sessions it is unloaded.
+
+        // The visit unloads the share partition if it has no sessions left.
         if is_loaded {
             self.mark(Task::Partition(ShareKey {
                 group: group.to_owned(),

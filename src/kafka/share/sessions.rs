@@ -43,8 +43,8 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Opens or continues a session. Returns the partition with which the fetch begins, each time
-    /// another one.
+    /// Opens or continues a session. Returns the partition with which the fetch begins. It rotates,
+    /// so that no partition starves.
     pub(super) fn fetch(
         &mut self,
         schedule: &mut Schedule,
@@ -68,7 +68,8 @@ impl Sessions {
                 },
             );
         }
-        let session = self.continued(key, epoch)?;
+
+        let session = self.advance_epoch(key, epoch)?;
         let member = Rc::new(key.clone());
         for log in added {
             if session.partitions.insert(log) {
@@ -82,9 +83,10 @@ impl Sessions {
                 schedule.set_fetched(&member, *log, false);
             }
         }
-        let first = session.fetches % session.partitions.len().max(1);
+
+        let first_index = session.fetches % session.partitions.len().max(1);
         session.fetches = session.fetches.wrapping_add(1);
-        Ok(session.partitions.iter().nth(first).copied())
+        Ok(session.partitions.iter().nth(first_index).copied())
     }
 
     pub(super) fn get(&self, key: &SessionKey) -> Option<&Session> {
@@ -100,11 +102,12 @@ impl Sessions {
         match epoch {
             OPENS => Err(ErrorCode::InvalidShareSessionEpoch),
             CLOSES if self.open.contains_key(key) => Ok(()),
-            _ => self.continued(key, epoch).map(|_| ()),
+            _ => self.advance_epoch(key, epoch).map(|_| ()),
         }
     }
 
-    fn continued(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut Session, ErrorCode> {
+    /// Checks a request's epoch against its session's, and moves the session to the next epoch.
+    fn advance_epoch(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut Session, ErrorCode> {
         let session = self
             .open
             .get_mut(key)

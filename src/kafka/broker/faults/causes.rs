@@ -69,7 +69,7 @@ impl InjectedFaults {
             it.target
                 .group
                 .as_ref()
-                .is_none_or(|own| Some(own) == group)
+                .is_none_or(|part_group| Some(part_group) == group)
         });
         matches!(self.rest, Some(Fault::Error(error)) if errors.contains(&error))
             || parts.any(|failure| errors.contains(&failure.error))

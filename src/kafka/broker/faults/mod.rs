@@ -34,7 +34,7 @@ use target::{Failure, Target, Topic};
 /// How a broker asks its host for faults, if they concern only whole requests.
 #[derive(Debug, Clone, Copy)]
 pub struct FaultSource {
-    /// False if no order is for this API.
+    /// False if no pending fault is for this API.
     pub concerns: fn(ApiKey) -> bool,
     /// Takes the fault for a request of this API and client id, which names these topics.
     pub take: fn(ApiKey, &str, Vec<String>) -> Option<Fault>,
@@ -52,7 +52,7 @@ enum Source {
 struct InjectedFaults {
     /// The parts that were taken out of it, in its order.
     failures: Vec<Failure>,
-    /// The fault of the rest.
+    /// The fault that applies to the rest of the request.
     rest: Option<Fault>,
 }
 
@@ -80,7 +80,7 @@ impl Faults {
             .map(|rule| rule.fault)
     }
 
-    /// Like `Broker::fault_for`.
+    /// Like `Broker::fault_for`, for the APIs of `tabmq_protocol::added`.
     pub fn for_added(&mut self, context: &RequestContext, body: &added::Request) -> Option<Reply> {
         let fault = self.take(body.key() as i16, &context.client.as_ref()?.client_id)?;
         self.served.insert(
@@ -99,7 +99,7 @@ impl Faults {
         )))
     }
 
-    /// What becomes of a reply now. `None` while it is delayed.
+    /// Applies a request's faults to its reply. `None` while it is delayed.
     pub fn pass(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) -> Option<Reply> {
         let Some(InjectedFaults { failures, rest }) = self.served.remove(&token) else {
             return Some(reply);
@@ -147,8 +147,8 @@ impl Faults {
         Some((token, reply))
     }
 
-    /// Lets the delayed replies leave now. Those to fetches lose their records, which a reset has
-    /// deleted.
+    /// Lets the delayed replies leave now. The replies to fetches lose their records, which a reset
+    /// has deleted.
     pub fn end_delays(&mut self, now: Instant) {
         for (at, _, reply) in &mut self.delayed {
             *at = now;
@@ -189,8 +189,9 @@ impl Broker {
         let source = self.faults.source?;
         let api = body.key();
         let client_id = &context.client.as_ref()?.client_id;
-        // Beforehand, because `apply` takes parts out of the request.
+        // These are read first, because `apply` takes parts out of the request.
         let identities = causes::identities_of(body);
+
         let injected = match source {
             Source::Requests(source) => {
                 if !(source.concerns)(api) {
@@ -221,6 +222,7 @@ impl Broker {
                 self.apply(host, &rules, client_id, body)
             }
         };
+
         self.make_true(context.now, &injected, &identities);
         let refusal = match injected.rest {
             Some(Fault::Error(error)) => Some(refusal(body, context.version, error, MESSAGE)),
@@ -243,32 +245,34 @@ impl Broker {
         if let Request::ShareFetch(fetch) = body {
             share_fetch::name_all(fetch, self.shares.session_partitions(fetch));
         }
-        let mut left = self.targets_of(body);
-        let mut partial = Vec::new();
+
+        let mut unaffected = self.targets_of(body);
+        let mut partial_errors = Vec::new();
         let mut rest = None;
         for rule in rules {
-            let found = left.iter().find(|target| rule.matches(target));
-            if (found.is_none() && rule.has_filter())
-                || !(host.claim)(rule, &FaultHit::new(client_id, found))
+            let matched = unaffected.iter().find(|target| rule.matches(target));
+            if (matched.is_none() && rule.has_filter())
+                || !(host.claim)(rule, &FaultHit::new(client_id, matched))
             {
                 continue;
             }
-            left.retain(|target| !rule.covers(target));
+            unaffected.retain(|target| !rule.covers(target));
             match rule.fault {
-                Fault::Error(error) if rule.partition.is_some() || !left.is_empty() => {
-                    partial.push((rule, error))
+                Fault::Error(error) if rule.partition.is_some() || !unaffected.is_empty() => {
+                    partial_errors.push((rule, error))
                 }
                 fault => {
                     rest = Some(fault);
                     break;
                 }
             }
-            if left.is_empty() {
+            if unaffected.is_empty() {
                 break;
             }
         }
+
         InjectedFaults {
-            failures: self.take_out(body, &partial),
+            failures: self.take_out(body, &partial_errors),
             rest,
         }
     }
@@ -279,6 +283,7 @@ impl Broker {
         if errors.is_empty() {
             return failures;
         }
+
         let acknowledged = share_fetch::acknowledged(body);
         let mut keep = |target: Target| {
             let target = self.resolved(target);
@@ -299,6 +304,7 @@ impl Broker {
         requests::retain_partitions(body, &mut |target| {
             target.partition.is_none() || keep(target)
         });
+
         // As in Kafka, a fetch does not wait if a partition has an error.
         match body {
             // A session would lack the partitions that were taken out, and the client would never
@@ -364,7 +370,8 @@ pub(super) fn refusal(body: &Request, version: i16, error: ErrorCode, message: &
     }
 }
 
-/// Clients take an error of the whole response for one of the session, so each partition has it.
+/// Puts the error into each partition, because clients would read a top-level error as one of the
+/// fetch session.
 fn refused_fetch(fetch: &FetchRequest, error: ErrorCode) -> FetchResponse {
     let topics = fetch.topics.iter().map(|topic| {
         let failed = PartitionData::default()

@@ -1,4 +1,5 @@
-//! Where the requests of each API name groups, topics and partitions.
+//! Finds the groups, topics and partitions in the requests of each API, so that a fault rule can
+//! match them.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_controller::Resource;
@@ -120,7 +121,8 @@ pub(super) fn targets(request: &mut Request) -> Vec<Target> {
         all.push(target);
         true
     });
-    let with_topics: SortedSet<StrBytes> = all
+
+    let groups_with_topics: SortedSet<StrBytes> = all
         .iter()
         .filter_map(|target| target.group.clone())
         .collect();
@@ -128,7 +130,7 @@ pub(super) fn targets(request: &mut Request) -> Vec<Target> {
         if !target
             .group
             .as_ref()
-            .is_some_and(|group| with_topics.contains(group))
+            .is_some_and(|group| groups_with_topics.contains(group))
         {
             all.push(target);
         }
@@ -179,9 +181,9 @@ fn only_group(request: &Request) -> Option<StrBytes> {
 
 /// Visits the groups of a batched request. A config resource that is no group is an empty `Target`.
 pub(super) fn retain_groups(request: &mut Request, keep: Keep<'_>) {
-    let mut next = 0..;
+    let mut indexes = 0..;
     let mut visit = |group: Option<&StrBytes>| {
-        let at = next.next().unwrap_or_default();
+        let at = indexes.next().unwrap_or_default();
         keep(Target {
             group: group.cloned(),
             at,
@@ -189,6 +191,7 @@ pub(super) fn retain_groups(request: &mut Request, keep: Keep<'_>) {
         })
     };
     let mut resource = |kind, name: &StrBytes| visit((kind == Resource::GROUP).then_some(name));
+
     match request {
         Request::DescribeConfigs(it) => it
             .resources
@@ -222,8 +225,9 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
         list_at: 0,
         at: 0,
     };
-    // A row is the list of topics, a topic's `[name; id]`, its list of partitions, and a
-    // partition's index.
+
+    // The macro's arguments are the list of topics, a topic's `[name; id]`, its list of partitions,
+    // and a partition's index.
     macro_rules! partitions {
         ($topics:expr, $key:tt, $partitions:ident $(. $index:ident)?) => {
             $topics.retain_mut(|topic| {
@@ -251,10 +255,11 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
             }
         };
     }
-    let optional = |name: &Option<TopicName>, id| Topic {
+    let topic_from = |name: &Option<TopicName>, id| Topic {
         name: name.clone().unwrap_or_default().0,
         id,
     };
+
     match request {
         Request::Produce(it) => partitions!(it.topic_data, [name; topic_id], partition_data.index),
         Request::Fetch(it) => partitions!(it.topics, [topic; topic_id], partitions.partition),
@@ -349,12 +354,12 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
             it.topics
                 .iter()
                 .flatten()
-                .for_each(|it| visitor.topic(optional(&it.name, it.topic_id)));
+                .for_each(|it| visitor.topic(topic_from(&it.name, it.topic_id)));
         }
         Request::DeleteTopics(it) => {
             it.topics
                 .iter()
-                .for_each(|it| visitor.topic(optional(&it.name, it.topic_id)));
+                .for_each(|it| visitor.topic(topic_from(&it.name, it.topic_id)));
             it.topic_names.iter().for_each(|it| {
                 visitor.topic(Topic {
                     name: it.0.clone(),
@@ -373,7 +378,9 @@ pub(super) fn retain_partitions(request: &mut Request, keep: Keep<'_>) {
 struct Visitor<'a> {
     keep: Keep<'a>,
     group: Option<StrBytes>,
+    /// The index of the current list of topics, in a request that has several.
     list_at: usize,
+    /// The index of the current topic in its list.
     at: usize,
 }
 
@@ -414,9 +421,9 @@ impl Visitor<'_> {
             self.topic(topic);
             return true;
         }
-        let mut next = 0..;
+        let mut indexes = 0..;
         partitions
-            .retain(|it| self.visit(&topic, Some(index(it)), next.next().unwrap_or_default()));
+            .retain(|it| self.visit(&topic, Some(index(it)), indexes.next().unwrap_or_default()));
         self.at += 1;
         !partitions.is_empty()
     }

@@ -1,4 +1,4 @@
-//! Where the responses of each API have the error of one group or one partition.
+//! Puts the injected error of one group or one partition into the response of each API.
 
 use tabmq_controller::Resource;
 use tabmq_protocol::messages::{
@@ -45,6 +45,7 @@ fn add_group(response: &mut Response, failure: &Failure, group: &StrBytes) {
             entry!($list, resource_type: Resource::GROUP, resource_name: name, error_message: error_message)
         };
     }
+
     match response {
         Response::FindCoordinator(it) => {
             entry!(it.coordinators, key: name, node_id: BrokerId(-1), port: -1, error_message: error_message);
@@ -79,8 +80,8 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         has_acknowledgements,
     } = failure;
     let code = error.code();
-    // A row is the list of topics, a topic's `[name; id]`, its list of partitions, a partition's
-    // index, and other fields.
+    // The macro's arguments are the list of topics, a topic's `[name; id]`, its list of partitions,
+    // a partition's index, and other fields.
     macro_rules! entry {
         ($topics:expr, [$($name:ident)?; $($id:ident)?], $partitions:ident . $index:ident $(, $field:ident: $value:expr)*) => {{
             let parent = match ($topics).iter().position(|it| topic.is(&topic_of!(it, [$($name)?; $($id)?]))) {
@@ -98,6 +99,7 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         ($($row:tt)*) => { entry!($($row)*, error_code: code, error_message: message()) };
     }
     let is_group = |id: &GroupId| target.group.as_ref() == Some(&id.0);
+
     match response {
         Response::Produce(it) => {
             with_message!(it.responses, [name; topic_id], partition_responses.index, base_offset: -1);
@@ -159,24 +161,26 @@ fn add_partition(response: &mut Response, failure: &Failure, topic: &Topic, inde
         Response::ShareFetch(it) => {
             // The session still has the partition, so the broker may have reported another error
             // for it.
-            for found in it.responses.iter_mut().filter(|it| it.topic_id == topic.id) {
-                found.partitions.retain(|it| it.partition_index != index);
+            for topic_response in it.responses.iter_mut().filter(|it| it.topic_id == topic.id) {
+                topic_response
+                    .partitions
+                    .retain(|it| it.partition_index != index);
             }
-            let acknowledged = if *has_acknowledgements { code } else { 0 };
+            let acknowledge_code = if *has_acknowledgements { code } else { 0 };
             // The default would name broker 0 as the new leader.
-            let unknown = share_fetch_response::LeaderIdAndEpoch {
+            let unknown_leader = share_fetch_response::LeaderIdAndEpoch {
                 leader_id: -1,
                 leader_epoch: -1,
             };
             with_message!(it.responses, [; topic_id], partitions.partition_index,
-                acknowledge_error_code: acknowledged, current_leader: unknown);
+                acknowledge_error_code: acknowledge_code, current_leader: unknown_leader);
         }
         Response::ShareAcknowledge(it) => {
-            let unknown = share_acknowledge_response::LeaderIdAndEpoch {
+            let unknown_leader = share_acknowledge_response::LeaderIdAndEpoch {
                 leader_id: -1,
                 leader_epoch: -1,
             };
-            with_message!(it.responses, [; topic_id], partitions.partition_index, current_leader: unknown);
+            with_message!(it.responses, [; topic_id], partitions.partition_index, current_leader: unknown_leader);
         }
         Response::DescribeShareGroupOffsets(it) => {
             if let Some(group) =

@@ -83,8 +83,8 @@ impl FaultRule {
                 .is_none_or(|partition| target.partition == Some(partition))
     }
 
-    /// True if the rule's error applies to `target`, in a request that matches. `topic` only
-    /// selects requests.
+    /// True if the rule's error applies to `target`, in a request that matches. The `topic` filter
+    /// only selects requests, and does not limit the error.
     pub(super) fn covers(&self, target: &Target) -> bool {
         if self.partition.is_some() {
             self.matches(target)

@@ -1,6 +1,6 @@
-//! A ShareFetch names only the partitions that are new in its session, or that have
-//! acknowledgements. Unlike a fetch session, a share session can't be ended to learn the others,
-//! because the acknowledgements would be lost.
+//! Lets faults match all partitions of a share session. A ShareFetch names only the partitions that
+//! are new in its session, or that have acknowledgements. Unlike a fetch session, a share session
+//! can't be ended to learn the others, because the acknowledgements would be lost.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, PartitionIndex, TopicId};

@@ -1,7 +1,7 @@
-//! Which client ids use which groups' offsets.
+//! Tracks which client ids use which groups' offsets.
 //!
-//! A fetch names no group. So this is the only link to a group from a consumer that assigns itself
-//! partitions and commits without joining, and from one that is no longer a member.
+//! A fetch names no group. So only these records link two kinds of consumers to their group: one
+//! that assigns itself partitions and commits without joining, and one that is no longer a member.
 
 use serde::Serialize;
 
@@ -71,8 +71,8 @@ impl GroupClient {
         self.left_at = None;
     }
 
-    /// Partitions that don't exist are left out, and deleted topics are forgotten now and then, so
-    /// that a client can't fill the memory.
+    /// Adds partitions of a topic. Those that don't exist are left out, and deleted topics are
+    /// forgotten now and then, so that a client can't fill the memory.
     fn add(
         &mut self,
         image: &MetadataImage,
@@ -131,10 +131,11 @@ impl GroupClients {
         client
     }
 
-    /// Makes room for one more client of a kind.
-    fn forget_oldest(&mut self, most: usize, is_of_kind: &dyn Fn(&GroupClient) -> bool) {
+    /// Forgets the least recently used client of a kind, if there are `count_max` or more of that
+    /// kind.
+    fn forget_oldest(&mut self, count_max: usize, is_of_kind: &dyn Fn(&GroupClient) -> bool) {
         let of_kind = || self.all.iter().filter(|(_, client)| is_of_kind(client));
-        if of_kind().count() >= most
+        if of_kind().count() >= count_max
             && let Some(oldest) = of_kind()
                 .min_by_key(|(_, client)| client.used_at)
                 .map(|(key, _)| key.clone())

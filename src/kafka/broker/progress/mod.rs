@@ -5,7 +5,7 @@
 //! The broker only reports what it has seen, and the host draws the conclusions.
 //! `www/sdk/waits/progress.d.ts` describes the fields of the report.
 //!
-//! All times are dates, because the host compares those of several brokers.
+//! All times are wall-clock dates, because the host compares those of several brokers.
 
 mod group_clients;
 mod probes;
@@ -43,12 +43,12 @@ pub(super) struct ClientActivity {
     readers: Readers,
     group_clients: GroupClients,
     unknown_topics: UnknownTopics,
-    /// Of each group that has members.
+    /// The dates of each group that has members.
     group_dates: SortedMap<String, GroupDates>,
 }
 
 impl ClientActivity {
-    /// Notes when a group changes its state.
+    /// Records when a group changes its state.
     pub(super) fn note_event(&mut self, date: Instant, event: &ClusterEvent) {
         match event {
             ClusterEvent::GroupState {
@@ -187,7 +187,7 @@ fn topic_in_request(image: &MetadataImage, name: &str, id: Uuid) -> Option<(Topi
 }
 
 impl Broker {
-    /// Notes a client's request that no fault has refused.
+    /// Records a client's request that no fault has refused.
     pub(super) fn note_request(
         &mut self,
         now: Instant,
@@ -233,7 +233,7 @@ impl Broker {
 
         for (id, mut reader) in self.activity.readers.report(&self.connections) {
             if let Some(log) = logs.get_mut(&id) {
-                // A reader passes over the records that a reset has deleted.
+                // A reader skips the records that a reset has deleted.
                 reader.offset = self.replicas.read_offset(id, Offset(reader.offset)).0;
                 log.readers.push(reader);
             }

@@ -17,7 +17,7 @@ use tabmq_replica::{LocalRead, LocalReadId};
 
 use crate::Broker;
 
-/// What one probe reads at a time.
+/// The bytes that one probe reads at a time.
 const PROBE_BYTES: usize = 256 << 10;
 /// The most results that are kept for a host that may never ask again.
 const RESULTS_MAX: usize = 10_000;
@@ -50,7 +50,7 @@ pub(super) struct SearchResult {
     is_record: bool,
 }
 
-/// The probes that have needed storage.
+/// The probes that wait for a read from storage, and the results that the host has not taken.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Probes {
     reading: SortedMap<LocalReadId, Probe>,
@@ -58,7 +58,8 @@ pub(crate) struct Probes {
 }
 
 impl Broker {
-    /// `None` if this broker doesn't lead the log, or must read from storage first.
+    /// Searches for the probe's record. `None` if this broker doesn't lead the log, or must read
+    /// from storage first.
     pub(super) fn probe(&mut self, now: Instant, probe: Probe) -> Option<SearchResult> {
         let result = self.probes.results.remove(&probe);
         if result.is_some() || self.probes.reading.values().any(|it| *it == probe) {
@@ -83,7 +84,7 @@ impl Broker {
         }
     }
 
-    /// Storage has completed a read, which may be a probe's.
+    /// Handles a completed read from storage, if it is a probe's.
     pub(crate) fn probe_read(&mut self, id: LocalReadId, read: &Result<Bytes, ErrorCode>) {
         if let (Some(probe), Ok(bytes)) = (self.probes.reading.remove(&id), read)
             && let Some(result) = self.search(probe, bytes)
@@ -102,8 +103,8 @@ impl Broker {
         })
     }
 
-    /// Passes markers, aborted records and what compaction has removed. It stops where consumers
-    /// must wait.
+    /// Finds the first record in `bytes` that a consumer would get. It skips markers, aborted
+    /// records and compacted offsets, and stops at the high watermark or the last stable offset.
     fn search(&self, probe: Probe, bytes: &Bytes) -> Option<SearchResult> {
         let log = self.replicas.log(&self.partition_of(probe.log)?)?;
         let (_, _, high_watermark) = self.replicas.led(probe.log)?;

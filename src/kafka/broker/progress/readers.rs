@@ -1,8 +1,8 @@
-//! Which connections fetch which partitions, and what they were sent. A *reader* is such a
+//! Tracks which connections fetch which partitions, and what they were sent. A *reader* is such a
 //! connection.
 //!
-//! Only a fetch shows that a consumer has found its start, and that one without a group exists at
-//! all.
+//! Only a fetch shows that a consumer has found its start offset. For a consumer without a group, a
+//! fetch is the only sign that it exists.
 
 use serde::Serialize;
 
@@ -28,7 +28,7 @@ const CLIENT_ID_BYTES_MAX: usize = 255;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Readers {
     by_connection: SortedMap<Conn, Reader>,
-    /// By client id.
+    /// The offset lookups, by client id.
     lookups: SortedMap<String, SortedMap<LogId, Lookup>>,
 }
 
@@ -45,7 +45,7 @@ struct Reader {
     client_id: String,
     software: String,
     read_committed: bool,
-    /// Its first fetch of any partition.
+    /// The time of its first fetch of any partition.
     began_at: Instant,
     fetched_at: Instant,
     /// The end of the broker's metadata at the last fetch.
@@ -67,7 +67,7 @@ struct FetchedTopic {
 struct Position {
     offset: i64,
     first_fetched_at: Instant,
-    /// The last fetch of this partition, if later ones have left it out.
+    /// The time of the last fetch of this partition, if later ones have left it out.
     left_at: Option<Instant>,
     /// True if the client had asked this leader for an offset before it got records.
     has_looked_up: bool,
@@ -123,8 +123,8 @@ impl Reader {
             .flat_map(|topic| topic.positions.values_mut())
     }
 
-    /// Notes the partitions that a request no longer fetches.
-    fn leave_out(&mut self, image: &MetadataImage, request: &FetchRequest) {
+    /// Marks the partitions that a request no longer fetches.
+    fn mark_unfetched(&mut self, image: &MetadataImage, request: &FetchRequest) {
         let last_fetch = self.fetched_at;
 
         // Only a fetch that continues a session includes the partitions of the last one.
@@ -150,10 +150,10 @@ impl Reader {
         }
     }
 
-    /// Forgets deleted topics. But a session that knows a topic by name goes on in the next topic
+    /// Forgets deleted topics. But a session that knows a topic by name continues in the next topic
     /// of that name, and its client doesn't repeat the partitions whose offsets have stayed the
     /// same.
-    fn follow_topics(&mut self, image: &MetadataImage, date: Instant) {
+    fn forget_deleted_topics(&mut self, image: &MetadataImage, date: Instant) {
         self.topics.retain(|name, topic| {
             let current_id = image.topic_id(name);
             if current_id == Some(topic.id) {
@@ -253,9 +253,9 @@ impl Broker {
             ..Reader::default()
         });
 
-        reader.leave_out(&self.image, request);
+        reader.mark_unfetched(&self.image, request);
         if reader.metadata_offset.replace(self.replayed) != Some(self.replayed) {
-            reader.follow_topics(&self.image, date);
+            reader.forget_deleted_topics(&self.image, date);
         }
         reader.fetched_at = date;
         reader.read_committed = request.isolation_level == 1;
@@ -308,15 +308,17 @@ impl Broker {
         client_id: &str,
         request: &ListOffsetsRequest,
     ) {
-        let all = &mut self.activity.readers.lookups;
+        let lookups_by_client = &mut self.activity.readers.lookups;
         if client_id.len() > CLIENT_ID_BYTES_MAX {
             return;
         }
-        if all.len() >= LOOKUP_CLIENTS_MAX && !all.contains_key(client_id) {
-            all.clear();
+        if lookups_by_client.len() >= LOOKUP_CLIENTS_MAX
+            && !lookups_by_client.contains_key(client_id)
+        {
+            lookups_by_client.clear();
         }
 
-        let lookups = all.entry(client_id.to_owned()).or_default();
+        let lookups = lookups_by_client.entry(client_id.to_owned()).or_default();
         for topic in &request.topics {
             let Some((topic_id, _)) = topic_in_request(&self.image, &topic.name, Uuid::nil())
             else {
@@ -346,7 +348,7 @@ impl Broker {
         }
     }
 
-    /// Notes the records that a reader gets.
+    /// Records which batches a response delivers to a reader.
     pub(crate) fn note_delivery(&mut self, now: Instant, token: ReplyToken, reply: &Reply) {
         let Reply::Response(Response::Fetch(response)) = reply else {
             return;

@@ -12,7 +12,7 @@ use tabmq_protocol::messages::MetadataRequest;
 use crate::connections::Connections;
 use crate::{Broker, Conn};
 
-/// The most that are remembered, for all connections together.
+/// The maximum number of unknown topics that are remembered, for all connections together.
 const UNKNOWN_TOPICS_MAX: usize = 1000;
 
 /// The missing topics that each connection has asked for.
@@ -53,7 +53,8 @@ impl Broker {
         client_id: &str,
         request: &MetadataRequest,
     ) {
-        // Producers ask for the creation of a topic, and consumers by default don't.
+        // Only consumers matter here. Producers allow the creation of a topic, and consumers by
+        // default don't.
         if request.allow_auto_topic_creation {
             return;
         }

@@ -57,7 +57,8 @@ impl Fetchers {
             .is_some_and(|fetcher| !fetcher.lost_topics.is_empty())
     }
 
-    /// Adds the errors of lost topics to a response, and notes whether it has news.
+    /// Adds the errors of lost topics to a response, and restarts the idle time if the response has
+    /// records or an error.
     pub(super) fn complete_fetch(
         &mut self,
         conn: Conn,

@@ -49,7 +49,8 @@ impl LongPoll {
         now >= self.deadline || connections.is_behind(self.conn) || !connections.is_open(self.conn)
     }
 
-    /// A member must not rejoin in the middle of a `reset`.
+    /// True if the coordinator should get the heartbeat again. Not while the clients are held,
+    /// because a member must not rejoin in the middle of a `reset`.
     fn should_ask_again(&self, connections: &Connections) -> bool {
         self.is_outdated && !connections.holds_clients()
     }

@@ -45,8 +45,8 @@ pub(super) struct TestProfile {
     heartbeats: Heartbeats,
 }
 
-/// Gives a broker the profile's behaviour. It is no method, so that the released `Broker` gets
-/// none.
+/// Gives a broker the profile's behaviour. It is a free function so that the released `Broker` gets
+/// no new method.
 pub fn use_test_profile(broker: &mut Broker) {
     broker.test_profile = Some(TestProfile::default());
 }
@@ -80,7 +80,7 @@ impl Broker {
                     .heartbeats
                     .note_join(conn, context, join, &self.connections)
             }
-            // Holding the response would postpone its fault.
+            // A heartbeat that a fault has hit is not held, because that would postpone the fault.
             Request::Heartbeat(heartbeat) if !self.faults.has_hit(context.token) => {
                 profile.heartbeats.note_heartbeat(conn, context, heartbeat);
             }

@@ -13,8 +13,8 @@ pub struct NewTopic {
     pub partitions: Option<i32>,
     /// The replication factor; `None` for the broker's default.
     pub replication_factor: Option<i16>,
-    /// Each partition's replicas, preferred leader first. Empty: the controller places them.
-    /// Otherwise the two numbers above are `None`.
+    /// Each partition's replicas, preferred leader first. If it is empty, the controller places
+    /// them. Otherwise the two numbers above are `None`.
     pub replicas: Vec<(i32, Vec<i32>)>,
     /// Configs by name.
     pub configs: Vec<(String, String)>,
@@ -26,18 +26,18 @@ pub type ConfigChange = (String, Option<String>);
 /// A partition and its new replicas, preferred leader first; `None` cancels a reassignment.
 pub type NewReplicas = (i32, Option<Vec<i32>>);
 
-/// A topic, its new number of partitions, and the replicas of each new one. No replicas: the
+/// A topic, its new number of partitions, and the replicas of each new one. Without replicas, the
 /// controller places them.
 pub type NewPartitions = (String, i32, Vec<Vec<i32>>);
 
-/// Which transactional ids to list. What is empty or `None` matches all.
+/// Which transactional ids to list. A filter that is empty or `None` matches all.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TransactionFilter {
     /// Kafka's names of states.
     pub states: Vec<String>,
     /// Producer ids.
     pub producer_ids: Vec<i64>,
-    /// Only transactions that have been open for longer, ms.
+    /// Only transactions that have been open for longer than this many ms.
     pub duration: Option<i64>,
     /// A regular expression for the whole transactional id.
     pub pattern: Option<String>,
@@ -64,7 +64,7 @@ pub struct HangingTransaction {
 pub enum AdminCall {
     /// Create topics.
     CreateTopics {
-        /// Which.
+        /// The topics to create.
         topics: Vec<NewTopic>,
         /// Only validate the request.
         validate_only: bool,
@@ -73,12 +73,12 @@ pub enum AdminCall {
     DeleteTopics(Vec<String>),
     /// Add partitions to topics.
     CreatePartitions {
-        /// Which.
+        /// The topics, with their new partitions.
         topics: Vec<NewPartitions>,
-        /// Only check.
+        /// Only validate the request.
         validate_only: bool,
     },
-    /// Describe topics and their partitions; none named: all topics.
+    /// Describe topics and their partitions. `None` means all topics.
     FetchTopicMetadata(Option<Vec<String>>),
     /// Look up offsets of a topic's partitions by timestamp.
     ListOffsets {
@@ -100,7 +100,7 @@ pub enum AdminCall {
         /// Each partition with its new log start offset; -1 for the high watermark.
         partitions: Vec<(i32, i64)>,
     },
-    /// Read a group's committed offsets; none named: those of all topics.
+    /// Read a group's committed offsets. Without `topics`, those of all topics are read.
     FetchOffsets {
         /// The group.
         group: String,
@@ -151,7 +151,7 @@ pub enum AdminCall {
     AlterConfigs {
         /// Type, name and changes of each.
         resources: Vec<(i8, String, Vec<ConfigChange>)>,
-        /// Only check.
+        /// Only validate the request.
         validate_only: bool,
     },
     /// Move partitions to other replicas, or cancel such a reassignment.
@@ -180,7 +180,7 @@ pub enum AdminCall {
     ListTransactions(TransactionFilter),
     /// Describe a transactional id.
     DescribeTransaction(String),
-    /// Describe the producers that have written to a topic's partitions; none named: to all
+    /// Describe the producers that have written to a topic's partitions. `None` means all
     /// partitions.
     DescribeProducers {
         /// The topic.
@@ -193,13 +193,14 @@ pub enum AdminCall {
     AbortTransaction(HangingTransaction),
     /// Abort the open transaction of a transactional id, and fence its producer.
     ForceTerminateTransaction(String),
-    /// Take members out of a group that can't leave it themselves.
+    /// Remove members that can't leave their group by themselves.
     RemoveMembers {
         /// The group.
         group: String,
         /// Their ids.
         members: Vec<String>,
-        /// Why, in plain words: the coordinator tells it of the rebalance (KIP-800).
+        /// The reason, in plain words. The coordinator reports it as the cause of the rebalance
+        /// (KIP-800).
         reason: String,
     },
     /// Take a member out of a share group, by sending its last heartbeat. Share groups have no
@@ -224,18 +225,18 @@ pub enum AdminCall {
     DescribeQuorum,
     /// Make a broker a voter.
     AddRaftVoter {
-        /// Which.
+        /// The broker's id.
         id: i32,
         /// The voter's directory id.
         directory: Uuid,
-        /// Host and port of its listener.
+        /// The host of its listener.
         host: String,
-        /// Host and port of its listener.
+        /// The port of its listener.
         port: u16,
     },
     /// Make a voter an observer.
     RemoveRaftVoter {
-        /// Which.
+        /// The broker's id.
         id: i32,
         /// The voter's directory id.
         directory: Uuid,
@@ -258,7 +259,7 @@ pub enum AdminReply {
     Sizes(Vec<(String, i32, i64)>),
     /// Committed offsets.
     Committed(Vec<CommittedTopic>),
-    /// Describe the cluster.
+    /// The cluster's description.
     Cluster {
         /// Brokers.
         brokers: Vec<BrokerDescription>,
@@ -496,7 +497,7 @@ pub struct PartitionProducer {
     pub producer_epoch: i32,
     pub last_sequence: i32,
     pub last_timestamp: i64,
-    /// Of its last marker in the partition; `None` if there is none.
+    /// The coordinator epoch of its last marker in the partition; `None` if there is none.
     pub coordinator_epoch: Option<i32>,
     /// The first offset of its open transaction; `None` if none is open.
     pub current_transaction_start_offset: Option<String>,
@@ -522,7 +523,7 @@ pub struct GroupDescription {
 
 /// One member of a group. `topics` and `assignment` come from the consumer protocol's data in the
 /// two fields before them. The assignment is a list: as a map it would become a JavaScript object,
-/// which has no room for a topic named `__proto__`.
+/// which can't hold a topic named `__proto__`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[allow(missing_docs)]

@@ -27,7 +27,8 @@ pub(super) fn instead(call: &AdminCall, error: &ClientError) -> Option<AdminCall
         {
             Some(AdminCall::FetchTopicMetadata(Some(Vec::new())))
         }
-        // Other resources may have secrets, which can't be read, and would be lost.
+        // Only topics have this fallback. Other resources may have secrets, which can't be read, so
+        // AlterConfigs would erase them.
         AdminCall::AlterConfigs { resources, .. }
             if is_missing && resources.iter().all(|one| one.0 == TOPIC) =>
         {
@@ -47,14 +48,14 @@ pub(super) fn follow_up(call: &AdminCall, gathered: &[Response]) -> Option<Reque
             resources,
             validate_only,
         },
-        [Response::DescribeConfigs(known)],
+        [Response::DescribeConfigs(described)],
     ) = (call, gathered)
     else {
         return None;
     };
     let resources = resources
         .iter()
-        .map(|(_, topic, changes)| changed(known, topic, changes));
+        .map(|(_, topic, changes)| resource_after_changes(described, topic, changes));
     let resources = resources.collect::<Option<_>>()?;
     Some(
         AlterConfigsRequest::default()
@@ -64,13 +65,14 @@ pub(super) fn follow_up(call: &AdminCall, gathered: &[Response]) -> Option<Reque
     )
 }
 
-/// A topic with its own configs after the changes. `None` if the broker has not told all of them.
-fn changed(
-    known: &DescribeConfigsResponse,
+/// A topic with its own configs after the changes. `None` if the broker has not described all of
+/// them.
+fn resource_after_changes(
+    described: &DescribeConfigsResponse,
     topic: &str,
     changes: &[ConfigChange],
 ) -> Option<AlterConfigsResource> {
-    let known = known
+    let described = described
         .results
         .iter()
         .find(|one| one.resource_name.as_str() == topic && one.error_code == 0)?;
@@ -79,14 +81,18 @@ fn changed(
             .with_name(name)
             .with_value(Some(value))
     };
+
     let mut configs = Vec::new();
-    for own in known
+    for existing in described
         .configs
         .iter()
         .filter(|one| one.config_source == OWN_CONFIG)
     {
-        if changes.iter().all(|(name, _)| name != own.name.as_str()) {
-            configs.push(config(own.name.clone(), own.value.clone()?));
+        if changes
+            .iter()
+            .all(|(name, _)| name != existing.name.as_str())
+        {
+            configs.push(config(existing.name.clone(), existing.value.clone()?));
         }
     }
     for (name, value) in changes {
@@ -98,10 +104,11 @@ fn changed(
         };
         configs.extend(value.as_ref().map(set));
     }
+
     let resource = AlterConfigsResource::default().with_resource_type(TOPIC);
     Some(
         resource
-            .with_resource_name(known.resource_name.clone())
+            .with_resource_name(described.resource_name.clone())
             .with_configs(configs),
     )
 }

@@ -54,7 +54,7 @@ struct Task {
     /// When to send the call next; `None` while requests are in flight.
     try_at: Option<Instant>,
     waiting: SortedMap<Tag, Step>,
-    gathered: Vec<Response>,
+    responses_so_far: Vec<Response>,
     coordinator: Option<BrokerId>,
     /// The broker for the next attempt, after another one has refused a call that is not its own.
     redirect: Option<BrokerId>,
@@ -111,7 +111,8 @@ pub struct Admin {
     request_timeout: Duration,
     net: Net,
     out: OutputQueue<AdminReply, ()>,
-    /// Not a `SortedMap`: there may be thousands, because the host makes one call for each group.
+    /// The calls without a result. There may be thousands, because the host makes one call for each
+    /// group.
     tasks: SortedMap<CallId, Task>,
     closed: bool,
     /// `Net::metadata_version` at the last turn.
@@ -136,8 +137,8 @@ impl Client for Admin {
             self.on_result(now, tag, result);
         }
 
-        // The calls that wait for metadata go on. They must use it before the next call discards
-        // its topic's.
+        // New metadata makes the calls due that wait for it. They must use it at once, because the
+        // next call discards the metadata of its topic.
         let version = self.net.metadata_version();
         if std::mem::replace(&mut self.seen_metadata, version) != version {
             for task in self
@@ -262,7 +263,7 @@ impl Admin {
             deadline: now + self.timeout,
             try_at: Some(now),
             waiting: SortedMap::new(),
-            gathered: Vec::new(),
+            responses_so_far: Vec::new(),
             coordinator: None,
             redirect: None,
             last_error: None,
@@ -284,9 +285,10 @@ impl Admin {
 
     /// Sends the task's requests, after asking for metadata that they need.
     fn attempt(&mut self, now: Instant, task: &mut Task) {
-        task.gathered.clear();
+        task.responses_so_far.clear();
         task.try_at = Some(now + RETRY);
         let timeout = task.deadline.since(now).min(self.request_timeout);
+
         let mut sends: Vec<(BrokerId, (Request, i16))> = Vec::new();
         match task.target() {
             Target::Any => {
@@ -323,17 +325,19 @@ impl Admin {
                     return;
                 };
                 if let Some(error) = meta.error {
-                    let error_now = ClientError::protocol(error, None);
-                    if given_at_once(task, now, &error_now) || !error_now.retriable() {
+                    let client_error = ClientError::protocol(error, None);
+                    if is_final_unknown_topic(task, now, &client_error) || !client_error.retriable()
+                    {
                         task.deadline = now;
                     }
                     self.net.refresh_soon(now);
-                    task.last_error = Some(error_now.to(ApiKey::Metadata).at(&topic, None));
+                    task.last_error = Some(client_error.to(ApiKey::Metadata).at(&topic, None));
                     return;
                 }
+
                 let mut leaders: SortedMap<BrokerId, Vec<i32>> = SortedMap::new();
-                let all = || meta.partitions.keys().copied().collect();
-                for partition in &wanted.unwrap_or_else(all) {
+                let all_partitions = || meta.partitions.keys().copied().collect();
+                for partition in &wanted.unwrap_or_else(all_partitions) {
                     if !meta.partitions.contains_key(partition) {
                         let error = ClientError::protocol(ErrorCode::UnknownTopicOrPartition, None);
                         task.last_error = Some(error.at(&topic, Some(*partition)));
@@ -355,6 +359,7 @@ impl Admin {
                 );
             }
         }
+
         for (id, (body, version_max)) in sends {
             let tag = self
                 .net
@@ -367,14 +372,16 @@ impl Admin {
     }
 
     fn on_result(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
-        let found = self
+        let call_id = self
             .tasks
             .iter()
             .find(|(_, task)| task.waiting.contains_key(&tag))
             .map(|(id, _)| *id);
-        let Some((id, mut task)) = found.and_then(|id| Some((id, self.tasks.remove(&id)?))) else {
+        let Some((id, mut task)) = call_id.and_then(|id| Some((id, self.tasks.remove(&id)?)))
+        else {
             return;
         };
+
         let step = task.waiting.remove(&tag);
         match (step, result) {
             (Some(Step::Find), Ok(Response::FindCoordinator(body))) => {
@@ -388,20 +395,20 @@ impl Admin {
                     }
                     Some(error) => {
                         let error = ClientError::protocol(error, body.error_message.as_deref());
-                        return self.failed(now, id, task, error.to(tag.api));
+                        return self.retry_or_fail(now, id, task, error.to(tag.api));
                     }
                 }
             }
             (_, Ok(response)) if task.is_probe() => {
                 return match permissions::operations(&response) {
                     Ok(reply) => self.out.reply(id, Ok(reply)),
-                    Err(error) => self.failed(now, id, task, error),
+                    Err(error) => self.retry_or_fail(now, id, task, error),
                 };
             }
             (_, Ok(response)) => {
-                task.gathered.push(response);
-                let next = follow_up(&task.gathered)
-                    .or_else(|| fallback::follow_up(&task.call, &task.gathered));
+                task.responses_so_far.push(response);
+                let next = follow_up(&task.responses_so_far)
+                    .or_else(|| fallback::follow_up(&task.call, &task.responses_so_far));
                 if let Some(body) = next {
                     let timeout = task.deadline.since(now).min(self.request_timeout);
                     let tag = match task.coordinator {
@@ -420,7 +427,7 @@ impl Admin {
             // An older broker does not know the groups of newer protocols, so it has none.
             (_, Err(NetError::Unsupported(_)))
                 if matches!(task.call, AdminCall::DescribeGroups(_))
-                    && !task.gathered.is_empty() =>
+                    && !task.responses_so_far.is_empty() =>
             {
                 return self.conclude(now, id, task);
             }
@@ -428,16 +435,21 @@ impl Admin {
                 let is_unsent = matches!(error, NetError::Unreachable | NetError::Unsupported(_));
                 task.unknown |= step == Some(Step::Ask) && !is_unsent;
                 let error = self.net.failure(&error);
-                return self.failed(now, id, task, error);
+                return self.retry_or_fail(now, id, task, error);
             }
         }
         self.tasks.insert(id, task);
     }
 
-    /// All responses are there.
+    /// Answers the call, or repeats it, once all its responses have arrived.
     fn conclude(&mut self, now: Instant, id: CallId, task: Task) {
-        match conclude(&task.call, &task.gathered, &self.net, task.coordinator) {
-            // An earlier attempt, whose response was lost, has done it.
+        match conclude(
+            &task.call,
+            &task.responses_so_far,
+            &self.net,
+            task.coordinator,
+        ) {
+            // An earlier attempt has succeeded, but its response was lost.
             Err(error) if task.unknown && is_done(&task.call, &error) => {
                 self.out.reply(id, Ok(AdminReply::Done(true)));
             }
@@ -446,8 +458,11 @@ impl Admin {
                 self.out.reply(id, Ok(reply));
             }
             Err(error) => {
-                let api = task.gathered.last().map_or(ApiKey::Metadata, Response::key);
-                self.failed(now, id, task, error.to(api));
+                let api = task
+                    .responses_so_far
+                    .last()
+                    .map_or(ApiKey::Metadata, Response::key);
+                self.retry_or_fail(now, id, task, error.to(api));
             }
         }
     }
@@ -460,10 +475,11 @@ impl Admin {
     }
 
     /// Repeats the call if the error is retriable and there is time left.
-    fn failed(&mut self, now: Instant, id: CallId, mut task: Task, mut error: ClientError) {
+    fn retry_or_fail(&mut self, now: Instant, id: CallId, mut task: Task, mut error: ClientError) {
         if let Some(reply) = permissions::operations_after(&error).filter(|_| task.is_probe()) {
             return self.out.reply(id, Ok(reply));
         }
+
         match &task.approach {
             Approach::Usual => {
                 if let Some(call) = fallback::instead(&task.call, &error) {
@@ -473,14 +489,16 @@ impl Admin {
                     return;
                 }
             }
-            // The user knows the call by its own API.
+            // The user has not asked for the fallback's API, so the original error is reported.
             Approach::Fallback(instead) if error.kind == FailureKind::Unsupported => {
                 error = instead.1.clone()
             }
             _ => {}
         }
+
         task.redirect = self.redirect(&task, &error);
-        if (!error.retriable() && task.redirect.is_none()) || given_at_once(&mut task, now, &error)
+        if (!error.retriable() && task.redirect.is_none())
+            || is_final_unknown_topic(&mut task, now, &error)
         {
             if let Some(coded) = config_refusal(&task.call, &error.message) {
                 error.own_code = Some(Box::new(coded));
@@ -498,11 +516,13 @@ impl Admin {
             self.forget_topic_of(&task.call);
             return self.out.reply(id, Err(error));
         }
+
         task.unknown |= error.kind == FailureKind::Protocol(ErrorCode::RequestTimedOut);
         // Brokers forward the call, so the controller has resigned while it had it. The next one
         // may commit its records.
         task.unknown |=
             error.kind == FailureKind::Protocol(ErrorCode::NotController) && self.net.is_kraft();
+
         task.last_error = Some(error);
         task.coordinator = None;
         task.waiting.clear();
@@ -511,8 +531,9 @@ impl Admin {
         self.tasks.insert(id, task);
     }
 
-    /// Kafka's brokers pass on no change of another broker's configs, and with ZooKeeper no call
-    /// for the controller.
+    /// The broker to try next, if the call has reached the wrong one. Kafka's brokers don't forward
+    /// a change of another broker's configs, and with ZooKeeper they don't forward calls for the
+    /// controller.
     fn redirect(&self, task: &Task, error: &ClientError) -> Option<BrokerId> {
         let broker = match (&task.call, error.kind) {
             (_, FailureKind::Protocol(ErrorCode::NotController)) => self.net.controller()?,
@@ -541,10 +562,11 @@ fn is_done(call: &AdminCall, error: &ClientError) -> bool {
     error.kind == FailureKind::Protocol(done)
 }
 
-/// Kafka's table calls these errors retriable. For an admin's call they are final, because the
-/// controller knows every topic.
-fn given_at_once(task: &mut Task, now: Instant, error: &ClientError) -> bool {
-    let unknown = error.kind == FailureKind::Protocol(ErrorCode::UnknownTopicOrPartition)
+/// True if the error names an unknown topic and the call must fail. Kafka calls these errors
+/// retriable. But they are final if the controller has answered, which knows every topic, or if
+/// they have lasted for `UNKNOWN_TOPIC_GRACE`.
+fn is_final_unknown_topic(task: &mut Task, now: Instant, error: &ClientError) -> bool {
+    let is_unknown_topic = error.kind == FailureKind::Protocol(ErrorCode::UnknownTopicOrPartition)
         || error.kind == FailureKind::Protocol(ErrorCode::UnknownTopicId);
     let by_controller = matches!(
         task.call,
@@ -552,12 +574,12 @@ fn given_at_once(task: &mut Task, now: Instant, error: &ClientError) -> bool {
             | AdminCall::CreatePartitions { .. }
             | AdminCall::AlterPartitionReassignments(_)
     );
-    unknown
+    is_unknown_topic
         && (by_controller
             || now.since(*task.unknown_since.get_or_insert(now)) >= UNKNOWN_TOPIC_GRACE)
 }
 
-/// The broker that a resource of configs names.
+/// The broker that a config resource names, if its type is 4 (broker).
 fn broker_named(kind: i8, name: &str) -> Option<BrokerId> {
     name.parse().ok().filter(|_| kind == 4).map(BrokerId)
 }
@@ -607,22 +629,24 @@ fn target(call: &AdminCall) -> Target {
     }
 }
 
-/// The code of a broker's refusal of a config: that of the client's own check, if both say the
-/// same.
+/// The error code for a config that a broker has refused. It is the code of the client's own check,
+/// if that check gives the same message.
 fn config_refusal(call: &AdminCall, message: &str) -> Option<Coded> {
-    let same = |name: &str, value: &str| {
+    let matching_refusal = |name: &str, value: &str| {
         refusals_of(name, value)
             .into_iter()
-            .find(|own| own.text == message)
+            .find(|refusal| refusal.text == message)
     };
     match call {
         AdminCall::CreateTopics { topics, .. } => topics
             .iter()
             .flat_map(|topic| &topic.configs)
-            .find_map(|(name, value)| same(name, value)),
+            .find_map(|(name, value)| matching_refusal(name, value)),
         AdminCall::AlterConfigs { resources, .. } => {
             let mut changes = resources.iter().flat_map(|(_, _, changes)| changes);
-            changes.find_map(|(name, value)| same(name, value.as_deref().unwrap_or_default()))
+            changes.find_map(|(name, value)| {
+                matching_refusal(name, value.as_deref().unwrap_or_default())
+            })
         }
         _ => None,
     }

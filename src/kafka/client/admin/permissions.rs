@@ -67,7 +67,7 @@ pub(super) fn probe(call: &AdminCall) -> (Request, i16) {
 
 /// The names of the allowed operations, or `Done` if the broker does not tell.
 pub(super) fn operations(response: &Response) -> Result<AdminReply, ClientError> {
-    let answer = match response {
+    let code_and_bits = match response {
         Response::Metadata(body) => body
             .topics
             .first()
@@ -89,11 +89,13 @@ pub(super) fn operations(response: &Response) -> Result<AdminReply, ClientError>
         }
         _ => None,
     };
-    let (code, bits) = answer.unwrap_or((0, i32::MIN));
+
+    let (code, bits) = code_and_bits.unwrap_or((0, i32::MIN));
     match ErrorCode::try_from_code(code) {
         None | Some(ErrorCode::UnknownTopicOrPartition | ErrorCode::LeaderNotAvailable) => {}
         Some(error) => return Err(ClientError::protocol(error, None)),
     }
+
     let allowed = OPERATIONS
         .iter()
         .enumerate()
@@ -104,7 +106,8 @@ pub(super) fn operations(response: &Response) -> Result<AdminReply, ClientError>
     })
 }
 
-/// The result of a probe that has failed, if the failure is an answer.
+/// The result of a failed probe, if the failure itself answers the question: a denial means that
+/// nothing is allowed.
 pub(super) fn operations_after(error: &ClientError) -> Option<AdminReply> {
     match error.kind {
         FailureKind::Protocol(

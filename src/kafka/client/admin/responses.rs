@@ -21,7 +21,7 @@ use super::calls::{
     TopicElections, TopicReassignments, TransactionDescription,
 };
 
-/// One error of a response, with its message.
+/// Fails if `code` is an error, with the response's message and the topic.
 fn check(code: i16, message: Option<&StrBytes>, topic: Option<&str>) -> Result<(), ClientError> {
     match ErrorCode::try_from_code(code) {
         None => Ok(()),
@@ -56,7 +56,7 @@ fn check_newer_group(code: i16, message: Option<&StrBytes>) -> Result<(), Client
     }
 }
 
-/// The result, or the first error.
+/// Combines the responses to a call into its result, or fails with their first error.
 pub(super) fn conclude(
     call: &AdminCall,
     responses: &[Response],
@@ -68,6 +68,7 @@ pub(super) fn conclude(
     let mut groups = Vec::new();
     let mut transactions = Vec::new();
     let mut producers = Vec::new();
+
     while let Some(response) = queue.pop_front() {
         match response {
             Response::CreateTopics(body) => {
@@ -125,16 +126,16 @@ pub(super) fn conclude(
                 check(body.error_code, body.error_message.as_ref(), None)?;
                 for topic in &body.responses {
                     for partition in &topic.partitions {
-                        let place = Some(partition.partition_index);
+                        let index = Some(partition.partition_index);
                         check(partition.error_code, partition.error_message.as_ref(), None)
-                            .map_err(|error| error.at(topic.name.as_str(), place))?;
+                            .map_err(|error| error.at(topic.name.as_str(), index))?;
                     }
                 }
             }
             Response::ListPartitionReassignments(body) => {
                 check(body.error_code, body.error_message.as_ref(), None)?;
                 return Ok(AdminReply::Reassignments(
-                    body.topics.iter().map(reassigned).collect(),
+                    body.topics.iter().map(reassignments_of).collect(),
                 ));
             }
             Response::ElectLeaders(body) => {
@@ -148,7 +149,10 @@ pub(super) fn conclude(
                     return Err(ClientError::protocol(ErrorCode::NotController, None));
                 }
                 return Ok(AdminReply::Elections(
-                    body.replica_election_results.iter().map(elected).collect(),
+                    body.replica_election_results
+                        .iter()
+                        .map(elections_of)
+                        .collect(),
                 ));
             }
             Response::UnregisterBroker(body) => {
@@ -162,7 +166,7 @@ pub(super) fn conclude(
                 });
                 return Ok(AdminReply::Cluster {
                     brokers: brokers.collect(),
-                    controller: known(body.controller_id.0),
+                    controller: non_negative(body.controller_id.0),
                     cluster_id: body
                         .cluster_id
                         .as_ref()
@@ -189,9 +193,9 @@ pub(super) fn conclude(
             Response::DeleteRecords(body) => {
                 for topic in &body.topics {
                     for partition in &topic.partitions {
-                        let place = Some(partition.partition_index);
+                        let index = Some(partition.partition_index);
                         check(partition.error_code, None, None)
-                            .map_err(|error| error.at(topic.name.as_str(), place))?;
+                            .map_err(|error| error.at(topic.name.as_str(), index))?;
                     }
                 }
             }
@@ -250,7 +254,7 @@ pub(super) fn conclude(
             Response::LeaveGroup(body) => {
                 check(body.error_code, None, None)?;
                 for member in &body.members {
-                    // Gone is gone.
+                    // A member that has already left counts as removed.
                     if member.error_code != ErrorCode::UnknownMemberId.code() {
                         check(member.error_code, None, None)?;
                     }
@@ -276,7 +280,7 @@ pub(super) fn conclude(
                     controller: net
                         .controller()
                         .map(|id| id.0)
-                        .or(known(body.controller_id.0)),
+                        .or(non_negative(body.controller_id.0)),
                     cluster_id: body.cluster_id.to_string(),
                 });
             }
@@ -291,7 +295,7 @@ pub(super) fn conclude(
                 check(body.error_code, body.error_message.as_ref(), None)?
             }
             Response::DescribeConfigs(body) => {
-                let mut all = Vec::new();
+                let mut descriptions = Vec::new();
                 for result in &body.results {
                     let kind = result.resource_type;
                     let name = &result.resource_name;
@@ -310,14 +314,14 @@ pub(super) fn conclude(
                             .map(|text| text.to_string()),
                         config_synonyms: config.synonyms.iter().map(synonym).collect(),
                     });
-                    all.push(ConfigDescription {
+                    descriptions.push(ConfigDescription {
                         resource_type: result.resource_type,
                         resource_name: result.resource_name.to_string(),
                         config_entries: entries.collect(),
                     });
                 }
                 match call {
-                    AdminCall::DescribeConfigs(_) => return Ok(AdminReply::Configs(all)),
+                    AdminCall::DescribeConfigs(_) => return Ok(AdminReply::Configs(descriptions)),
                     // The fallback to AlterConfigs would have lost a config.
                     _ if queue.is_empty() => {
                         return Err(
@@ -353,7 +357,7 @@ pub(super) fn conclude(
                     if group.error_code != ErrorCode::GroupIdNotFound.code() {
                         check(group.error_code, group.error_message.as_ref(), None)?;
                     }
-                    groups.push(described(group));
+                    groups.push(classic_group_of(group));
                 }
             }
             Response::ConsumerGroupDescribe(body) => {
@@ -362,7 +366,7 @@ pub(super) fn conclude(
                 })?;
                 for group in body.groups.iter().filter(|group| group.error_code == 0) {
                     groups.retain(|known| known.group_id != group.group_id.as_str());
-                    groups.push(described_consumers(group));
+                    groups.push(consumer_group_of(group));
                 }
             }
             Response::ShareGroupDescribe(body) => {
@@ -371,7 +375,7 @@ pub(super) fn conclude(
                 })?;
                 for group in body.groups.iter().filter(|group| group.error_code == 0) {
                     groups.retain(|known| known.group_id != group.group_id.as_str());
-                    groups.push(described_sharers(group));
+                    groups.push(share_group_of(group));
                 }
             }
             Response::ListTransactions(body) => {
@@ -398,16 +402,16 @@ pub(super) fn conclude(
                     producer_id: txn.producer_id.0,
                     producer_epoch: txn.producer_epoch,
                     transaction_timeout_ms: txn.transaction_timeout_ms,
-                    transaction_start_time_ms: known(txn.transaction_start_time_ms),
+                    transaction_start_time_ms: non_negative(txn.transaction_start_time_ms),
                     topics: topics.collect(),
                 }));
             }
             Response::DescribeProducers(body) => {
                 for topic in &body.topics {
                     for partition in &topic.partitions {
-                        let place = Some(partition.partition_index);
+                        let index = Some(partition.partition_index);
                         check(partition.error_code, partition.error_message.as_ref(), None)
-                            .map_err(|error| error.at(topic.name.as_str(), place))?;
+                            .map_err(|error| error.at(topic.name.as_str(), index))?;
                         producers.push(producers_of(partition));
                     }
                 }
@@ -433,6 +437,7 @@ pub(super) fn conclude(
             }
         }
     }
+
     sort_short(&mut offsets, |a, b| a.partition < b.partition);
     sort_short(&mut producers, |a: &PartitionProducers, b| {
         a.partition < b.partition
@@ -446,8 +451,8 @@ pub(super) fn conclude(
     })
 }
 
-/// A number for which Kafka has -1 when there is none.
-fn known<T: Default + PartialOrd>(number: T) -> Option<T> {
+/// `None` for the -1 with which Kafka says that there is no such number.
+fn non_negative<T: Default + PartialOrd>(number: T) -> Option<T> {
     (number >= T::default()).then_some(number)
 }
 
@@ -462,8 +467,8 @@ fn producers_of(
             producer_epoch: producer.producer_epoch,
             last_sequence: producer.last_sequence,
             last_timestamp: producer.last_timestamp,
-            coordinator_epoch: known(producer.coordinator_epoch),
-            current_transaction_start_offset: known(producer.current_txn_start_offset)
+            coordinator_epoch: non_negative(producer.coordinator_epoch),
+            current_transaction_start_offset: non_negative(producer.current_txn_start_offset)
                 .map(|offset| offset.to_string()),
         });
     PartitionProducers {
@@ -472,7 +477,7 @@ fn producers_of(
     }
 }
 
-fn reassigned(
+fn reassignments_of(
     topic: &messages::list_partition_reassignments_response::OngoingTopicReassignment,
 ) -> TopicReassignments {
     let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| id.0).collect();
@@ -488,7 +493,7 @@ fn reassigned(
     }
 }
 
-fn elected(topic: &messages::elect_leaders_response::ReplicaElectionResult) -> TopicElections {
+fn elections_of(topic: &messages::elect_leaders_response::ReplicaElectionResult) -> TopicElections {
     let partitions = topic.partition_result.iter().map(|result| Election {
         partition: result.partition_id,
         error_code: result.error_code,
@@ -531,7 +536,8 @@ fn quorum_of(body: &messages::DescribeQuorumResponse) -> Result<QuorumDescriptio
     })
 }
 
-/// Leaves out the second copy of a replica that moves to another folder.
+/// The topic, partition and size of each replica. Leaves out the second copy of a replica that
+/// moves to another folder.
 fn sizes_of(body: &messages::DescribeLogDirsResponse) -> Vec<(String, i32, i64)> {
     let mut sizes = Vec::new();
     for topic in body.results.iter().flat_map(|folder| &folder.topics) {
@@ -608,7 +614,9 @@ fn committed_of(body: &messages::OffsetFetchResponse) -> Result<Vec<CommittedTop
     Ok(topics)
 }
 
-fn described(group: &messages::describe_groups_response::DescribedGroup) -> GroupDescription {
+fn classic_group_of(
+    group: &messages::describe_groups_response::DescribedGroup,
+) -> GroupDescription {
     let members = group.members.iter().map(|member| MemberDescription {
         member_id: member.member_id.to_string(),
         client_id: member.client_id.to_string(),
@@ -644,15 +652,15 @@ fn described(group: &messages::describe_groups_response::DescribedGroup) -> Grou
 /// Partitions by topic, in order.
 type Assignment = SortedMap<TopicName, Vec<i32>>;
 
-fn plain(assignment: Assignment) -> Vec<(String, Vec<i32>)> {
+fn assignment_list(assignment: Assignment) -> Vec<(String, Vec<i32>)> {
     assignment
         .into_iter()
         .map(|(topic, partitions)| (topic.to_string(), partitions))
         .collect()
 }
 
-/// Completes the description of a member that uses no classic protocol: with its metadata and
-/// assignment as a classic member would have sent them.
+/// Completes the description of a member that does not use the classic protocol. It gets the
+/// metadata and the assignment that a classic member would have sent.
 fn as_classic(
     member: MemberDescription,
     subscribed: &[messages::TopicName],
@@ -666,13 +674,13 @@ fn as_classic(
         member_metadata: encode_subscription(&topics).to_vec(),
         member_assignment: encode_assignment(&assignment).to_vec(),
         topics: topics.iter().map(ToString::to_string).collect(),
-        assignment: plain(assignment),
+        assignment: assignment_list(assignment),
         ..member
     }
 }
 
-/// A group of KIP-848.
-fn described_consumers(
+/// Describes a consumer group (KIP-848).
+fn consumer_group_of(
     group: &messages::consumer_group_describe_response::DescribedGroup,
 ) -> GroupDescription {
     let by_topic =
@@ -689,7 +697,7 @@ fn described_consumers(
             client_host: member.client_host.to_string(),
             group_instance_id: member.instance_id.as_ref().map(|id| id.to_string()),
             member_epoch: Some(member.member_epoch),
-            target_assignment: Some(plain(by_topic(&member.target_assignment))),
+            target_assignment: Some(assignment_list(by_topic(&member.target_assignment))),
             ..MemberDescription::default()
         };
         as_classic(
@@ -710,8 +718,8 @@ fn described_consumers(
     }
 }
 
-/// A group of KIP-932.
-fn described_sharers(
+/// Describes a share group (KIP-932).
+fn share_group_of(
     group: &messages::share_group_describe_response::DescribedGroup,
 ) -> GroupDescription {
     let members = group.members.iter().map(|member| {

@@ -78,10 +78,10 @@ pub enum ConsumerCall {
     },
     /// Join the group and start to read.
     Start,
-    /// Ask for the next batches, each of another partition. Without any, the result is empty after
-    /// `wait`.
+    /// Ask for the next batches, at most one for each partition. Without any, the result is empty
+    /// after `wait`.
     Poll {
-        /// The most batches.
+        /// The maximum number of batches.
         batches_max: usize,
         /// The longest wait.
         wait: Duration,
@@ -113,7 +113,7 @@ pub enum ConsumerCall {
         /// is handed out again.
         next: i64,
     },
-    /// Commit offsets: of each partition the next offset to read.
+    /// Commit offsets. Each entry has a topic, a partition, the next offset to read, and metadata.
     Commit(Vec<(TopicName, i32, i64, Option<String>)>),
     /// Move the position of a partition. The group's next commit has the new offset as well. In a
     /// partition that is not assigned, the seek waits until it is.
@@ -126,9 +126,9 @@ pub enum ConsumerCall {
         /// (-2).
         offset: i64,
     },
-    /// Pause partitions; none named: the whole topic.
+    /// Pause partitions. An empty list means the whole topic.
     Pause(Vec<(TopicName, Vec<i32>)>),
-    /// Resume partitions; none named: the whole topic.
+    /// Resume partitions. An empty list means the whole topic.
     Resume(Vec<(TopicName, Vec<i32>)>),
     /// Send the next heartbeat now: the host has heard that the group rebalances.
     Heartbeat,
@@ -150,8 +150,8 @@ pub enum ConsumerReply {
 /// An event of a consumer or share consumer.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ConsumerEvent {
-    /// The member has its assignment in a new generation. Of a consumer without a group: it is
-    /// known from where each partition is read.
+    /// The member has its assignment in a new generation. A consumer without a group reports this
+    /// once it knows where each partition's reading begins.
     Assigned {
         /// The generation.
         generation: Generation,
@@ -183,13 +183,14 @@ pub enum ConsumerEvent {
     },
     /// The coordinator answered a heartbeat.
     Heartbeat,
-    /// The coordinator stored these offsets: of each partition the next one to read.
+    /// The coordinator has stored these offsets. Each entry has a topic, a partition and the next
+    /// offset to read.
     Committed(Vec<(TopicName, i32, i64)>),
-    /// Of a share consumer: the broker has not taken the acknowledgements of these records, or has
-    /// ended their locks while a handler works on them. They may be delivered again, perhaps to
-    /// another member.
+    /// Only a share consumer has this event. The broker has not taken the acknowledgements of these
+    /// records, or has ended their locks while a handler works on them. They may be delivered
+    /// again, perhaps to another member.
     NotAcknowledged {
-        /// Why, with the topic and the partition.
+        /// The error, with the topic and the partition.
         error: ClientError,
         /// The records' offsets.
         offsets: Vec<i64>,

@@ -29,10 +29,11 @@ use super::start_commits::StartCommits;
 /// Up to these versions requests name topics; later versions use topic ids.
 const OFFSET_FETCH_VERSION_MAX: i16 = 7;
 const OFFSET_COMMIT_VERSION_MAX: i16 = 9;
-/// Progress is committed by topic id, so that of a deleted topic is never stored for its successor.
+/// The first version with topic ids. Progress is committed by id, so that a deleted topic's offsets
+/// are never stored for a new topic of the same name.
 const OFFSET_COMMIT_BY_ID: i16 = 10;
 
-/// The commit of one partition: the next offset to read, and metadata.
+/// The commit of one partition: topic, partition, next offset to read, and metadata.
 pub(super) type Offsets = (TopicName, i32, i64, Option<String>);
 
 /// The ids of a commit's topics. If it is empty, the commit goes by their names.
@@ -70,7 +71,7 @@ impl Progress {
 struct Commit {
     tag: Tag,
     offsets: Vec<Offsets>,
-    /// For a response that has only the ids.
+    /// Needed to read a response that has topic ids instead of names.
     topic_ids: TopicIds,
     kind: Kind,
 }
@@ -91,7 +92,8 @@ enum Kind {
     Call(CallId),
     /// What the host has processed.
     Processed,
-    /// Where reading begins. No event reports it, since hosts take a commit for finished work.
+    /// The offsets at which reading begins ("starts", see `start_positions.rs`). No event reports
+    /// this commit, since hosts take a commit for finished work.
     Starts,
 }
 
@@ -122,13 +124,13 @@ pub(super) struct Commits {
     request_timeout: Duration,
     /// The partitions assigned to this consumer, also those that are being revoked.
     partitions: SortedMap<TopicPartition, Progress>,
-    /// Those of them whose `processed` is not committed.
+    /// The partitions whose `processed` is not committed.
     uncommitted: SortedSet<TopicPartition>,
     pub starts: StartCommits,
     /// The topics that the progress and the starts belong to. The metadata may lack a topic that
     /// was deleted.
     topic_ids: TopicIds,
-    /// The generation in which they were assigned.
+    /// The generation in which the partitions were assigned.
     generation: Option<Generation>,
     /// Why the member has lost its partitions, until its next assignment.
     lost: Option<ErrorCode>,
@@ -142,11 +144,11 @@ pub(super) struct Commits {
     commit_at: Option<Instant>,
     /// See `DeliveryControl::set_prompt_commits`.
     pub is_prompt: bool,
-    /// The first one may be in flight.
+    /// The commits that the host has asked for, in order. The first one may be in flight.
     calls: VecDeque<Call>,
     /// Why offsets can't be fetched or committed automatically. The consumer takes it, and stops.
     pub failure: Option<ClientError>,
-    /// Of the last commit, so that a lasting error is reported once.
+    /// The error of the last commit, kept so that a lasting error is reported once.
     last_error: Option<ErrorCode>,
 }
 
@@ -218,7 +220,7 @@ impl Commits {
             .collect()
     }
 
-    /// False if the partition is not assigned.
+    /// Changes a partition's progress. Returns false if the partition is not assigned.
     fn change(&mut self, tp: &TopicPartition, change: &dyn Fn(&mut Progress)) -> bool {
         let Some(progress) = self.partitions.get_mut(tp) else {
             return false;
@@ -263,8 +265,8 @@ impl Commits {
         }
     }
 
-    /// Partitions are revoked: what is processed can be committed. If these are `all`, committed
-    /// offsets are no longer of use.
+    /// Handles a revocation. What is processed can still be committed. If `all` partitions are
+    /// revoked, their committed offsets need not be fetched any more.
     pub fn revoke(&mut self, all: bool) {
         self.fetch_at.take_if(|_| all);
     }
@@ -291,8 +293,8 @@ impl Commits {
         });
     }
 
-    /// The host has moved the position, to an offset that may not be known yet. The next commit has
-    /// that one.
+    /// The host has moved the position, to an offset that may not be known yet. The next commit
+    /// stores that offset.
     pub fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
         self.change(tp, &|progress| {
             progress.processed = offset;
@@ -312,22 +314,26 @@ impl Commits {
         })
     }
 
-    /// True while a rebalance, or the end of the consumer, has to wait for commits of these
-    /// partitions. `others`: the number of the other ones.
+    /// True while a rebalance, or the end of the consumer, has to wait for commits of the
+    /// partitions that `is_selected` selects. `unselected_count` is the number of the other
+    /// partitions.
     pub fn are_awaited(
         &self,
         member: &Member,
-        others: usize,
-        of: impl Fn(&TopicPartition) -> bool,
+        unselected_count: usize,
+        is_selected: impl Fn(&TopicPartition) -> bool,
     ) -> bool {
-        let called = !self.calls.is_empty() && !mutated(Mutation::CommitsOutliveGeneration);
-        let in_group = member.generation.is_some() && !self.is_over(member);
+        let has_calls = !self.calls.is_empty() && !mutated(Mutation::CommitsOutliveGeneration);
+        let in_group = member.generation.is_some() && !self.awaits_assignment(member);
         let automatic = self.are_automatic() && in_group;
-        let awaited = |tp| of(tp) && self.partitions.get(tp).is_some_and(Progress::is_awaited);
-        called
+        let awaited =
+            |tp| is_selected(tp) && self.partitions.get(tp).is_some_and(Progress::is_awaited);
+        has_calls
             || self.commit.is_some()
             || (in_group && !self.starts.is_empty())
-            || (automatic && self.partitions.len() > others && self.uncommitted.iter().any(awaited))
+            || (automatic
+                && self.partitions.len() > unselected_count
+                && self.uncommitted.iter().any(awaited))
     }
 
     /// The next automatic commit is due now.
@@ -341,8 +347,9 @@ impl Commits {
 
         // Committed in the next generation, offsets could overwrite those of the partitions' new
         // members.
-        let is_over = self.is_over(member) && !mutated(Mutation::CommitsOutliveGeneration);
-        if is_over {
+        let awaits_assignment =
+            self.awaits_assignment(member) && !mutated(Mutation::CommitsOutliveGeneration);
+        if awaits_assignment {
             self.fail_calls(
                 &ClientError::protocol(ErrorCode::RebalanceInProgress, None),
                 out,
@@ -369,7 +376,7 @@ impl Commits {
             );
         }
 
-        let in_group = member.generation.is_some() && !is_over;
+        let in_group = member.generation.is_some() && !awaits_assignment;
         if in_group && self.commit_starts(turn, member) {
             return;
         }
@@ -390,7 +397,7 @@ impl Commits {
     }
 
     /// True while the member has begun another generation, and its assignment is not known yet.
-    fn is_over(&self, member: &Member) -> bool {
+    fn awaits_assignment(&self, member: &Member) -> bool {
         member.generation.is_some() && member.generation != self.generation
     }
 
@@ -409,6 +416,7 @@ impl Commits {
         if !self.known {
             asked.extend(self.partitions.keys().cloned());
         }
+
         let mut topics: SortedMap<TopicName, Vec<i32>> = SortedMap::new();
         for tp in &asked {
             topics
@@ -426,6 +434,7 @@ impl Commits {
             .with_topics(Some(topics.collect()))
             // OffsetFetch waits for commits in flight (KIP-447): an older offset would undo them.
             .with_require_stable(!mutated(Mutation::UnstableOffsets));
+
         self.fetch = turn.ask(
             Lane::Group,
             body,
@@ -455,7 +464,7 @@ impl Commits {
                 self.starts = StartCommits::default();
                 self.fetch_at = None;
                 self.failure = Some(turn.coordinator.name_in(error));
-            } else if is_elsewhere(&error) {
+            } else if is_wrong_coordinator(&error) {
                 turn.coordinator.lost(turn.now);
             }
             return None;
@@ -515,7 +524,7 @@ impl Commits {
         }
     }
 
-    /// Empty unless all topics have an id.
+    /// The ids of the offsets' topics. Empty unless all topics have an id.
     fn ids_of(&self, offsets: &[Offsets]) -> TopicIds {
         let ids = offsets
             .iter()
@@ -546,7 +555,8 @@ impl Commits {
                 .clone()
                 .map(StrBytes::from_string)
                 .unwrap_or_default();
-            // Null tells tabmq's brokers to keep an offset that the partition's member has
+            // The start of a partition that is not assigned to this member is only an offer. Null
+            // metadata tells tabmq's brokers to keep an offset that the partition's member has
             // committed meanwhile.
             let is_offer = kind == Kind::Starts
                 && !self
@@ -599,19 +609,19 @@ impl Commits {
         result: Result<Response, NetError>,
         out: &mut Out,
     ) -> CommitOutcome {
-        let mut answer = CommitOutcome::default();
+        let mut outcome = CommitOutcome::default();
         let Some(commit) = self.commit.take_if(|commit| commit.tag == tag) else {
-            return answer;
+            return outcome;
         };
         let failure = match result {
-            Ok(Response::OffsetCommit(body)) => self.note_committed(&commit, &body, &mut answer),
+            Ok(Response::OffsetCommit(body)) => self.record_committed(&commit, &body, &mut outcome),
             Ok(_) => Some(ClientError::from(&NetError::Undecodable)),
             Err(error) => Some(turn.net.failure(&error)),
         };
         let failure = failure.map(|failure| turn.coordinator.name_in(failure.to(tag.api)));
         let error = failure.as_ref().and_then(ClientError::code);
         let is_unknown = error == Some(ErrorCode::UnknownTopicOrPartition);
-        answer.error = error;
+        outcome.error = error;
 
         let is_call = matches!(commit.kind, Kind::Call(_));
         match &failure {
@@ -629,10 +639,11 @@ impl Commits {
                 out.events
                     .push_back(ConsumerEvent::Committed(stored.collect()));
             }
-            Some(failure) if is_elsewhere(failure) => turn.coordinator.lost(turn.now),
+            Some(failure) if is_wrong_coordinator(failure) => turn.coordinator.lost(turn.now),
             // The topic may have been created again.
             Some(_) if is_unknown => turn.net.refresh(turn.now),
-            // No call would hear of it, and the records would be read again without a word.
+            // An automatic commit has no call that could fail, so the consumer stops. Otherwise the
+            // records would silently be read again.
             Some(failure)
                 if failure.reaction().is_fatal() && !error.is_some_and(may_pass) && !is_call =>
             {
@@ -657,7 +668,7 @@ impl Commits {
             if failure.is_some() {
                 self.starts.failed(turn.now);
             }
-            return answer;
+            return outcome;
         }
 
         self.commit_at = failure.as_ref().map(|_| match self.interval {
@@ -665,36 +676,36 @@ impl Commits {
             _ => turn.now + RETRY,
         });
 
-        let again = match error {
+        let will_retry = match error {
             Some(ErrorCode::UnknownTopicOrPartition) => false,
             // The member learns its new epoch with the next heartbeat.
             Some(ErrorCode::StaleMemberEpoch) => true,
             _ => failure.as_ref().is_some_and(ClientError::retriable),
         };
         if let Kind::Call(call) = commit.kind
-            && !again
+            && !will_retry
             && self.calls.pop_front_if(|first| first.id == call).is_some()
         {
             out.reply(call, failure.map_or(Ok(ConsumerReply::Done), Err));
         }
-        answer
+        outcome
     }
 
-    /// Notes which offsets the coordinator has stored. Returns its first error.
-    fn note_committed(
+    /// Records which offsets the coordinator has stored. Returns its first error.
+    fn record_committed(
         &mut self,
         commit: &Commit,
         body: &OffsetCommitResponse,
-        answer: &mut CommitOutcome,
+        outcome: &mut CommitOutcome,
     ) -> Option<ClientError> {
-        let mut asked = SortedMap::new();
+        let mut sent_offsets = SortedMap::new();
         for (topic, partition, next, _) in &commit.offsets {
-            asked
+            sent_offsets
                 .entry(TopicPartition::new(topic.clone(), *partition))
                 .or_insert(*next);
         }
 
-        let mut error = None;
+        let mut first_failure = None;
         for topic in &body.topics {
             let by_id = commit
                 .topic_ids
@@ -703,16 +714,17 @@ impl Commits {
             let name = by_id.map_or(topic.name.as_str(), |(name, _)| name.as_str());
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(name, partition.partition_index);
-                let failed = match ErrorCode::try_from_code(partition.error_code) {
+                let error_code = match ErrorCode::try_from_code(partition.error_code) {
                     // The host knows topics only by their names.
                     Some(ErrorCode::UnknownTopicId) => Some(ErrorCode::UnknownTopicOrPartition),
                     other => other,
                 };
-                error = error.or_else(|| failed.map(|failed| error_in(failed, name)));
-                let Some(&next) = asked.get(&tp) else {
+                first_failure = first_failure
+                    .or_else(|| error_code.map(|error_code| error_in(error_code, name)));
+                let Some(&next) = sent_offsets.get(&tp) else {
                     continue;
                 };
-                match failed {
+                match error_code {
                     // The metadata would be too large at the next attempt, too.
                     None | Some(ErrorCode::OffsetMetadataTooLarge) => {
                         self.change(&tp, &|progress| progress.committed = Some(next));
@@ -723,13 +735,13 @@ impl Commits {
                     }
                     Some(_) => {}
                 }
-                if failed.is_none() {
+                if error_code.is_none() {
                     self.starts.remove(&tp);
-                    answer.stored.push((tp, next));
+                    outcome.stored.push((tp, next));
                 }
             }
         }
-        error
+        first_failure
     }
 
     /// Commits offsets for a call of the host.
@@ -741,7 +753,7 @@ impl Commits {
         offsets: Vec<Offsets>,
         out: &mut Out,
     ) {
-        if self.is_over(member) {
+        if self.awaits_assignment(member) {
             return out.reply(
                 call,
                 Err(ClientError::protocol(ErrorCode::RebalanceInProgress, None)),
@@ -795,21 +807,21 @@ impl Commits {
 
 /// The first error of a response to OffsetFetch.
 fn first_error(body: &OffsetFetchResponse) -> Option<ClientError> {
-    let whole =
+    let top_level =
         ErrorCode::try_from_code(body.error_code).map(|error| ClientError::protocol(error, None));
-    whole.or_else(|| {
+    top_level.or_else(|| {
         body.topics.iter().find_map(|topic| {
             let error = topic
                 .partitions
                 .iter()
-                .find_map(|one| ErrorCode::try_from_code(one.error_code))?;
+                .find_map(|partition| ErrorCode::try_from_code(partition.error_code))?;
             Some(error_in(error, &topic.name))
         })
     })
 }
 
-/// A partition's error. Those about the membership are repeated for each partition, and say nothing
-/// about its topic.
+/// Converts a partition's error code. Errors about the membership are repeated for each partition,
+/// and say nothing about its topic.
 fn error_in(error: ErrorCode, topic: &str) -> ClientError {
     let failure = ClientError::protocol(error, None);
     match Reaction::to(error) {
@@ -819,7 +831,7 @@ fn error_in(error: ErrorCode, topic: &str) -> ClientError {
 }
 
 /// True if the coordinator has to be found again.
-fn is_elsewhere(error: &ClientError) -> bool {
+fn is_wrong_coordinator(error: &ClientError) -> bool {
     let is_moved = |code| {
         matches!(
             code,

@@ -6,7 +6,7 @@ use tabmq_base::types::TopicPartition;
 use super::super::CallId;
 use super::{Consumer, ConsumerNotice, ConsumerReply};
 
-/// The calls of such a host. Each takes effect in the next turn.
+/// The calls for a host that runs handlers in turns. Each takes effect in the next turn.
 pub trait DeliveryControl {
     /// Tells a new consumer how many batches its host works on at a time. They share one bound on
     /// memory.
@@ -17,7 +17,7 @@ pub trait DeliveryControl {
     /// one, so that few are copied in vain.
     fn pace_batches(&mut self);
 
-    /// While this is on, an automatic commit leaves as soon as the host has finished all fetched
+    /// While this is on, an automatic commit is sent as soon as the host has finished all fetched
     /// records, instead of at the end of the interval. It is for the times when somebody waits for
     /// the commit.
     fn set_prompt_commits(&mut self, is_prompt: bool);

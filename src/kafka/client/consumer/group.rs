@@ -131,7 +131,8 @@ impl Consumer {
 
         let has_revoked_all = self.fetcher.partitions().len() == 0;
         self.commits.revoke(has_revoked_all);
-        // The group has other members, which get the kept partitions, too, if this one is lost.
+        // A revocation shows that the group has other members. They also get the kept partitions if
+        // this member is lost, so the starts of those are handed over, too.
         let kept = self.fetcher.partitions();
         self.hand_over_starts(&Vec::from_iter(revoked.iter().chain(kept).cloned()));
         if let Some(group) = &mut self.group {
@@ -254,13 +255,20 @@ impl Consumer {
         self.in_group(now, |membership, turn| membership.check_metadata(turn));
     }
 
-    /// True while the host works on a batch of the partitions that `of` accepts, or while their
-    /// offsets must be committed before the member gives them up. `others` is the number of its
-    /// remaining partitions.
-    fn is_unfinished(&self, others: usize, of: impl Fn(&TopicPartition) -> bool) -> bool {
+    /// True while the host works on a batch of the partitions that `is_selected` accepts, or while
+    /// their offsets must be committed before the member gives them up. `unselected_count` is the
+    /// number of its remaining partitions.
+    fn is_unfinished(
+        &self,
+        unselected_count: usize,
+        is_selected: impl Fn(&TopicPartition) -> bool,
+    ) -> bool {
         let member = self.group.as_ref().map(|group| group.membership.member());
-        self.deliveries.is_busy_with(&of)
-            || member.is_some_and(|member| self.commits.are_awaited(member, others, &of))
+        self.deliveries.is_busy_with(&is_selected)
+            || member.is_some_and(|member| {
+                self.commits
+                    .are_awaited(member, unselected_count, &is_selected)
+            })
     }
 
     /// Commits and leaves at once, for a host that will end before any response can arrive. Both

@@ -12,9 +12,9 @@ const NOTICES_MAX: usize = 10_000;
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a wait lasts until it is reported, if its cause is a fault. Many tests give up after 5
 /// s.
-const FAULT_QUIET: Duration = Duration::from_secs(3);
-/// The same for a wait that a healthy cluster has, too.
-const ORDINARY_QUIET: Duration = Duration::from_secs(10);
+const FAULT_REPORT_DELAY: Duration = Duration::from_secs(3);
+/// How long a wait lasts until it is reported, if it also occurs in a healthy cluster.
+const ORDINARY_REPORT_DELAY: Duration = Duration::from_secs(10);
 
 /// Something that a consumer copes with, but that its user would want to know. A wait is reported
 /// once while it lasts.
@@ -84,11 +84,12 @@ impl Notices {
     }
 
     /// Takes what the consumer waits for now, and reports what has lasted too long.
-    fn follow(&mut self, now: Instant, current: Vec<ConsumerNotice>) {
+    fn update_waits(&mut self, now: Instant, current: Vec<ConsumerNotice>) {
         let earlier = std::mem::take(&mut self.waits);
         for notice in current {
             let known = earlier.iter().find(|wait| wait.notice == notice);
-            let mut report_at = known.map_or(Some(now + quiet(&notice)), |wait| wait.report_at);
+            let mut report_at =
+                known.map_or(Some(now + report_delay(&notice)), |wait| wait.report_at);
             if report_at.take_if(|at| *at <= now).is_some() {
                 self.push(notice.clone());
             }
@@ -97,12 +98,12 @@ impl Notices {
     }
 }
 
-fn quiet(notice: &ConsumerNotice) -> Duration {
+fn report_delay(notice: &ConsumerNotice) -> Duration {
     match notice {
         ConsumerNotice::NoAssignment
         | ConsumerNotice::NoTopic(_)
-        | ConsumerNotice::OpenTransaction { .. } => ORDINARY_QUIET,
-        _ => FAULT_QUIET,
+        | ConsumerNotice::OpenTransaction { .. } => ORDINARY_REPORT_DELAY,
+        _ => FAULT_REPORT_DELAY,
     }
 }
 
@@ -116,7 +117,7 @@ impl Consumer {
             && !self.closed;
         if is_running && self.notices.check_at <= now {
             self.notices.check_at = now + CHECK_INTERVAL;
-            self.notices.follow(now, self.waits(now));
+            self.notices.update_waits(now, self.waits(now));
         }
         std::mem::take(&mut self.notices.ready)
     }

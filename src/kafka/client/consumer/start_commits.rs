@@ -18,7 +18,7 @@ enum State {
     Unchecked,
     /// An OffsetFetch asks for that offset.
     Checking,
-    /// The group has none.
+    /// The group has no offset, so the start can be committed.
     Due,
 }
 
@@ -95,7 +95,8 @@ impl StartCommits {
         asked
     }
 
-    /// The OffsetFetch is answered, and the partitions that have an offset are removed.
+    /// Makes the checked starts due. The caller has removed the partitions for which OffsetFetch
+    /// found an offset.
     pub fn end_check(&mut self) {
         for start in self
             .starts
@@ -116,7 +117,8 @@ impl StartCommits {
         due.map(|(tp, start)| (tp, start.offset))
     }
 
-    /// The coordinator doesn't know this partition.
+    /// Counts a refusal by a coordinator that doesn't know this partition, and drops the start
+    /// after too many.
     pub fn refused(&mut self, tp: &TopicPartition) {
         let Some(start) = self.starts.get_mut(tp) else {
             return;
@@ -127,8 +129,8 @@ impl StartCommits {
         }
     }
 
-    /// A commit of starts has failed. Another member may commit before the next attempt, so that
-    /// checks again.
+    /// Schedules another attempt after a failed commit. Another member may commit meanwhile, so the
+    /// starts are checked again first.
     pub fn failed(&mut self, now: Instant) {
         self.retry_at = Some(now + RETRY);
         for start in self.starts.values_mut() {

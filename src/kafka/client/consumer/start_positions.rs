@@ -34,7 +34,7 @@ pub(super) struct LastCheck {
 #[derive(Debug, Clone, Default)]
 pub(super) struct StartPositions {
     topics: SortedMap<TopicName, SeenTopic>,
-    /// The starts that the group may not have.
+    /// The chosen starts that the group may not have stored.
     chosen: SortedMap<TopicPartition, i64>,
 }
 
@@ -48,14 +48,14 @@ struct SeenTopic {
 }
 
 impl StartPositions {
-    /// The group has this offset, so an earlier start is of no more use.
+    /// Forgets a start at or below an offset that the group has committed.
     pub fn committed(&mut self, tp: &TopicPartition, offset: i64) {
         if self.chosen.get(tp).is_some_and(|start| *start <= offset) {
             self.chosen.remove(tp);
         }
     }
 
-    /// The host has sought this offset, `LATEST` or `EARLIEST`, which replaces the start.
+    /// Replaces the start with the target of the host's seek: an offset, `LATEST` or `EARLIEST`.
     pub fn sought(&mut self, tp: &TopicPartition, offset: i64) {
         self.chosen.remove(tp);
         if offset >= 0 {
@@ -63,14 +63,15 @@ impl StartPositions {
         }
     }
 
-    /// An offset or `LATEST`, for a topic that is not read from its beginning.
+    /// Where to begin in a topic that is not read from its beginning: at the remembered start, or
+    /// else at `LATEST`.
     fn choose(&self, tp: &TopicPartition, cause: Unlocated) -> i64 {
-        let is_of_use =
+        let is_usable =
             |start: &i64| !matches!(cause, Unlocated::OutOfRange(lost) if *start <= lost);
         self.chosen
             .get(tp)
             .copied()
-            .filter(is_of_use)
+            .filter(is_usable)
             .unwrap_or(LATEST)
     }
 }
@@ -106,20 +107,21 @@ impl Consumer {
 
             self.commits.follow_topic(&topic, current.id);
             if is_recreated {
-                self.forget_old_topic(now, &topic);
+                self.forget_deleted_topic(now, &topic);
             }
             for partition in first_new..current.partitions {
                 let tp = TopicPartition::new(topic.clone(), partition);
-                // Another member's partition is left to it, since a start could overwrite its first
-                // commit.
+                // No start is committed for another member's partition, since it could overwrite
+                // that member's first commit.
                 let is_foreign = partition < earlier_count && !self.fetcher.reads(&tp);
-                self.on_appeared(tp, is_foreign);
+                self.on_new_partition(tp, is_foreign);
             }
         }
     }
 
-    /// Positions and progress belong to the deleted topic, and nothing of the new one was read yet.
-    fn forget_old_topic(&mut self, now: Instant, topic: &TopicName) {
+    /// Restarts a recreated topic from its beginning: the positions and the progress belong to the
+    /// deleted topic.
+    fn forget_deleted_topic(&mut self, now: Instant, topic: &TopicName) {
         self.start_positions
             .chosen
             .retain(|tp, _| tp.topic != *topic);
@@ -132,8 +134,9 @@ impl Consumer {
         }
     }
 
-    fn on_appeared(&mut self, tp: TopicPartition, is_foreign: bool) {
-        // A member that joins later would take the partition for an old one, and begin at its end.
+    fn on_new_partition(&mut self, tp: TopicPartition, is_foreign: bool) {
+        // Unless this start is committed, a member that joins later would take the partition for an
+        // old one, and begin at its end.
         if self.commits.are_automatic() && !is_foreign {
             self.commits.starts.offer(tp.clone(), 0);
         }
@@ -196,7 +199,7 @@ impl Consumer {
         }
     }
 
-    /// Call it when the consumer begins to close.
+    /// Begins the `LastCheck`, when the consumer begins to close.
     pub(super) fn begin_last_check(&mut self, now: Instant) {
         if !self.commits.are_automatic() || !self.started || self.crashed {
             return;

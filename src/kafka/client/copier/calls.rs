@@ -76,8 +76,8 @@ pub enum Writes {
     ///
     /// All clients of the transactional id get the same producer id, so to a leader they are one
     /// idempotent producer. It accepts a batch only directly after the preceding one, whichever of
-    /// them has written that. A newer epoch would not do: a leader learns of it only from the first
-    /// batch, and until then accepts those of a killed client.
+    /// them has written that. Fencing with a newer epoch would not be enough: a leader learns of it
+    /// only from the first batch, and until then accepts those of a killed client.
     ///
     /// An append is not retried, and ends at the first batch that gets another offset. Producers
     /// expire by their records' timestamps, so a leader may not recognize a duplicate of old

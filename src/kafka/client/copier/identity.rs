@@ -27,8 +27,8 @@ const MARKER_PAUSE: Duration = Duration::from_millis(5);
 /// The request that the copier has to send next for its producer id or its transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
-    /// Without a producer id, or after a classic transaction. The coordinator gives the next epoch
-    /// only after the marker.
+    /// Sends InitProducerId: the copier has no producer id yet, or has ended a classic transaction.
+    /// The coordinator gives the next epoch only after the marker.
     New,
     Ready,
     /// Adds a partition to a classic transaction.
@@ -62,14 +62,14 @@ pub(super) struct Identity {
     group_coordinator: Option<Coordinator>,
     offsets: Vec<TxnOffsetCommitRequestTopic>,
     request_timeout: Duration,
-    /// Halved until the coordinator allows it.
+    /// The timeout to ask for. It is halved until the coordinator accepts it.
     transaction_timeout_ms: i32,
     phase: Phase,
     protocol: TransactionProtocol,
     id: i64,
     epoch: i16,
-    asked: Option<Tag>,
-    ask_at: Instant,
+    in_flight: Option<Tag>,
+    send_at: Instant,
     backoff: Backoff,
 }
 
@@ -93,8 +93,8 @@ impl Identity {
             backoff: Backoff::default(),
             id: -1,
             epoch: -1,
-            asked: None,
-            ask_at: Instant::default(),
+            in_flight: None,
+            send_at: Instant::default(),
         }
     }
 
@@ -124,7 +124,7 @@ impl Identity {
     /// The producer id, epoch and sequence number of a partition's next batch.
     pub fn number_batch(
         &mut self,
-        place: &(TopicName, i32),
+        topic_partition: &(TopicName, i32),
         base_offset: Offset,
         records: i32,
     ) -> (ProducerId, ProducerEpoch, i32) {
@@ -136,12 +136,12 @@ impl Identity {
                 (base_offset.0 & i64::from(i32::MAX)) as i32,
             );
         }
-        let next = self.sequences.entry(place.clone()).or_default();
+        let next = self.sequences.entry(topic_partition.clone()).or_default();
         let sequence = std::mem::replace(next, sequence_after(*next, records));
         (ProducerId(self.id), ProducerEpoch(self.epoch), sequence)
     }
 
-    /// Names the transactional id in an error that denies it.
+    /// Adds the transactional id to an error that denies access to it.
     pub fn name_in(&self, error: ClientError) -> ClientError {
         match &self.coordinator {
             Some(coordinator)
@@ -158,15 +158,16 @@ impl Identity {
         self.protocol.version_max(ApiKey::Produce)
     }
 
-    /// Batches are to be written to this partition. `producer` waits until the transaction has it.
+    /// Announces writes to this partition. `producer` returns `None` until the partition is added
+    /// to the transaction.
     pub fn writes_to(&mut self, topic: &TopicName, partition: i32) {
         if self.phase != Phase::Ready || self.transaction().is_none() {
             return;
         }
         self.is_open = true;
-        let place = (topic.clone(), partition);
-        if self.protocol == TransactionProtocol::Classic && !self.added.contains(&place) {
-            self.phase = Phase::Adding(place);
+        let topic_partition = (topic.clone(), partition);
+        if self.protocol == TransactionProtocol::Classic && !self.added.contains(&topic_partition) {
+            self.phase = Phase::Adding(topic_partition);
         }
     }
 
@@ -178,7 +179,7 @@ impl Identity {
                 commit,
                 is_decided: false,
             };
-            self.asked = None;
+            self.in_flight = None;
         }
     }
 
@@ -195,6 +196,7 @@ impl Identity {
                 self.request_timeout,
             ));
         }
+
         let partitions = offsets.iter().map(|(partition, offset)| {
             TxnOffsetCommitRequestPartition::default()
                 .with_partition_index(*partition)
@@ -202,6 +204,7 @@ impl Identity {
         });
         let topic = TxnOffsetCommitRequestTopic::default().with_name(wire_topic(topic.as_str()));
         self.offsets = vec![topic.with_partitions(partitions.collect())];
+
         self.is_open = true;
         let is_classic = self.protocol == TransactionProtocol::Classic;
         self.phase = if is_classic {
@@ -212,7 +215,7 @@ impl Identity {
     }
 
     /// The coordinator that gets the request of this phase.
-    fn addressee(&mut self) -> Option<&mut Coordinator> {
+    fn coordinator_for_phase(&mut self) -> Option<&mut Coordinator> {
         if self.phase == Phase::SendingOffsets {
             &mut self.group_coordinator
         } else {
@@ -223,9 +226,10 @@ impl Identity {
 
     /// Sends the request that is due.
     pub fn act(&mut self, now: Instant, net: &mut Net) {
-        if self.asked.is_some() || self.ask_at > now {
+        if self.in_flight.is_some() || self.send_at > now {
             return;
         }
+
         let transactional_id = self.transactional_id.clone();
         let writer = Writer {
             transactional_id,
@@ -258,9 +262,10 @@ impl Identity {
                 .into(),
             Phase::Ending { commit, .. } => writer.end(*commit),
         };
+
         let version_max = version_max(self.protocol, body.key());
         let timeout = self.request_timeout;
-        self.asked = match self.addressee() {
+        self.in_flight = match self.coordinator_for_phase() {
             None => Some(net.send_to_any(now, body, version_max, timeout)),
             Some(coordinator) => {
                 coordinator.find(now, net);
@@ -274,8 +279,8 @@ impl Identity {
         };
     }
 
-    /// Takes a response that no read or append waits for. Returns an error that another attempt
-    /// would get, too.
+    /// Takes a response that no read or append waits for. Returns its error if a retry would not
+    /// help.
     pub fn on_response(
         &mut self,
         now: Instant,
@@ -283,7 +288,11 @@ impl Identity {
         tag: Tag,
         result: Result<Response, NetError>,
     ) -> Option<ClientError> {
-        if self.asked.take_if(|asked| *asked == tag).is_none() {
+        if self
+            .in_flight
+            .take_if(|in_flight| *in_flight == tag)
+            .is_none()
+        {
             let mut coordinators = self
                 .coordinator
                 .iter_mut()
@@ -292,6 +301,7 @@ impl Identity {
                 .find(|coordinator| coordinator.finds(tag))?
                 .on_response(now, net, tag, result);
         }
+
         let (id, epoch) = match &result {
             Ok(Response::InitProducerId(body)) => (body.producer_id.0, body.producer_epoch),
             Ok(Response::EndTxn(body)) => (body.producer_id.0, body.producer_epoch),
@@ -301,9 +311,10 @@ impl Identity {
         if error.is_none() {
             self.backoff = Backoff::default();
         }
+
         match (error, &mut self.phase) {
-            (None, Phase::Adding(place)) => {
-                self.added.insert(place.clone());
+            (None, Phase::Adding(topic_partition)) => {
+                self.added.insert(topic_partition.clone());
                 self.phase = Phase::Ready;
             }
             (None, Phase::AddingGroup) => self.phase = Phase::SendingOffsets,
@@ -335,7 +346,7 @@ impl Identity {
             }
             (Some(ErrorCode::ConcurrentTransactions), _) => {
                 let at = self.backoff.failed(now, Pace::REQUEST, net.salt());
-                self.ask_at = if at > now + RETRY {
+                self.send_at = if at > now + RETRY {
                     at
                 } else {
                     now + MARKER_PAUSE
@@ -345,8 +356,8 @@ impl Identity {
                 self.transaction_timeout_ms /= 2
             }
             (Some(error), _) if error.is_retriable() => {
-                self.ask_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
-                self.addressee()?.lost(now);
+                self.send_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
+                self.coordinator_for_phase()?.lost(now);
             }
             (Some(_), _) => {
                 let coordinators = self.group_coordinator.iter().chain(&self.coordinator);
@@ -366,9 +377,9 @@ impl Identity {
         } else {
             &self.coordinator
         } {
-            _ if self.asked.is_some() => None,
+            _ if self.in_flight.is_some() => None,
             Some(coordinator) if !coordinator.is_known() => coordinator.next_deadline(),
-            _ => Some(self.ask_at),
+            _ => Some(self.send_at),
         }
     }
 }

@@ -17,14 +17,15 @@ const WAIT: Duration = Duration::from_millis(1000);
 /// The calls that wait for new records, and the fetches in flight for them.
 #[derive(Debug, Default)]
 pub(super) struct Polls {
-    /// The first response ends a call. The other fetches then serve the next call.
+    /// The fetch in flight at each leader. The first response ends a call. The other fetches then
+    /// serve the next call.
     fetches: SortedMap<BrokerId, Tag>,
     calls: Vec<CallId>,
     ends_at: Instant,
 }
 
 impl Polls {
-    /// `offsets` has an offset for each partition.
+    /// Begins a call that waits for records at `offsets`, which has an offset for each partition.
     pub fn begin(
         &mut self,
         now: Instant,
@@ -36,6 +37,7 @@ impl Polls {
         self.calls.push(call);
         self.ends_at = now + WAIT;
         net.want_topic(now, topic);
+
         let mut by_leader: SortedMap<BrokerId, Vec<FetchPartition>> = SortedMap::new();
         for (partition, offset) in (0..).zip(offsets) {
             let Some(leader) = net.leader(topic, partition) else {
@@ -51,6 +53,7 @@ impl Polls {
                 .or_default()
                 .push(asked.with_partition_max_bytes(1));
         }
+
         for (leader, partitions) in by_leader {
             if self.fetches.contains_key(&leader) {
                 continue;
@@ -65,7 +68,8 @@ impl Polls {
                 .with_isolation_level(1)
                 .with_session_epoch(-1)
                 .with_topics(vec![topic]);
-            // On `Lane::Fetch`, reads would wait behind it.
+            // This long fetch does not use `Lane::Fetch`, because reads would have to wait behind
+            // it there.
             let tag = net.send(
                 now,
                 leader,
@@ -95,6 +99,7 @@ impl Polls {
             return false;
         };
         self.fetches.remove(&leader);
+
         let is_ok = matches!(result, Ok(Response::Fetch(body))
             if body.responses.iter().flat_map(|topic| &topic.partitions).all(|data| data.error_code == 0));
         if !is_ok {

@@ -18,14 +18,14 @@ pub struct FetchedBatch {
     pub partition: i32,
     /// The partition's high watermark at the fetch.
     pub high_watermark: i64,
-    /// At least one.
+    /// The records. There is at least one.
     pub records: Vec<Record>,
     /// The leader epoch of the last one.
     pub leader_epoch: i32,
 }
 
 impl FetchedBatch {
-    /// Takes off all records after the first `count`. `None` if there are no more.
+    /// Removes and returns all records after the first `count`. `None` if there are no more.
     pub(crate) fn split_off(&mut self, count: usize) -> Option<FetchedBatch> {
         (count < self.records.len()).then(|| FetchedBatch {
             topic: self.topic.clone(),

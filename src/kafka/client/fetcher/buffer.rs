@@ -17,7 +17,8 @@ use tabmq_protocol::records::{Record, decode_records};
 
 use super::batch::{FetchedBatch, memory_bytes, record_bytes};
 
-/// The most that one batch for the host may hold. It has at least one record all the same.
+/// The most that one batch for the host may hold. A batch has at least one record, even if that
+/// exceeds the limit.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BatchLimit {
     pub records: usize,
@@ -86,8 +87,8 @@ impl Fetched {
             error: None,
         };
 
-        for found in batches(bytes) {
-            match found {
+        for parsed in batches(bytes) {
+            match parsed {
                 Ok((header, range)) => {
                     fetched.end = fetched.end.max(header.next_offset().0);
                     let batch = bytes.slice(range);
@@ -199,20 +200,24 @@ impl Buffer {
         finished
     }
 
-    /// Keeps only the first decoded records, up to `bytes_max` of memory. Returns the offset of
-    /// what it has dropped.
+    /// Keeps only the first decoded records, up to `bytes_max` of memory. Returns the first offset
+    /// that it has dropped.
     pub fn trim(&mut self, bytes_max: usize) -> Option<i64> {
-        let kept = self.decoded.count_within(BatchLimit {
+        let kept_count = self.decoded.count_within(BatchLimit {
             records: usize::MAX,
             bytes: bytes_max,
         });
-        let dropped = self.decoded.records.get(kept).map(|record| record.offset.0);
-        let dropped = dropped.or(self.fetches.front().map(|fetched| fetched.from));
+        let first_dropped = self
+            .decoded
+            .records
+            .get(kept_count)
+            .map(|record| record.offset.0);
+        let first_dropped = first_dropped.or(self.fetches.front().map(|fetched| fetched.from));
 
         self.fetches.clear();
-        self.decoded.records.truncate(kept);
+        self.decoded.records.truncate(kept_count);
         self.decoded.detach();
-        dropped
+        first_dropped
     }
 }
 
@@ -231,7 +236,7 @@ impl Decoded {
             })?;
             let bytes = memory_bytes(&records);
             filled += bytes;
-            // The fetch counts the batch itself.
+            // The batch's own bytes are already counted in `Fetched::bytes`.
             self.bytes += bytes.saturating_sub(batch.len());
 
             self.leader_epoch = header.partition_leader_epoch.0;

@@ -69,7 +69,8 @@ impl Leader {
         let max_bytes = options
             .max_bytes
             .min(room.clamp(1, i32::MAX as usize) as i32);
-        // A response that can't be large enough would always take the whole wait.
+        // If `min_bytes` were above `max_bytes`, the broker would always hold the fetch for the
+        // whole wait.
         let min_bytes = if max_bytes < options.max_bytes {
             options.min_bytes.min(max_bytes)
         } else {

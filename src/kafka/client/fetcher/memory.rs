@@ -1,8 +1,9 @@
 //! Limits the memory of all of a consumer's fetch buffers together.
 //!
-//! A fetch asks only for what has room, so partitions wait while the buffers are full. If the host
-//! is slow, that wait would be long. Then buffers are trimmed to an equal share, until half of the
-//! bound is free, so that every partition gets its turns. The dropped records are fetched again.
+//! A fetch asks only for as many bytes as are free, so partitions wait while the buffers are full.
+//! If the host is slow, that wait would be long. Then buffers are trimmed to an equal share, until
+//! half of the limit is free, so that every partition gets its turns. The dropped records are
+//! fetched again.
 
 use tabmq_base::time::{Duration, Instant};
 
@@ -10,20 +11,20 @@ use super::Fetcher;
 use super::buffer::BatchLimit;
 use super::leader::Leader;
 
-/// The bound, unless `fetch.max.bytes` is larger.
+/// The limit of all buffers together, unless `fetch.max.bytes` is larger.
 const BUFFER_BYTES: usize = 16 * 1024 * 1024;
 /// How long partitions wait for room until a buffer is trimmed. A fast host makes room sooner.
 pub(super) const TRIM_AFTER: Duration = Duration::from_millis(100);
 
 impl Fetcher {
-    fn bound(&self) -> usize {
+    fn memory_limit(&self) -> usize {
         BUFFER_BYTES.max(usize::try_from(self.options.max_bytes).unwrap_or(0))
     }
 
-    /// The bytes for each of `count` buffers that share half of the bound. The other half is kept
+    /// The bytes for each of `count` buffers that share half of the limit. The other half is kept
     /// for the next fetches.
     pub(super) fn share(&self, count: usize) -> usize {
-        self.bound() / 2 / count.max(1)
+        self.memory_limit() / 2 / count.max(1)
     }
 
     /// True while partitions that have records may fetch more. What is left is for the partitions
@@ -34,13 +35,15 @@ impl Fetcher {
 
     /// How many bytes the next fetch from each leader may bring. `None` while the buffers are full.
     pub(super) fn room_for_fetch(&self) -> Option<usize> {
-        let free = self.bound().saturating_sub(self.positions.buffered_bytes());
+        let free = self
+            .memory_limit()
+            .saturating_sub(self.positions.buffered_bytes());
         let leaders = self
             .leaders
             .values()
             .filter(|leader| !leader.session.is_empty())
             .count();
-        // For a moment, a response is in memory twice.
+        // Only half of the free memory is used, because a response is briefly in memory twice.
         (free > 0).then_some(free / 2 / leaders.max(1))
     }
 
@@ -63,15 +66,19 @@ impl Fetcher {
         }
     }
 
-    /// Enforces the bound after decoding, which can multiply the size of a fetch.
+    /// Enforces the limit after decoding, which can multiply the size of a fetch.
     pub(super) fn trim_excess(&mut self, now: Instant) {
-        self.trim_below(now, self.bound().saturating_add(self.bound() / 4));
+        self.trim_below(
+            now,
+            self.memory_limit().saturating_add(self.memory_limit() / 4),
+        );
     }
 
     fn trim_below(&mut self, now: Instant, bytes: usize) {
         while self.positions.buffered_bytes() >= bytes {
             let share = self.share(self.positions.count_with_records());
-            // The partition whose next turn is furthest away loses least.
+            // Trim the partition whose next turn is furthest away, because that delays the host
+            // least.
             let large = self
                 .positions
                 .with_records()

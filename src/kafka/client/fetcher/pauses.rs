@@ -14,7 +14,7 @@ pub struct Pauses {
 }
 
 impl Pauses {
-    /// Pauses these partitions; none named: the whole topic.
+    /// Pauses these partitions, or the whole topic if the list is empty.
     pub fn pause(&mut self, topic: &TopicName, partitions: &[i32]) {
         if partitions.is_empty() {
             self.topics.insert(topic.clone());
@@ -27,7 +27,7 @@ impl Pauses {
         }
     }
 
-    /// Resumes these partitions; none named: the whole topic.
+    /// Resumes these partitions, or the whole topic if the list is empty.
     pub fn resume(&mut self, topic: &TopicName, partitions: &[i32]) {
         if partitions.is_empty() {
             self.topics.remove(topic);

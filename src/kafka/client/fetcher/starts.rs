@@ -39,8 +39,8 @@ pub struct Located {
 /// The lookups of one fetcher.
 #[derive(Debug, Clone, Default)]
 pub(super) struct OffsetLookups {
-    /// The requests in flight: partitions, each with its position's version at the time.
-    asked: SortedMap<Tag, Vec<(TopicPartition, u64)>>,
+    /// The partitions of each request in flight, each with its position's version at the time.
+    in_flight: SortedMap<Tag, Vec<(TopicPartition, u64)>>,
     /// When to look for positions without an offset.
     pub due_at: Option<Instant>,
     /// The `Net::metadata_version` that the next lookup needs. An offset may be out of range
@@ -75,10 +75,11 @@ impl OffsetLookups {
         }
         self.due_at = None;
 
-        let mut known = Vec::new();
-        let mut plans: SortedMap<BrokerId, Vec<(TopicPartition, u64, i64)>> = SortedMap::new();
+        let mut explicit_offsets = Vec::new();
+        let mut lookups_by_leader: SortedMap<BrokerId, Vec<(TopicPartition, u64, i64)>> =
+            SortedMap::new();
         let mut asked = SortedMap::new();
-        asked.extend(self.asked.values().flatten().cloned());
+        asked.extend(self.in_flight.values().flatten().cloned());
         for (tp, position) in positions.without_offset() {
             if asked.get(tp).is_some_and(|version| {
                 *version == position.version || mutated(Mutation::StaleLookupStalls)
@@ -90,13 +91,12 @@ impl OffsetLookups {
                 cause => choose(tp, cause),
             };
             match net.leader(&tp.topic, tp.partition.0) {
-                _ if start >= 0 => known.push((tp.clone(), start)),
-                Some(leader) => {
-                    plans
-                        .entry(leader)
-                        .or_default()
-                        .push((tp.clone(), position.version, start))
-                }
+                _ if start >= 0 => explicit_offsets.push((tp.clone(), start)),
+                Some(leader) => lookups_by_leader.entry(leader).or_default().push((
+                    tp.clone(),
+                    position.version,
+                    start,
+                )),
                 None => {
                     if net.topic(&tp.topic).is_none() {
                         self.lacked_topic_in = Some(net.metadata_version());
@@ -106,13 +106,13 @@ impl OffsetLookups {
                 }
             }
         }
-        for (tp, offset) in known {
+        for (tp, offset) in explicit_offsets {
             self.locate(positions, tp, offset);
         }
 
-        for (leader, plan) in plans {
+        for (leader, lookups) in lookups_by_leader {
             let mut topics: SortedMap<TopicName, Vec<ListOffsetsPartition>> = SortedMap::new();
-            for (tp, _, timestamp) in &plan {
+            for (tp, _, timestamp) in &lookups {
                 let asked = ListOffsetsPartition::default()
                     .with_partition_index(tp.partition.0)
                     .with_current_leader_epoch(net.leader_epoch(&tp.topic, tp.partition.0))
@@ -136,9 +136,10 @@ impl OffsetLookups {
                 LIST_OFFSETS_VERSION_MAX,
                 options.request_timeout,
             );
-            self.asked.insert(
+            self.in_flight.insert(
                 tag,
-                plan.into_iter()
+                lookups
+                    .into_iter()
                     .map(|(tp, version, _)| (tp, version))
                     .collect(),
             );
@@ -154,17 +155,18 @@ impl OffsetLookups {
         tag: Tag,
         result: Result<Response, NetError>,
     ) -> Result<(), ClientError> {
-        let asked = self.asked.remove(&tag).unwrap_or_default();
+        let asked = self.in_flight.remove(&tag).unwrap_or_default();
         if let Some(error) = net.fatal(&result) {
             return Err(error);
         }
-        let mut found = SortedMap::new();
+
+        let mut offsets = SortedMap::new();
         if let Ok(Response::ListOffsets(body)) = result {
             for topic in body.topics {
                 for data in &topic.partitions {
                     let tp = TopicPartition::new(topic.name.as_str(), data.partition_index);
                     match ErrorCode::try_from_code(data.error_code) {
-                        None => drop(found.insert(tp, data.offset)),
+                        None => drop(offsets.insert(tp, data.offset)),
                         Some(error) if may_pass(error) => {}
                         Some(error) => {
                             let error = ClientError::protocol(error, None).to(tag.api);
@@ -181,7 +183,7 @@ impl OffsetLookups {
                 .get(&tp)
                 .filter(|position| position.version == version);
             let Some(position) = position else { continue };
-            match found.get(&tp) {
+            match offsets.get(&tp) {
                 Some(&offset) if position.fetch_at.is_none() => self.locate(positions, tp, offset),
                 Some(_) => {}
                 None => {

@@ -63,23 +63,25 @@ pub struct Classic {
     has_peers: bool,
     /// The assignor that the coordinator has chosen.
     assignor: String,
-    /// Also after `Event::Revoked`, until the next assignment.
+    /// The member's partitions. They stay here after `Event::Revoked`, until the next assignment.
     assignment: Assignment,
-    /// The part of `assignment` that a cooperative member reads on. Empty for an eager member.
+    /// The part of `assignment` that a cooperative member keeps reading during a rebalance. Empty
+    /// for an eager member.
     kept: Assignment,
     /// The JoinGroup or SyncGroup in flight.
-    asking: Option<Tag>,
+    join_or_sync: Option<Tag>,
     heartbeat: Option<Tag>,
     heartbeat_at: Option<Instant>,
     /// When the coordinator last answered this member.
-    heard_at: Option<Instant>,
+    last_response_at: Option<Instant>,
     leaving: Option<Tag>,
     left: bool,
     /// True if this static member has come back as the leader, and the group's assignment stays in
     /// force (KIP-814).
     skips_assignment: bool,
-    /// Then: the partitions of the topics that only this member is subscribed to.
-    sole: Assignment,
+    /// If `skips_assignment` is set: the partitions of the topics that only this member is
+    /// subscribed to.
+    sole_partitions: Assignment,
     last_counts: LastPartitionCounts,
     /// True if another rebalance has overtaken a SyncGroup since the last assignment.
     was_overtaken: bool,
@@ -94,7 +96,7 @@ enum Phase {
         join_at: Instant,
         /// When to join even if the host has not finished.
         force_at: Instant,
-        /// True if only the host is waited for.
+        /// True if the member could join, and only waits for the host to finish its batches.
         for_host: bool,
     },
     Joining,
@@ -120,8 +122,8 @@ impl Membership for Classic {
     fn act(&mut self, turn: &mut Turn<'_>, host: HostState) {
         self.check_session(turn, host);
         self.join_if_due(turn, host);
-        self.divide_if_leading(turn);
-        self.beat(turn);
+        self.assign_if_leader(turn);
+        self.heartbeat_if_due(turn);
     }
 
     fn check_metadata(&mut self, turn: &Turn<'_>) {
@@ -136,16 +138,20 @@ impl Membership for Classic {
             match result {
                 // The group removes the member when its session ends.
                 _ if fatal.is_some() => self.left = true,
-                Ok(Response::LeaveGroup(body)) if !is_elsewhere(body.error_code) => {
+                Ok(Response::LeaveGroup(body)) if !is_wrong_coordinator(body.error_code) => {
                     self.left = true
                 }
                 _ => turn.coordinator.lost(turn.now),
             }
         } else if let Some(error) =
-            fatal.filter(|_| [self.asking, self.heartbeat].contains(&Some(tag)))
+            fatal.filter(|_| [self.join_or_sync, self.heartbeat].contains(&Some(tag)))
         {
-            self.refused(error);
-        } else if self.asking.take_if(|asking| *asking == tag).is_some() {
+            self.give_up(error);
+        } else if self
+            .join_or_sync
+            .take_if(|join_or_sync| *join_or_sync == tag)
+            .is_some()
+        {
             match result {
                 Ok(Response::JoinGroup(body)) => self.on_joined(turn, body),
                 Ok(Response::SyncGroup(body)) => {
@@ -172,7 +178,7 @@ impl Membership for Classic {
     }
 
     fn on_error(&mut self, now: Instant, error: ErrorCode) {
-        let joins = matches!(
+        let is_joining = matches!(
             self.phase,
             Phase::Joining | Phase::Assigning(_) | Phase::Syncing
         );
@@ -180,15 +186,17 @@ impl Membership for Classic {
             // The rebalance has overtaken a commit. JoinGroup or SyncGroup will tell whether the
             // member is still in.
             ErrorCode::IllegalGeneration | ErrorCode::RebalanceInProgress
-                if joins && self.is_cooperative() => {}
+                if is_joining && self.is_cooperative() => {}
             // The member is no longer in this generation. The partitions' new members will read the
             // records again.
-            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => self.lost(now, error),
+            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => {
+                self.lose_partitions(now, error)
+            }
             // If it joined again, the two members with this instance id would fence each other for
             // ever.
             ErrorCode::FencedInstanceId => {
-                self.lost(now, error);
-                self.refused(ClientError::protocol(error, None));
+                self.lose_partitions(now, error);
+                self.give_up(ClientError::protocol(error, None));
             }
             ErrorCode::RebalanceInProgress => self.rejoin(now),
             _ => {}
@@ -201,7 +209,7 @@ impl Membership for Classic {
         generation: Generation,
         assignments: Vec<(String, Bytes)>,
     ) {
-        // Unless another rebalance has begun.
+        // The host's assignments are out of date if another rebalance has begun meanwhile.
         if self.member.generation == Some(generation) && matches!(self.phase, Phase::Assigning(_)) {
             self.sync(turn, assignments);
         }
@@ -230,7 +238,7 @@ impl Membership for Classic {
     }
 
     fn is_out(&self) -> bool {
-        self.left || (self.member.id.is_empty() && self.asking.is_none())
+        self.left || (self.member.id.is_empty() && self.join_or_sync.is_none())
     }
 
     fn next_event(&mut self) -> Option<Event> {
@@ -238,7 +246,7 @@ impl Membership for Classic {
     }
 
     fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant> {
-        let phase = match &self.phase {
+        let phase_deadline = match &self.phase {
             // An input from the coordinator or the host starts the next turn.
             Phase::Waiting {
                 join_at, force_at, ..
@@ -246,11 +254,17 @@ impl Membership for Classic {
                 .into_iter()
                 .filter(|at| *at > now)
                 .min(),
-            Phase::Stable => self.heard_at.map(|at| at + self.options.session_timeout),
+            Phase::Stable => self
+                .last_response_at
+                .map(|at| at + self.options.session_timeout),
             _ => None,
         };
-        let beats = self.heartbeat.is_none() && connected && self.member.generation.is_some();
-        earliest(phase, self.heartbeat_at.filter(|at| beats && *at > now))
+        let may_heartbeat =
+            self.heartbeat.is_none() && connected && self.member.generation.is_some();
+        earliest(
+            phase_deadline,
+            self.heartbeat_at.filter(|at| may_heartbeat && *at > now),
+        )
     }
 }
 
@@ -267,14 +281,14 @@ impl Classic {
             assignor: String::new(),
             assignment: Assignment::new(),
             kept: Assignment::new(),
-            asking: None,
+            join_or_sync: None,
             heartbeat: None,
             heartbeat_at: None,
-            heard_at: None,
+            last_response_at: None,
             leaving: None,
             left: false,
             skips_assignment: false,
-            sole: Assignment::new(),
+            sole_partitions: Assignment::new(),
             last_counts: LastPartitionCounts::default(),
             was_overtaken: false,
             events: VecDeque::new(),
@@ -303,10 +317,11 @@ impl Classic {
             force_at,
             for_host: false,
         };
-        self.asking = None;
+        self.join_or_sync = None;
     }
 
-    fn lost(&mut self, now: Instant, error: ErrorCode) {
+    /// Drops the assignment, because the member is no longer in its generation, and joins again.
+    fn lose_partitions(&mut self, now: Instant, error: ErrorCode) {
         if error == ErrorCode::UnknownMemberId {
             self.member.id.clear();
         }
@@ -323,21 +338,27 @@ impl Classic {
         self.events.push_back(Event::Lost { partitions, error });
     }
 
-    fn refused(&mut self, error: ClientError) {
+    /// Stops taking part in the group after a fatal error.
+    fn give_up(&mut self, error: ClientError) {
         self.phase = Phase::Out;
-        self.asking = None;
+        self.join_or_sync = None;
         self.heartbeat = None;
         self.events.push_back(Event::Refused(error));
     }
 
+    /// Gives up the partitions if the session has timed out, or if the host's handler is overdue.
     fn check_session(&mut self, turn: &mut Turn<'_>, host: HostState) {
-        let session = self.options.session_timeout;
+        let session_timeout = self.options.session_timeout;
         let stable = matches!(self.phase, Phase::Stable);
-        let reads = stable || (self.is_waiting() && !self.kept.is_empty());
-        if reads && self.heard_at.is_some_and(|at| at + session <= turn.now) {
+        let is_reading = stable || (self.is_waiting() && !self.kept.is_empty());
+        if is_reading
+            && self
+                .last_response_at
+                .is_some_and(|at| at + session_timeout <= turn.now)
+        {
             // The coordinator has removed a member that it did not hear for a session timeout.
-            self.heard_at = None;
-            self.lost(turn.now, ErrorCode::IllegalGeneration);
+            self.last_response_at = None;
+            self.lose_partitions(turn.now, ErrorCode::IllegalGeneration);
         } else if host.overdue && self.member.generation.is_some() && (stable || self.is_waiting())
         {
             // The host's handler takes too long, so this member leaves and others take over. As in
@@ -346,7 +367,7 @@ impl Classic {
             if self.member.instance_id.is_none() {
                 self.send_leave(turn);
             }
-            self.lost(turn.now, ErrorCode::UnknownMemberId);
+            self.lose_partitions(turn.now, ErrorCode::UnknownMemberId);
         }
     }
 
@@ -363,12 +384,14 @@ impl Classic {
         else {
             return;
         };
+
         let ready =
             *join_at <= turn.now && turn.coordinator.is_known() && !host.closing && !host.overdue;
         *for_host = ready && host.unfinished && *force_at > turn.now;
         if !ready || *for_host {
             return;
         }
+
         let subscription = encode_subscription(&self.topics);
         let protocols = self.options.assignors.iter().map(|strategy| {
             let metadata = match strategy {
@@ -390,8 +413,9 @@ impl Classic {
             .with_group_instance_id(self.member.instance_id.clone())
             .with_protocol_type(StrBytes::from_static_str(PROTOCOL_TYPE))
             .with_protocols(protocols.collect());
+
         let timeout = self.options.rebalance_timeout + REBALANCE_GRACE;
-        self.asking = turn.ask(Lane::Join, body, JOIN_VERSION_MAX, timeout);
+        self.join_or_sync = turn.ask(Lane::Join, body, JOIN_VERSION_MAX, timeout);
         self.phase = Phase::Joining;
         self.heartbeat_at = None;
     }
@@ -399,30 +423,31 @@ impl Classic {
     fn on_joined(&mut self, turn: &mut Turn<'_>, body: JoinGroupResponse) {
         match ErrorCode::try_from_code(body.error_code) {
             None => {
-                let leads = body.leader == body.member_id;
+                let is_leader = body.leader == body.member_id;
                 self.member.id = body.member_id.to_string();
                 self.member.generation = Some(Generation(body.generation_id));
                 self.leader_id = body.leader.to_string();
-                self.has_peers = !leads || body.members.len() > 1;
+                self.has_peers = !is_leader || body.members.len() > 1;
                 self.assignor = body
                     .protocol_name
                     .map(|name| name.to_string())
                     .unwrap_or_default();
-                self.heard_at = Some(turn.now);
+                self.last_response_at = Some(turn.now);
                 self.skips_assignment = body.skip_assignment;
-                if leads {
-                    let division = GroupSubscriptions::new(body.members);
-                    for topic in division.topics() {
+
+                if is_leader {
+                    let subscriptions = GroupSubscriptions::new(body.members);
+                    for topic in subscriptions.topics() {
                         turn.net.want_topic(turn.now, topic);
                     }
-                    self.phase = Phase::Assigning(division);
+                    self.phase = Phase::Assigning(subscriptions);
                 } else {
                     self.last_counts.clear();
                     self.sync(turn, Vec::new());
                 }
             }
             Some(error @ ErrorCode::UnknownMemberId) if !self.kept.is_empty() => {
-                self.lost(turn.now, error)
+                self.lose_partitions(turn.now, error)
             }
             Some(error @ (ErrorCode::MemberIdRequired | ErrorCode::UnknownMemberId)) => {
                 let required = error == ErrorCode::MemberIdRequired;
@@ -459,14 +484,14 @@ impl Classic {
                 turn.coordinator.lost(turn.now);
             }
             ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId if !self.kept.is_empty() => {
-                self.lost(turn.now, error)
+                self.lose_partitions(turn.now, error)
             }
             ErrorCode::IllegalGeneration => self.member.generation = None,
             ErrorCode::UnknownMemberId => {
                 self.member.id = String::new();
                 self.member.generation = None;
             }
-            // SyncGroup's answer when the next rebalance has begun. The group waits for this
+            // SyncGroup answers this when the next rebalance has begun. The group waits for this
             // member, so only a repeated answer gets a pause.
             ErrorCode::RebalanceInProgress if !self.was_overtaken => {
                 self.was_overtaken = true;
@@ -474,20 +499,22 @@ impl Classic {
             }
             ErrorCode::RebalanceInProgress => {}
             error if error.is_retriable() => {}
-            error => self.refused(ClientError::protocol(error, None).to(api)),
+            error => self.give_up(ClientError::protocol(error, None).to(api)),
         }
     }
 
-    fn divide_if_leading(&mut self, turn: &mut Turn<'_>) {
-        let Phase::Assigning(division) = &mut self.phase else {
+    /// As the group's leader, assigns the partitions once the metadata of all topics is known.
+    fn assign_if_leader(&mut self, turn: &mut Turn<'_>) {
+        let Phase::Assigning(subscriptions) = &mut self.phase else {
             return;
         };
-        let Some(counts) = division.counts(turn.net) else {
+        let Some(counts) = subscriptions.counts(turn.net) else {
             return;
         };
-        // Otherwise nobody would get the partitions of another member's topic that this leader may
-        // not describe.
-        let mut refusals = division
+
+        // A leader that may not describe another member's topic leaves the group. If it stayed,
+        // nobody would get that topic's partitions.
+        let mut refusals = subscriptions
             .topics()
             .filter_map(|topic| turn.net.topic_refusal(topic));
         let denied =
@@ -495,8 +522,9 @@ impl Classic {
         drop(refusals);
         if let Some(error) = denied {
             self.send_leave(turn);
-            return self.refused(error);
+            return self.give_up(error);
         }
+
         let generation = self.member.generation.unwrap_or_default();
         let chosen = self
             .options
@@ -505,12 +533,12 @@ impl Classic {
             .find(|strategy| strategy.name() == self.assignor);
         let assignments = match chosen {
             _ if self.skips_assignment => {
-                self.sole = division.sole(&self.member.id, &counts);
+                self.sole_partitions = subscriptions.sole(&self.member.id, &counts);
                 Some(Vec::new())
             }
-            Some(Strategy::Own(assignor)) => Some(division.assign(*assignor, &counts)),
+            Some(Strategy::Own(assignor)) => Some(subscriptions.assign(*assignor, &counts)),
             Some(Strategy::Host { .. }) => {
-                let members = std::mem::take(&mut division.metadata);
+                let members = std::mem::take(&mut subscriptions.metadata);
                 if members.is_empty() {
                     // The host was asked in an earlier turn.
                     return;
@@ -527,6 +555,7 @@ impl Classic {
             }
             None => Some(Vec::new()),
         };
+
         self.last_counts.set(generation, counts);
         if let Some(assignments) = assignments {
             self.sync(turn, assignments);
@@ -547,10 +576,11 @@ impl Classic {
             .with_protocol_type(Some(StrBytes::from_static_str(PROTOCOL_TYPE)))
             .with_protocol_name(Some(StrBytes::from_string(self.assignor.clone())))
             .with_assignments(assignments.collect());
+
         let timeout = self.options.rebalance_timeout + REBALANCE_GRACE;
         self.phase = Phase::Syncing;
-        self.asking = turn.ask(Lane::Join, body, SYNC_VERSION_MAX, timeout);
-        if self.asking.is_none() {
+        self.join_or_sync = turn.ask(Lane::Join, body, SYNC_VERSION_MAX, timeout);
+        if self.join_or_sync.is_none() {
             self.join_again(turn, ErrorCode::NotCoordinator);
         }
     }
@@ -565,23 +595,26 @@ impl Classic {
         for topic in partitions.keys() {
             turn.net.want_topic(turn.now, topic);
         }
+
         // The coordinator does not notice that a static member has come back with other topics, or
-        // that they have grown.
+        // that its topics have more partitions. Joining again starts the rebalance.
         if self.skips_assignment
             && (partitions.keys().any(|topic| !self.topics.contains(topic))
-                || !without(&self.sole, &partitions).is_empty())
+                || !without(&self.sole_partitions, &partitions).is_empty())
         {
             return self.wait_until(turn.now, turn.now);
         }
+
         self.assignment = partitions.clone();
         let revoked = without(&self.kept, &partitions);
         if self.is_cooperative() {
             partitions = without(&partitions, &self.kept);
             self.kept = self.assignment.clone();
         }
+
         self.phase = Phase::Stable;
         self.was_overtaken = false;
-        self.heard_at = Some(turn.now);
+        self.last_response_at = Some(turn.now);
         self.heartbeat_at = Some(turn.now + self.options.heartbeat_interval);
         self.events.push_back(Event::Assigned {
             generation: self.member.generation.unwrap_or_default(),
@@ -589,6 +622,8 @@ impl Classic {
             assignor: self.assignor.clone(),
             partitions,
         });
+
+        // A cooperative member gives up what it was not assigned again, and then joins once more.
         if !revoked.is_empty() {
             for (topic, partitions) in &revoked {
                 self.assignment
@@ -601,13 +636,14 @@ impl Classic {
         }
     }
 
-    fn beat(&mut self, turn: &mut Turn<'_>) {
-        let alive = matches!(self.phase, Phase::Stable | Phase::Waiting { .. })
+    fn heartbeat_if_due(&mut self, turn: &mut Turn<'_>) {
+        let is_in_group = matches!(self.phase, Phase::Stable | Phase::Waiting { .. })
             && self.member.generation.is_some();
         let due = self.heartbeat_at.is_some_and(|at| at <= turn.now);
-        if !alive || !due || self.heartbeat.is_some() || !turn.coordinator.is_known() {
+        if !is_in_group || !due || self.heartbeat.is_some() || !turn.coordinator.is_known() {
             return;
         }
+
         let body = HeartbeatRequest::default()
             .with_group_id(turn.coordinator.group_id())
             .with_generation_id(self.member.wire_generation())
@@ -624,18 +660,18 @@ impl Classic {
     fn on_heartbeat(&mut self, turn: &mut Turn<'_>, error: Option<ErrorCode>) {
         match error {
             None => {
-                self.heard_at = Some(turn.now);
+                self.last_response_at = Some(turn.now);
                 self.events.push_back(Event::Heartbeat);
             }
             Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
                 turn.coordinator.lost(turn.now);
             }
             Some(error) if Reaction::to(error).is_fatal() && !may_pass(error) => {
-                self.refused(ClientError::protocol(error, None).to(ApiKey::Heartbeat));
+                self.give_up(ClientError::protocol(error, None).to(ApiKey::Heartbeat));
             }
             Some(error) => {
                 if error == ErrorCode::RebalanceInProgress {
-                    self.heard_at = Some(turn.now);
+                    self.last_response_at = Some(turn.now);
                 }
                 self.on_error(turn.now, error);
             }
@@ -655,7 +691,7 @@ impl Classic {
 }
 
 /// True for errors that say that a broker is not, or not yet, the group's coordinator.
-fn is_elsewhere(code: i16) -> bool {
+fn is_wrong_coordinator(code: i16) -> bool {
     let error = ErrorCode::try_from_code(code);
     error.is_some_and(|error| {
         [

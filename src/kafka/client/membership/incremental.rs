@@ -1,6 +1,6 @@
 //! The consumer group protocol of KIP-848 (`group.protocol=consumer`): one request,
-//! ConsumerGroupHeartbeat. The coordinator divides the partitions. A member gives up and gets
-//! single ones, and goes on reading the others.
+//! ConsumerGroupHeartbeat. The coordinator divides the partitions. A member gains and loses
+//! individual partitions, and keeps reading the others meanwhile.
 //!
 //! | phase | means | next |
 //! |---|---|---|
@@ -40,10 +40,10 @@ const HEARTBEAT_VERSION_MAX: i16 = 1;
 /// would be a long wait for the first ones.
 const UNASSIGNED_PAUSE: Duration = Duration::from_millis(500);
 /// The member epoch with which a member leaves.
-const LEAVES: i32 = -1;
+const LEAVE_EPOCH: i32 = -1;
 /// The member epoch with which a static member leaves. It keeps its partitions until its session
 /// ends.
-const AWAY: i32 = -2;
+const STATIC_LEAVE_EPOCH: i32 = -2;
 /// How long a static member waits until its predecessor has left. After a reload, that takes a
 /// moment.
 const RELEASE_WAIT: Duration = Duration::from_secs(5);
@@ -53,7 +53,7 @@ const RELEASE_WAIT: Duration = Duration::from_secs(5);
 pub struct Incremental {
     options: MemberOptions,
     /// True for a member of a share group.
-    shares: bool,
+    is_share_group: bool,
     /// The assignor that the coordinator is to use; `None` for its default.
     assignor: Option<String>,
     topics: Vec<TopicName>,
@@ -62,7 +62,7 @@ pub struct Incremental {
     /// The partitions that the host reads, also those that it still finishes.
     assigned: Assignment,
     /// The latest assignment, by topic id, while the names of its topics are not known.
-    unnamed: Option<Vec<(Uuid, Vec<i32>)>>,
+    unresolved: Option<Vec<(Uuid, Vec<i32>)>>,
     heartbeat: Option<Tag>,
     heartbeat_at: Option<Instant>,
     interval: Duration,
@@ -70,14 +70,14 @@ pub struct Incremental {
     seen_metadata: u64,
     /// The number of partitions of `topics` in that metadata.
     seen_partitions: usize,
-    /// The next heartbeat tells everything, not only what has changed.
-    tells_all: bool,
-    /// The next heartbeat tells the partitions.
-    tells_partitions: bool,
+    /// True if the next heartbeat must have all fields, not only what has changed.
+    sends_all_fields: bool,
+    /// True if the next heartbeat must list the partitions that the member owns.
+    sends_partitions: bool,
     leaving: Option<Tag>,
     left: bool,
     /// When a static member stops waiting for its instance id.
-    released_by: Option<Instant>,
+    release_deadline: Option<Instant>,
     events: VecDeque<Event>,
 }
 
@@ -108,7 +108,7 @@ impl Membership for Incremental {
 
     fn subscribe(&mut self, now: Instant, topics: Vec<TopicName>) {
         self.topics = topics;
-        self.tells_all = true;
+        self.sends_all_fields = true;
         self.heartbeat_at = Some(now);
         if matches!(self.phase, Phase::Out) {
             self.phase = Phase::Joining;
@@ -119,23 +119,25 @@ impl Membership for Incremental {
         if host.overdue && self.member.generation.is_some() {
             // The host's handler takes too long (KIP-62): the member leaves, and joins again when
             // the handler is done.
-            self.send(turn, LEAVES);
-            self.lost(turn.now, ErrorCode::UnknownMemberId);
+            self.send(turn, LEAVE_EPOCH);
+            self.lose_partitions(turn.now, ErrorCode::UnknownMemberId);
         }
-        self.name_assignment(turn);
+
+        self.resolve_assignment(turn);
         if let Phase::Revoking { next, force_at, .. } = &mut self.phase
             && (!host.unfinished || *force_at <= turn.now)
         {
             let next = std::mem::take(next);
-            self.take_over(next);
-            if !self.shares {
-                self.tells_partitions = true;
+            self.apply_assignment(next);
+            if !self.is_share_group {
+                self.sends_partitions = true;
                 self.heartbeat_at = Some(turn.now);
             }
         }
-        let joins = !matches!(self.phase, Phase::Joining) || !(host.closing || host.overdue);
+
+        let may_send = !matches!(self.phase, Phase::Joining) || !(host.closing || host.overdue);
         let due = self.heartbeat_at.is_some_and(|at| at <= turn.now) && self.heartbeat.is_none();
-        if due && joins && !matches!(self.phase, Phase::Out) && turn.coordinator.is_known() {
+        if due && may_send && !matches!(self.phase, Phase::Out) && turn.coordinator.is_known() {
             self.heartbeat = self.send(turn, self.member.wire_generation().max(0));
             self.heartbeat_at = Some(turn.now + self.interval);
         }
@@ -158,8 +160,8 @@ impl Membership for Incremental {
     }
 
     fn on_response(&mut self, turn: &mut Turn<'_>, tag: Tag, result: Result<Response, NetError>) {
-        let leaves = self.leaving.take_if(|leaving| *leaving == tag).is_some();
-        if !leaves
+        let is_leaving = self.leaving.take_if(|leaving| *leaving == tag).is_some();
+        if !is_leaving
             && self
                 .heartbeat
                 .take_if(|heartbeat| *heartbeat == tag)
@@ -167,30 +169,32 @@ impl Membership for Incremental {
         {
             return;
         }
+
         let body = match result {
             Ok(Response::ConsumerGroupHeartbeat(body)) => body,
-            Ok(Response::ShareGroupHeartbeat(body)) => of_consumer_group(body),
+            Ok(Response::ShareGroupHeartbeat(body)) => as_consumer_group_response(body),
             Err(NetError::Unsupported(api)) => {
                 let why = turn.net.why_unsupported(api);
-                return self.refused(ClientError::protocol(
+                return self.give_up(ClientError::protocol(
                     ErrorCode::UnsupportedVersion,
                     Some(&why),
                 ));
             }
             _ => return self.try_again(turn, ErrorCode::NotCoordinator),
         };
+
         match ErrorCode::try_from_code(body.error_code) {
             Some(error) if error.is_retriable() => self.try_again(turn, error),
-            _ if leaves => self.left = true,
+            _ if is_leaving => self.left = true,
             None => self.on_heartbeat(turn, body),
             Some(ErrorCode::UnreleasedInstanceId)
-                if turn.now < *self.released_by.get_or_insert(turn.now + RELEASE_WAIT) =>
+                if turn.now < *self.release_deadline.get_or_insert(turn.now + RELEASE_WAIT) =>
             {
                 self.heartbeat_at = Some(turn.now + RETRY);
             }
-            // Joining creates a missing group, so there is one of another kind.
+            // Joining would have created a missing group, so a group of another type has this id.
             Some(ErrorCode::GroupIdNotFound) if self.member.generation.is_none() => {
-                self.refused(ClientError::protocol(
+                self.give_up(ClientError::protocol(
                     ErrorCode::GroupIdNotFound,
                     body.error_message.as_deref(),
                 ));
@@ -199,7 +203,7 @@ impl Membership for Incremental {
                 error @ (ErrorCode::UnknownMemberId
                 | ErrorCode::FencedMemberEpoch
                 | ErrorCode::GroupIdNotFound),
-            ) => self.lost(turn.now, error),
+            ) => self.lose_partitions(turn.now, error),
             Some(error) => {
                 let mut failure =
                     ClientError::protocol(error, body.error_message.as_deref()).to(tag.api);
@@ -215,14 +219,16 @@ impl Membership for Incremental {
                         failure = failure.at(topic.as_str(), None);
                     }
                 }
-                self.refused(failure);
+                self.give_up(failure);
             }
         }
     }
 
     fn on_error(&mut self, now: Instant, error: ErrorCode) {
         match error {
-            ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound => self.lost(now, error),
+            ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound => {
+                self.lose_partitions(now, error)
+            }
             // The next heartbeat brings the new epoch.
             ErrorCode::StaleMemberEpoch => self.heartbeat_now(now),
             _ => {}
@@ -243,7 +249,7 @@ impl Membership for Incremental {
 
     fn leave(&mut self, turn: &mut Turn<'_>) {
         if self.leaving.is_none() && self.member.generation.is_some() {
-            self.leaving = self.send(turn, LEAVES);
+            self.leaving = self.send(turn, LEAVE_EPOCH);
         }
     }
 
@@ -260,14 +266,15 @@ impl Membership for Incremental {
     }
 
     fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant> {
-        let phase = match &self.phase {
+        let phase_deadline = match &self.phase {
             Phase::Revoking { force_at, .. } => Some(*force_at),
             _ => None,
         };
-        let beats = self.heartbeat.is_none() && connected && !matches!(self.phase, Phase::Out);
+        let may_heartbeat =
+            self.heartbeat.is_none() && connected && !matches!(self.phase, Phase::Out);
         earliest(
-            phase.filter(|at| *at > now),
-            self.heartbeat_at.filter(|at| beats && *at > now),
+            phase_deadline.filter(|at| *at > now),
+            self.heartbeat_at.filter(|at| may_heartbeat && *at > now),
         )
     }
 }
@@ -278,7 +285,7 @@ impl Incremental {
         Self {
             interval: options.heartbeat_interval,
             options,
-            shares: false,
+            is_share_group: false,
             assignor,
             topics: Vec::new(),
             phase: Phase::Out,
@@ -287,16 +294,16 @@ impl Incremental {
                 ..Member::default()
             },
             assigned: Assignment::new(),
-            unnamed: None,
+            unresolved: None,
             heartbeat: None,
             heartbeat_at: None,
             seen_metadata: 0,
             seen_partitions: 0,
-            tells_all: true,
-            tells_partitions: false,
+            sends_all_fields: true,
+            sends_partitions: false,
             leaving: None,
             left: false,
-            released_by: None,
+            release_deadline: None,
             events: VecDeque::new(),
         }
     }
@@ -304,7 +311,7 @@ impl Incremental {
     /// A member of a share group that has not joined yet. `id`: as for `new`.
     pub fn sharing(options: MemberOptions, id: String) -> Self {
         Self {
-            shares: true,
+            is_share_group: true,
             ..Self::new(options, id, None)
         }
     }
@@ -320,35 +327,39 @@ impl Incremental {
             .options
             .session_timeout
             .min(self.options.request_timeout);
-        if self.shares {
-            let tells_all = epoch != LEAVES && (std::mem::take(&mut self.tells_all) || epoch == 0);
+        if self.is_share_group {
+            let sends_all_fields =
+                epoch != LEAVE_EPOCH && (std::mem::take(&mut self.sends_all_fields) || epoch == 0);
             let topics = self.topics.iter().map(|topic| wire_topic(topic.as_str()));
             let body = ShareGroupHeartbeatRequest::default()
                 .with_group_id(turn.coordinator.group_id())
                 .with_member_id(self.member.wire_id())
                 .with_member_epoch(epoch)
-                .with_subscribed_topic_names(tells_all.then(|| topics.collect()));
+                .with_subscribed_topic_names(sends_all_fields.then(|| topics.collect()));
             return turn.ask(Lane::Group, body, HEARTBEAT_VERSION_MAX, timeout);
         }
+
         let mut body = ConsumerGroupHeartbeatRequest::default()
             .with_group_id(turn.coordinator.group_id())
             .with_member_id(self.member.wire_id())
             .with_instance_id(self.member.instance_id.clone())
-            .with_member_epoch(if epoch == LEAVES && self.member.instance_id.is_some() {
-                AWAY
-            } else {
-                epoch
-            });
-        if epoch != LEAVES {
-            let tells_all = std::mem::take(&mut self.tells_all) || epoch == 0;
-            if tells_all {
+            .with_member_epoch(
+                if epoch == LEAVE_EPOCH && self.member.instance_id.is_some() {
+                    STATIC_LEAVE_EPOCH
+                } else {
+                    epoch
+                },
+            );
+        if epoch != LEAVE_EPOCH {
+            let sends_all_fields = std::mem::take(&mut self.sends_all_fields) || epoch == 0;
+            if sends_all_fields {
                 let topics = self.topics.iter().map(|topic| wire_topic(topic.as_str()));
                 body = body
                     .with_rebalance_timeout_ms(self.options.rebalance_timeout.as_millis() as i32)
                     .with_subscribed_topic_names(Some(topics.collect()))
                     .with_server_assignor(self.assignor.clone().map(StrBytes::from_string));
             }
-            if std::mem::take(&mut self.tells_partitions) || tells_all {
+            if std::mem::take(&mut self.sends_partitions) || sends_all_fields {
                 let topics = self
                     .assigned
                     .iter()
@@ -364,8 +375,10 @@ impl Incremental {
                 body = body.with_topic_partitions(Some(topics.collect()));
             }
         }
-        // It may wait for a write. A commit behind it would be served after its timeout, and could
-        // undo a later one.
+
+        // The coordinator may hold a heartbeat until a write is done, so it does not share the lane
+        // of commits. A commit queued behind it would be served after its timeout, and could undo a
+        // later one.
         turn.ask(Lane::Join, body, HEARTBEAT_VERSION_MAX, timeout)
     }
 
@@ -373,45 +386,52 @@ impl Incremental {
         self.interval = Duration::from_millis(body.heartbeat_interval_ms.max(1) as u64);
         self.heartbeat_at = self.heartbeat_at.map(|at| at.min(turn.now + self.interval));
         self.events.push_back(Event::Heartbeat);
-        self.released_by = None;
+        self.release_deadline = None;
+
         let generation = Some(Generation(body.member_epoch));
         let is_new = self.member.generation != generation;
         self.member.generation = generation;
         if let Some(assignment) = body.assignment {
             let topics = assignment.topic_partitions.into_iter();
-            self.unnamed = Some(
+            self.unresolved = Some(
                 topics
                     .map(|topic| (topic.topic_id, topic.partitions))
                     .collect(),
             );
-            self.name_assignment(turn);
-        } else if is_new && self.unnamed.is_none() && !matches!(self.phase, Phase::Revoking { .. })
+            self.resolve_assignment(turn);
+        } else if is_new
+            && self.unresolved.is_none()
+            && !matches!(self.phase, Phase::Revoking { .. })
         {
-            // The same partitions in another epoch.
+            // The member keeps the same partitions in a new epoch.
             let same = self.assigned.clone();
-            self.take_over(same);
+            self.apply_assignment(same);
         }
-        if self.shares && self.assigned.values().all(Vec::is_empty) {
+
+        if self.is_share_group && self.assigned.values().all(Vec::is_empty) {
             self.heartbeat_at = earliest(self.heartbeat_at, Some(turn.now + UNASSIGNED_PAUSE));
         }
     }
 
     /// Follows the latest assignment: its revocations at once, and the rest when the names of all
     /// its topics are known.
-    fn name_assignment(&mut self, turn: &mut Turn<'_>) {
-        let Some(unnamed) = &self.unnamed else { return };
-        let name = |id: Uuid| {
+    fn resolve_assignment(&mut self, turn: &mut Turn<'_>) {
+        let Some(unresolved) = &self.unresolved else {
+            return;
+        };
+        let name_of = |id: Uuid| {
             self.topics
                 .iter()
                 .find(|name| turn.net.topic(name).is_some_and(|meta| meta.id == id))
         };
-        let next: Assignment = unnamed
+        let next: Assignment = unresolved
             .iter()
-            .filter_map(|(id, partitions)| Some((name(*id)?.clone(), partitions.clone())))
+            .filter_map(|(id, partitions)| Some((name_of(*id)?.clone(), partitions.clone())))
             .collect();
-        let revoked = without(self.read(), &next);
-        if next.len() == unnamed.len() {
-            self.unnamed = None;
+        let revoked = without(self.active_partitions(), &next);
+
+        if next.len() == unresolved.len() {
+            self.unresolved = None;
         } else {
             for topic in &self.topics {
                 turn.net.want_topic(turn.now, topic);
@@ -423,18 +443,19 @@ impl Incremental {
                 return;
             }
         }
+
         let force_at = match &self.phase {
             Phase::Revoking { force_at, .. } => *force_at,
             _ if revoked.is_empty() => {
                 // The coordinator may wait to hear that the member has given up partitions that it
-                // never came to read.
-                self.tells_partitions = true;
-                return self.take_over(next);
+                // never began to read.
+                self.sends_partitions = true;
+                return self.apply_assignment(next);
             }
             _ => turn.now + self.options.rebalance_timeout,
         };
         self.phase = Phase::Revoking {
-            kept: without(self.read(), &revoked),
+            kept: without(self.active_partitions(), &revoked),
             next,
             force_at,
         };
@@ -445,7 +466,7 @@ impl Incremental {
 
     /// The partitions that are assigned and not revoked. If the coordinator takes a revocation
     /// back, the host has stopped reading the partition all the same, and must get it anew.
-    fn read(&self) -> &Assignment {
+    fn active_partitions(&self) -> &Assignment {
         if let Phase::Revoking { kept, .. } = &self.phase {
             kept
         } else {
@@ -454,8 +475,8 @@ impl Incremental {
     }
 
     /// From now on the host reads these partitions.
-    fn take_over(&mut self, next: Assignment) {
-        let added = without(&next, self.read());
+    fn apply_assignment(&mut self, next: Assignment) {
+        let added = without(&next, self.active_partitions());
         self.assigned = next;
         self.phase = Phase::Stable;
         self.events.push_back(Event::Assigned {
@@ -466,25 +487,26 @@ impl Incremental {
         });
     }
 
-    fn lost(&mut self, now: Instant, error: ErrorCode) {
+    fn lose_partitions(&mut self, now: Instant, error: ErrorCode) {
         self.member.generation = None;
         self.heartbeat = None;
         self.heartbeat_at = Some(now);
-        self.unnamed = None;
-        self.tells_all = true;
+        self.unresolved = None;
+        self.sends_all_fields = true;
         self.phase = Phase::Joining;
         let partitions = std::mem::take(&mut self.assigned);
         self.events.push_back(Event::Lost { partitions, error });
     }
 
-    fn refused(&mut self, error: ClientError) {
+    fn give_up(&mut self, error: ClientError) {
         self.phase = Phase::Out;
         self.events.push_back(Event::Refused(error));
     }
 
-    /// The heartbeat has failed, and may have been served nevertheless.
+    /// Repeats a failed heartbeat. It has all fields, because the coordinator may or may not have
+    /// served the failed one.
     fn try_again(&mut self, turn: &mut Turn<'_>, error: ErrorCode) {
-        self.tells_all = true;
+        self.sends_all_fields = true;
         self.heartbeat_at = Some(turn.now + RETRY);
         if error != ErrorCode::CoordinatorLoadInProgress {
             turn.coordinator.lost(turn.now);
@@ -492,8 +514,9 @@ impl Incremental {
     }
 }
 
-/// The response to a share group's heartbeat, as one to a consumer group's, which says the same.
-fn of_consumer_group(body: ShareGroupHeartbeatResponse) -> ConsumerGroupHeartbeatResponse {
+/// Converts a ShareGroupHeartbeat response to a ConsumerGroupHeartbeat response, which has the same
+/// fields.
+fn as_consumer_group_response(body: ShareGroupHeartbeatResponse) -> ConsumerGroupHeartbeatResponse {
     use consumer_group_heartbeat_response::{Assignment, TopicPartitions};
     let assignment = body.assignment.map(|assignment| {
         let topics = assignment.topic_partitions.into_iter().map(|topic| {

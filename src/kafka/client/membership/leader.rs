@@ -20,13 +20,13 @@ type PartitionCounts = SortedMap<TopicName, i32>;
 pub(super) struct GroupSubscriptions {
     /// Each member's topics.
     subscriptions: SortedMap<String, Vec<TopicName>>,
-    /// The data of each member's assignor, for an assignor of the host. Taken when the host is
-    /// asked.
+    /// The data of each member's assignor, for an assignor of the host. It is moved out when the
+    /// host is asked.
     pub metadata: Vec<(String, Bytes)>,
 }
 
 impl GroupSubscriptions {
-    /// For the members that JoinGroup names.
+    /// Reads the subscriptions of the members in a JoinGroup response.
     pub fn new(members: Vec<JoinGroupResponseMember>) -> Self {
         let members = members
             .into_iter()
@@ -91,14 +91,13 @@ impl GroupSubscriptions {
 pub(super) struct LastPartitionCounts(Option<(Generation, PartitionCounts)>);
 
 impl LastPartitionCounts {
-    /// Notes the counts of an assignment.
+    /// Records the counts of an assignment.
     pub fn set(&mut self, generation: Generation, mut counts: PartitionCounts) {
         // If this leader has already sent an assignment for this generation and the response was
-        // lost, that assignment may be in force.
-        if let Some((_, earlier)) = self
-            .0
-            .take_if(|(of, _)| *of == generation && !mutated(Mutation::LastAssignmentCounts))
-        {
+        // lost, that assignment may be in force. So the smaller count is kept.
+        if let Some((_, earlier)) = self.0.take_if(|(earlier_generation, _)| {
+            *earlier_generation == generation && !mutated(Mutation::LastAssignmentCounts)
+        }) {
             for (topic, count) in &mut counts {
                 *count = earlier
                     .get(topic)
@@ -108,7 +107,7 @@ impl LastPartitionCounts {
         self.0 = Some((generation, counts));
     }
 
-    /// Another member is the leader.
+    /// Forgets the counts, because another member is the leader.
     pub fn clear(&mut self) {
         self.0 = None;
     }

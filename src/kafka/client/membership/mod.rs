@@ -1,5 +1,5 @@
 //! A client's membership in a group: which partitions are assigned to it, and for how long. Each
-//! group protocol is a machine of its own behind the trait `Membership`.
+//! group protocol is a state machine of its own behind the trait `Membership`.
 //!
 //! | protocol | machine | the client learns of its assignment by |
 //! |---|---|---|
@@ -72,15 +72,15 @@ pub struct HostState {
     /// The host has had a batch for too long (KIP-62): the member is out until the host gives it
     /// back.
     pub overdue: bool,
-    /// The client closes: the member doesn't join again.
+    /// The client is closing: the member doesn't join again.
     pub closing: bool,
 }
 
 /// What happens to a member.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
-    /// These partitions are assigned to the member, beside those that it has. What was revoked
-    /// before is over.
+    /// These partitions are assigned to the member, in addition to those that it has. An earlier
+    /// revocation is complete.
     Assigned {
         /// The generation of the assignment.
         generation: Generation,
@@ -98,7 +98,7 @@ pub enum Event {
     Lost {
         /// The partitions that it had.
         partitions: Assignment,
-        /// Why.
+        /// The reason.
         error: ErrorCode,
     },
     /// The host's assignor is to divide the partitions. `Membership::assign` takes its answer.
@@ -133,7 +133,7 @@ pub trait Membership: dyn_clone::DynClone {
     fn check_metadata(&mut self, turn: &Turn<'_>);
     /// Takes the response to one of its requests.
     fn on_response(&mut self, turn: &mut Turn<'_>, tag: Tag, result: Result<Response, NetError>);
-    /// Takes the coordinator's error to a commit of this member.
+    /// Takes the error with which the coordinator has answered a commit of this member.
     fn on_error(&mut self, now: Instant, error: ErrorCode);
     /// Takes the answer to `Event::Assign`: each member's assignment, encoded as the assignor's
     /// members read it.

@@ -50,14 +50,15 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// Notes a failure, and returns the end of its pause. The first failure has none, and failures
-    /// during a pause do not count. Clients with different values of `salt` get pauses that differ
-    /// by up to 20 % each way.
+    /// Records a failure, and returns the end of its pause. The first failure has none, and
+    /// failures during a pause do not count. Clients with different values of `salt` get pauses
+    /// that differ by up to 20 % each way.
     pub fn failed(&mut self, now: Instant, pace: Pace, salt: u64) -> Instant {
         // All connections to a broker may fail in the same instant.
         if now < self.until || (now == self.until && self.waited == Some(Duration::ZERO)) {
             return self.until;
         }
+
         let waited = self.waited.filter(|_| now.since(self.until) < pace.gap);
         let pause = waited.map_or(Duration::ZERO, |waited| {
             (waited / pace.divisor).clamp(RETRY, pace.max)
@@ -67,6 +68,7 @@ impl Backoff {
         } else {
             100
         };
+
         self.waited = Some(waited.unwrap_or_default() + pause);
         self.until = now + pause * percent / 100;
         self.until

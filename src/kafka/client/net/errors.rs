@@ -33,26 +33,27 @@ impl Errors {
             Response::ConsumerGroupHeartbeat(body) => body.error_code,
             Response::ShareGroupHeartbeat(body) => body.error_code,
             Response::OffsetFetch(body) if body.error_code != 0 => body.error_code,
-            Response::OffsetFetch(body) => first(
+            Response::OffsetFetch(body) => first_error_code(
                 body.topics
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|entry| &entry.partitions)
+                    .map(|entry| entry.error_code),
             ),
-            Response::OffsetCommit(body) => first(
+            Response::OffsetCommit(body) => first_error_code(
                 body.topics
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|entry| &entry.partitions)
+                    .map(|entry| entry.error_code),
             ),
-            Response::ListOffsets(body) => first(
+            Response::ListOffsets(body) => first_error_code(
                 body.topics
                     .iter()
-                    .flat_map(|one| &one.partitions)
-                    .map(|one| one.error_code),
+                    .flat_map(|entry| &entry.partitions)
+                    .map(|entry| entry.error_code),
             ),
             _ => return,
         };
+
         let api = response.key();
         if code != ErrorCode::UnknownServerError.code() {
             self.unexplained.remove(&api);
@@ -62,6 +63,7 @@ impl Errors {
         ) {
             self.unexplained.entry(api).or_default();
         }
+
         match ErrorCode::try_from_code(code).filter(|error| may_pass(*error)) {
             Some(error) => self.retried = Some((response.key(), error)),
             None => self.retried = self.retried.filter(|(api, _)| *api != response.key()),
@@ -69,6 +71,6 @@ impl Errors {
     }
 }
 
-fn first(mut codes: impl Iterator<Item = i16>) -> i16 {
+fn first_error_code(mut codes: impl Iterator<Item = i16>) -> i16 {
     codes.find(|code| *code != 0).unwrap_or(0)
 }

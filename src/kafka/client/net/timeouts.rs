@@ -11,7 +11,7 @@ use tabmq_protocol::ApiKey;
 pub(super) struct Timeouts {
     /// `request.timeout.ms`.
     pub request: Duration,
-    /// The time of the last request that a broker answers without waiting for anything.
+    /// The duration of the last request that a broker answers without waiting for anything.
     pub round_trip: Duration,
     /// How often requests of an API have timed out since one was answered within its own timeout.
     doublings: SortedMap<ApiKey, u32>,

@@ -1,4 +1,5 @@
-//! What a broker serves, what a request needs, and the Kafka release that brings it.
+//! Chooses a request's version from those that a broker serves. If none will do, it says which
+//! Kafka release is needed.
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
@@ -30,7 +31,7 @@ impl TransactionProtocol {
     }
 }
 
-/// The cluster's finalized features, according to the broker that is furthest.
+/// The cluster's finalized features, according to the broker with the highest feature epoch.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Features {
     epoch: i64,
@@ -50,8 +51,8 @@ impl Features {
             *self = Self::default();
         } else if body.finalized_features_epoch >= self.epoch {
             let mut features = body.finalized_features.iter();
-            let is_v2 = features.any(|one| {
-                one.name.as_str() == "transaction.version" && one.max_version_level >= 2
+            let is_v2 = features.any(|feature| {
+                feature.name.as_str() == "transaction.version" && feature.max_version_level >= 2
             });
             self.epoch = body.finalized_features_epoch;
             self.transactions = if is_v2 {
@@ -80,12 +81,13 @@ impl From<&ApiVersionsResponse> for Versions {
 }
 
 impl Versions {
-    /// The version in which to send a request. If the broker has none that says all that the
-    /// request says, the error tells what is missing.
+    /// The version in which to send a request. If the broker serves no version that can express the
+    /// whole request, the error says what is missing.
     pub fn choose(&self, body: &Request, version_max: i16) -> Result<i16, String> {
         let api = body.key();
         let (min, max) = supported_versions(api);
-        let min = version_min(body, version_max).max(min);
+        let min = required_version(body, version_max).max(min);
+
         let Some(version) = self
             .newest(api, version_max)
             .filter(|version| *version >= min)
@@ -105,10 +107,11 @@ impl Versions {
                 " (needs version {}, has {served})",
                 range(min, max.min(version_max))
             );
-            return Err(lack_with(api, &versions));
+            return Err(unsupported_message(api, &versions));
         };
-        // The API of configs has no version for those of groups. They came with this version of
-        // another API.
+
+        // No version of the config APIs shows that a broker supports group configs. They came
+        // together with version 1 of ConsumerGroupHeartbeat.
         match names_group_config(body)
             && self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) < Some(1)
         {
@@ -133,14 +136,16 @@ pub(super) fn api_versions() -> Request {
         .into()
 }
 
-/// An older version than this would drop a part of the request, or mean something else.
-fn version_min(body: &Request, version_max: i16) -> i16 {
+/// The oldest version that can express this request. An older one would drop a part of the request,
+/// or mean something else.
+fn required_version(body: &Request, version_max: i16) -> i16 {
     // Without the rest of the classic protocol, an older version would begin a transaction that
     // nobody can end.
     let in_transaction = || match TransactionProtocol::V2.version_max(body.key()) {
         v2 if version_max >= v2 => v2,
         _ => 0,
     };
+
     match body {
         Request::Produce(body) if body.transactional_id.is_some() => in_transaction(),
         // The member's generation fences a consumer that has lost its partitions (KIP-447).
@@ -177,22 +182,25 @@ fn version_min(body: &Request, version_max: i16) -> i16 {
 
 fn names_group_config(body: &Request) -> bool {
     match body {
-        Request::DescribeConfigs(body) => {
-            body.resources.iter().any(|one| one.resource_type == GROUP)
-        }
-        Request::IncrementalAlterConfigs(body) => {
-            body.resources.iter().any(|one| one.resource_type == GROUP)
-        }
+        Request::DescribeConfigs(body) => body
+            .resources
+            .iter()
+            .any(|resource| resource.resource_type == GROUP),
+        Request::IncrementalAlterConfigs(body) => body
+            .resources
+            .iter()
+            .any(|resource| resource.resource_type == GROUP),
         _ => false,
     }
 }
 
-/// Says what a cluster needs whose broker has refused a request of this API as unsupported.
+/// The message for a request that a broker has refused as unsupported. It names the Kafka release
+/// that the API needs.
 pub fn lack(api: ApiKey) -> String {
-    lack_with(api, "")
+    unsupported_message(api, "")
 }
 
-fn lack_with(api: ApiKey, versions: &str) -> String {
+fn unsupported_message(api: ApiKey, versions: &str) -> String {
     use ApiKey::*;
     let needs = match api {
         ConsumerGroupHeartbeat => {

@@ -17,10 +17,10 @@ pub enum RecordOutcome {
     Unknown = 2,
 }
 
-/// The calls of such a host. Each takes effect in the next turn.
+/// The calls for a host that pools producers. Each takes effect in the next turn.
 pub trait SendControl {
-    /// Follows the `take` of a send that the program has made `waited` ago. If it fails,
-    /// `take_outcomes` will have it.
+    /// Call this right after the `take` of a send that the program made `waited` ago. That time
+    /// counts toward its deadline. If the send fails, `take_outcomes` reports its records.
     fn track(&mut self, call: CallId, waited: Duration);
 
     /// Fails a send. Its records are not sent, unless they have been sent before.

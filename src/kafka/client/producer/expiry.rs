@@ -54,7 +54,7 @@ impl Producer {
             RecordOutcome::Failed
         };
         let error = self
-            .why_late(tp, &batch, may_be_stored)
+            .timeout_error(tp, &batch, may_be_stored)
             .at(tp.topic.as_str(), Some(tp.partition.0));
         batch.first_deadline = batch.last_deadline;
         for part in batch.parts.iter_mut().filter(|part| !part.is_abandoned) {
@@ -79,7 +79,8 @@ impl Producer {
             return Some(false);
         }
 
-        // To rebuild the batch for each call that ends would take quadratic time.
+        // The batch is rebuilt only when more than half of it is abandoned. Rebuilding it for each
+        // call that ends would take quadratic time.
         let is_sparse = batch.abandoned_bytes > batch.bytes / 2;
         self.queues.get_mut(tp)?.batches.insert(at, batch);
         if is_sparse && !is_in_flight {
@@ -93,14 +94,15 @@ impl Producer {
             self.deadlines.first().copied().filter(|(at, _)| *at <= now)
         {
             self.deadlines.remove(&(deadline, id));
-            let not_sent = self.not_sent();
+            let not_sent_error = self.not_sent_error();
             let Some(call) = self.sends.get_mut(&id) else {
                 continue;
             };
             if let Some(first) = call.unplaced.pop_front() {
                 call.unplaced.clear();
-                let known = self.net.topic(&first.topic).and_then(|meta| meta.error);
-                let error = known.map_or(not_sent, |error| ClientError::protocol(error, None));
+                let topic_error = self.net.topic(&first.topic).and_then(|meta| meta.error);
+                let error =
+                    topic_error.map_or(not_sent_error, |error| ClientError::protocol(error, None));
                 call.error
                     .get_or_insert(error.at(first.topic.as_str(), None));
             }
@@ -116,7 +118,12 @@ impl Producer {
         }
     }
 
-    fn why_late(&self, tp: &TopicPartition, batch: &Batch, may_be_stored: bool) -> ClientError {
+    fn timeout_error(
+        &self,
+        tp: &TopicPartition,
+        batch: &Batch,
+        may_be_stored: bool,
+    ) -> ClientError {
         match batch
             .last_error
             .or(self.net.partition_error(&tp.topic, tp.partition.0))
@@ -129,11 +136,11 @@ impl Producer {
                 FailureKind::Timeout,
                 coded!("unacked", "Not acked in time; it may be in the log."),
             ),
-            None => self.not_sent(),
+            None => self.not_sent_error(),
         }
     }
 
-    fn not_sent(&self) -> ClientError {
+    fn not_sent_error(&self) -> ClientError {
         match self.net.is_connected() {
             true => ClientError::of(FailureKind::Timeout, coded!("notSent", "Not sent in time."))
                 .after(self.net.last_error()),

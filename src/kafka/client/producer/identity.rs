@@ -13,8 +13,8 @@ use super::super::{ClientError, FailureKind, NetError};
 use super::Producer;
 use super::batch::Batch;
 
-/// Brokers deny a producer id in the name of the cluster, although a permission on any topic is
-/// enough (KIP-679).
+/// Brokers deny a producer id with CLUSTER_AUTHORIZATION_FAILED, although a permission on any topic
+/// is enough (KIP-679).
 const NEEDS_WRITE: &str = "An idempotent producer needs Write on a topic, or IdempotentWrite on the cluster before Kafka 2.8.";
 
 impl Producer {
@@ -42,7 +42,8 @@ impl Producer {
             .with_transaction_timeout_ms(i32::MAX)
             .with_producer_id(tabmq_protocol::messages::ProducerId(-1))
             .with_producer_epoch(-1);
-        // All sends wait for the producer id, and any other broker can give one.
+        // The timeout is short, because all sends wait for the producer id, and any other broker
+        // can give one.
         let timeout = self
             .options
             .client

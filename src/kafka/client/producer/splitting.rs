@@ -1,12 +1,12 @@
-//! Rebuilds batches, so that no call fails for the records of another, and no abandoned record is
-//! sent.
+//! Rebuilds batches, so that one call to send doesn't fail because of another's records. This also
+//! removes abandoned records: those that their call no longer waits for.
 //!
-//! A broker refuses a batch as a whole, so the producer halves it until the cause is alone
-//! (KIP-126).
+//! A broker refuses a batch as a whole, so the producer halves it until the offending records are
+//! in a batch of their own (KIP-126).
 //!
 //! A refused batch may still be in the log from an earlier attempt, if the topic's rules have
 //! changed since. Its first piece therefore gets its sequence number. A broker accepts that only if
-//! it lacks the whole batch, which clears the other pieces, too.
+//! it never stored the original batch, which proves that the other pieces are no duplicates either.
 
 use tabmq_base::types::TopicPartition;
 use tabmq_protocol::ErrorCode;
@@ -55,57 +55,63 @@ impl Producer {
         }
 
         let entries = batch.entries(tp.partition.0)?;
-        // Programs expect that a call with a bad record stores nothing of its batch, so one call is
-        // split only if that lets all its records pass.
+        // Programs expect that a call with a bad record stores nothing of its batch, so the records
+        // of a single call are split only if each of them fits the size limit.
         let all_fit = |limit| {
             entries
                 .iter()
                 .all(|entry| BATCH_HEADER_BYTES + size_at_most(&entry.record) <= limit)
         };
-        let parts: Vec<usize> = batch
+        let records_per_call: Vec<usize> = batch
             .awaited_parts()
             .map(|part| part.records.len())
             .collect();
-        let cut = match parts[..] {
-            // The cause may be among the abandoned records.
+        let split_index = match records_per_call[..] {
+            // The offending record may be an abandoned one. Splitting at 0 rebuilds the batch
+            // without those.
             _ if batch.abandoned_bytes > 0 => 0,
             [records] if records > 1 && message.and_then(size_limit_in).is_some_and(all_fit) => {
                 records / 2
             }
             [] | [_] => return None,
-            _ => parts[..parts.len() / 2].iter().sum(),
+            _ => records_per_call[..records_per_call.len() / 2].iter().sum(),
         };
 
-        let (early, late) = entries.split_at(cut);
+        let (early, late) = entries.split_at(split_index);
+
+        // The refused batch is the first of its queue.
         self.replace_batch(tp, 0, &[early, late]);
         Some(())
     }
 
-    /// Leaves the abandoned records out of a batch that is not in flight, unless a broker may have
-    /// it.
-    pub(super) fn drop_abandoned(&mut self, tp: &TopicPartition, at: usize) {
-        let batch = self.queues.get(tp).and_then(|queue| queue.batches.get(at));
+    /// Removes the abandoned records from a batch that is not in flight, unless a broker may have
+    /// stored it.
+    pub(super) fn drop_abandoned(&mut self, tp: &TopicPartition, index: usize) {
+        let batch = self
+            .queues
+            .get(tp)
+            .and_then(|queue| queue.batches.get(index));
         let batch = batch.filter(|batch| batch.abandoned_bytes > 0 && !batch.unknown);
         if let Some(entries) = batch.and_then(|batch| batch.entries(tp.partition.0)) {
-            self.replace_batch(tp, at, &[&entries]);
+            self.replace_batch(tp, index, &[&entries]);
         }
     }
 
     /// Replaces a batch with one for each of the `pieces` that has records.
-    pub(super) fn replace_batch(&mut self, tp: &TopicPartition, at: usize, pieces: &[&[Entry]]) {
+    pub(super) fn replace_batch(&mut self, tp: &TopicPartition, index: usize, pieces: &[&[Entry]]) {
         let Some(queue) = self.queues.get_mut(tp) else {
             return;
         };
-        let Some(whole) = queue.batches.remove(at) else {
+        let Some(original) = queue.batches.remove(index) else {
             return;
         };
 
         for entries in pieces.iter().rev().filter(|entries| !entries.is_empty()) {
-            let piece = whole.rebuilt(entries);
+            let piece = original.rebuilt(entries);
             self.buffered += piece.bytes;
-            queue.batches.insert(at, piece);
+            queue.batches.insert(index, piece);
         }
-        self.release(&whole);
-        self.reuse_sequence(tp, &whole);
+        self.release(&original);
+        self.reuse_sequence(tp, &original);
     }
 }

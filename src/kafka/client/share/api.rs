@@ -25,7 +25,8 @@ pub struct ShareOptions {
     pub fetch_wait: Duration,
     /// `allow.auto.create.topics`: subscribing to an unknown topic may create it.
     pub create_topics: bool,
-    /// Extend the locks of the records that the host has. Otherwise the host does it.
+    /// True if the consumer extends the locks of the records that the host has. Otherwise the host
+    /// does it.
     pub extends_locks: bool,
 }
 
@@ -51,7 +52,7 @@ pub enum ShareCall {
     Start,
     /// Ask for the next records. Without any, the result is empty after `wait`.
     Poll {
-        /// The most records.
+        /// The maximum number of records.
         records_max: usize,
         /// The longest wait.
         wait: Duration,
@@ -92,7 +93,7 @@ pub struct ShareBatch {
     /// The number of the first record's delivery; those of the others follow. A record that is
     /// delivered again gets a new number.
     pub first_delivery: u64,
-    /// How many times these records have been delivered, with this time.
+    /// How many times these records have been delivered, including this delivery.
     pub delivery_count: i16,
     /// The records. The high watermark is not known.
     pub batch: FetchedBatch,

@@ -24,16 +24,16 @@ pub(super) struct Lock {
     /// When to extend it, or when it ends if only the host extends it. Never moves to an earlier
     /// time.
     pub renew_at: Instant,
-    /// The host has the record.
+    /// True if the host has the record.
     pub with_host: bool,
 }
 
 /// The locks of the records that a session has acquired and decoded.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Locks {
-    /// Ascending by delivery.
+    /// The locks in the order of their delivery numbers.
     all: VecDeque<Lock>,
-    /// No lock is due before.
+    /// No lock is due before this time.
     due_at: Option<Instant>,
 }
 

@@ -7,8 +7,9 @@
 //!   its `locks` and its `unread` records.
 //!
 //! It fetches only when the host needs records and none are waiting, so that the others are left
-//! for other members. While a record waits for the host, the lock is extended after half of its
-//! time, and also while the host has it, unless the host wants to do that itself.
+//! for other members. A record's lock is extended after half of its time. That happens while the
+//! record waits for the host, and also while the host has it, unless the host wants to extend it
+//! itself.
 
 mod api;
 mod locks;
@@ -40,7 +41,7 @@ pub use api::{Outcome, ShareBatch, ShareCall, ShareOptions, ShareReply};
 
 type Out = OutputQueue<ShareReply, ConsumerEvent>;
 
-/// The time between two heartbeats, until the coordinator has said what it is to be.
+/// The time between two heartbeats, until the coordinator has sent its own interval.
 const HEARTBEAT: Duration = Duration::from_secs(5);
 
 /// A poll of the host.
@@ -69,7 +70,7 @@ pub struct ShareConsumer {
     /// acknowledges and leaves.
     crashed: bool,
     /// `Net::metadata_version` when the topics were last checked for errors.
-    checked: Option<u64>,
+    checked_version: Option<u64>,
     closing: Option<Closing>,
     closed: bool,
 }
@@ -90,31 +91,35 @@ impl Client for ShareConsumer {
         if self.closed {
             return;
         }
+
         self.net.tick(now);
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_response(now, tag, result);
         }
+
         if self.started {
             self.check_topics();
             self.coordinator.find(now, &mut self.net);
-            self.in_group(now, |membership, turn| membership.check_metadata(turn));
+            self.with_membership(now, |membership, turn| membership.check_metadata(turn));
             let host = HostState {
                 closing: self.closing.is_some(),
                 ..HostState::default()
             };
-            self.in_group(now, |membership, turn| membership.act(turn, host));
+            self.with_membership(now, |membership, turn| membership.act(turn, host));
         }
-        self.hand_out(now);
+
+        self.answer_poll(now);
         if let Some(closing) = &mut self.closing {
             if self.sessions.are_busy() {
                 closing.handlers_work(now);
             }
-            // Also what a fetch that was in flight has brought.
+            // This runs in every turn, so it also releases what a fetch in flight brings later.
             self.sessions.release(now, closing.handlers_are_late(now));
         }
-        let none = Assignment::new();
+
+        let no_partitions = Assignment::new();
         let assigned = if self.closing.is_some() {
-            &none
+            &no_partitions
         } else {
             self.membership.assigned()
         };
@@ -124,6 +129,7 @@ impl Client for ShareConsumer {
             assigned,
             self.poll.is_some() && !self.crashed,
         );
+
         self.close_if_left(now);
         self.net.refresh_if_due(now);
     }
@@ -167,7 +173,7 @@ impl ShareConsumer {
             poll: None,
             started: false,
             crashed: false,
-            checked: None,
+            checked_version: None,
             closing: None,
             closed: false,
         }
@@ -202,7 +208,7 @@ impl ShareConsumer {
     }
 
     fn check_topics(&mut self) {
-        if self.checked.replace(self.net.metadata_version()) == self.checked {
+        if self.checked_version.replace(self.net.metadata_version()) == self.checked_version {
             return;
         }
         let refusal = self
@@ -216,13 +222,14 @@ impl ShareConsumer {
 
     fn call(&mut self, now: Instant, id: CallId, call: ShareCall) {
         // Handlers may finish their records while the consumer closes.
-        let finishes = matches!(
+        let finishes_record = matches!(
             call,
             ShareCall::Finish { .. } | ShareCall::Acknowledge { .. }
         );
-        if self.closed || (self.closing.is_some() && !finishes) {
+        if self.closed || (self.closing.is_some() && !finishes_record) {
             return self.out.reply(id, Err(closed()));
         }
+
         match call {
             ShareCall::Finish { delivery, outcome } => self.sessions.finish(now, delivery, outcome),
             ShareCall::Acknowledge { delivery, outcome } => {
@@ -242,7 +249,7 @@ impl ShareConsumer {
             ShareCall::Start => {
                 self.started = true;
                 self.crashed = false;
-                self.checked = None;
+                self.checked_version = None;
                 self.join(now);
             }
             ShareCall::Poll { records_max, wait } => {
@@ -256,7 +263,7 @@ impl ShareConsumer {
             }
             ShareCall::Depart => {
                 self.sessions.depart(now, &mut self.net);
-                self.in_group(now, |membership, turn| membership.leave(turn));
+                self.with_membership(now, |membership, turn| membership.leave(turn));
             }
             ShareCall::Close => {
                 self.closing = Some(Closing::new(now, id, self.request_timeout, &self.net));
@@ -290,14 +297,14 @@ impl ShareConsumer {
                     self.crash(error);
                 }
             }
-            _ => self.in_group(now, |membership, turn| {
+            _ => self.with_membership(now, |membership, turn| {
                 membership.on_response(turn, tag, result)
             }),
         }
     }
 
     /// Lets the membership act, and reports its events.
-    fn in_group(&mut self, now: Instant, act: impl FnOnce(&mut Incremental, &mut Turn<'_>)) {
+    fn with_membership(&mut self, now: Instant, act: impl FnOnce(&mut Incremental, &mut Turn<'_>)) {
         let turn = &mut Turn {
             now,
             net: &mut self.net,
@@ -313,7 +320,7 @@ impl ShareConsumer {
                     protocol: String::new(),
                     partitions: self.membership.assigned().clone(),
                 },
-                // The locks of records that the member has stay, and it can still acknowledge them.
+                // The member keeps the locks of its records, and can still acknowledge them.
                 Event::Revoked(partitions) => ConsumerEvent::Revoked(partitions),
                 Event::Lost { partitions, .. } if partitions.is_empty() => continue,
                 Event::Lost { .. } => ConsumerEvent::Lost,
@@ -331,13 +338,13 @@ impl ShareConsumer {
     }
 
     /// Answers the host's poll, if there are records or it has waited long enough.
-    fn hand_out(&mut self, now: Instant) {
+    fn answer_poll(&mut self, now: Instant) {
         let Some(poll) = &self.poll else { return };
-        let mut left = poll.records_max;
+        let mut records_left = poll.records_max;
         let mut batches = Vec::new();
-        while left > 0 {
-            if let Some(batch) = self.sessions.take(left) {
-                left -= batch.batch.records.len();
+        while records_left > 0 {
+            if let Some(batch) = self.sessions.take(records_left) {
+                records_left -= batch.batch.records.len();
                 batches.push(batch);
             } else if !batches.is_empty() || !self.sessions.decode(now, &mut self.out) {
                 break;
@@ -357,17 +364,18 @@ impl ShareConsumer {
         }
     }
 
-    /// Closing takes these steps: the records that wait are released, the host finishes its own,
-    /// the sessions are closed with the last acknowledgements, and the member leaves its group.
+    /// Closing takes these steps: the records that the host has not polled are released, the host
+    /// finishes those that it has, the sessions are closed with the last acknowledgements, and the
+    /// member leaves its group.
     fn close_if_left(&mut self, now: Instant) {
         let Some(closing) = &self.closing else { return };
         let call = closing.call;
-        let over = closing.is_over(now);
-        let released = self.sessions.are_closed();
-        if released && self.started {
-            self.in_group(now, |membership, turn| membership.leave(turn));
+        let is_overdue = closing.is_over(now);
+        let are_sessions_closed = self.sessions.are_closed();
+        if are_sessions_closed && self.started {
+            self.with_membership(now, |membership, turn| membership.leave(turn));
         }
-        if over || (released && (!self.started || self.membership.is_out())) {
+        if is_overdue || (are_sessions_closed && (!self.started || self.membership.is_out())) {
             self.closing = None;
             self.closed = true;
             self.net.close();

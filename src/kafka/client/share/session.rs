@@ -13,8 +13,8 @@
 //! fetch waits `SHORT_WAIT` at most.
 //!
 //! A fetch with acknowledgements is answered only when they are written. While the host asks for
-//! more and more records, it would wait for that write after every few. So such a fetch leaves them
-//! to the next request, and does not wait for records.
+//! more and more records, it would wait for that write after every few. So such a fetch leaves the
+//! acknowledgements to the next request, and does not wait for records.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -79,14 +79,14 @@ pub(super) struct Session {
     partitions: WantedPartitions,
     /// The locked records that are decoded.
     pub locks: Locks,
-    /// Those that are not. There are none while a fetch is in flight.
+    /// The locked records that are not decoded yet. There are none while a fetch is in flight.
     pub unread: VecDeque<Unread>,
     /// The acknowledgements for the next request.
     pub acks: Acks,
-    /// When they are due, even without a fetch.
+    /// When the acknowledgements are due, even without a fetch.
     acks_at: Option<Instant>,
     /// How many records the last fetch asked for.
-    asked: usize,
+    last_records_max: usize,
     pub calls: Vec<(CallId, RecordKey)>,
     pub in_flight: Option<InFlight>,
     /// The pause after an error.
@@ -111,7 +111,8 @@ impl Session {
         }
     }
 
-    /// The host has finished a record. False if the record is not locked by this session.
+    /// Acknowledges a record that the host has finished. False if the record is not locked by this
+    /// session.
     pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) -> bool {
         let lock = self.locks.remove(delivery);
         if let Some(lock) = &lock {
@@ -143,9 +144,9 @@ impl Session {
         true
     }
 
-    /// Extends the locks that are due. `every`: the time until they are due again. `extends`: also
-    /// of the host's records. Otherwise those are lost.
-    pub fn renew_due(&mut self, now: Instant, every: Duration, extends: bool) {
+    /// Extends the locks that are due, which are due again after `interval`. The locks of records
+    /// that the host has are extended only if `extends_host_locks` is set. Otherwise they are lost.
+    pub fn renew_due(&mut self, now: Instant, interval: Duration, extends_host_locks: bool) {
         let acks = &mut self.acks;
         let acks_at = &mut self.acks_at;
         for unread in self
@@ -153,7 +154,7 @@ impl Session {
             .iter_mut()
             .filter(|unread| unread.renew_at <= now)
         {
-            unread.renew_at = now + every;
+            unread.renew_at = now + interval;
             for offset in unread.offsets() {
                 acks.insert(
                     RecordKey {
@@ -165,6 +166,7 @@ impl Session {
             }
             *acks_at = Some(now);
         }
+
         if self.locks.due_at().is_none_or(|at| at > now) {
             return;
         }
@@ -172,51 +174,57 @@ impl Session {
             if lock.renew_at > now {
                 return true;
             }
-            if lock.with_host && !extends {
+            if lock.with_host && !extends_host_locks {
                 return false;
             }
-            lock.renew_at = now + every;
+            lock.renew_at = now + interval;
             acks.insert(lock.key, RENEW);
             *acks_at = Some(now);
             true
         });
     }
 
-    /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`:
-    /// the host needs records. False if the session is over: it has neither partitions nor locked
-    /// records, and the broker does not know it.
+    /// Sends the request that is due, if there is one. `wanted` has the partitions to read, and
+    /// `needs_records` is true if the host needs records. False if the session is over: it has
+    /// neither partitions nor locked records, and the broker does not know it.
     pub fn act(
         &mut self,
         turn: &mut SessionTurn<'_>,
         wanted: &WantedPartitions,
-        fetches: bool,
+        needs_records: bool,
     ) -> bool {
-        let ends = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
-        if ends && self.epoch == OPENS && self.in_flight.is_none() {
+        let is_ending = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
+        if is_ending && self.epoch == OPENS && self.in_flight.is_none() {
             return false;
         }
         if self.in_flight.is_some() || self.not_before.is_some_and(|at| at > turn.now) {
             return true;
         }
         self.not_before = None;
-        let fetches = fetches && !wanted.is_empty();
+
+        let needs_records = needs_records && !wanted.is_empty();
         // A fetch with a renewal brings no records, and one with another partition would add it to
         // the session.
-        let mut checked = None;
+        let mut checked_partition = None;
         let can_go_with_fetch = |(RecordKey { partition, .. }, ack): (&RecordKey, &i8)| {
             *ack != RENEW
-                && (checked.replace(*partition) == Some(*partition) || wanted.contains(partition))
+                && (checked_partition.replace(*partition) == Some(*partition)
+                    || wanted.contains(partition))
         };
-        if fetches && self.acks.iter().all(can_go_with_fetch) {
-            let asks = turn.options.records_max.max(0) as usize;
-            let grows = asks > 2 * self.asked && self.acks.len() >= self.asked;
-            let may_wait = self.acks_at.filter(|at| grows && *at > turn.now);
-            self.asked = asks;
-            if may_wait.is_some() && self.acks.values().all(|ack| *ack == Outcome::Accept as i8) {
+
+        if needs_records && self.acks.iter().all(can_go_with_fetch) {
+            let records_max = turn.options.records_max.max(0) as usize;
+            let demand_grows =
+                records_max > 2 * self.last_records_max && self.acks.len() >= self.last_records_max;
+            let deferred_until = self.acks_at.filter(|at| demand_grows && *at > turn.now);
+            self.last_records_max = records_max;
+            if deferred_until.is_some()
+                && self.acks.values().all(|ack| *ack == Outcome::Accept as i8)
+            {
                 let acks = std::mem::take(&mut self.acks);
                 self.fetch(turn, wanted, Duration::ZERO);
                 self.acks = acks;
-                self.acks_at = may_wait;
+                self.acks_at = deferred_until;
             } else {
                 let wait = turn.options.fetch_wait;
                 self.fetch(
@@ -229,10 +237,10 @@ impl Session {
                     },
                 );
             }
-        } else if ends {
+        } else if is_ending {
             self.send_acks(turn, CLOSES);
         } else if !self.acks.is_empty()
-            && (fetches || self.acks_at.is_some_and(|at| at <= turn.now))
+            && (needs_records || self.acks_at.is_some_and(|at| at <= turn.now))
         {
             self.send_acks(turn, self.epoch);
         }
@@ -263,6 +271,7 @@ impl Session {
                     .filter(|partition| !wanted.contains(partition)),
             );
         }
+
         let partitions = partitions.into_iter().map(|((topic, index), batches)| {
             let batches = batches.into_iter().map(|(first, last, types)| {
                 fetch::AcknowledgementBatch::default()
@@ -287,6 +296,7 @@ impl Session {
                     .with_topic_id(id)
                     .with_partitions(partitions)
             });
+
         let body = ShareFetchRequest::default()
             .with_group_id(Some(turn.group_id()))
             .with_member_id(Some(turn.member_id()))
@@ -358,8 +368,8 @@ impl Session {
         });
     }
 
-    /// The broker has ended the session. Returns the records whose acknowledgements it may not
-    /// have, or that the host still has.
+    /// Resets a session that the broker has ended. Returns the records whose acknowledgements it
+    /// may not have, or that the host still has.
     pub fn lose(&mut self) -> Acks {
         self.epoch = OPENS;
         self.partitions = WantedPartitions::default();
@@ -422,8 +432,8 @@ impl SessionTurn<'_> {
     }
 }
 
-/// Of each partition the batches of consecutive offsets: the first and the last one, and a type for
-/// each, or a single type if all have the same.
+/// Groups each partition's acknowledgements into batches of consecutive offsets. A batch has its
+/// first and last offset, and a type for each offset, or a single type if all have the same.
 fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> {
     let mut partitions: SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> = SortedMap::new();
     let mut acks = acks.iter().peekable();

@@ -52,37 +52,41 @@ impl Unread {
 
     /// The number of acquired offsets.
     pub fn count(&self) -> usize {
-        let each = self.ranges.iter().map(|range| {
+        let lengths = self.ranges.iter().map(|range| {
             range
                 .last_offset
                 .abs_diff(range.first_offset)
                 .saturating_add(1)
         });
-        usize::try_from(each.fold(0, u64::saturating_add)).unwrap_or(usize::MAX)
+        usize::try_from(lengths.fold(0, u64::saturating_add)).unwrap_or(usize::MAX)
     }
 
-    /// Takes off the acquired offsets up to the end of the next batch; without another batch, all.
-    /// Also gives the memory that the batch's records take.
+    /// Removes and returns the acquired offsets up to the end of the next batch, or all of them if
+    /// there is no other batch. Also returns the memory that the batch's records take.
     pub fn read_on(&mut self, decoded: &mut Decoded) -> Result<(Vec<Part>, usize), BatchError> {
         let first = self
             .ranges
             .front()
             .map_or(i64::MAX, |range| range.first_offset);
-        let next = batches(&self.bytes).find(|found| {
-            !found
+        let next = batches(&self.bytes).find(|parsed| {
+            !parsed
                 .as_ref()
                 .is_ok_and(|(header, _)| header.is_control() || header.last_offset().0 < first)
         });
         let (header, range) = match next {
-            None | Some(Err(BatchError::CutShort)) => return Ok((self.parts(&[], i64::MAX), 0)),
-            Some(found) => found?,
+            None | Some(Err(BatchError::CutShort)) => {
+                return Ok((self.take_parts(&[], i64::MAX), 0));
+            }
+            Some(parsed) => parsed?,
         };
+
         let batch = decoded.take(self.partition, header, &self.bytes.slice(range.clone()))?;
         self.bytes = self.bytes.slice(range.end..);
         let first = batch.header.base_offset.0;
         let last = batch.header.last_offset().0;
         let bytes = batch.bytes;
-        // Mostly the member has the whole batch, and then its records need no copy.
+
+        // Usually the member has acquired the whole batch, and then its records need no copy.
         if let Some(range) = self.ranges.front_mut()
             && (range.first_offset == first && range.last_offset >= last && last < i64::MAX)
             && batch
@@ -103,20 +107,24 @@ impl Unread {
                 bytes,
             ));
         }
-        let parts = self.parts(&batch.records, last);
-        let taken = parts
+
+        let parts = self.take_parts(&batch.records, last);
+        let last_taken = parts
             .iter()
             .rev()
             .find_map(|part| part.records.last())
             .map(|record| record.offset);
-        if taken < batch.records.last().map(|record| record.offset) {
+
+        // Keep the decoded batch if the member may acquire its later records.
+        if last_taken < batch.records.last().map(|record| record.offset) {
             decoded.0.push_back(batch);
         }
         Ok((parts, bytes))
     }
 
-    /// Takes off the acquired offsets up to `last`, with those of `records` that have them.
-    fn parts(&mut self, records: &[Record], last: i64) -> Vec<Part> {
+    /// Removes and returns the acquired offsets up to `last`, each with its record if `records` has
+    /// one.
+    fn take_parts(&mut self, records: &[Record], last: i64) -> Vec<Part> {
         let mut parts = Vec::new();
         while let Some(mut range) = self.ranges.pop_front_if(|range| range.first_offset <= last) {
             if range.last_offset > last {
@@ -124,6 +132,7 @@ impl Unread {
                     .push_front(range.clone().with_first_offset(last + 1));
                 range.last_offset = last;
             }
+
             let mut part = Part {
                 delivery_count: range.delivery_count,
                 records: Vec::new(),
@@ -165,21 +174,25 @@ struct DecodedBatch {
 }
 
 impl Decoded {
-    /// Takes a batch's records out, or decodes them.
+    /// Takes a batch out of this cache, or decodes it if the cache lacks it.
     fn take(
         &mut self,
         partition: Partition,
         header: BatchHeader,
         batch: &Bytes,
     ) -> Result<DecodedBatch, BatchError> {
-        let at = self.0.iter().position(|kept| kept.partition == partition);
-        if let Some(kept) = at
+        let at = self
+            .0
+            .iter()
+            .position(|cached| cached.partition == partition);
+        if let Some(cached) = at
             .and_then(|at| self.0.remove(at))
-            .filter(|kept| kept.header == header)
+            .filter(|cached| cached.header == header)
         {
-            return Ok(kept);
+            return Ok(cached);
         }
-        while self.0.iter().map(|kept| kept.bytes).sum::<usize>() > DECODED_BYTES_MAX {
+
+        while self.0.iter().map(|cached| cached.bytes).sum::<usize>() > DECODED_BYTES_MAX {
             self.0.pop_front();
         }
         let records = decode_records(batch)?;

@@ -12,9 +12,9 @@ const HEAD_BYTES: usize = 8;
 /// The start of a frame.
 #[derive(Clone, Copy)]
 pub(super) struct Head {
-    /// Of the whole frame, with its length prefix.
+    /// The length of the whole frame, with its length prefix.
     pub length: u64,
-    /// Has no meaning in a request.
+    /// A response's correlation id. In a request these bytes mean something else.
     pub correlation_id: i32,
 }
 

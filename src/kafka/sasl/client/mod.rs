@@ -38,7 +38,8 @@ use scram::{ChallengeReceived, FirstMessageSent, ProofSent};
 
 /// The correlation id of the login's requests. Java's client reserves it for SASL, too.
 const CORRELATION_ID: i32 = i32::MAX;
-/// Of both APIs. Every broker since Kafka 2.2 serves it, so the login need not ask for versions.
+/// The version of SaslHandshake and SaslAuthenticate. Every broker since Kafka 2.2 serves it, so
+/// the login need not ask for versions.
 const VERSION: i16 = 1;
 /// The largest response of a login, in bytes.
 const RESPONSE_BYTES_MAX: u64 = 65536;
@@ -53,7 +54,7 @@ pub enum Credentials {
     Plain {
         /// The user to act as. Empty for the one who logs in.
         authorization_id: String,
-        /// Without NUL, like the other two.
+        /// The user's name. None of the three fields may contain a NUL.
         username: String,
         /// Reaches the broker as it is.
         password: Secret,
@@ -62,7 +63,7 @@ pub enum Credentials {
     Scram {
         /// The hash function.
         mechanism: ScramMechanism,
-        /// Not escaped.
+        /// The user's name, without SCRAM's escapes.
         username: String,
     },
     /// Asks for a mechanism that does not exist. A broker that wants a login then names its own in
@@ -90,7 +91,7 @@ pub enum Event {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Refusal {
-    /// For people. It may quote the broker, but has no control characters.
+    /// The reason, for people to read. It may quote the broker, but has no control characters.
     pub reason: String,
     /// The broker's mechanisms in lower case, if it lacks the one that was asked for.
     pub offered: Option<Vec<String>>,
@@ -101,9 +102,9 @@ pub struct Refusal {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OwnBytes {
-    /// Of its requests.
+    /// The bytes of the login's requests.
     pub sent: usize,
-    /// Of their responses.
+    /// The bytes of the responses to them.
     pub received: usize,
 }
 
@@ -113,7 +114,8 @@ enum State {
     Challenge(FirstMessageSent),
     Salting(ChallengeReceived),
     Signature(ProofSent),
-    /// With the time at which the next login is due, if the session is limited.
+    /// The login has succeeded. The value is the time at which the next login is due, if the
+    /// session is limited.
     Open(Option<Instant>),
     Closed,
 }
@@ -134,7 +136,7 @@ pub struct Login {
     event: Option<Event>,
 }
 
-/// Without the buffers, which may hold the password.
+/// Leaves out the buffers, which may hold the password.
 impl fmt::Debug for Login {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Login")
@@ -178,7 +180,7 @@ impl Login {
         }
         self.responses.push(bytes);
         while let Some(frame) = self.next_response() {
-            if let Err(event) = self.respond(now, frame) {
+            if let Err(event) = self.on_response(now, frame) {
                 self.close(event);
             }
         }
@@ -236,7 +238,8 @@ impl Login {
         }
     }
 
-    /// Passes the client's responses on, and returns the login's if it is complete.
+    /// Passes the client's responses on, and returns the response to the login's own request once
+    /// it is complete.
     fn next_response(&mut self) -> Option<Bytes> {
         let is_awaited = match self.state {
             State::Closed => return None,
@@ -247,10 +250,12 @@ impl Login {
             State::Open(_) | State::Salting(_) => false,
             State::Handshake | State::Plain | State::Challenge(_) | State::Signature(_) => true,
         };
+
         let is_own = |head: Head| is_awaited && head.correlation_id == CORRELATION_ID;
         if self.sessions > 0 {
             self.responses.pass(is_own, &mut self.for_client);
         }
+
         let head = self.responses.head()?;
         if !is_own(head) || head.length > RESPONSE_BYTES_MAX {
             self.close(Event::Broken);
@@ -261,11 +266,12 @@ impl Login {
         Some(frame)
     }
 
-    fn respond(&mut self, now: Instant, frame: Bytes) -> Result<(), Event> {
+    fn on_response(&mut self, now: Instant, frame: Bytes) -> Result<(), Event> {
         let state = mem::replace(&mut self.state, State::Closed);
         if matches!(state, State::Handshake) {
-            return self.handshaken(&decode(frame)?);
+            return self.on_handshake_response(&decode(frame)?);
         }
+
         let response: SaslAuthenticateResponse = decode(frame)?;
         if response.error_code != 0 {
             return Err(
@@ -275,6 +281,7 @@ impl Login {
                 },
             );
         }
+
         match state {
             State::Challenge(started) => {
                 let challenged = started.challenged(&response.auth_bytes).map_err(refused)?;
@@ -288,6 +295,7 @@ impl Login {
             State::Plain => {}
             _ => return Err(Event::Broken),
         }
+
         let lifetime_ms = u64::try_from(response.session_lifetime_ms)
             .ok()
             .filter(|ms| *ms > 0);
@@ -311,7 +319,7 @@ impl Login {
         self.state = State::Handshake;
     }
 
-    fn handshaken(&mut self, response: &SaslHandshakeResponse) -> Result<(), Event> {
+    fn on_handshake_response(&mut self, response: &SaslHandshakeResponse) -> Result<(), Event> {
         match response.error_code {
             0 => {}
             // This broker does not re-authenticate, or not yet. The client opens a new connection.
@@ -332,6 +340,7 @@ impl Login {
             }
             code => return Err(refused(format!("error {code}"))),
         }
+
         match &self.credentials {
             Credentials::Plain {
                 authorization_id,
@@ -394,7 +403,7 @@ fn refused(reason: impl AsRef<str>) -> Event {
     })
 }
 
-/// A command prints the broker's texts to a terminal.
+/// Replaces control characters, because a command prints the broker's texts to a terminal.
 fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }

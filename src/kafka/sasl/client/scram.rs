@@ -4,7 +4,7 @@
 use crate::scram::{ITERATIONS_MIN, escape_name, from_base64, to_base64};
 use crate::{ScramMechanism, Secret};
 
-/// About a second of computing. Kafka itself stores at most 16,384.
+/// This many iterations take about a second. Kafka itself stores at most 16,384.
 const ITERATIONS_MAX: u32 = 1_000_000;
 /// No channel binding, and no authorization identity.
 const GS2_HEADER: &str = "n,,";
@@ -31,7 +31,7 @@ pub(super) struct ProofSent {
 }
 
 impl FirstMessageSent {
-    /// Also returns the first message.
+    /// Starts an exchange, and returns it with the client's first message.
     pub fn new(mechanism: ScramMechanism, username: &str, nonce: String) -> (Self, String) {
         let first_bare = format!("n={},r={nonce}", escape_name(username));
         let first = format!("{GS2_HEADER}{first_bare}");
@@ -47,19 +47,21 @@ impl FirstMessageSent {
 
     /// Checks the broker's first message.
     pub fn challenged(self, message: &[u8]) -> Result<ChallengeReceived, String> {
-        let foreign = "the broker's challenge is not one for this login";
-        let message = str::from_utf8(message).map_err(|_| foreign)?;
-        let (nonces, salt, count) = attributes(message).ok_or(foreign)?;
+        let not_for_this_login = "the broker's challenge is not one for this login";
+        let message = str::from_utf8(message).map_err(|_| not_for_this_login)?;
+        let (nonces, salt, count) = attributes(message).ok_or(not_for_this_login)?;
         if !nonces.starts_with(&self.nonce) {
-            return Err(foreign.into());
+            return Err(not_for_this_login.into());
         }
-        // With fewer iterations, a false broker would get a proof that is cheap to crack.
+
+        // With fewer iterations, an impostor would get a proof that is cheap to crack.
         let iterations = u32::try_from(count)
             .ok()
             .filter(|n| (ITERATIONS_MIN..=ITERATIONS_MAX).contains(n));
         let iterations = iterations.ok_or_else(|| {
             format!("the broker wants {count} iterations, not {ITERATIONS_MIN} to {ITERATIONS_MAX}")
         })?;
+
         let final_without_proof = format!("c={},r={nonces}", to_base64(GS2_HEADER.as_bytes()));
         let auth_message = format!("{},{message},{final_without_proof}", self.first_bare);
         Ok(ChallengeReceived {
@@ -72,8 +74,8 @@ impl FirstMessageSent {
     }
 }
 
-/// The nonce, salt and iteration count. Extensions may follow them. A mandatory one comes first, so
-/// it is refused.
+/// Parses the nonce, salt and iteration count of a challenge. Optional extensions may follow them.
+/// A mandatory extension would come before the nonce, so such a challenge is refused.
 fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
     let mut parts = message.split(',');
     let mut value = |name| {
@@ -92,7 +94,7 @@ fn attributes(message: &str) -> Option<(&str, Vec<u8>, u64)> {
 }
 
 impl ChallengeReceived {
-    /// Also returns the client's last message.
+    /// Computes the proof, and returns the next state with the client's last message.
     pub fn prove(self, salted_password: &Secret) -> (ProofSent, String) {
         let mechanism = self.mechanism;
         let signed = self.auth_message.as_bytes();

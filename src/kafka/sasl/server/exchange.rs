@@ -33,7 +33,7 @@ pub(super) enum Outcome {
     Refused(String),
 }
 
-/// The token that is due.
+/// The state of an exchange: which token the client must send next.
 #[derive(Clone)]
 pub(super) enum Exchange {
     First(Mechanism),
@@ -45,11 +45,11 @@ pub(super) enum Exchange {
 pub(super) struct Challenge {
     mechanism: ScramMechanism,
     user: String,
-    /// The client's part and the server's.
+    /// The client's nonce, followed by the server's.
     nonce: String,
     /// The auth message without the client's last message.
-    signed: String,
-    /// `None` for a configured password.
+    auth_message: String,
+    /// The keys of a stored credential. `None` for a user with a configured password.
     stored_keys: Option<Keys>,
 }
 
@@ -87,7 +87,7 @@ impl Exchange {
         changes: &Changes,
         own_nonce: &Nonce,
     ) -> Option<Outcome> {
-        // `n`: no channel binding.
+        // The GS2 header's `n` means that the client uses no channel binding.
         let (identity, bare) = str::from_utf8(token)
             .ok()?
             .strip_prefix("n,")?
@@ -97,6 +97,7 @@ impl Exchange {
         } else {
             Some(value_of(identity, "a=")?)
         };
+
         let mut attributes = bare.split(',').peekable();
         attributes.next_if(|reserved| value_of(reserved, "m=").is_some());
         let escaped = value_of(attributes.next()?, "n=")?;
@@ -106,6 +107,7 @@ impl Exchange {
         if is_delegation_token || !client_nonce.bytes().all(|byte| byte.is_ascii_graphic()) {
             return None;
         }
+
         let user = unescape_name(escaped)?;
         let (salt, iterations, stored_keys) = match change_of(changes, &user, mechanism) {
             Some(Change::Set(stored)) => (
@@ -121,15 +123,16 @@ impl Exchange {
         if identity.is_some_and(|identity| identity != escaped) {
             return Some(Outcome::Refused(OTHER_IDENTITY.to_owned()));
         }
+
         // Eighteen bytes need no padding, whose `=` some clients can't parse.
         let nonce = format!("{client_nonce}{}", to_base64(own_nonce));
         let server_first = format!("r={nonce},s={},i={iterations}", to_base64(&salt));
-        let signed = format!("{bare},{server_first},");
+        let auth_message = format!("{bare},{server_first},");
         *self = Self::Proof(Box::new(Challenge {
             mechanism,
             user,
             nonce,
-            signed,
+            auth_message,
             stored_keys,
         }));
         Some(Outcome::Challenge(server_first))
@@ -146,6 +149,7 @@ impl Challenge {
         if !echoed.ends_with(&self.nonce) {
             return None;
         }
+
         let mechanism = self.mechanism;
         let user = self.user.clone();
         let Some(keys) = self.stored_keys.as_ref().or(users.keys(&user, mechanism)) else {
@@ -153,14 +157,17 @@ impl Challenge {
                 .has_scram(&user, mechanism)
                 .then_some(Outcome::Wait(Need::Keys(user, mechanism)));
         };
-        let signed = [self.signed.as_bytes(), without_proof.as_bytes()].concat();
-        mechanism.verify_proof(keys, &signed, &proof).then(|| {
-            let token = format!(
-                "v={}",
-                to_base64(mechanism.server_signature(keys, &signed).expose())
-            );
-            Outcome::Accepted { user, token }
-        })
+
+        let auth_message = [self.auth_message.as_bytes(), without_proof.as_bytes()].concat();
+        mechanism
+            .verify_proof(keys, &auth_message, &proof)
+            .then(|| {
+                let token = format!(
+                    "v={}",
+                    to_base64(mechanism.server_signature(keys, &auth_message).expose())
+                );
+                Outcome::Accepted { user, token }
+            })
     }
 }
 

@@ -40,7 +40,7 @@ const NOT_AUTHENTICATED: &str = "the client's login failed";
 pub struct Context<'a> {
     /// The users with passwords.
     pub users: &'a ConfiguredUsers,
-    /// `None` while the broker's metadata may be out of date.
+    /// The stored changes of credentials. `None` while the broker's metadata may be out of date.
     pub changes: Option<&'a Changes>,
     /// Answers ApiVersions in this version.
     pub api_versions: &'a dyn Fn(&ApiVersionsRequest, i16) -> ApiVersionsResponse,
@@ -49,7 +49,7 @@ pub struct Context<'a> {
 /// What the broker must do next. Frames begin with their length.
 #[derive(Clone)]
 pub enum Step {
-    /// Call `next` again when this is there.
+    /// Call `next` again when this need is met.
     Wait(Need),
     /// Send this frame, and call `next` again.
     Send(Bytes),
@@ -66,7 +66,7 @@ pub enum Step {
     Refused {
         /// The last frame for the client.
         frame: Option<Bytes>,
-        /// For the broker's operator. It has nothing that the client has sent.
+        /// The reason, for the broker's operator. It contains nothing that the client has sent.
         reason: &'static str,
     },
 }
@@ -136,6 +136,7 @@ impl Login {
         else {
             return Step::Wait(Need::Bytes);
         };
+
         let mut step = if length > REQUEST_BYTES_MAX {
             refused(None, WRONG_LENGTH)
         } else if let Some(frame) = self.unread.get(4..4 + length) {
@@ -144,6 +145,7 @@ impl Login {
         } else {
             Step::Wait(Need::Bytes)
         };
+
         match &mut step {
             Step::Wait(_) => {}
             Step::Send(_) => self.unread.advance(4 + length),
@@ -158,7 +160,7 @@ impl Login {
         std::mem::take(&mut self.unread).freeze()
     }
 
-    /// `None` for a frame that gets no response.
+    /// Handles one frame. `None` for a malformed or unexpected one, which gets no response.
     fn handle(&mut self, frame: Bytes, context: &Context<'_>) -> Option<Step> {
         match &mut self.state {
             State::Start {
@@ -226,6 +228,7 @@ impl Login {
             ),
             Err(_) => return None,
         };
+
         self.state = State::Start {
             has_versions: response.error_code == 0,
         };
@@ -238,6 +241,7 @@ impl Login {
         let AnyRequest::Added(SaslHandshake(body)) = &request.body else {
             return None;
         };
+
         let names = Mechanism::ALL.map(|mechanism| mechanism.name().into());
         let response = SaslHandshakeResponse::default().with_mechanisms(names.into());
         let Some(mechanism) = Mechanism::from_name(&body.mechanism) else {
@@ -247,6 +251,7 @@ impl Login {
                 UNKNOWN_MECHANISM,
             ));
         };
+
         self.state = State::Exchange {
             exchange: Exchange::First(mechanism),
             is_bare: request.version == 0,
@@ -264,7 +269,8 @@ fn refused(frame: Option<Bytes>, reason: &'static str) -> Step {
     Step::Refused { frame, reason }
 }
 
-/// `respond` makes the frame for a token, and `refuse` that for the text of a refusal.
+/// Turns the outcome of a token into the broker's next step. `respond` makes the frame for a token,
+/// and `refuse` makes the frame for the text of a refusal.
 fn step_of(
     outcome: Outcome,
     respond: impl Fn(String) -> Bytes,
@@ -288,13 +294,17 @@ fn out_of_turn(request: &AnyFrame) -> Option<Step> {
         return None;
     }
     Some(refused(
-        request.refuse(ErrorCode::IllegalSaslState, &unexpected(request.api.name)),
+        request.refuse(
+            ErrorCode::IllegalSaslState,
+            &unexpected_request_message(request.api.name),
+        ),
         MALFORMED,
     ))
 }
 
-/// Kafka's text, which has `API_VERSIONS` for `ApiVersions`.
-fn unexpected(api: &str) -> String {
+/// Kafka's message for a request that came during the login. It writes `API_VERSIONS` for
+/// `ApiVersions`.
+fn unexpected_request_message(api: &str) -> String {
     let mut name = String::new();
     for letter in api.chars() {
         name.extend((letter.is_ascii_uppercase() && !name.is_empty()).then_some('_'));

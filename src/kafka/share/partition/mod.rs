@@ -34,7 +34,7 @@ const RELEASE: i8 = 2;
 const REJECT: i8 = 3;
 pub(super) const RENEW: i8 = 4;
 /// The most entries in each list of an event.
-const ENTRIES_TOLD: usize = 100;
+const EVENT_ENTRIES_MAX: usize = 100;
 
 /// What has become of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -122,7 +122,7 @@ pub(super) struct AcquireRequest<'a> {
     pub(super) records: i64,
     /// True if it must not get more. Otherwise it gets whole batches of new records.
     pub(super) exactly: bool,
-    /// Best number of records in one `Acquired`.
+    /// The preferred number of records in one `Acquired`.
     pub(super) together: i64,
 }
 
@@ -161,9 +161,9 @@ pub(super) struct SharePartition {
     writes: u64,
     is_writing: bool,
     has_stored_start: bool,
-    /// The state differs from that of the last write.
+    /// True if the state has changed since the last write began.
     has_changed: bool,
-    /// The last event has the state of all records.
+    /// True if the records have not changed since the last event.
     is_reported: bool,
 }
 
@@ -254,7 +254,8 @@ impl SharePartition {
         self.push(until - 1, state, deliveries);
     }
 
-    /// The first run that begins at `offset` or later. Divides a run so that none is on both sides.
+    /// Returns the index of the first run that begins at `offset` or later. A run that spans
+    /// `offset` is split there first.
     fn split(&mut self, offset: i64) -> usize {
         let at = self.runs.partition_point(|run| run.last < offset);
         let Some(run) = self.runs.get_mut(at).filter(|run| run.first < offset) else {
@@ -308,24 +309,24 @@ impl SharePartition {
         free.or_else(|| (self.end() - self.start < config.locks_max).then(|| self.end()))
     }
 
-    /// If a member wants this many records and the log has them: the offset after the last one that
-    /// it can get, and how many these are.
+    /// How far a member gets that wants this many records, if the log has them all. Returns the
+    /// offset after its last record, and the number of its records.
     pub(super) fn reach(&self, records: i64, config: &ShareGroupConfig) -> (i64, i64) {
         let mut until = self.start;
-        let mut left = records;
+        let mut records_left = records;
         for run in self.runs.iter().filter(|run| run.record.is_free()) {
-            let taken = left.min(run.last - run.first + 1);
+            let taken = records_left.min(run.last - run.first + 1);
             if taken > 0 {
                 until = run.first + taken;
-                left -= taken;
+                records_left -= taken;
             }
         }
-        let new = left.min(config.locks_max - (self.end() - self.start));
-        if new > 0 {
-            until = self.end().saturating_add(new);
-            left -= new;
+        let new_count = records_left.min(config.locks_max - (self.end() - self.start));
+        if new_count > 0 {
+            until = self.end().saturating_add(new_count);
+            records_left -= new_count;
         }
-        (until, records - left)
+        (until, records - records_left)
     }
 
     /// Gives records to a member. `batches`: the first and last offset of each batch that was read
@@ -340,9 +341,11 @@ impl SharePartition {
             return Vec::new();
         };
         self.archive_missing(position, batches);
+
+        // First deliver the available records again.
         let mut acquired: Vec<Acquired> = Vec::new();
-        let mut left = wanted.records;
-        let mut alone = false;
+        let mut records_left = wanted.records;
+        let mut is_alone = false;
         let last_chance = wanted.config.deliveries_max - 1;
         for run in self
             .runs
@@ -351,17 +354,18 @@ impl SharePartition {
         {
             let is_last_chance = last_chance > 1 && run.record.deliveries >= last_chance;
             let first = run.first.max(position);
-            if left <= 0 || first > end_of_read || (is_last_chance && !acquired.is_empty()) {
+            if records_left <= 0 || first > end_of_read || (is_last_chance && !acquired.is_empty())
+            {
                 break;
             }
-            // A record that may be the reason of the failures goes alone, so that the others do not
-            // fail with it.
-            alone = is_last_chance;
+            // On its last delivery a record is delivered alone. It may be the cause of the
+            // failures, and other records must not fail with it.
+            is_alone = is_last_chance;
             let last = run
                 .last
                 .min(end_of_read)
-                .min(first + if alone { 1 } else { left } - 1);
-            left -= last - first + 1;
+                .min(first + if is_alone { 1 } else { records_left } - 1);
+            records_left -= last - first + 1;
             let deliveries =
                 run.record.deliveries + i16::from(!mutated(Mutation::RedeliveryNotCounted));
             acquired.push(Acquired {
@@ -369,31 +373,34 @@ impl SharePartition {
                 last,
                 deliveries,
             });
-            if alone {
+            if is_alone {
                 break;
             }
         }
-        let lock = wanted.config.lock_duration
+
+        let lock_duration = wanted.config.lock_duration
             * if mutated(Mutation::LocksNeverExpire) {
                 1000
             } else {
                 1
             };
-        let holder = Some((wanted.member.clone(), wanted.now + lock));
-        for one in &acquired {
-            self.change(one.first, one.last, |record| {
+        let holder = Some((wanted.member.clone(), wanted.now + lock_duration));
+        for range in &acquired {
+            self.change(range.first, range.last, |record| {
                 *record = Record {
                     state: State::Acquired,
-                    deliveries: one.deliveries,
+                    deliveries: range.deliveries,
                     holder: holder.clone(),
                     next: None,
                 };
             });
         }
         self.is_reported = false;
-        left = left.min(wanted.config.locks_max - (self.end() - self.start));
-        for (first, last) in batches.iter().copied().filter(|_| !alone) {
-            if left <= 0 {
+
+        // Then deliver new records, as far as the group's limit of locks allows.
+        records_left = records_left.min(wanted.config.locks_max - (self.end() - self.start));
+        for (first, last) in batches.iter().copied().filter(|_| !is_alone) {
+            if records_left <= 0 {
                 break;
             }
             if last < self.end() {
@@ -405,7 +412,7 @@ impl SharePartition {
             self.fill(first, State::Archived, 0);
             let first = self.end();
             let last = if wanted.exactly {
-                last.min(first + left - 1)
+                last.min(first + records_left - 1)
             } else {
                 last
             };
@@ -419,7 +426,7 @@ impl SharePartition {
                     next: None,
                 },
             });
-            left -= last - first + 1;
+            records_left -= last - first + 1;
             match acquired.last_mut() {
                 Some(before)
                     if before.last + 1 == first
@@ -439,8 +446,8 @@ impl SharePartition {
         acquired
     }
 
-    /// The log has nothing for members from `position` to before `until`: only markers and aborted
-    /// records.
+    /// Skips the offsets from `position` to before `until`, where the log has only markers and
+    /// aborted records.
     pub(super) fn skip(&mut self, position: i64, until: i64) {
         self.fill(until, State::Archived, 0);
         self.archive_missing(position, &[(until, until)]);
@@ -473,6 +480,7 @@ impl SharePartition {
         acks: &[Ack],
         config: &ShareGroupConfig,
     ) -> Result<Option<u64>, (ErrorCode, &'static str)> {
+        // Check all acknowledgements before any is applied.
         let invalid = |message| Err((ErrorCode::InvalidRecordState, message));
         for ack in acks.iter().filter(|ack| ack.last >= self.start) {
             if self.runs.is_empty() {
@@ -506,15 +514,16 @@ impl SharePartition {
                 return invalid("Renewing acquisition locks is not enabled for the group.");
             }
         }
+
         let write = self.writes + 1;
-        // A member that has lost its lock may acknowledge a record that was archived since, but is
-        // not written so yet.
-        let mut writes =
+        // A member that has lost its lock may acknowledge a record that was archived since,
+        // although that is not written yet. It then waits for the next write.
+        let mut must_wait_for_write =
             (self.is_writing || self.has_changed) && acks.iter().any(|ack| ack.first < self.start);
         for ack in acks {
-            let each = ack.types.len() > 1;
+            let has_type_per_offset = ack.types.len() > 1;
             for (at, kind) in ack.types.iter().enumerate() {
-                let (first, last) = match each {
+                let (first, last) = match has_type_per_offset {
                     true => (ack.first + at as i64, ack.first + at as i64),
                     false => (ack.first, ack.last),
                 };
@@ -539,17 +548,18 @@ impl SharePartition {
                         _ => return,
                     };
                     record.next = Some((next, write));
-                    writes = true;
+                    must_wait_for_write = true;
                 });
             }
         }
-        self.has_changed |= writes;
+
+        self.has_changed |= must_wait_for_write;
         self.advance();
-        Ok(writes.then_some(write))
+        Ok(must_wait_for_write.then_some(write))
     }
 
-    /// Takes back the records that `lost` says: at once, but those that become dead letters when
-    /// that is written.
+    /// Takes back the acquired records that `lost` selects. They are released at once, except that
+    /// those that become dead letters wait for the next write.
     fn take_back(&mut self, config: &ShareGroupConfig, lost: impl Fn(&str, Instant) -> bool) {
         for Run { record, .. } in &mut self.runs {
             let is_lost = record
@@ -597,7 +607,7 @@ impl SharePartition {
         described.collect()
     }
 
-    /// These records are dead letters now, or can't become any.
+    /// Archives records that have been written as dead letters, or that can't be.
     pub(super) fn archive_dead(&mut self, dead: &[DeadRange]) {
         for DeadRange { first, last, .. } in dead {
             self.change(*first, *last, |record| {
@@ -617,7 +627,7 @@ impl SharePartition {
             .fold(None, earliest)
     }
 
-    /// The log now begins at `offset`.
+    /// Drops the records below the log's new start offset.
     pub(super) fn log_begins(&mut self, offset: i64) {
         if offset > self.start {
             let kept = self.split(offset);
@@ -639,6 +649,7 @@ impl SharePartition {
         self.writes += 1;
         self.is_writing = true;
         self.has_changed = false;
+
         let mut state = ShareState {
             epoch,
             leader_epoch,
@@ -656,6 +667,7 @@ impl SharePartition {
                 state.start = run.last + 1;
                 continue;
             }
+
             let state_code = next.code();
             let count = i32::try_from(run.last - run.first + 1).unwrap_or(i32::MAX);
             state.finished =
@@ -677,7 +689,7 @@ impl SharePartition {
         Some(state)
     }
 
-    /// The write has ended. If it failed, the members still have the records that they
+    /// Ends the write in flight. If it failed, the members still have the records that they
     /// acknowledged. Returns the number of the write.
     pub(super) fn end_write(&mut self, done: bool) -> u64 {
         self.is_writing = false;
@@ -710,6 +722,7 @@ impl SharePartition {
         skew: Skew,
     ) -> ClusterEvent {
         self.is_reported = true;
+
         let count = |run: &Run| (run.last - run.first + 1) as u64;
         let is_finished = |record: &Record| {
             record
@@ -722,6 +735,7 @@ impl SharePartition {
             .runs
             .iter()
             .filter(|run| run.record.is_free() && run.record.deliveries > 0);
+
         ClusterEvent::SharedRecords {
             group: group.to_owned(),
             topic: tp.topic,
@@ -737,7 +751,7 @@ impl SharePartition {
                 .sum(),
             acquired: held.clone().map(count).sum(),
             held: held
-                .take(ENTRIES_TOLD)
+                .take(EVENT_ENTRIES_MAX)
                 .filter_map(|run| {
                     let (member, until) = run.record.holder.as_ref()?;
                     Some(HeldRecords {
@@ -750,7 +764,7 @@ impl SharePartition {
                 })
                 .collect(),
             returned: returned
-                .take(ENTRIES_TOLD)
+                .take(EVENT_ENTRIES_MAX)
                 .map(|run| {
                     (
                         Offset(run.first),
@@ -764,8 +778,8 @@ impl SharePartition {
 
     /// True if all of its state is written, and nothing is left to do without members.
     pub(super) fn is_written(&self) -> bool {
-        let waits = |run: &Run| run.record.is_held() || run.record.state.is_dead();
-        !self.is_writing && !self.has_changed && !self.runs.iter().any(waits)
+        let is_pending = |run: &Run| run.record.is_held() || run.record.state.is_dead();
+        !self.is_writing && !self.has_changed && !self.runs.iter().any(is_pending)
     }
 }
 

@@ -21,9 +21,9 @@ use super::text;
 use crate::wire_topic;
 
 /// The epoch of the heartbeat with which a member leaves.
-const LEAVES: i32 = -1;
+const LEAVE_EPOCH: i32 = -1;
 /// The epoch of the heartbeat with which a static member leaves, and keeps its partitions.
-const AWAY: i32 = -2;
+const STATIC_LEAVE_EPOCH: i32 = -2;
 
 pub(super) fn fetch_offsets(group: &str, topics: Option<&[(String, Vec<i32>)]>) -> Request {
     let topics = topics.map(|topics| {
@@ -140,7 +140,7 @@ pub(super) fn remove_share_member(group: &str, member: &str) -> Request {
     ShareGroupHeartbeatRequest::default()
         .with_group_id(messages::GroupId(text(group)))
         .with_member_id(text(member))
-        .with_member_epoch(LEAVES)
+        .with_member_epoch(LEAVE_EPOCH)
         .into()
 }
 
@@ -149,6 +149,6 @@ pub(super) fn release_static_member(group: &str, member: &str, instance: &str) -
         .with_group_id(messages::GroupId(text(group)))
         .with_member_id(text(member))
         .with_instance_id(Some(text(instance)))
-        .with_member_epoch(AWAY)
+        .with_member_epoch(STATIC_LEAVE_EPOCH)
         .into()
 }

@@ -26,8 +26,8 @@ pub(super) fn version_max(call: &AdminCall) -> i16 {
     }
 }
 
-/// A group that DescribeGroups does not know may be a consumer group, and else a share group: the
-/// next request that asks for it.
+/// The next request of a call that describes groups. A group that DescribeGroups does not know may
+/// be a consumer group (KIP-848), or else a share group.
 pub(super) fn follow_up(gathered: &[Response]) -> Option<Request> {
     match gathered {
         [Response::DescribeGroups(body)] => {

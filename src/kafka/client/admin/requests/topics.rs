@@ -60,7 +60,7 @@ pub(super) fn delete(topics: &[String]) -> Request {
         .map(|t| DeleteTopicState::default().with_name(Some(wire_topic(t))));
     DeleteTopicsRequest::default()
         .with_topics(states.collect())
-        // Before version 6.
+        // Versions before 6 have only this list.
         .with_topic_names(topics.iter().map(|topic| wire_topic(topic)).collect())
         .with_timeout_ms(PATIENCE_MS)
         .into()

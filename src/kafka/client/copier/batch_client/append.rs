@@ -30,10 +30,12 @@ pub(super) struct Append {
     /// Batches that are not acknowledged yet, in order.
     pub sent: VecDeque<Sent>,
     /// 1 until the first batch is acknowledged. A leader lets a new producer begin with any
-    /// sequence number, so it could refuse the first batch and take the second.
+    /// sequence number, so if two batches were in flight, it could refuse the first and take the
+    /// second.
     pub in_flight_max: usize,
     /// True after a failure, until every request in flight is answered.
     pub recovering: bool,
+    /// False once a record has got another offset than it had in the source.
     pub offsets_kept: bool,
 }
 
@@ -61,14 +63,16 @@ impl BatchClient {
             }
             append.recovering = false;
         }
-        let place = (task.topic.clone(), task.partition);
+
+        // Take further batches from the call, and give each the copier's producer id and sequence.
+        let topic_partition = (task.topic.clone(), task.partition);
         while append.sent.len() < append.in_flight_max {
             let rest = append.batches.get(append.taken..).unwrap_or_default();
-            let Some(found) = batches(rest).next() else {
+            let Some(parsed) = batches(rest).next() else {
                 break;
             };
-            let (header, range) = match found {
-                Ok(found) => found,
+            let (header, range) = match parsed {
+                Ok(parsed) => parsed,
                 Err(error) => return task.refuse(now, &error),
             };
             append.taken += range.end;
@@ -85,10 +89,11 @@ impl BatchClient {
                     Err(error) => return task.refuse(now, &error),
                 }
             }
+
             let records = BatchHeader::parse(&batch).map_or(0, |header| header.record_count);
-            let producer = self
-                .identity
-                .number_batch(&place, header.base_offset, records);
+            let producer =
+                self.identity
+                    .number_batch(&topic_partition, header.base_offset, records);
             let mut copy = BytesMut::from(batch.as_ref());
             // As in any producer's batch: the leader sets the base offset and the leader epoch.
             set_base_offset(&mut copy, Offset::ZERO);
@@ -151,7 +156,7 @@ impl Append {
         sent.tag = None;
         match result
             .map_err(|error| ClientError::from(&error))
-            .and_then(|body| produced(&body, partition))
+            .and_then(|body| acknowledged_offset(&body, partition))
         {
             Ok(base) => {
                 sent.acked = true;
@@ -164,8 +169,8 @@ impl Append {
                 self.recovering = true;
                 let out_of_order = FailureKind::Protocol(ErrorCode::OutOfOrderSequenceNumber);
                 // An earlier batch was refused or lost, and is sent again first.
-                let follows = error.kind == out_of_order && index > 0;
-                if follows {
+                let follows_failed_batch = error.kind == out_of_order && index > 0;
+                if follows_failed_batch {
                     Ok(Progress::None)
                 } else {
                     Err(error)
@@ -177,14 +182,14 @@ impl Append {
 
 /// The base offset of an acknowledged batch; `None` for a duplicate whose offset the broker has
 /// forgotten.
-fn produced(body: &Response, partition: i32) -> Result<Option<Offset>, ClientError> {
+fn acknowledged_offset(body: &Response, partition: i32) -> Result<Option<Offset>, ClientError> {
     let Response::Produce(ProduceResponse { responses, .. }) = body else {
         return Err(ClientError::from(&NetError::Undecodable));
     };
-    let mut all = responses
+    let mut partitions = responses
         .iter()
         .flat_map(|topic| &topic.partition_responses);
-    let data = all.find(|data| data.index == partition);
+    let data = partitions.find(|data| data.index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
     match ErrorCode::try_from_code(data.error_code) {
         None => Ok((data.base_offset >= 0).then_some(Offset(data.base_offset))),

@@ -35,7 +35,7 @@ use read::{Read, listed};
 
 /// The size of one fetch, in bytes.
 const FETCH_BYTES: i32 = 1024 * 1024;
-const MOMENT: Duration = Duration::from_millis(5);
+const EMPTY_READ_PAUSE: Duration = Duration::from_millis(5);
 /// A broker may learn of a new topic late. A topic that is unknown for longer has been deleted.
 const UNKNOWN_TOPIC_WAIT: Duration = Duration::from_secs(10);
 const DONE: BatchReply = BatchReply::Basic(CopierReply::Done);
@@ -63,9 +63,10 @@ struct Task {
     work: Work,
     deadline: Instant,
     retry_at: Instant,
-    /// True if it goes on before `retry_at`, as soon as the metadata names a leader.
+    /// True if the task continues before `retry_at`, as soon as the metadata names a leader.
     lacks_leader: bool,
-    /// False for the calls of export and import, whose callers choose the time limit.
+    /// True if an unknown topic ends the task after `UNKNOWN_TOPIC_WAIT`. False for the calls of
+    /// export and import, whose callers choose the time limit.
     expects_topic: bool,
     backoff: Backoff,
     last_error: Option<ClientError>,
@@ -80,7 +81,7 @@ enum Work {
         asked: Option<Tag>,
     },
     Append(Append),
-    /// These wait for `Identity`.
+    /// `Init` and `End` only wait until `Identity` has a producer id.
     Init,
     End,
 }
@@ -102,20 +103,21 @@ impl Client for BatchClient {
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_result(now, tag, result);
         }
+
         for id in self.tasks.keys().copied().collect::<Vec<_>>() {
             let Some(mut task) = self.tasks.remove(&id) else {
                 continue;
             };
             if task.deadline <= now {
-                let late = || {
+                let timeout_error = || {
                     ClientError::of(
                         FailureKind::Timeout,
                         coded!("unanswered", "The brokers did not answer in time."),
                     )
                     .after(self.net.last_error())
                 };
-                let error = task.last_error.take().unwrap_or_else(late);
-                self.out.reply(id, Err(task.locate(error)));
+                let error = task.last_error.take().unwrap_or_else(timeout_error);
+                self.out.reply(id, Err(task.with_partition(error)));
                 continue;
             }
             match self.proceed(now, &mut task) {
@@ -123,6 +125,7 @@ impl Client for BatchClient {
                 Some(reply) => self.out.reply(id, Ok(reply)),
             }
         }
+
         for id in self.polls.finished(now) {
             self.out.reply(id, Ok(DONE));
         }
@@ -172,7 +175,8 @@ impl BatchClient {
                 )),
             );
         }
-        let mut allowed = self.patience;
+
+        let mut time_limit = self.patience;
         let expects_topic = !matches!(call, BatchCall::Basic(_)) || self.identity.numbers_by_offset;
         let (topic, partition, work) = match call {
             BatchCall::Basic(CopierCall::Read {
@@ -183,7 +187,7 @@ impl BatchClient {
                 patience,
             }) => {
                 let bytes_max = bytes_max.map_or(FETCH_BYTES, |bytes| bytes.clamp(1, FETCH_BYTES));
-                allowed = patience.unwrap_or(allowed);
+                time_limit = patience.unwrap_or(time_limit);
                 let read = Read {
                     from,
                     is_exact: from.is_some(),
@@ -260,11 +264,13 @@ impl BatchClient {
             }
             BatchCall::Basic(CopierCall::Close) => return self.close(id),
         };
+
         if !matches!(work, Work::Init) {
             self.net.forget_refusal(&topic);
             self.net.want_topic(now, &topic);
         }
-        let deadline = now + allowed;
+
+        let deadline = now + time_limit;
         let backoff = Backoff::default();
         let task = Task {
             topic,
@@ -284,9 +290,9 @@ impl BatchClient {
         self.closed = true;
         self.net.close();
         let tasks = std::mem::take(&mut self.tasks);
-        for task in tasks.keys().copied().chain(self.polls.end_all()) {
+        for call in tasks.keys().copied().chain(self.polls.end_all()) {
             self.out.reply(
-                task,
+                call,
                 Err(ClientError::of(
                     FailureKind::Closed,
                     coded!("closedFirst", "The copier was closed first."),
@@ -319,11 +325,12 @@ impl BatchClient {
         )
     }
 
-    /// Sends the task's next requests. Gives the result when the task is finished.
+    /// Sends the task's next requests. Returns the reply when the task is finished.
     fn proceed(&mut self, now: Instant, task: &mut Task) -> Option<BatchReply> {
         if matches!(&task.work, Work::Append(append) if !append.batches.is_empty()) {
             self.identity.writes_to(&task.topic, task.partition);
         }
+
         match &task.work {
             Work::Read(_) | Work::ListOffset { .. } => {}
             Work::Append(append)
@@ -347,6 +354,7 @@ impl BatchClient {
             }
             Work::End => return Some(DONE),
         }
+
         let leader = self.net.leader(&task.topic, task.partition);
         if task.retry_at > now && !(task.lacks_leader && leader.is_some()) {
             return None;
@@ -357,12 +365,13 @@ impl BatchClient {
             let error = error.or_else(|| self.net.partition_error(&task.topic, task.partition));
             let error = error.map(|error| ClientError::protocol(error, None));
             if let Some(error) = self.net.topic_refusal(&task.topic).or(error) {
-                task.failed(now, error);
+                task.record_failure(now, error);
             }
             task.retry_at = now + RETRY;
             self.net.refresh_soon(now);
             return None;
         };
+
         task.retry_at = now;
         match &mut task.work {
             Work::Read(Read { asked: Some(_), .. }) | Work::ListOffset { asked: Some(_), .. } => {}
@@ -388,7 +397,8 @@ impl BatchClient {
         if self.polls.on_result(now, &mut self.net, tag, &result) {
             return;
         }
-        let waits = |task: &Task| match &task.work {
+
+        let has_sent_request = |task: &Task| match &task.work {
             Work::Read(Read { asked, .. }) | Work::ListOffset { asked, .. } => *asked == Some(tag),
             Work::Append(append) => append.sent.iter().any(|sent| sent.tag == Some(tag)),
             Work::Init | Work::End => false,
@@ -396,9 +406,10 @@ impl BatchClient {
         let Some(id) = self
             .tasks
             .iter()
-            .find(|(_, task)| waits(task))
+            .find(|(_, task)| has_sent_request(task))
             .map(|(id, _)| *id)
         else {
+            // No task has sent this request, so it is the identity's. Its failure ends all tasks.
             if let Some(error) = self.identity.on_response(now, &mut self.net, tag, result) {
                 for task in self.tasks.values_mut() {
                     task.deadline = now;
@@ -410,26 +421,28 @@ impl BatchClient {
         let Some(mut task) = self.tasks.remove(&id) else {
             return;
         };
+
         let fatal = self.net.fatal(&result);
         match fatal.map_or_else(|| task.take_result(tag, result), Err) {
             // The read has found its start.
             Ok(Progress::None) if tag.api == ApiKey::ListOffsets => {}
             // Nothing to read yet. The pause keeps a broker that answers at once from being asked
             // in a tight loop.
-            Ok(Progress::None) => task.retry_at = task.retry_at.max(now + MOMENT),
+            Ok(Progress::None) => task.retry_at = task.retry_at.max(now + EMPTY_READ_PAUSE),
             Ok(Progress::Some) if task.deadline <= now && self.identity.numbers_by_offset => {}
             Ok(Progress::Some) => {
                 task.deadline = now + self.patience;
                 task.backoff = Backoff::default();
             }
             Ok(Progress::Done(reply)) => return self.out.reply(id, Ok(reply)),
-            // Damaged records stay damaged, and queues wait while their journal is exported.
+            // CORRUPT_MESSAGE is not retried: damaged records stay damaged, and retries would hold
+            // up the queues, which wait while their journal is exported.
             Err(error)
                 if error.retriable()
                     && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
             {
                 task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
-                task.failed(now, error);
+                task.record_failure(now, error);
                 if self.identity.numbers_by_offset && matches!(task.work, Work::Append(_)) {
                     task.deadline = now;
                 }
@@ -438,7 +451,7 @@ impl BatchClient {
             Err(error) => {
                 return self.out.reply(
                     id,
-                    Err(task.locate(self.identity.name_in(error.to(tag.api)))),
+                    Err(task.with_partition(self.identity.name_in(error.to(tag.api)))),
                 );
             }
         }
@@ -454,8 +467,8 @@ enum Progress {
 }
 
 impl Task {
-    /// Notes the failure of an attempt, and ends the task if further ones won't help.
-    fn failed(&mut self, now: Instant, error: ClientError) {
+    /// Records the failure of an attempt, and ends the task if further ones won't help.
+    fn record_failure(&mut self, now: Instant, error: ClientError) {
         if !error.retriable() {
             self.deadline = now;
         } else if self.expects_topic
@@ -466,7 +479,7 @@ impl Task {
         self.last_error = Some(error);
     }
 
-    fn locate(&self, error: ClientError) -> ClientError {
+    fn with_partition(&self, error: ClientError) -> ClientError {
         if matches!(self.work, Work::Init) {
             error
         } else {
@@ -474,7 +487,8 @@ impl Task {
         }
     }
 
-    /// The caller has checked the batches, so an unreadable one is an error of the call.
+    /// Fails the task. The caller has checked the batches, so an unreadable one is an error of the
+    /// call.
     fn refuse(&mut self, now: Instant, error: &BatchError) {
         self.deadline = now;
         self.last_error = Some(ClientError::new(

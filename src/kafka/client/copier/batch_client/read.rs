@@ -30,7 +30,8 @@ const LATEST: i64 = -1;
 pub(super) struct Read {
     /// `None` while the log start offset is looked up.
     pub from: Option<Offset>,
-    /// True if a read fails below the log start offset.
+    /// True if the read fails when `from` is below the log start offset. Otherwise it moves to that
+    /// offset.
     pub is_exact: bool,
     /// The range of `ReadCommitted`.
     pub committed: Option<Range<Offset>>,
@@ -122,7 +123,7 @@ impl Read {
                 self.from = Some(start);
                 Ok(Progress::None)
             }
-            Response::Fetch(body) => match fetched(body, partition) {
+            Response::Fetch(body) => match fetched_partition(body, partition) {
                 Ok(data) => self.take_batches(data),
                 // The log start offset has moved.
                 Err(error)
@@ -137,12 +138,14 @@ impl Read {
         }
     }
 
-    /// The batches of a response, or a request for more bytes if no batch was complete.
+    /// Finishes the read with the batches of a response. If no batch was complete, the next fetch
+    /// asks for twice as many bytes.
     fn take_batches(&mut self, data: PartitionData) -> Result<Progress, ClientError> {
         let bytes = data.records.unwrap_or_default();
         let from = self.from.unwrap_or(Offset::ZERO);
         let high_watermark = Offset(data.high_watermark);
-        let first = batches(&bytes).next();
+        let first_batch = batches(&bytes).next();
+
         if let Some(Range { end, .. }) = self.committed {
             let aborted = Aborted::new(data.aborted_transactions.unwrap_or_default());
             let committed = Committed::new(&bytes, from..end, aborted)
@@ -150,7 +153,7 @@ impl Read {
             if committed.offsets.end > from || from >= end {
                 return Ok(Progress::Done(BatchReply::Committed(committed)));
             }
-        } else if first.as_ref().is_some_and(Result::is_ok) || high_watermark <= from {
+        } else if first_batch.as_ref().is_some_and(Result::is_ok) || high_watermark <= from {
             let read = ReadBatches {
                 bytes,
                 from,
@@ -159,7 +162,8 @@ impl Read {
             };
             return Ok(Progress::Done(BatchReply::Basic(CopierReply::Read(read))));
         }
-        if first.is_some() {
+
+        if first_batch.is_some() {
             self.bytes_max = self.bytes_max.saturating_mul(2);
         }
         Ok(Progress::None)
@@ -167,8 +171,8 @@ impl Read {
 }
 
 pub(super) fn listed(body: &ListOffsetsResponse, partition: i32) -> Result<Offset, ClientError> {
-    let mut all = body.topics.iter().flat_map(|topic| &topic.partitions);
-    let data = all.find(|data| data.partition_index == partition);
+    let mut partitions = body.topics.iter().flat_map(|topic| &topic.partitions);
+    let data = partitions.find(|data| data.partition_index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
     match ErrorCode::try_from_code(data.error_code) {
         None => Ok(Offset(data.offset)),
@@ -176,15 +180,15 @@ pub(super) fn listed(body: &ListOffsetsResponse, partition: i32) -> Result<Offse
     }
 }
 
-fn fetched(body: FetchResponse, partition: i32) -> Result<PartitionData, ClientError> {
+fn fetched_partition(body: FetchResponse, partition: i32) -> Result<PartitionData, ClientError> {
     if let Some(error) = ErrorCode::try_from_code(body.error_code) {
         return Err(ClientError::protocol(error, None));
     }
-    let mut all = body
+    let mut partitions = body
         .responses
         .into_iter()
         .flat_map(|topic| topic.partitions);
-    let data = all.find(|data| data.partition_index == partition);
+    let data = partitions.find(|data| data.partition_index == partition);
     let data = data.ok_or_else(|| ClientError::from(&NetError::Undecodable))?;
     match ErrorCode::try_from_code(data.error_code) {
         None => Ok(data),

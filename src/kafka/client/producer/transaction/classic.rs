@@ -62,6 +62,7 @@ impl Classic {
         self.added.extend(participants);
     }
 
+    /// Records that a write without a response may still reach the participant.
     pub fn may_still_get(&mut self, participant: Participant) {
         self.has_stray_request = true;
         self.late.insert(participant);
@@ -71,14 +72,14 @@ impl Classic {
         self.late.first().cloned()
     }
 
-    /// The coordinator has added the participant again. `has_all`: to the transaction that has the
-    /// others, too.
+    /// Records that the coordinator has added the participant again. `has_all` is true if that
+    /// transaction also has the other participants, which then need not be held.
     pub fn held(&mut self, participant: &Participant, has_all: bool) {
         self.is_held = true;
         self.late.retain(|late| !has_all && late != participant);
     }
 
-    /// The participant can't be held, for example because its topic is deleted.
+    /// Forgets a participant that can't be held, for example because its topic is deleted.
     pub fn give_up(&mut self, participant: &Participant) {
         self.late.remove(participant);
     }
@@ -88,7 +89,7 @@ impl Classic {
         self.is_held
     }
 
-    /// The transaction's outcome is decided. True if the next one needs a new epoch.
+    /// Ends the transaction, once its outcome is decided. True if the next one needs a new epoch.
     pub fn end(&mut self) -> bool {
         self.added.clear();
         self.has_stray_request

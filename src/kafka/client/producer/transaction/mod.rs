@@ -8,8 +8,9 @@
 //! ```
 //!
 //! `New`: the transaction coordinator has not given a producer id yet. `Renewing`: the outcome is
-//! decided, and the producer gets a new epoch (KIP-360), because the cluster wants another protocol
-//! or `classic` needs one. This file has the calls, and `steps` the requests.
+//! decided, and the producer gets a new epoch (KIP-360), because the cluster has changed its
+//! transaction version, or because the protocol before KIP-890 (`classic.rs`) needs an epoch bump.
+//! This file handles the application's calls, and `steps.rs` sends the requests.
 
 mod classic;
 mod steps;
@@ -56,6 +57,7 @@ struct SendingOffsets {
     call: CallId,
     deadline: Instant,
     coordinator: Coordinator,
+    /// The id and generation of the group's member that has read the records.
     member: Option<(String, i32)>,
     offsets: GroupOffsets,
 }
@@ -66,7 +68,8 @@ enum TxnRequest {
     Init,
     /// Adds partitions, or one group.
     Add(Vec<Participant>),
-    /// Adds a participant again, for the abort that fences its late writes.
+    /// Adds a partition or group again, so that it gets the abort marker, which fences the writes
+    /// that are still on their way to it.
     Hold(Participant),
     Offsets,
     End,
@@ -94,7 +97,7 @@ pub(super) struct Transactions {
     options: TransactionalOptions,
     coordinator: Coordinator,
     phase: Phase,
-    /// `None` with the protocol V2.
+    /// The state of the protocol before KIP-890. `None` with transaction version 2.
     classic: Option<Classic>,
     in_flight: Option<(Tag, TxnRequest)>,
     retry_at: Option<Instant>,
@@ -142,7 +145,7 @@ impl Transactions {
         TransactionalId(StrBytes::from_string(self.options.id.clone()))
     }
 
-    /// Names the transactional id in an error.
+    /// Adds the transactional id to an error.
     pub(super) fn name_in(&self, error: ClientError) -> ClientError {
         self.coordinator.name_in(error)
     }
@@ -162,14 +165,14 @@ impl Transactions {
             .is_some_and(|classic| classic.lacks(&Participant::Partition(tp.clone())))
     }
 
-    /// A batch has failed that may still be on its way to the partition.
+    /// Records that a failed batch may still reach the partition.
     pub(super) fn may_still_get(&mut self, tp: &TopicPartition) {
         if let Some(classic) = &mut self.classic {
             classic.may_still_get(Participant::Partition(tp.clone()));
         }
     }
 
-    /// Why nothing can be sent now.
+    /// The error for a call that sends records or offsets now. `None` if it may send them.
     pub(super) fn refuses(&self) -> Option<ClientError> {
         if let Some(error) = self.fenced.as_ref().or(self.failed.as_ref()) {
             return Some(error.clone());
@@ -183,14 +186,14 @@ impl Transactions {
         })
     }
 
-    /// Records are sent in the open transaction.
+    /// Records that the open transaction has sent a batch.
     pub(super) fn sends(&mut self) {
         self.has_content = true;
     }
 
-    /// A batch of the open transaction has failed.
+    /// Records that a batch of the open transaction has failed.
     pub(super) fn fail(&mut self, error: &ClientError) {
-        let fences = matches!(
+        let is_fenced = matches!(
             error.kind,
             FailureKind::Protocol(
                 ErrorCode::InvalidProducerEpoch
@@ -198,7 +201,7 @@ impl Transactions {
                     | ErrorCode::InvalidProducerIdMapping
             )
         );
-        let failure = if fences {
+        let failure = if is_fenced {
             &mut self.fenced
         } else {
             &mut self.failed
@@ -215,20 +218,24 @@ impl Transactions {
             .offsets
             .front()
             .map(|first| earliest(first.coordinator.next_deadline(), Some(first.deadline)));
-        let is_added = self
+
+        let has_no_pending_add = self
             .classic
             .as_ref()
             .is_none_or(|classic| !classic.is_adding);
-        let is_idle =
-            offsets.is_none() && calls == [None, None] && is_added && self.phase != Phase::Renewing;
+        let is_idle = offsets.is_none()
+            && calls == [None, None]
+            && has_no_pending_add
+            && self.phase != Phase::Renewing;
         if is_idle || self.fenced.is_some() {
             return None;
         }
+
         let retry = self.retry_at.filter(|_| self.in_flight.is_none());
-        let find = self.coordinator.next_deadline();
+        let coordinator_lookup = self.coordinator.next_deadline();
         calls
             .into_iter()
-            .chain([offsets.flatten(), retry, find])
+            .chain([offsets.flatten(), retry, coordinator_lookup])
             .fold(None, earliest)
     }
 }
@@ -270,6 +277,8 @@ impl Producer {
         if let Some(error) = txns.refuses() {
             return self.out.reply(call, Err(error));
         }
+
+        // In transaction version 2, TxnOffsetCommit itself adds the group to the transaction.
         txns.has_content |= txns.classic.is_none();
         let coordinator =
             Coordinator::new(KeyType::Group, group, self.options.client.request_timeout);
@@ -288,6 +297,7 @@ impl Producer {
         let Some(txns) = &mut self.transactions else {
             return self.out.reply(call, Err(not_transactional()));
         };
+
         let error = match () {
             () if txns.fenced.is_some() => txns.fenced.clone(),
             () if txns.phase != Phase::Open || txns.ending.is_some() => Some(ClientError::of(
@@ -297,6 +307,7 @@ impl Producer {
             () if commit => txns.failed.clone(),
             () => None,
         };
+
         match error {
             Some(error) => self.out.reply(call, Err(error)),
             None => {

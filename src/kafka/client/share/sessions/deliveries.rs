@@ -1,5 +1,5 @@
-//! The way of acquired records to the host: they are decoded, get the numbers of their deliveries,
-//! and wait for a poll.
+//! Prepares acquired records for the host. They are decoded, each gets a delivery number by which
+//! the host finishes it, and they wait for a poll.
 
 use crate::fetcher::{DECODED_BYTES_MAX, FetchedBatch, unreadable};
 use tabmq_base::time::Instant;
@@ -19,8 +19,9 @@ impl Sessions {
             .sessions
             .values()
             .any(|session| !session.unread.is_empty());
-        let mut room = DECODED_BYTES_MAX;
-        while room > 0 {
+
+        let mut bytes_left = DECODED_BYTES_MAX;
+        while bytes_left > 0 {
             let Some(session) = self
                 .sessions
                 .values_mut()
@@ -36,6 +37,7 @@ impl Sessions {
             let Some(topic) = self.names.get(&partition.0) else {
                 continue;
             };
+
             let (parts, bytes) = match unread.read_on(&mut self.decoded) {
                 Ok(read) => read,
                 Err(error) => {
@@ -44,14 +46,16 @@ impl Sessions {
                     continue;
                 }
             };
-            room = room.saturating_sub(bytes);
+            bytes_left = bytes_left.saturating_sub(bytes);
             if !unread.ranges.is_empty() {
                 session.unread.push_front(unread);
             }
+
             for part in parts {
                 for offset in part.gaps {
                     session.acknowledge(now, RecordKey { partition, offset }, GAP);
                 }
+
                 let first_delivery = self.next_delivery;
                 for record in &part.records {
                     let delivery = self.next_delivery;
@@ -67,6 +71,7 @@ impl Sessions {
                     });
                     self.next_delivery += 1;
                 }
+
                 let delivery_count = part.delivery_count;
                 let records = part.records;
                 let batch = FetchedBatch {
@@ -76,17 +81,17 @@ impl Sessions {
                     records,
                     leader_epoch: -1,
                 };
-                let new = ShareBatch {
+                let share_batch = ShareBatch {
                     first_delivery,
                     delivery_count,
                     batch,
                 };
                 match self.waiting.back_mut() {
-                    Some(last) if last.is_followed_by(&new) => {
-                        last.batch.records.extend(new.batch.records)
+                    Some(last) if last.is_followed_by(&share_batch) => {
+                        last.batch.records.extend(share_batch.batch.records)
                     }
-                    _ if new.batch.records.is_empty() => {}
-                    _ => self.waiting.push_back(new),
+                    _ if share_batch.batch.records.is_empty() => {}
+                    _ => self.waiting.push_back(share_batch),
                 }
             }
         }
@@ -111,25 +116,27 @@ impl Sessions {
             // The locks of some records may have been lost while they waited.
             let is_locked = |at: usize| self.lock(next.first_delivery + at as u64).is_some();
             let count = next.batch.records.len();
-            let lost = (0..count).take_while(|at| !is_locked(*at)).count();
-            let locked = (lost..count)
+            let lost_count = (0..count).take_while(|at| !is_locked(*at)).count();
+            let locked_count = (lost_count..count)
                 .take(records_max)
                 .take_while(|at| is_locked(*at))
                 .count();
-            if lost > 0 {
-                let Some(rest) = next.split_off(lost) else {
+
+            if lost_count > 0 {
+                let Some(rest) = next.split_off(lost_count) else {
                     continue;
                 };
                 next = rest;
             }
-            if let Some(rest) = next.split_off(locked) {
+            if let Some(rest) = next.split_off(locked_count) {
                 self.waiting.push_front(rest);
             }
-            for delivery in (next.first_delivery..).take(locked) {
+
+            for delivery in (next.first_delivery..).take(locked_count) {
                 if let Some(lock) = self
                     .sessions
                     .values_mut()
-                    .find_map(|one| one.locks.get_mut(delivery))
+                    .find_map(|session| session.locks.get_mut(delivery))
                 {
                     lock.with_host = true;
                     if !self.options.extends_locks {
@@ -152,7 +159,7 @@ impl ShareBatch {
             && self.batch.topic == next.batch.topic
     }
 
-    /// Takes off all records after the first `count`. `None` if there are no more.
+    /// Removes and returns all records after the first `count`. `None` if there are no more.
     fn split_off(&mut self, count: usize) -> Option<ShareBatch> {
         let batch = self.batch.split_off(count)?;
         Some(ShareBatch {
