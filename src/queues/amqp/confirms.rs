@@ -36,7 +36,7 @@ impl Confirms {
         self.waiting.remove(&ticket);
     }
 
-    /// Keeps the last basic.ack from growing, because later acks must follow the frames behind it.
+    /// Stops extending the last basic.ack, because later acks must follow the frames written since.
     pub fn end_ack(&mut self) {
         self.open_ack = None;
     }

@@ -16,9 +16,9 @@ struct Consumer {
 /// The consumers of a channel, with their tags.
 #[derive(Debug, Clone, Default)]
 pub struct Consumers {
-    /// Those that are not cancelled. The tag of a cancelled one is free at once.
+    /// The consumers that are not cancelled. The tag of a cancelled one is free at once.
     active: SortedMap<Bytes, ConsumerId>,
-    /// Also the cancelled ones whose last deliveries may still come.
+    /// All consumers, including the cancelled ones whose last deliveries may still come.
     all: SortedMap<ConsumerId, Consumer>,
 }
 

@@ -47,8 +47,8 @@ impl Outbox {
         self.bytes.len()
     }
 
-    /// The bytes that answer the client's own frames. Only reading less bounds them; the server
-    /// bounds deliveries.
+    /// The bytes that answer the client's own frames. The only way to limit them is to stop
+    /// reading. Deliveries don't count, because the server limits those.
     pub fn reply_bytes(&self) -> usize {
         self.bytes.len() - self.delivery_bytes
     }
@@ -95,8 +95,8 @@ impl Outbox {
         Position(self.taken + self.bytes.len() as u64)
     }
 
-    /// Makes the basic.ack at `position` one for all publishes up to `delivery_tag`. False if that
-    /// frame was taken.
+    /// Extends the basic.ack at `position` to all publishes up to `delivery_tag`. False if that
+    /// frame has been taken for sending.
     pub fn extend_ack(&mut self, position: Position, delivery_tag: u64) -> bool {
         if position.0 <= self.taken {
             return false;

@@ -46,26 +46,28 @@ impl User {
         }
     }
 
-    /// A user with a hash of RabbitMQ's. Without an algorithm, the hash's length tells it. If the
-    /// hash can't be used, the user can't log in, and the second value says why.
+    /// A user with a password hash from RabbitMQ. If no algorithm is given, it is inferred from the
+    /// hash's length. If the hash can't be used, the user can't log in, and the second value says
+    /// why.
     pub fn with_hash(
         algorithm: Option<&str>,
         hash: Vec<u8>,
         tags: Vec<String>,
     ) -> (Self, Option<String>) {
-        let is_meant = |(name, bytes): &(&str, usize)| {
-            algorithm.map_or(*bytes == hash.len(), |own| own == *name)
+        let is_match = |(name, bytes): &(&str, usize)| {
+            algorithm.map_or(*bytes == hash.len(), |given| given == *name)
         };
-        let known = [MD5, SHA256, SHA512]
+        let known_algorithm = [MD5, SHA256, SHA512]
             .into_iter()
-            .find(is_meant)
+            .find(is_match)
             .or(algorithm.is_none().then_some(SHA256));
-        let hashing = if known == Some(SHA512) {
+        let hashing = if known_algorithm == Some(SHA512) {
             Hashing::Sha512
         } else {
             Hashing::Sha256
         };
-        let fault = match known {
+
+        let fault = match known_algorithm {
             _ if hash.is_empty() => None,
             None => Some(format!(
                 "tabmq does not know the hashing algorithm '{:.255}'",
@@ -78,14 +80,15 @@ impl User {
                 )
             }),
         };
+
         let mut user = Self {
             password_hash: hash,
             hashing,
             tags,
         };
-        // An unusable hash is kept for exports, unless it would then count as one of another
+        // An unusable hash is kept for exports, unless it would be mistaken for a hash of another
         // algorithm.
-        if known.is_none_or(|(name, _)| name != user.algorithm()) {
+        if known_algorithm.is_none_or(|(name, _)| name != user.algorithm()) {
             user.password_hash.clear();
         }
         (user, fault)
@@ -125,15 +128,15 @@ impl PortUsers {
 
     /// `None` if there is no such user; otherwise whether this is the user's password.
     pub fn check(&self, user: &str, password: &[u8]) -> Option<bool> {
-        let (_, own) = self.0.iter().find(|(name, _)| name == user)?;
-        // As hashes, so that the time tells nothing of the password.
-        Some(Hashing::Sha256.hash(&[], own.as_bytes()) == Hashing::Sha256.hash(&[], password))
+        let (_, expected) = self.0.iter().find(|(name, _)| name == user)?;
+        // Compare hashes, so that the time taken reveals nothing about the password.
+        Some(Hashing::Sha256.hash(&[], expected.as_bytes()) == Hashing::Sha256.hash(&[], password))
     }
 }
 
-/// For protocols that check no permissions: a port with an empty list of users admits the journal's
-/// administrators, who could give themselves any permission. As on all ports with users, guest
-/// needs another password than guest.
+/// True if this is the login of an administrator, on a port whose list of users is empty. It is for
+/// protocols that check no permissions, since administrators could grant themselves any. As on all
+/// ports with users, guest/guest is refused.
 pub fn admits_administrator(
     port: &PortUsers,
     queues: &Queues,
@@ -148,7 +151,7 @@ pub fn admits_administrator(
         && queues.user(user).is_some_and(is_administrator)
 }
 
-/// Without the passwords.
+/// Prints neither names nor passwords.
 impl std::fmt::Debug for PortUsers {
     fn fmt(&self, to: &mut std::fmt::Formatter) -> std::fmt::Result {
         to.write_str("PortUsers")
@@ -197,7 +200,7 @@ impl Permission {
     /// False if the expression reaches its step limit.
     pub fn allows(&self, access: Access, name: &str) -> bool {
         match self.pattern(access) {
-            // Checked at each publish.
+            // A fast path for the usual pattern, because each publish is checked.
             ".*" => true,
             "" => false,
             _ => {

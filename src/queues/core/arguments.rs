@@ -72,10 +72,10 @@ pub(crate) enum Rule {
     Integer,
     /// An integer from the first number to the second.
     Count(i64, i64),
-    /// ms, from this number on.
+    /// A duration in ms, of at least this number.
     Expiry(i64),
     Name,
-    /// One of these words, and the refusal of another.
+    /// One of these words. The second field is the error text for any other word.
     Word(&'static [&'static str], &'static str),
     Age,
 }

@@ -1,8 +1,8 @@
 //! The dead letters that a queue with the strategy `at-least-once` holds until their targets have
 //! taken them.
 //!
-//! They stay entries of their queue in the journal. Which targets already have a letter is not
-//! stored, so these get it again after a restart.
+//! They remain entries of their queue in the journal. The journal doesn't record which targets
+//! already have a letter, so those get it again after a restart.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub(crate) struct DeadLetters {
     /// True while the queue's settings amount to `at-least-once`.
     pub is_enabled: bool,
     pub has_warned: bool,
-    /// Those of `window` and of `backlog`.
+    /// The entries of all letters in `window` and `backlog`.
     pub entries: IdMap<Entry>,
     /// The bytes of their bodies.
     pub bytes: u64,
@@ -54,7 +54,7 @@ impl DeadLetters {
     }
 
     pub fn push(&mut self, entry: Entry, reason: DeathReason, now: Instant) {
-        // As the journal has it: an expiry is not stored, because it follows from the deadline.
+        // Match the stored entry, which omits an expiry because that follows from the deadline.
         let death =
             matches!(reason, DeathReason::Rejected | DeathReason::DeliveryLimit).then_some(reason);
         self.entries.insert(Entry { death, ..entry });

@@ -19,8 +19,8 @@ pub struct Death<'a> {
     /// The queue's dead-letter routing key. With it, the dead letter is not routed by `CC` or
     /// `BCC`.
     pub key: Option<Bytes>,
-    /// False if an `x-death` in the message is not counted on. Since RabbitMQ 4.0, that holds for
-    /// one that a client has published.
+    /// False if the message's `x-death` header is to be replaced instead of continued. Since
+    /// RabbitMQ 4.0, that is the case for a header that a client has published.
     pub has_died_before: bool,
 }
 
@@ -49,18 +49,20 @@ pub(crate) fn dead_letter_under(
     let queue = Value::text(death.queue);
     let reason = Value::text(death.reason.as_str());
     let exchange = Value::text(&*message.exchange);
+
     let mut deaths: Vec<Table> = if death.has_died_before {
         deaths(headers)
-            .filter(|death| !version.counts_published_deaths() || is_whole(death))
+            .filter(|death| !version.counts_published_deaths() || is_complete(death))
             .cloned()
             .collect()
     } else {
         Vec::new()
     };
-    let same = deaths
+
+    let same_index = deaths
         .iter()
         .position(|one| one.get("queue") == Some(&queue) && one.get("reason") == Some(&reason));
-    let mut latest = same.map(|at| deaths.remove(at)).unwrap_or_else(|| {
+    let mut latest = same_index.map(|at| deaths.remove(at)).unwrap_or_else(|| {
         let mut keys = vec![Value::Text(message.routing_key.clone())];
         if let Some(Value::Array(more)) = headers.get("CC") {
             keys.extend(
@@ -83,6 +85,7 @@ pub(crate) fn dead_letter_under(
             .chain(fields)
             .collect()
     });
+
     let count = latest.get("count").and_then(Value::as_integer).unwrap_or(0);
     latest.set("count", Value::I64(count.saturating_add(1)));
     headers.set(
@@ -95,6 +98,8 @@ pub(crate) fn dead_letter_under(
                 .collect(),
         ),
     );
+
+    // Only a message's first death sets the `x-first-death-*` headers.
     for which in ["first", "last"]
         .into_iter()
         .skip(usize::from(death.has_died_before))
@@ -107,6 +112,7 @@ pub(crate) fn dead_letter_under(
             headers.set(format!("x-{which}-death-{name}"), value.clone());
         }
     }
+
     let routing_key = death.key.unwrap_or_else(|| message.routing_key.clone());
     Message {
         exchange: death.exchange,
@@ -127,9 +133,9 @@ pub(crate) fn unrejected_deaths(dead_letter: &Message) -> impl Iterator<Item = &
     deaths.take_while(|death| !has(death, "reason", "rejected"))
 }
 
-/// RabbitMQ 3.13 forgets the deaths of a published message that lack a field, or whose time is no
-/// number.
-fn is_whole(death: &Table) -> bool {
+/// False for a death that lacks a field, or whose time is not a number. RabbitMQ 3.13 drops such
+/// deaths from a published message.
+fn is_complete(death: &Table) -> bool {
     let is_time =
         |value: &Value| matches!(value, Value::Timestamp(_)) || value.as_integer().is_some();
     death.get("time").is_some_and(is_time)
@@ -142,7 +148,7 @@ fn has(death: &Table, name: &str, text: &str) -> bool {
     death.get(name).and_then(Value::as_str) == Some(text)
 }
 
-/// The newest first.
+/// The entries of the header `x-death`, newest first.
 fn deaths(headers: &Table) -> impl Iterator<Item = &Table> {
     let all = match headers.get("x-death") {
         Some(Value::Array(all)) => all.as_slice(),

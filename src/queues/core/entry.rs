@@ -11,7 +11,7 @@ use crate::{DeathReason, MessageId};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct QueueId(pub u64);
 
-/// The time of what never happens.
+/// The deadline of something that never happens.
 pub(crate) const NEVER: Instant = Instant(u64::MAX);
 
 /// What a queue knows of a message. The content is in the store, once for all queues.
@@ -31,7 +31,7 @@ pub(crate) struct Entry {
     pub level: u8,
     pub is_stored: bool,
     pub is_redelivered: bool,
-    /// True if the server goes on counting in its `x-death`.
+    /// True if the server continues the counts in its `x-death` header instead of replacing them.
     pub has_died: bool,
     /// True once a dead-letter routing key has replaced its keys. Its `CC` and `BCC` then count no
     /// more.
@@ -39,8 +39,8 @@ pub(crate) struct Entry {
     /// True if JMS has sent or rejected it. It then expires at any position, and has a dead-letter
     /// queue by default.
     pub is_jms: bool,
-    /// Set if a client has made it die, and its dead letter has to wait. Loading then does not make
-    /// it ready.
+    /// Set if a client has caused its death, and its dead letter has to wait. Loading the journal
+    /// then does not make it ready again.
     pub death: Option<DeathReason>,
 }
 
@@ -56,7 +56,7 @@ impl Keyed for Entry {
         self.message.0
     }
 
-    /// The last word is free. An entry with a `death` is about to leave, and has no words.
+    /// Leaves the last word unused. An entry with a `death` is about to leave, and is not packed.
     fn to_words(&self) -> Option<Words> {
         let Self {
             message,
@@ -78,27 +78,27 @@ impl Keyed for Entry {
             self.has_died,
             self.has_one_key,
         ];
-        let small = flags
+        let bits = flags
             .iter()
             .fold(u64::from(returns) << 8 | u64::from(level), |all, flag| {
                 all << 1 | u64::from(*flag)
             });
-        Some([message.0, deadline.0, body_bytes.into(), small, group, 0])
+        Some([message.0, deadline.0, body_bytes.into(), bits, group, 0])
     }
 
-    fn from_words([message, deadline, body_bytes, small, group, _]: Words) -> Option<Self> {
+    fn from_words([message, deadline, body_bytes, bits, group, _]: Words) -> Option<Self> {
         Some(Self {
             message: MessageId(message),
             deadline: Instant(deadline),
             body_bytes: body_bytes as u32,
-            returns: (small >> 13) as u32,
+            returns: (bits >> 13) as u32,
             group,
-            level: (small >> 5) as u8,
-            is_jms: small & 16 != 0,
-            is_stored: small & 8 != 0,
-            is_redelivered: small & 4 != 0,
-            has_died: small & 2 != 0,
-            has_one_key: small & 1 != 0,
+            level: (bits >> 5) as u8,
+            is_jms: bits & 16 != 0,
+            is_stored: bits & 8 != 0,
+            is_redelivered: bits & 4 != 0,
+            has_died: bits & 2 != 0,
+            has_one_key: bits & 1 != 0,
             death: None,
         })
     }

@@ -28,7 +28,7 @@ pub enum Api {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Effect {
-    /// It is not carried out. An ack has no refusal, so its connection closes.
+    /// The call is refused. An ack can't be refused, so its connection closes instead.
     Reject,
     /// The response comes this much later, and an ack outside a transaction counts only then.
     Delay(Duration),
@@ -71,13 +71,13 @@ impl Rule {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hit {
-    /// The rule's.
+    /// The id of the rule.
     pub id: u32,
     /// Empty if the client has no name.
     pub client_id: String,
-    /// The first that has matched.
+    /// The first queue that has matched.
     pub queue: Option<Name>,
-    /// Of a publish.
+    /// The exchange, if the call is a publish.
     pub exchange: Option<Name>,
 }
 
@@ -85,20 +85,20 @@ pub struct Hit {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Disruption {
-    /// What it is sent before then leaves only then.
+    /// Hold back the socket's output until this time.
     Delay(Instant),
-    /// Close it without a word.
+    /// Close the socket without sending anything.
     Cut,
 }
 
 /// The rules of the injected faults, and what they have hit and caused.
 #[derive(Debug, Clone, Default)]
 pub struct Faults {
-    /// Oldest first.
+    /// The rules, oldest first.
     pub rules: Vec<Rule>,
-    /// For the host.
+    /// The hits that the host has not taken.
     pub hits: Vec<Hit>,
-    /// For the server.
+    /// The disruptions that the server has not carried out.
     pub disruptions: VecDeque<(ConnectionId, Disruption)>,
     pub(crate) late_acks: BTreeMap<(Instant, DeliveryId), SessionId>,
 }

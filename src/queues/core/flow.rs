@@ -1,4 +1,4 @@
-//! When a connection stops reading its client, and when it goes on. All protocols share this.
+//! Decides when a connection stops and resumes reading from its client. All protocols share this.
 
 use tabmq_base::time::Instant;
 
@@ -31,7 +31,7 @@ pub struct Flow {
 }
 
 impl Flow {
-    /// That of a new connection.
+    /// The flow control of a new connection.
     pub fn new(now: Instant) -> Self {
         Self {
             now,
@@ -58,7 +58,7 @@ impl Flow {
         self.budget.charge(self.now, steps);
     }
 
-    /// True if the stall is not the client's doing, so that it must not time out.
+    /// True if the server has caused the stall, so that the client must not time out.
     pub fn excuses_silence(&self) -> bool {
         self.stall.is_some_and(|stall| stall != Stall::Unread)
     }
@@ -77,8 +77,8 @@ impl Flow {
         self.unreported += bytes;
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete
-    /// frame count, which has its own limit.
+    /// The number of received bytes that were consumed since the last call. This includes those of
+    /// an incomplete frame, because a frame has its own size limit.
     pub fn take_read(&mut self) -> usize {
         if self.stall.is_some() {
             0

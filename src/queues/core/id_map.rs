@@ -7,7 +7,7 @@ use crate::packed::{self, Words};
 
 /// The most values in a chunk.
 const CHUNK: usize = 64;
-/// Chunks are packed again after so many were unpacked, plus one in `UNPACKED_ONE_IN` of all.
+/// Chunks are packed again once this many are unpacked, plus one in `UNPACKED_ONE_IN` of all.
 const UNPACKED_FEW: usize = 16;
 const UNPACKED_ONE_IN: usize = 32;
 
@@ -15,8 +15,8 @@ const UNPACKED_ONE_IN: usize = 32;
 pub(crate) trait Keyed: Clone {
     fn key(&self) -> u64;
 
-    /// The whole value as numbers that are close to those of its neighbours, if it has such a form
-    /// now.
+    /// The whole value as numbers, which pack well if they are close to its neighbours'. `None` if
+    /// the value can't be packed at present.
     fn to_words(&self) -> Option<Words> {
         None
     }
@@ -80,7 +80,7 @@ impl<V: Keyed> IdMap<V> {
             .filter(|value| value.key() == key)
     }
 
-    /// Faster than `get`, but may miss a value that has words.
+    /// Faster than `get`, but misses a value whose chunk is packed.
     pub fn get_unpacked(&self, key: u64) -> Option<&V> {
         let values = &self.chunks.get(self.chunk_of(key))?.values;
         values.get(position(values, key).ok()?)
@@ -102,6 +102,7 @@ impl<V: Keyed> IdMap<V> {
                 .chunks
                 .push_back(Chunk::new(0, VecDeque::from([value])));
         };
+
         let at = match position(values, key) {
             Ok(at) => return values[at] = value,
             Err(at) => at,
@@ -109,7 +110,8 @@ impl<V: Keyed> IdMap<V> {
         if values.len() < CHUNK {
             values.insert(at, value);
         } else {
-            // Rising keys leave full chunks behind.
+            // Split the full chunk. An appended key starts a new one, so rising keys fill their
+            // chunks.
             let is_appended = is_last && at == CHUNK;
             let cut = if is_appended { CHUNK } else { CHUNK / 2 };
             let mut upper = VecDeque::with_capacity(CHUNK);

@@ -18,7 +18,8 @@ pub trait MessageFilter: Send + Sync + RefUnwindSafe {
     fn matches(&self, message: &Message, now: Instant, steps: &mut u64) -> bool;
 }
 
-/// As a supertrait, `Debug` would keep each filter's code for it in the wasm.
+/// Implemented here, because `Debug` as a supertrait would add each filter's code for it to the
+/// wasm.
 impl fmt::Debug for dyn MessageFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("MessageFilter")
@@ -36,9 +37,9 @@ impl fmt::Debug for dyn MessageFilter {
 /// gives the name to which any session publishes replies, through the default exchange. A passive
 /// declaration of that name tells whether it still exists.
 pub trait Links {
-    /// Exactly so many more `Output::Delivery` may come out, counting those that wait. The excess
-    /// goes back as if it was never sent, but counts as redelivered if another session has got
-    /// later messages, or the queue is full. Settling returns no credit.
+    /// Sets how many more `Output::Delivery` the session may get, including those that already
+    /// wait. Excess deliveries go back as if they were never sent, but count as redelivered if
+    /// another session has got later messages, or the queue is full. Settling returns no credit.
     ///
     /// The first call must precede `consume`. The consumer of a stream then needs no prefetch, and
     /// may have `no_ack`.
@@ -64,7 +65,7 @@ pub trait Links {
     /// Gives a stream's consumer only the messages that match. Call it before `start`.
     fn set_filter(&mut self, consumer: ConsumerId, filter: Arc<dyn MessageFilter>);
 
-    /// For the server: a reader has given all that its topic had at so many more of the
-    /// `TopicRequest::Credit` for 0 records.
+    /// For the server: answers `requests` of the `TopicRequest::Credit` for 0 records. The reader
+    /// has given all records that its topic had when they were made.
     fn caught_up(&mut self, reader: ReaderId, requests: u32);
 }

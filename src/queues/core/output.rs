@@ -28,9 +28,9 @@ pub struct Delivery {
     pub id: Option<DeliveryId>,
     /// `None` for a get or a browse.
     pub consumer: Option<ConsumerId>,
-    /// Without its header `BCC`.
+    /// The message, without its header `BCC`.
     pub message: Arc<Message>,
-    /// As in the events.
+    /// The message's id, which the events use too.
     pub message_id: MessageId,
     /// Headers of this delivery alone, such as `x-delivery-count` and `x-stream-offset`.
     pub extra_headers: Table,
@@ -64,9 +64,9 @@ pub enum Output {
     Failed(SessionId, Error),
     /// A connection must close: an operator has asked, or its virtual host or user was deleted.
     Evicted {
-        /// It stays until `disconnect`.
+        /// The connection, which exists until the server calls `disconnect`.
         connection: ConnectionId,
-        /// For the client.
+        /// The reason to give to the client.
         reason: String,
     },
 }

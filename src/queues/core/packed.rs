@@ -1,5 +1,5 @@
-//! Rows of numbers in few bytes: each is the difference from the one above it, as a zigzag varint.
-//! Only memory has this form.
+//! Packs rows of numbers into few bytes: each number is stored as its difference from the one above
+//! it, as a zigzag varint. This form is only used in memory.
 
 /// One row.
 pub(crate) type Words = [u64; 6];
@@ -19,7 +19,7 @@ pub(crate) fn pack(rows: &mut dyn Iterator<Item = Words>) -> Box<[u8]> {
         }
         above = row;
     }
-    // A copy fills a gap of its size. Shrinking would leave one behind it.
+    // Copy, because shrinking the vector would leave a gap in the heap, while a copy can fill one.
     Box::from(&bytes[..])
 }
 

@@ -13,8 +13,8 @@ pub struct Policy {
     pub priority: i64,
     /// Arguments without their `x-`.
     pub definition: Table,
-    /// Keeps the rules of 0.3.0, which stored it: today's could put its queues under other limits,
-    /// and drop their messages.
+    /// True for a policy that 0.3.0 stored and that keeps that release's rules. The current rules
+    /// could put its queues under other limits, and drop their messages.
     pub(crate) has_old_rules: bool,
 }
 
@@ -149,13 +149,15 @@ impl Policy {
         keys.find(|key| !target.supports(key))
     }
 
-    /// True if 0.3.0 gave a queue other settings from this policy. It skipped no policy, and let
-    /// `x-overflow` win. A stream uses a policy only to create its topic.
+    /// True if 0.3.0 derived other settings for this queue from the policy: that release skipped no
+    /// policy, and let `x-overflow` win. A stream is not affected, because it uses a policy only to
+    /// create its topic.
     pub(crate) fn differed_for(&self, target: Target, arguments: &Table) -> bool {
         let overflows = arguments
             .get("x-overflow")
             .zip(self.definition.get("overflow"));
-        let overrides = overflows.is_some_and(|(argument, own)| argument.as_str() != own.as_str());
+        let overrides =
+            overflows.is_some_and(|(argument, of_policy)| argument.as_str() != of_policy.as_str());
         target != Target::Stream && self.unsupported_key(target).is_some()
             || target == Target::Quorum && overrides
     }
@@ -168,7 +170,7 @@ impl Policy {
         name: &str,
     ) -> Option<(&'a Name, &'a Policy)> {
         let mut best: Option<(&Name, &Policy)> = None;
-        // Of those with the same priority the last one wins, so the others need not be matched.
+        // Among policies of equal priority the last wins. Going backwards saves matching the rest.
         for (key, policy) in policies.into_iter().rev() {
             if best.is_none_or(|(_, best)| policy.priority > best.priority)
                 && policy.is_for(target)
@@ -183,7 +185,7 @@ impl Policy {
     }
 }
 
-/// `None` for an unknown key.
+/// True if the value is valid for this policy key. `None` for an unknown key.
 fn is_valid(key: &str, value: &Value) -> Option<bool> {
     let at_least = |least| value.as_integer().is_some_and(|n| n >= least);
     let one_of = |words: &[&str]| value.as_str().is_some_and(|word| words.contains(&word));

@@ -15,12 +15,12 @@ pub(crate) struct Ready {
     levels: SortedMap<u8, IdMap<Entry>>,
     len: u64,
     bytes: u64,
-    /// In a quorum queue the lower level gets every third turn. This counts the higher one's turns
-    /// in a row.
+    /// In a quorum queue, the lower level gets every third turn. This counts the higher level's
+    /// consecutive turns, and is `None` in other queues.
     high_turns: Option<u8>,
     /// The entries that have gone to the back of level 0. The journal does not store that position.
     back: IdMap<Entry>,
-    /// Their order.
+    /// The order of the entries in `back`.
     places: VecDeque<BackPosition>,
 }
 
@@ -50,7 +50,7 @@ impl Ready {
         self.len
     }
 
-    /// The sum of the bodies.
+    /// The total size of the bodies.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
@@ -87,7 +87,7 @@ impl Ready {
             .for_each(|entry| self.levels.entry(0).or_default().insert(entry));
     }
 
-    /// The next entry, of those heads of levels that may be taken.
+    /// The next entry to deliver, among the levels' heads that `may_take` accepts.
     pub fn first(&self, may_take: impl Fn(&Entry) -> bool) -> Option<Entry> {
         let heads = self
             .levels
@@ -122,7 +122,7 @@ impl Ready {
         Some(entry)
     }
 
-    /// In the order of delivery.
+    /// All entries, in the order of delivery.
     pub fn iter(&self) -> impl Iterator<Item = Entry> {
         let mut levels: Vec<_> = self
             .levels
@@ -165,7 +165,7 @@ impl Ready {
         self.levels.values().chain([&self.back])
     }
 
-    /// The lowest level first. Call `restore_order` before.
+    /// The entries of each level, lowest level first. Call `restore_order` first.
     pub fn by_level(&self) -> impl DoubleEndedIterator<Item = (u8, &IdMap<Entry>)> {
         self.levels.iter().map(|(level, entries)| (*level, entries))
     }

@@ -1,5 +1,5 @@
-//! What lets a consumer take the first message that it may have: how far it has looked, and who
-//! owns each group.
+//! Lets a consumer find the first message that it may take. It tracks how far each consumer has
+//! searched its queue, and who owns each message group.
 
 use std::sync::Arc;
 
@@ -11,27 +11,28 @@ use crate::entry::Entry;
 use crate::mutation::{Mutation, mutated};
 use crate::{ConsumerId, MessageId};
 
-/// A consumer remembers this many entries that have come back behind it. With more it goes back to
-/// the first.
+/// A consumer remembers this many entries that were requeued behind its position. With more, it
+/// moves its position back to the first of them.
 const AGAIN_MAX: usize = 10_000;
-/// The most groups of a queue that have an owner. With more, the half that was used longest ago is
-/// free again.
+/// The most groups of a queue that have an owner. Beyond that, the least recently used half is
+/// freed.
 const GROUPS_MAX: usize = 100_000;
 /// A selector that has refused this many entries in a row gives way to other consumers: it waits
 /// `PAUSE` after each `PAUSE_EVERY` more.
 const LONG_SEARCH: u32 = 4096;
 const PAUSE_EVERY: u32 = 64;
 const PAUSE: Duration = Duration::from_millis(4);
-/// For so long after a delivery the others count as busy, since they may be waiting for a read of
-/// the journal.
+/// For this long after a delivery, the other consumers count as busy, because they may be waiting
+/// for a read of the journal.
 const BUSY: Duration = Duration::from_millis(250);
 
-/// One consumer's place in its queue. It passes over each entry once.
+/// One consumer's position in its queue, so that it need not examine an entry twice.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Search {
     pub selector: Option<Arc<Selector>>,
     /// By level: it has passed over the ready entries below this id, except those in `again`.
     from: SortedMap<u8, u64>,
+    /// The level and id of each requeued entry that it must examine again.
     again: SortedSet<(u8, u64)>,
     /// The first entry that it has passed over because another consumer owns the group.
     first_foreign: Option<u64>,
@@ -56,7 +57,7 @@ impl Search {
     pub fn first_again(&self, level: u8) -> Option<u64> {
         self.again
             .iter()
-            .find(|(of, _)| *of == level)
+            .find(|(entry_level, _)| *entry_level == level)
             .map(|(_, id)| *id)
     }
 
@@ -88,7 +89,7 @@ impl Search {
         self.pass(entry.level, entry.message.0);
     }
 
-    /// An entry is ready again.
+    /// Notes that an entry was requeued.
     pub fn returned(&mut self, entry: &Entry) {
         if entry.message.0 < self.from(entry.level) {
             self.again.insert((entry.level, entry.message.0));
@@ -98,7 +99,7 @@ impl Search {
         }
     }
 
-    /// A group has no owner any more. None of its entries is below `first`.
+    /// Notes that a group has lost its owner. None of the group's entries is below `first`.
     pub fn group_freed(&mut self, first: u64) {
         if let Some(foreign) = self.first_foreign {
             self.first_foreign = (foreign < first).then_some(foreign);
@@ -127,14 +128,14 @@ struct Group {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Groups {
     all: SortedMap<u64, Group>,
-    /// By owner.
+    /// The number of groups that each consumer owns.
     counts: SortedMap<ConsumerId, usize>,
 }
 
 /// What a delivery means for the groups.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct GroupAssignment {
-    /// The entry has given its group to the consumer.
+    /// True if this delivery has made the consumer the group's owner.
     pub is_first: bool,
     /// Entries from this id on that were passed over may have no owner now.
     pub freed_from: Option<u64>,
@@ -154,14 +155,15 @@ impl Groups {
         mutated(Mutation::GroupsIgnored)
     }
 
-    /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the
-    /// group can still be ready.
+    /// Records that a consumer takes an entry that `allow` has permitted. `takes_all` is true if no
+    /// earlier entry of the group can still be ready.
     pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> GroupAssignment {
         let key = entry.group >> 1;
         let id = entry.message;
         if key == 0 {
             return GroupAssignment::default();
         }
+
         let is_first = !self.all.contains_key(&key);
         *self.counts.entry(owner).or_default() += usize::from(is_first);
         let group = self.all.entry(key).or_insert(Group {
@@ -170,7 +172,9 @@ impl Groups {
             passed: MessageId(0),
         });
         group.delivered = id;
+
         let mut freed_from = None;
+        // The last bit marks a message that closes its group.
         if entry.group & 1 != 0 {
             let has_left_some = group.passed > MessageId(0) && !takes_all;
             freed_from = if has_left_some {
@@ -181,9 +185,10 @@ impl Groups {
             self.all.remove(&key);
             *self.counts.entry(owner).or_default() -= 1;
         } else if self.all.len() > GROUPS_MAX {
-            let mut times = Vec::from_iter(self.all.values().map(|group| group.delivered.0));
-            times.sort_unstable();
-            self.retain(&|group| group.delivered.0 >= times[GROUPS_MAX / 2]);
+            let mut last_delivered =
+                Vec::from_iter(self.all.values().map(|group| group.delivered.0));
+            last_delivered.sort_unstable();
+            self.retain(&|group| group.delivered.0 >= last_delivered[GROUPS_MAX / 2]);
             freed_from = Some(0);
         }
         GroupAssignment {

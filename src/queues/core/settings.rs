@@ -22,14 +22,14 @@ pub enum Overflow {
     RejectPublishDlx,
 }
 
-/// The settings of a queue. Of a limit in both the arguments and the policy the lower counts; of
-/// anything else, the argument. As in RabbitMQ, the policy wins for a quorum queue's overflow and
-/// for a stream's retention.
+/// The settings of a queue. If both the arguments and the policy set a limit, the lower one
+/// applies. For any other setting the argument wins, except that, as in RabbitMQ, the policy wins
+/// for a quorum queue's overflow and for a stream's retention.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct QueueSettings {
     /// `x-queue-type`.
     pub kind: QueueType,
-    /// `x-expires`: the queue is deleted after it was unused for so long.
+    /// `x-expires`: the queue is deleted after it has been unused for this long.
     pub expires: Option<Duration>,
     /// `x-message-ttl`.
     pub message_ttl: Option<Duration>,
@@ -39,7 +39,7 @@ pub struct QueueSettings {
     pub dead_letter_key: Option<Bytes>,
     /// `x-max-length`: the most ready messages.
     pub max_length: Option<u64>,
-    /// `x-max-length-bytes`: the most bytes of their bodies; of a stream, of its records.
+    /// `x-max-length-bytes`: the limit on the ready messages' bodies, or on a stream's records.
     pub max_bytes: Option<u64>,
     /// `x-overflow`.
     pub overflow: Overflow,
@@ -110,7 +110,7 @@ impl QueueSettings {
         received: &QueueSpec,
     ) -> Result<(), Error> {
         let kind = QueueType::of(queue, &current.arguments)?;
-        let asked = QueueType::of(queue, &received.arguments)?;
+        let received_kind = QueueType::of(queue, &received.arguments)?;
         // An exclusive queue is never durable, whatever was asked.
         if !current.exclusive {
             same("durable", queue, current.durable, received.durable)?;
@@ -127,12 +127,12 @@ impl QueueSettings {
         {
             same_argument(name, queue, &current.arguments, &received.arguments)?;
         }
-        same("x-queue-type", queue, kind.as_str(), asked.as_str())
+        same("x-queue-type", queue, kind.as_str(), received_kind.as_str())
     }
 
     /// The settings of a queue whose arguments were checked.
     pub fn new(kind: QueueType, arguments: &Table, policy: Option<&Policy>) -> Self {
-        let both = |key: &str| {
+        let values_of = |key: &str| {
             [
                 arguments.get(format!("x-{key}")),
                 policy.and_then(|policy| policy.definition.get(key)),
@@ -141,15 +141,16 @@ impl QueueSettings {
             .flatten()
         };
         let limit = |key| {
-            both(key)
+            values_of(key)
                 .filter_map(|value| u64::try_from(value.as_integer()?).ok())
                 .min()
         };
         let text = |key| chosen_text(kind, key, arguments, policy);
         let consumer_timeout = limit("consumer-timeout").map(Duration::from_millis);
+
         if kind == QueueType::Stream {
             let size = |key| {
-                both(key)
+                values_of(key)
                     .rev()
                     .find_map(|value| u64::try_from(value.as_integer()?).ok())
             };
@@ -162,8 +163,9 @@ impl QueueSettings {
                 ..Self::default()
             };
         }
-        // A negative limit is none.
-        let is_unlimited = sets_delivery_limit(arguments, policy);
+
+        // If a limit is set but `limit` finds none, it is negative, which means unlimited.
+        let is_limit_set = sets_delivery_limit(arguments, policy);
         Self {
             kind,
             expires: limit("expires").map(Duration::from_millis),
@@ -182,7 +184,7 @@ impl QueueSettings {
             max_priority: limit("max-priority").map_or(0, |most| most.min(255) as u8),
             single_active: arguments.get("x-single-active-consumer") == Some(&Value::Bool(true)),
             delivery_limit: limit("delivery-limit")
-                .or((!is_unlimited).then_some(20))
+                .or((!is_limit_set).then_some(20))
                 .filter(|_| kind == QueueType::Quorum),
             consumer_timeout,
             max_age: None,
@@ -257,7 +259,7 @@ pub struct ExchangeSettings {
 }
 
 impl ExchangeSettings {
-    /// Checks a declaration. A policy makes none invalid.
+    /// Checks a declaration, and returns its settings. No policy can make a declaration invalid.
     pub fn new(
         exchange: Resource,
         spec: &ExchangeSpec,
@@ -280,6 +282,7 @@ impl ExchangeSettings {
                 ));
             }
         };
+
         let known = Router::new(kind, &spec.arguments)?
             .map(|_| ExchangeKind::Fanout)
             .or(ExchangeKind::parse(kind));

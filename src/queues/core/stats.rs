@@ -1,8 +1,8 @@
 //! Counts, their recent history, and rates.
 //!
-//! Counting is an increment. The first `tick` of each 5 s interval notes what has changed since the
-//! last sample. Nothing changes between two ticks, so the samples are exact although no timer wakes
-//! an idle server.
+//! Counting is an increment. The first `tick` of each 5 s interval records what has changed since
+//! the last sample. Counts change only after a `tick`, so the samples are exact, although no timer
+//! wakes an idle server.
 
 use std::collections::VecDeque;
 use std::ops::{Index, IndexMut};
@@ -105,7 +105,7 @@ impl IndexMut<Stat> for Counts {
     }
 }
 
-/// A count that the sample of this time has found changed.
+/// A count that had changed at the sample of time `at`, with its previous value.
 #[derive(Debug, Clone, Copy)]
 struct Change {
     at: Instant,
@@ -125,7 +125,8 @@ pub(crate) struct Meter {
 }
 
 impl Meter {
-    /// `counts` are the meter's own, plus those that the object derives from its state.
+    /// Takes a sample. `counts` are the meter's own, plus those that the object derives from its
+    /// state.
     pub fn sample(&mut self, at: Instant, counts: Counts) {
         if counts == self.sampled {
             return;
@@ -219,7 +220,7 @@ pub struct Tuning {
 }
 
 impl Tuning {
-    /// See the fields.
+    /// Collects the negotiated values.
     pub fn new(channel_max: u16, frame_max: u32, heartbeat: Duration) -> Self {
         Self {
             channel_max,

@@ -5,7 +5,7 @@ use std::fmt::{Arguments, Display};
 
 use crate::audit::{Place, Row};
 
-/// The most warnings of one kind. The kinds are counted apart, so that a flood of one hides no
+/// The most warnings of one kind. Each kind is counted separately, so that a flood of one hides no
 /// other.
 const PER_KIND_MAX: usize = 100;
 

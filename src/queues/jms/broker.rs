@@ -23,7 +23,7 @@ pub(crate) fn control(connection: ConnectionId) -> SessionId {
 #[derive(Debug, Clone)]
 struct Member {
     client_id: Name,
-    /// What a client that reconnects gives again.
+    /// Identifies a client that reconnects, which then may take its client id back.
     token: Option<Bytes>,
     temporary: SortedSet<Address>,
 }
@@ -33,10 +33,11 @@ struct Member {
 pub struct Broker {
     members: SortedMap<ConnectionId, Member>,
     client_ids: SortedMap<Name, ConnectionId>,
-    /// Each with its owner.
+    /// The temporary destinations, each with its owner.
     temporary: SortedMap<Address, ConnectionId>,
-    /// Each with its destinations.
+    /// The consumers, each with its destinations.
     consumers: SortedMap<SessionId, Vec<Address>>,
+    /// The number of consumers of each destination.
     counts: SortedMap<Address, u32>,
     /// The consumers that also read queues that are made later.
     wildcards: SortedMap<SessionId, SubscriberSpec>,
@@ -45,8 +46,8 @@ pub struct Broker {
 }
 
 impl Broker {
-    /// Acts on what has happened to destinations. True if anything has, so that the queues may have
-    /// new outputs.
+    /// Handles the queues' notices about destinations. True if there were any, in which case the
+    /// queues may have new outputs.
     pub fn serve(&mut self, queues: &mut Queues) -> bool {
         let mut has_served = false;
         while self.has_had_members
@@ -66,7 +67,7 @@ impl Broker {
             for (session, spec) in &self.wildcards {
                 let mut patterns = self.consumers.get(session).into_iter().flatten();
                 if patterns.any(|pattern| reads_many_queues(pattern) && pattern.matches(&queue)) {
-                    // A queue that AMQP has made can refuse it.
+                    // A queue that was declared through AMQP may refuse the subscriber.
                     queues.subscribe(*session, &queue.name, spec).ok();
                 }
             }
@@ -84,6 +85,7 @@ impl Broker {
     ) -> Result<(), Error> {
         self.has_had_members = true;
         self.serve(queues);
+
         if let Some(&other) = self.client_ids.get(&client_id) {
             if token.is_none()
                 || self
@@ -104,6 +106,7 @@ impl Broker {
             self.leave(other, queues);
             queues.disconnect(other);
         }
+
         self.client_ids.insert(client_id.clone(), connection);
         self.members.insert(
             connection,
@@ -116,7 +119,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Frees all that a connection has here. The queues must still have it.
+    /// Frees a connection's client id, consumers and temporary destinations. Call it before the
+    /// connection is removed from the queues.
     pub(crate) fn leave(&mut self, connection: ConnectionId, queues: &mut Queues) {
         let Some(member) = self.members.remove(&connection) else {
             return;
@@ -172,8 +176,8 @@ impl Broker {
         self.counts.contains_key(destination)
     }
 
-    /// Tells a new subscription to advisories, which has this queue, of the destinations and
-    /// consumers that are there.
+    /// Sends advisories for the existing destinations and consumers to the queue of a new
+    /// subscription.
     pub(crate) fn replay(&self, topics: &[&Address], queue: &str, queues: &mut Queues) {
         let is_wanted =
             |advisory: &Advisory| topics.iter().any(|topic| topic.matches(&advisory.topic));
@@ -186,6 +190,7 @@ impl Broker {
                 true,
             ))
         };
+
         let mut destinations = Vec::from_iter(self.temporary.keys().cloned());
         if wants(AddressKind::Queue) {
             destinations.extend(public_queues(queues));
@@ -201,8 +206,9 @@ impl Broker {
                 .iter()
                 .map(|it| Advisory::of_destination(it, true)),
         );
-        // Each Java client asks for the temporary destinations, which must not cost a look at all
-        // consumers.
+
+        // Every Java client subscribes to the advisories of temporary destinations, so scan the
+        // consumers only if a topic can match their advisories.
         if topics
             .iter()
             .any(|topic| topic.is_pattern() || topic.name.contains(".Consumer."))
@@ -216,6 +222,7 @@ impl Broker {
                 );
             }
         }
+
         advisories
             .into_iter()
             .filter(is_wanted)
@@ -257,6 +264,7 @@ impl Broker {
                 OBJECTS_MAX,
             ));
         }
+
         if address.kind.is_queue() {
             let spec = QueueSpec {
                 exclusive: true,
@@ -270,13 +278,14 @@ impl Broker {
             };
             queues.declare_exchange(control(owner), &address.key(), Some(spec))?;
         }
+
         member.temporary.insert(address.clone());
         self.temporary.insert(address.clone(), owner);
         Advisory::of_destination(address, true).send(queues, None);
         Ok(())
     }
 
-    /// One that is gone is no error.
+    /// Deletes a temporary destination. It is not an error if that is already gone.
     pub(crate) fn remove_temporary(
         &mut self,
         owner: ConnectionId,
@@ -313,7 +322,8 @@ impl Broker {
     }
 }
 
-/// True for a pattern of queues. One for virtual topics is a single queue, which gets all that fit.
+/// True for a pattern of queues. A pattern of virtual topics doesn't count: it names a single
+/// queue, which gets the messages of all matching topics.
 pub(crate) fn reads_many_queues(address: &Address) -> bool {
     address.kind == AddressKind::Queue && address.is_pattern() && address.virtual_topic().is_none()
 }

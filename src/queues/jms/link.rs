@@ -59,7 +59,7 @@ impl Link {
         }
     }
 
-    /// The server has not read until now, so it could not hear the client.
+    /// Restarts the client's idle timeout, because the server has not been reading until now.
     pub fn excuse_silence(&mut self, now: Instant) {
         self.heard_at = now;
     }
@@ -81,14 +81,14 @@ impl Link {
         frame
     }
 
-    /// Sets after which silence the server sends a heartbeat, and after which one of the client it
-    /// closes. Zero: never.
+    /// The server sends a heartbeat after it has been silent for `beat_after`, and closes after the
+    /// client has been silent for `silence_max`. Zero means never.
     pub fn set_heartbeats(&mut self, beat_after: Duration, silence_max: Duration) {
         self.beat_after = (!beat_after.is_zero()).then(|| beat_after.max(HEARTBEAT_MIN));
         self.silence_max = (!silence_max.is_zero()).then(|| silence_max.max(2 * HEARTBEAT_MIN));
     }
 
-    /// The client has logged in.
+    /// Cancels the handshake's timeout, because the client has logged in.
     pub fn end_handshake(&mut self) {
         self.timeout = None;
     }
@@ -110,7 +110,7 @@ impl Link {
         self.silence_max = None;
     }
 
-    /// False while it is draining, too.
+    /// False once it is draining or closed.
     pub fn is_open(&self) -> bool {
         self.phase == Phase::Open
     }

@@ -11,7 +11,7 @@ use crate::{Advice, Error, Exception};
 
 /// The most bytes of a name, and of a property of AMQP.
 const SHORT_BYTES_MAX: usize = 255;
-/// The property for which AMQP has one of its own.
+/// The JMS property that maps to AMQP's `content_type`.
 const CONTENT_TYPE: &str = "content-type";
 
 /// The class of a message.
@@ -66,9 +66,9 @@ pub struct JmsMessage {
     pub correlation_id: Option<Bytes>,
     pub reply_to: Option<Address>,
     pub kind: Option<Bytes>,
-    /// Empty unless it was sent to another destination than it comes from.
+    /// Empty unless the message was sent to a different destination from the one that delivers it.
     pub original_destination: Vec<Address>,
-    /// With `JMSXGroupID` and `JMSXGroupSeq`.
+    /// The properties, including `JMSXGroupID` and `JMSXGroupSeq`.
     pub properties: Table,
     /// What an advisory is about.
     pub advice: Option<Advice>,
@@ -77,7 +77,7 @@ pub struct JmsMessage {
 }
 
 impl JmsMessage {
-    /// `number` gives an id to a message without one.
+    /// Converts a message of the queues. If it has no id, one is derived from `number`.
     pub fn of(message: &Message, number: MessageId) -> Self {
         let Properties {
             content_type,
@@ -91,6 +91,7 @@ impl JmsMessage {
                 .cloned()
                 .collect(),
         );
+
         let named = fields::text(message, fields::BODY)
             .and_then(|name| KINDS.iter().find(|kind| name == kind.1));
         if let (None, Some(content_type)) = (named, content_type) {
@@ -120,7 +121,7 @@ impl JmsMessage {
         }
     }
 
-    /// The message, still without its destination.
+    /// Converts it to a message of the queues, which has no destination yet.
     pub fn into_message(self) -> Result<Message, Error> {
         let mut headers = self.properties;
         headers.0.retain(|(name, _)| !is_hidden(name));
@@ -135,11 +136,13 @@ impl JmsMessage {
                 fields::PREFIX
             )));
         }
+
         let (_, body_name, usual_type) = KINDS[self.body_kind as usize];
         let content_type = match headers.get(CONTENT_TYPE) {
             Some(Value::Text(given)) if given.len() <= SHORT_BYTES_MAX => Some(given.clone()),
             _ => usual_type.map(Bytes::from),
         };
+
         let mut add = |name: &'static str, value: Option<Value>| {
             headers.0.extend(value.map(|it| (name.into(), it)))
         };
@@ -158,6 +161,8 @@ impl JmsMessage {
             fields::ORIGINAL_DESTINATION,
             original.map(|parts| Value::Text(Address::list(parts).into())),
         );
+
+        // A value that is too long for an AMQP short string goes into a header instead.
         let mut short = |name, mut text: Option<Bytes>| {
             add(
                 name,
@@ -175,11 +180,13 @@ impl JmsMessage {
                 to.to_string()
             }
         });
+
         if self.id.len().max(reply_to.as_ref().map_or(0, String::len)) > SHORT_BYTES_MAX {
             return Err(refusal(format!(
                 "JMSMessageID and JMSReplyTo have at most {SHORT_BYTES_MAX} bytes"
             )));
         }
+
         let mut encoded = Vec::with_capacity(256);
         codec::write_table(&mut encoded, &headers);
         if encoded.len() > PROPERTY_BYTES_MAX {
@@ -187,6 +194,7 @@ impl JmsMessage {
                 "The properties of a message have at most {PROPERTY_BYTES_MAX} bytes"
             )));
         }
+
         let properties = Properties {
             content_type,
             headers: Some(headers),
@@ -213,7 +221,7 @@ fn is_reserved(name: &[u8]) -> bool {
     name.starts_with(fields::PREFIX.as_bytes())
 }
 
-/// A message of AMQP or Kafka is text if it says so and is.
+/// A message from AMQP or Kafka is text if its content type says so and its body is valid UTF-8.
 fn kind_of_foreign(message: &Message) -> BodyKind {
     let Properties {
         content_type,

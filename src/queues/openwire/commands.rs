@@ -1,5 +1,5 @@
-//! What each command of a client does. A function reads the fields first: its outer error ends the
-//! connection.
+//! What each command of a client does. Each function reads the command's fields first. If they are
+//! malformed, its outer error ends the connection.
 
 use bytes::Bytes;
 use tabmq_base::time::Duration;
@@ -123,6 +123,7 @@ impl OpenWire {
         let user = from.text()?;
         from.skip("abbb")?;
         self.is_fault_tolerant = from.bool()?;
+
         if let Err(error) =
             tabmq_jms::authenticate(client, context.queues, user.as_deref(), password.as_bytes())
         {
@@ -157,6 +158,7 @@ impl OpenWire {
             reply.window = Some((producer.detached(), size));
             client.begin_request(true);
         }
+
         let transaction = transaction.transpose()?;
         let transaction = transaction.as_ref().map(String::as_bytes);
         let result = sending.and_then(|mut sending| {
@@ -182,6 +184,7 @@ impl OpenWire {
         let first = MessageId::read(from)?;
         let last = MessageId::read(from)?;
         from.skip("i")?;
+
         let verdict = match kind {
             DELIVERED => Verdict::Received,
             STANDARD | INDIVIDUAL | UNMATCHED => Verdict::Ack,
@@ -194,7 +197,8 @@ impl OpenWire {
             Err(error) => return Ok(Err(error)),
         };
         let transaction = transaction.as_ref().map(String::as_bytes);
-        let found = self.consumers.get(&consumer).and_then(|&number| {
+
+        let target = self.consumers.get(&consumer).and_then(|&number| {
             let find = |id: &MessageId| client.find(number, &id.text, Some(id.dispatch));
             let last = find(last.as_ref()?)?;
             let first = match (kind, first.as_ref()) {
@@ -205,9 +209,9 @@ impl OpenWire {
             };
             Some((number, first.min(last)..=first.max(last)))
         });
-        let Some((number, sequences)) = found else {
-            // It is from before a reconnect. The message comes again, so what was made of it must
-            // not be committed.
+        let Some((number, sequences)) = target else {
+            // The ack is from before a reconnect. The message will be delivered again, so the work
+            // that was done for it must not be committed.
             let error = Error::new("Unmatched acknowledge: the message has gone back to its queue");
             transaction.inspect(|name| client.fail_transaction(name, &error));
             return Ok(Ok(()));
@@ -234,6 +238,7 @@ impl OpenWire {
         let is_exclusive = from.bool()?;
         let is_retroactive = from.bool()?;
         let priority = from.byte()? as i8;
+
         for (option, is_set) in [
             ("maximumPendingMessageLimit", has_pending_limit),
             ("retroactive", is_retroactive),
@@ -244,6 +249,7 @@ impl OpenWire {
                     .ignore_setting(Place::OpenWire, option, &"an OpenWire consumer");
             }
         }
+
         if self.consumers.contains_key(&id) {
             return Ok(Ok(()));
         }
@@ -303,6 +309,7 @@ impl OpenWire {
             NONE_DELIVERED => 0,
             last => last as u64,
         };
+
         let ids = match kind {
             types::PRODUCER_ID => {
                 self.windows.remove(&id);
@@ -327,6 +334,7 @@ impl OpenWire {
             }
             _ => self.consumers.keys().cloned().collect(),
         };
+
         let numbers = Vec::from_iter(ids.iter().filter_map(|id| self.consumers.remove(id)));
         for number in &numbers {
             self.consumer_ids.remove(number);

@@ -1,5 +1,5 @@
-//! The server's connections to brokers. Four clients number their own; the host sees one range of
-//! numbers.
+//! The server's connections to brokers. Each of its four Kafka clients numbers its own connections,
+//! and these numbers are interleaved into one range for the host.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -26,7 +26,7 @@ const COUNT: u64 = OWNERS.len() as u64;
 /// Translates between the host's connection numbers and those of the server's Kafka clients.
 #[derive(Debug, Clone, Default)]
 pub struct Brokers {
-    /// By the host's numbers.
+    /// The open connections, by the host's numbers.
     open: SortedSet<ConnId>,
     outputs: VecDeque<NetOutput>,
 }

@@ -1,4 +1,4 @@
-//! Takes the queues to a later time, one due time after the other.
+//! Advances the queues' clock for a test, from one due time to the next.
 
 use tabmq_base::time::Duration;
 use tabmq_queues::{Advancing, Commit, Queues};
@@ -9,15 +9,15 @@ const STEPS_MAX: u32 = 100;
 /// How far a test has asked to move the queues' clock, and the progress towards that.
 #[derive(Debug, Clone, Default)]
 pub struct Clock {
-    /// How much later it is to be for the queues than for their clients.
+    /// How far the queues' clock should be ahead of their clients'.
     pub target: Duration,
     /// The last target at which all that was due had happened, and was committed.
     pub reached: Duration,
-    /// A target at which all has happened, and what stores that.
+    /// A target at which everything due has happened, and the commit that will store the results.
     committing: Option<(Duration, Commit)>,
     steps: u32,
-    /// True if only `STEPS_MAX` has stopped it. Otherwise it waits for a commit, a read or a timer
-    /// of the queues.
+    /// True if only `STEPS_MAX` has stopped the clock. Otherwise it waits for a commit, a read or a
+    /// timer of the queues.
     pub is_interrupted: bool,
 }
 
@@ -35,13 +35,15 @@ impl Clock {
         {
             self.reached = target;
         }
-        let is_there = queues.ahead() >= self.target;
+
+        let is_at_target = queues.ahead() >= self.target;
         let may_step = self.is_moving() && self.committing.is_none() && self.steps < STEPS_MAX;
         if !(may_step && queues.step_towards(self.target)) {
             self.is_interrupted = std::mem::take(&mut self.steps) == STEPS_MAX;
             return false;
         }
-        self.committing = is_there.then(|| (self.target, Commit::latest(queues)));
+
+        self.committing = is_at_target.then(|| (self.target, Commit::latest(queues)));
         self.steps += 1;
         true
     }

@@ -1,8 +1,8 @@
 //! Creates a topic with one partition, and with the configs and replicas that the cluster allows
 //! (`Negotiation`).
 //!
-//! Each try counts the brokers, and then negotiates. If the cluster refuses, the topic may exist
-//! all the same: Kafka checks the permission to create first.
+//! Each attempt counts the brokers, and then negotiates. If the cluster refuses, the topic is
+//! looked up: it may exist anyway, because Kafka checks the permission to create it first.
 
 use tabmq_base::time::Instant;
 use tabmq_client::net::{Net, Tag};
@@ -23,9 +23,9 @@ use crate::retry::RequestResult;
 pub enum Progress {
     /// There is another request to send.
     Continues,
-    /// The topic is new. With a warning for each setting that the cluster has refused.
+    /// The topic was created. There is a warning for each setting that the cluster has refused.
     Created(Vec<String>),
-    /// No topic was created, and none need be.
+    /// No topic was created, and none is needed.
     Unchanged,
 }
 
@@ -61,7 +61,7 @@ impl Creation {
     /// Sends the next request.
     pub fn send(&self, now: Instant, net: &mut Net) -> Tag {
         let body: Request = match &self.step {
-            // A broker that is down counts, or the topic would lack its replica for ever.
+            // Count brokers that are down too, or the topic would never get replicas on them.
             Step::Counting => DescribeClusterRequest::default()
                 .with_include_fenced_brokers(true)
                 .into(),
@@ -126,7 +126,8 @@ impl Creation {
     ) -> Result<Progress, Failure> {
         use ErrorCode::*;
         let result = body.topics.first().ok_or_else(Failure::incomplete)?;
-        let sentence = result.error_message.as_deref().unwrap_or_default();
+        let broker_message = result.error_message.as_deref().unwrap_or_default();
+
         let Some(error) = ErrorCode::try_from_code(result.error_code) else {
             if negotiation.accepted() {
                 return Ok(Progress::Created(negotiation.warnings(&self.name)));
@@ -134,12 +135,15 @@ impl Creation {
             self.step = Step::Creating(negotiation);
             return Ok(Progress::Continues);
         };
-        let explained = Failure::explained(error, sentence);
+
+        let explained = Failure::explained(error, broker_message);
         self.step = match error {
             TopicAlreadyExists => return Ok(Progress::Unchanged),
-            // All brokers are fenced, or one has just left. A rule about the factor, such as
-            // Redpanda's, names no brokers.
-            InvalidReplicationFactor if sentence.is_empty() || sentence.contains("broker") => {
+            // All brokers are fenced, or one has just left, so try again later. A message that
+            // doesn't mention brokers is a rule about the factor, such as Redpanda's.
+            InvalidReplicationFactor
+                if broker_message.is_empty() || broker_message.contains("broker") =>
+            {
                 return Err(Failure::Code(ReplicaNotAvailable));
             }
             PolicyViolation | InvalidConfig | InvalidRequest | InvalidReplicationFactor => {

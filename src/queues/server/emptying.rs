@@ -13,7 +13,7 @@ use crate::requests::unavailable;
 use crate::sockets::Sockets;
 use crate::topics::{LogStart, Topics};
 
-/// No HTTP request has such a path. The body is a list of `LogStart`, as JSON.
+/// The request's path, which no HTTP request can have. Its body is a JSON list of `LogStart`.
 const PATH: &str = "empty";
 
 /// True for the host's own request.
@@ -24,9 +24,9 @@ pub fn is_asked_by(request: &Request) -> bool {
 /// The requests that have no response yet.
 #[derive(Debug, Clone, Default)]
 pub struct Emptying {
-    /// Those that wait for the queues to be loaded.
+    /// The requests that wait for the queues to be loaded.
     waiting: Vec<(CallId, Vec<LogStart>)>,
-    /// Those that wait for the journal and for the streams.
+    /// The requests that wait for the journal and for the streams.
     storing: Vec<(CallId, Commit)>,
 }
 

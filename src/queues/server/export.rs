@@ -29,9 +29,8 @@ const LOSES_SECTIONS: u8 = 32;
 /// RabbitMQ's limit: ten years.
 const EXPIRATION_MS_MAX: u64 = 315_360_000_000;
 
-/// Loads the records from the offset `from` on that these batches of the journal have. Returns the
-/// offset after them. `markers` has the keys of the migrations into this journal that have not
-/// ended.
+/// Loads these batches of the journal into `export`, from the offset `from` on, and returns the
+/// offset after them. `markers` collects the keys of the unfinished migrations into this journal.
 pub fn load_batches(
     export: &mut Export,
     markers: &mut Vec<Bytes>,
@@ -47,13 +46,13 @@ pub fn load_batches(
             )
         };
         let records = decode_records(&bytes.slice(range)).map_err(damaged)?;
-        for one in records
+        for stored in records
             .into_iter()
-            .filter(|one| one.offset.0 >= next && !header.is_control())
+            .filter(|stored| stored.offset.0 >= next && !header.is_control())
         {
             let record = Record {
-                key: one.key.unwrap_or_default(),
-                value: one.value,
+                key: stored.key.unwrap_or_default(),
+                value: stored.value,
             };
             if Marker::source_in(&record.key).is_some() {
                 markers.retain(|key| *key != record.key);
@@ -62,7 +61,7 @@ pub fn load_batches(
                 // Fences count as foreign too.
                 export
                     .load(record)
-                    .map_err(|why| format!("at offset {}, {}", one.offset.0, why.0))?;
+                    .map_err(|why| format!("at offset {}, {}", stored.offset.0, why.0))?;
             }
         }
         next = next.max(header.next_offset().0);
@@ -142,9 +141,11 @@ fn pack(
     let has_openwire_body =
         body.is_some_and(|kind| matches!(&kind[..], b"map" | b"stream" | b"object"));
     let lacks_job_files = fields::text(&message, fields::JOB_FILES).is_some();
+
     let properties = &mut message.properties;
     let loses_sections = amqp1::has_sections(properties);
     amqp1::drop_sections(properties);
+
     let mut has_more_keys = false;
     for (name, value) in properties
         .headers
@@ -153,11 +154,13 @@ fn pack(
     {
         match (&name[..], value) {
             (b"CC" | b"BCC", Value::Array(_)) => has_more_keys = true,
-            // A property of JMS or a header of Kafka. RabbitMQ refuses the message.
+            // This is a JMS property or a Kafka header. RabbitMQ refuses a message whose CC or BCC
+            // is not an array, so rename it.
             (b"CC" | b"BCC", _) => *name = [b"x-original-", &name[..]].concat().into(),
             _ => {}
         }
     }
+
     let other_user = properties
         .user_id
         .take_if(|id| user.is_some_and(|user| id != user));
@@ -175,14 +178,16 @@ fn pack(
             .get_or_insert_default()
             .set("x-original-user-id", Value::Text(id));
     }
+
     let ttl = properties
         .expiration
         .as_deref()
         .and_then(|text| expiration(text).ok());
     if ttl.is_none() {
-        // A Kafka record may have one that RabbitMQ refuses.
+        // A Kafka record may have an invalid expiration, which RabbitMQ would refuse.
         properties.expiration = None;
     }
+
     to.put_f64(position as f64);
     let ttl_ms = ttl.map_or(f64::INFINITY, |ttl| ttl.as_millis() as f64);
     to.put_f64(delay_ms.map_or(ttl_ms, |ms| ms as f64));

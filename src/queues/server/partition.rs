@@ -23,7 +23,7 @@ use tabmq_protocol::{Aborted, ErrorCode, Request, Response, StrBytes};
 
 use crate::retry::RequestResult;
 
-/// The time for a request that waits for nothing.
+/// The timeout of a request that the broker answers without waiting.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a leader waits for its followers to take a batch.
 const PRODUCE_WAIT: Duration = Duration::from_secs(4);
@@ -56,7 +56,7 @@ impl Failure {
         ErrorCode::try_from_code(code).map_or(Ok(()), |error| Err(Self::Code(error)))
     }
 
-    /// An error that is not retriable, with the broker's sentence if there is one.
+    /// An error that is not retriable, with the broker's message if there is one.
     pub fn explained(error: ErrorCode, sentence: &str) -> Self {
         let name = wire_name(error);
         let sentence = sentence.replace(char::is_control, " ");
@@ -78,7 +78,7 @@ impl Failure {
         }
     }
 
-    /// For a response that lacks what was asked.
+    /// The failure for a response that lacks what was requested.
     pub fn incomplete() -> Self {
         Self::Net(NetError::Undecodable)
     }
@@ -114,7 +114,7 @@ pub fn wire_topic(name: &str) -> messages::TopicName {
     messages::TopicName(StrBytes::from_string(name.to_owned()))
 }
 
-/// A partition. Each request is `None` while the partition has no leader.
+/// A partition to send requests to. They return `None` while it has no leader.
 #[derive(Debug, Clone)]
 pub struct Partition {
     /// The topic's name.
@@ -126,7 +126,7 @@ pub struct Partition {
 }
 
 impl Partition {
-    /// The leader. Without one, asks for metadata, whose arrival starts the next turn.
+    /// The leader and its epoch. If there is none, requests metadata, whose arrival starts a turn.
     pub fn term(&self, now: Instant, net: &mut Net) -> Option<LeaderAndEpoch> {
         let leader = net.leader(&self.topic, self.index);
         if leader.is_none() {
@@ -261,7 +261,7 @@ pub fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
     .into()
 }
 
-/// The base offset of the batch.
+/// Reads a Produce response, and returns the base offset of the batch.
 pub fn produced(answer: RequestResult) -> Result<i64, Failure> {
     let Response::Produce(body) = answer? else {
         return Err(Failure::incomplete());
@@ -275,7 +275,7 @@ pub fn produced(answer: RequestResult) -> Result<i64, Failure> {
     Failure::check(result.error_code).map(|()| result.base_offset)
 }
 
-/// The offset; -1 if no record is as late as the timestamp.
+/// Reads a ListOffsets response. The offset is -1 if no record is as late as the timestamp.
 pub fn listed(answer: RequestResult) -> Result<i64, Failure> {
     let Response::ListOffsets(body) = answer? else {
         return Err(Failure::incomplete());
@@ -300,13 +300,13 @@ pub fn deleted(answer: RequestResult) -> Result<(), Failure> {
         .flat_map(|topic| &topic.partitions)
         .next();
     match Failure::check(result.ok_or_else(Failure::incomplete)?.error_code) {
-        // Only the followers are behind.
+        // The leader has deleted them, and the timeout only means that followers are behind.
         Err(Failure::Code(ErrorCode::RequestTimedOut)) => Ok(()),
         result => result,
     }
 }
 
-/// The batches of the only partition, which was read at `from`.
+/// Reads the response to a Fetch of one partition at the offset `from`.
 pub fn fetched(answer: RequestResult, from: i64) -> Result<Fetched, Failure> {
     let Response::Fetch(body) = answer? else {
         return Err(Failure::incomplete());
@@ -323,8 +323,8 @@ pub fn fetched(answer: RequestResult, from: i64) -> Result<Fetched, Failure> {
 /// What a Fetch has brought of one partition.
 #[derive(Debug, Clone)]
 pub struct Fetched {
-    /// Its whole batches, without markers and those of aborted transactions. The first may begin
-    /// before the fetch's offset.
+    /// Its complete batches, except transaction markers and batches of aborted transactions. The
+    /// first may begin before the fetch's offset.
     pub batches: Vec<(BatchHeader, Bytes)>,
     /// The offset to read next.
     pub next: i64,
@@ -344,15 +344,17 @@ impl Fetched {
             high_watermark: data.high_watermark,
             is_hole: false,
         };
+
         let mut aborted = Aborted::new(data.aborted_transactions.unwrap_or_default());
         let bytes = data.records.unwrap_or_default();
-        for found in batches(&bytes) {
-            let (header, range) = match found {
-                Ok(found) => found,
+        for parsed in batches(&bytes) {
+            let (header, range) = match parsed {
+                Ok(parsed) => parsed,
                 // A broker cuts a response at its size limit.
                 Err(BatchError::CutShort) => break,
                 Err(_) => return Err(Failure::Code(ErrorCode::CorruptMessage)),
             };
+
             fetched.next = fetched.next.max(header.next_offset().0);
             let batch = bytes.slice(range);
             fetched.is_hole |= is_filler(&header);
@@ -362,6 +364,7 @@ impl Fetched {
                 aborted.end(&header);
             }
         }
+
         fetched.is_hole &= fetched.batches.is_empty();
         Ok(fetched)
     }

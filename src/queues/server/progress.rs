@@ -1,4 +1,4 @@
-//! The answer to the waits of tests (`www/sdk/waits/`).
+//! Reports the consumers' progress to `waitFor` and `drained` (`www/sdk/waits/`).
 
 use serde::Serialize;
 use tabmq_base::time::Instant;
@@ -8,7 +8,8 @@ use tabmq_queues::{Progress, Queues};
 use crate::host::State;
 use crate::topics::{ReaderProgress, Topics};
 
-/// No HTTP request has such a path. The body is JSON, and may name a JMS `topic` or an `exchange`.
+/// The request's path, which no HTTP request can have. Its body is JSON, and may name a JMS `topic`
+/// or an `exchange`.
 const PATH: &str = "progress";
 
 /// The response to a request for the progress. `www/sdk/waits/progress.d.ts` describes the fields.
@@ -26,7 +27,7 @@ pub fn is_asked_by(request: &Request) -> bool {
     request.path == PATH && request.login.is_none()
 }
 
-/// Unlike a request of the management API, it does not wait for the journal to be loaded.
+/// Builds the report. Unlike the management API, this doesn't wait for the journal to be loaded.
 pub fn answer(
     body: &str,
     queues: Option<&Queues>,

@@ -20,11 +20,11 @@ const REQUESTS_MAX: usize = 10_000;
 #[derive(Debug, Clone, Default)]
 pub struct Requests {
     management: Management,
-    /// Those that wait for the queues to be loaded.
+    /// The requests that wait for the queues to be loaded.
     waiting: SortedMap<ConnectionId, Request>,
-    /// Those without a response, with their deadlines, which grow with the ids.
+    /// The requests without a response, with their deadlines. These are in the order of the ids.
     unanswered: SortedMap<ConnectionId, (CallId, Instant)>,
-    /// The number of those that `management` has not finished, also after their deadlines.
+    /// The number of requests that `management` has not finished, including those that timed out.
     begun: usize,
 }
 
@@ -71,7 +71,7 @@ impl Requests {
         self.management.output(output, queues);
     }
 
-    /// Hands the host the responses, also those of requests whose deadline has passed.
+    /// Hands the host the responses, and a 503 for each request whose deadline has passed.
     pub fn flush(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         while let Some((connection, response)) = self.management.pop_response() {
             self.begun = self.begun.saturating_sub(1);
@@ -81,6 +81,7 @@ impl Requests {
                     .map(|(call, _)| Output::Response(call, response)),
             );
         }
+
         while let Some((&connection, &(call, _))) = self
             .unanswered
             .iter()

@@ -32,9 +32,9 @@ impl Retry {
         self.tag == Some(tag)
     }
 
-    /// True if this is the request in flight, which has now ended.
+    /// Ends the request in flight if it has this tag, and returns true if so.
     pub fn ends(&mut self, tag: Tag) -> bool {
-        self.tag.take_if(|own| *own == tag).is_some()
+        self.tag.take_if(|sent| *sent == tag).is_some()
     }
 
     /// Begins a pause, and asks for metadata: most failures come from a leader that has changed.

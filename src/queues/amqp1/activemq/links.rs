@@ -59,6 +59,7 @@ impl ActiveMq {
                 .queues
                 .warn("unsupported protocols", "settle mode second for JMS", text);
         }
+
         let terminus = if attach.is_receiver {
             &mut attach.source
         } else {
@@ -78,6 +79,7 @@ impl ActiveMq {
                 &text,
             );
         }
+
         let dynamic = terminus.as_mut().filter(|terminus| terminus.is_dynamic());
         let temporary = dynamic
             .map(|terminus| add_temporary(terminus, client, context))
@@ -87,6 +89,7 @@ impl ActiveMq {
             false => role_of_target(attach.target.as_ref(), client, context),
         };
         let role = role.inspect_err(|_| remove_temporary(temporary.as_ref(), client, context))?;
+
         if let Role::Consumer(consumer) = &role {
             self.consumers.insert(consumer.number, id);
         }
@@ -105,8 +108,8 @@ impl ActiveMq {
             return Ok(());
         };
         match role {
-            // The endpoint drops the message that has ended the link, and those behind it, whatever
-            // their transaction.
+            // The endpoint drops the message that made the server end the link, and all later ones.
+            // Any transaction may have lost a message, so fail them all.
             Role::Producer(_) if self.endpoint.has_detached(id) => {
                 let error = tabmq_jms::Error::new("The server has ended a producer's link");
                 for link in self.links.values() {
@@ -143,8 +146,8 @@ impl ActiveMq {
     }
 }
 
-/// The parts of a destination, and its options. A name without a prefix has the kind of the first,
-/// or is a queue.
+/// The parts of a destination, and its options. A name without a prefix has the kind of the first
+/// part, which is a queue by default.
 pub fn parse_address(text: &str) -> (Vec<Address>, &str) {
     let (names, options) = text.split_once('?').unwrap_or((text, ""));
     (
@@ -172,7 +175,8 @@ fn add_temporary(
     Ok(address)
 }
 
-/// One that still has a consumer stays until its connection ends, as in ActiveMQ.
+/// Deletes a link's temporary destination. As in ActiveMQ, one that still has a consumer stays
+/// until its connection ends.
 fn remove_temporary(address: Option<&Address>, client: &mut Client, context: &mut Context) {
     address.map(|address| client.remove_destination(address, context));
 }
@@ -213,23 +217,25 @@ fn subscribe(
         return Err(Condition::NOT_IMPLEMENTED
             .because("shared subscriptions are not supported; use a virtual topic"));
     }
+
     let address = source.address()?.filter(|address| !address.is_empty());
     let (from, options) = parse_address(
         address.ok_or_else(|| Condition::INVALID_FIELD.because("source address not set"))?,
     );
     let is_queue = from.iter().all(|part| part.kind.is_queue());
     let durable = (source.is_durable() && !is_queue).then(|| attach.name.clone());
-    let mut asked = Subscription {
+
+    let mut subscription = Subscription {
         tag: attach.name.clone().into(),
         from,
         is_browser: source.copies() && is_queue,
         durable: durable.clone(),
         ..Subscription::default()
     };
-    read_options(options, &mut asked, context.queues)?;
-    read_filters(source, &mut asked, context.queues)?;
+    read_options(options, &mut subscription, context.queues)?;
+    read_filters(source, &mut subscription, context.queues)?;
     let default_outcome = source.default_outcome()?.unwrap_or(Outcome::Released);
-    let number = client.subscribe(asked, context)?;
+    let number = client.subscribe(subscription, context)?;
     Ok(Consumer {
         number,
         is_presettled: attach.is_presettled,
@@ -239,7 +245,11 @@ fn subscribe(
 }
 
 /// Options such as `?consumer.exclusive=true`.
-fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) -> Result<(), Error> {
+fn read_options(
+    options: &str,
+    subscription: &mut Subscription,
+    queues: &mut Queues,
+) -> Result<(), Error> {
     for option in options
         .split('&')
         .filter_map(|option| option.strip_prefix("consumer."))
@@ -249,9 +259,9 @@ fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) ->
                 .because(format!("the option consumer.{option} is not supported"))
         };
         match option.split_once('=').ok_or_else(wrong)? {
-            ("exclusive", value) => asked.is_exclusive = value.eq_ignore_ascii_case("true"),
-            ("priority", value) => asked.priority = value.parse().map_err(|_| wrong())?,
-            // ActiveMQ replaces them too.
+            ("exclusive", value) => subscription.is_exclusive = value.eq_ignore_ascii_case("true"),
+            ("priority", value) => subscription.priority = value.parse().map_err(|_| wrong())?,
+            // ActiveMQ ignores these too, and uses the link's own settings.
             ("prefetchSize" | "dispatchAsync" | "noLocal" | "selector", _) => {}
             (name @ ("retroactive" | "maximumPendingMessageLimit"), _) => {
                 queues.ignore_setting(
@@ -266,10 +276,10 @@ fn read_options(options: &str, asked: &mut Subscription, queues: &mut Queues) ->
     Ok(())
 }
 
-/// Leaves the filters that are in effect.
+/// Reads the selector and `noLocal`, and removes all other filters from the source.
 fn read_filters(
     source: &mut Terminus,
-    asked: &mut Subscription,
+    subscription: &mut Subscription,
     queues: &mut Queues,
 ) -> Result<(), Error> {
     let find = |(number, symbol): (u64, &str)| {
@@ -281,15 +291,17 @@ fn read_filters(
                 .then_some((entry, &filter.1))
         })
     };
+
     let selector = find(SELECTOR);
     let no_local = find(NO_LOCAL);
     if let Some((_, text)) = selector {
         let text = text
             .as_str()
             .ok_or_else(|| Condition::INVALID_FIELD.because("a selector must be a string"))?;
-        asked.selector = text.to_owned();
+        subscription.selector = text.to_owned();
     }
-    asked.no_local = no_local.is_some();
+    subscription.no_local = no_local.is_some();
+
     let known = Vec::from_iter(
         [selector, no_local]
             .into_iter()
@@ -325,6 +337,7 @@ fn stored_source(name: &str, client: &Client, queues: &Queues) -> Result<Terminu
         no_local,
         ..
     } = client.subscription(name, queues).ok_or_else(missing)?;
+
     let mut source = Terminus(Fields::new(code::SOURCE));
     source.set_address(&Address::list(&from));
     source.0.set(source::DURABLE, Value::Uint(2));
@@ -332,6 +345,7 @@ fn stored_source(name: &str, client: &Client, queues: &Queues) -> Result<Terminu
     source
         .0
         .set(source::DISTRIBUTION_MODE, Value::symbol("copy"));
+
     let filters = [
         (SELECTOR, &*selector),
         (NO_LOCAL, if no_local { "NoLocalFilter{}" } else { "" }),

@@ -17,8 +17,8 @@ use crate::performatives::Open;
 use crate::types::{Fields, Value, code};
 
 const INTERNAL_ERROR: Condition = Condition::new("internal-error");
-/// While it is blocked, the connection is read until its remaining credit has brought in so many
-/// bytes.
+/// While it is blocked, the connection is still read until it has published this many bytes with
+/// its remaining credit.
 const BLOCKED_BYTES_MAX: usize = 32 << 20;
 
 impl ActiveMq {
@@ -105,6 +105,7 @@ impl ActiveMq {
             user: std::mem::take(&mut self.user),
             token: None,
         };
+
         if let Err(tabmq_jms::Error { exception, text }) = client.connect(login, context) {
             let error = match exception {
                 Exception::InvalidClientId => Condition::INVALID_FIELD
@@ -114,6 +115,7 @@ impl ActiveMq {
             };
             return self.endpoint.close(Some(&error), socket);
         }
+
         let properties = [
             ("product", "ActiveMQ"),
             ("version", ACTIVEMQ_VERSION),
@@ -149,7 +151,8 @@ impl ActiveMq {
     fn settle_own(&mut self, client: &mut Client, context: &mut Context) {
         for (number, sequence, was_sent) in std::mem::take(&mut self.own_settlements) {
             if was_sent {
-                // No injected fault hits an ack in a group, and only a transaction can refuse it.
+                // Ack within a group, which exempts it from injected faults. It can't fail outside
+                // a transaction.
                 context.queues.atomically(|queues| {
                     let context = &mut Context {
                         queues,
@@ -225,8 +228,8 @@ impl ActiveMq {
 }
 
 impl Wire for ActiveMq {
-    /// While publishers are blocked, it reads on and withholds their credit, since acks share the
-    /// socket.
+    /// While publishers are blocked, this keeps reading, because acks share the socket. It
+    /// withholds the senders' credit instead.
     fn read(
         &mut self,
         socket: &mut Socket,
@@ -239,10 +242,12 @@ impl Wire for ActiveMq {
         } else if self.blocked_bytes.take().is_some() {
             self.endpoint.unblock(socket);
         }
+
         if !self.own_settlements.is_empty() {
             self.settle_own(client, context);
             return Progress::Handled;
         }
+
         let mut next = self.endpoint.pop_request();
         if next.is_none()
             && !socket.input.is_empty()
@@ -254,8 +259,9 @@ impl Wire for ActiveMq {
             client.set_starved(socket.is_blocked && self.endpoint.is_starved());
             return Progress::Incomplete;
         }
-        // One at a time, so that its events are written before the next one looks at a link's
-        // credit. But no call follows a close.
+
+        // Handle one request at a time, so that its events are written before the next one looks at
+        // a link's credit. After a close, handle all: `read` won't be called again.
         while let Some(request) = next.take().or_else(|| self.endpoint.pop_request()) {
             self.handle(request, socket, client, context);
             if socket.is_open() {

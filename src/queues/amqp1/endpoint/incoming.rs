@@ -15,7 +15,7 @@ use crate::types::{Fields, Value, code};
 /// The session's window is announced again after this many frames.
 const WINDOW_RENEWAL: u32 = 1 << 30;
 
-/// A disposition that can grow while it is the last frame of the output.
+/// An `accepted` disposition, whose range can be extended while it is the output's last frame.
 #[derive(Debug, Clone)]
 pub struct Accepted {
     channel: u16,
@@ -27,7 +27,7 @@ pub struct Accepted {
 }
 
 impl Endpoint {
-    /// Settles a client's message with this state. It works until the server's detach.
+    /// Settles a client's message with this state. Does nothing once the server has detached.
     pub fn settle(&mut self, link: LinkId, id: u32, state: Value, socket: &mut Socket) {
         let Some(channel) = self
             .links
@@ -49,8 +49,10 @@ impl Endpoint {
         if state != accepted() {
             return write(socket, channel, code::DISPOSITION, disposition(id, state));
         }
+
         let output = &mut socket.output;
-        // A range must not wrap: its frame would shrink, and the output is counted as only growing.
+        // Extend the previous disposition if possible. Its range must not wrap around, because the
+        // frame would then shrink, and callers rely on the output only growing.
         let grown = self.accepted.take().filter(|it| {
             it.channel == channel
                 && it.last.checked_add(1) == Some(id)
@@ -111,14 +113,15 @@ impl Endpoint {
         if session.next_incoming.is_multiple_of(WINDOW_RENEWAL) {
             session.write_flow(None, socket);
         }
+
         let id = self.link_of(channel, fields.required(transfer::HANDLE)?)?;
-        // The client sends on until it has read the server's detach.
+        // A client keeps sending until it has read the server's detach. Drop those frames.
         if self
             .links
             .get(&id)
             .is_some_and(|link| !link.is_detached && link.is_closed_by_client.is_none())
         {
-            match self.join(id, fields, payload) {
+            match self.assemble_message(id, fields, payload) {
                 Ok(()) => self.renew(id, socket),
                 Err(error) => self.fail(id, &error, socket),
             }
@@ -126,7 +129,13 @@ impl Endpoint {
         Ok(())
     }
 
-    fn join(&mut self, id: LinkId, mut fields: Fields, payload: Bytes) -> Result<(), Error> {
+    /// Adds a transfer frame to its message, and passes the message on once it is complete.
+    fn assemble_message(
+        &mut self,
+        id: LinkId,
+        mut fields: Fields,
+        payload: Bytes,
+    ) -> Result<(), Error> {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
         };
@@ -143,6 +152,7 @@ impl Endpoint {
                 Condition::NOT_IMPLEMENTED.because("only the message format 0 is supported")
             );
         }
+
         let mut message = match link.partial.take() {
             Some(partial) => partial,
             None if link.is_outgoing || link.credit == 0 => {
@@ -164,6 +174,7 @@ impl Endpoint {
                 Condition::ILLEGAL_STATE.because("a delivery began before the last one had ended")
             );
         }
+
         message.is_settled |= fields.flag(transfer::SETTLED)?;
         message.transaction = State::of(fields.take(transfer::STATE))?
             .transaction
@@ -174,6 +185,7 @@ impl Endpoint {
             let text = format!("message size exceeds the maximum of {most} bytes");
             return Err(Condition::MESSAGE_SIZE_EXCEEDED.because(text));
         }
+
         if has_more && !is_aborted {
             if self.partial_bytes + size > PARTIAL_BYTES_MAX {
                 let text = format!("incomplete messages have more than {PARTIAL_BYTES_MAX} bytes");
@@ -184,6 +196,7 @@ impl Endpoint {
             link.partial = Some(message);
             return Ok(());
         }
+
         link.delivery_count = link.delivery_count.wrapping_add(1);
         link.credit = link.credit.saturating_sub(1);
         if !is_aborted {

@@ -11,8 +11,8 @@ use crate::types::{Fields, Value, code};
 const SETTLED: u32 = 1;
 
 impl Endpoint {
-    /// Answers an attach, and gives a client's sender its credit. `is_never_blocked`: also while
-    /// publishers are blocked.
+    /// Answers an attach, and gives a client's sender its credit. With `is_never_blocked`, the link
+    /// gets credit even while publishers are blocked.
     pub fn accept(
         &mut self,
         id: LinkId,
@@ -101,9 +101,11 @@ impl Endpoint {
                 Condition::ILLEGAL_STATE.because(format!("channel {channel} has a session"))
             );
         }
+
         let next_incoming = begin.required(begin::NEXT_OUTGOING_ID)?;
         let window = begin.required(begin::INCOMING_WINDOW)?;
-        // Ids that a client names are counted back from the next one, which must not pass zero.
+        // Start the 64-bit delivery ids at 2^32. A client's 32-bit id is widened by counting back
+        // from the next id, and that must not go below zero.
         let session = Session {
             channel,
             next_incoming,
@@ -112,6 +114,7 @@ impl Endpoint {
             ..Session::default()
         };
         self.sessions.insert(channel, session);
+
         let mut fields = vec![Value::Ushort(channel)];
         fields.extend([0, WINDOW, WINDOW, self.offer.handle_max].map(Value::Uint));
         write(socket, channel, code::BEGIN, fields);
@@ -156,6 +159,7 @@ impl Endpoint {
             }
             self.detach(old, None, socket);
         }
+
         if handle > self.offer.handle_max
             || self.links.len() >= LINKS_MAX
             || self.last_link == u32::MAX
@@ -166,6 +170,7 @@ impl Endpoint {
             );
             return Err(Condition::RESOURCE_LIMIT_EXCEEDED.because(text));
         }
+
         let attach = Attach {
             channel,
             handle,
@@ -195,6 +200,7 @@ impl Endpoint {
                 .unwrap_or(0) as u64,
             ..Link::default()
         };
+
         self.last_link += 1;
         let id = self.last_link;
         self.session(channel)?.handles.insert(handle, id);
@@ -266,7 +272,7 @@ impl Endpoint {
     }
 }
 
-/// Without `attach`, the termini are null, which announces a refusal.
+/// Writes the answering attach. Without `attach`, the termini are null, which announces a refusal.
 fn write_attach(
     link: &mut Link,
     attach: Option<Attach>,

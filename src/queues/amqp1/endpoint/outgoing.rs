@@ -47,9 +47,9 @@ impl Endpoint {
         }
     }
 
-    /// Sends a message, which takes one credit. It is settled, unless it has a token for
-    /// `Request::Settled`. False if it was not sent: the link has no credit or has ended, or it
-    /// ends now because the message is too large for the client.
+    /// Sends a message, which takes one credit. It is sent settled, unless it has a token for
+    /// `Request::Settled`. False if it was not sent: the link has no credit, has ended, or ends now
+    /// because the message is too large for the client.
     pub fn send(
         &mut self,
         id: LinkId,
@@ -70,6 +70,7 @@ impl Endpoint {
             self.fail(id, &Condition::MESSAGE_SIZE_EXCEEDED.because(text), socket);
             return false;
         }
+
         link.delivery_count = link.delivery_count.wrapping_add(1);
         link.credit -= 1;
         link.owes_flow |= link.drains && link.credit == 0;
@@ -120,7 +121,7 @@ impl Endpoint {
         };
         link.owes_flow |= wants_echo;
         if !link.is_outgoing {
-            // A sender that has given up its credit has counted on.
+            // A sender gives up credit by advancing its delivery count.
             let count = flow
                 .number(flow::DELIVERY_COUNT)?
                 .filter(|_| link.partial.is_none())
@@ -129,6 +130,7 @@ impl Endpoint {
             link.delivery_count = count;
             return Ok(());
         }
+
         if let Some(credit) = flow.number(flow::LINK_CREDIT)? {
             let credit = credit.saturating_add(mutated(Mutation::PrefetchOffByOne).into());
             link.credit = left_of(
@@ -144,7 +146,7 @@ impl Endpoint {
         Ok(())
     }
 
-    /// Writes the flow that a link owes, unless it has to follow the attach or messages.
+    /// Writes the flow frame that a link owes, unless its attach or its messages must go first.
     pub(super) fn pay_flow(&mut self, id: LinkId, socket: &mut Socket) {
         let Some((link, session)) = self.link_and_session(id) else {
             return;
@@ -154,8 +156,8 @@ impl Endpoint {
         }
     }
 
-    /// Writes frames as far as the window allows, and tells the dialect if the session has got or
-    /// lost its room.
+    /// Writes frames as far as the window allows, and tells the dialect if the session's window has
+    /// opened or closed.
     fn write_waiting(&mut self, channel: u16, had_room: bool, socket: &mut Socket) {
         let part_max = (self.frame_bytes_max - TRANSFER_BYTES_MAX) as usize;
         let Some(session) = self.sessions.get_mut(&channel) else {
@@ -175,6 +177,7 @@ impl Endpoint {
                 session.next_delivery += 1;
                 (session.next_delivery - 1) as u32
             });
+
             let length = message.rest.len().min(part_max);
             let has_more = length < message.rest.len();
             let fields = vec![
@@ -192,10 +195,11 @@ impl Endpoint {
                 fields,
                 &message.rest[..length],
             );
+
             message.rest.advance(length);
             session.next_outgoing = session.next_outgoing.wrapping_add(1);
             session.window -= 1;
-            // A payload could look like the disposition that may grow.
+            // Stop extending the last disposition: bytes of a payload could be mistaken for it.
             self.accepted = None;
             if !has_more {
                 session.waiting.pop_front();
@@ -205,6 +209,7 @@ impl Endpoint {
                 }
             }
         }
+
         if session.has_room() != had_room {
             let sends = |id: &&LinkId| {
                 self.links
@@ -233,6 +238,7 @@ impl Endpoint {
         let is_receiver = fields.flag(disposition::ROLE)?;
         let state = State::of(fields.get(disposition::STATE).clone())?;
         let next = self.session(channel)?.next_delivery;
+
         if last.wrapping_sub(first) > i32::MAX as u32 {
             return Err(
                 Condition::INVALID_FIELD.because("a disposition's last id is before its first")
@@ -242,6 +248,8 @@ impl Endpoint {
         if !is_receiver || !is_settled && state.outcome.is_none() {
             return Ok(());
         }
+
+        // Widen the client's 32-bit ids by counting back from the next id.
         let start = next - u64::from((next as u32).wrapping_sub(first));
         let end = start + u64::from(last.wrapping_sub(first));
         let mut runs: Vec<(LinkId, Vec<u64>)> = Vec::new();
@@ -257,6 +265,7 @@ impl Endpoint {
                 _ => runs.push((link, vec![token])),
             }
         }
+
         for (id, tokens) in runs {
             if let Some(link) = self.links.get_mut(&id) {
                 link.unsettled -= tokens.len() as u32;
@@ -264,6 +273,7 @@ impl Endpoint {
             self.requests
                 .push_back(Request::Settled(id, tokens, state.clone()));
         }
+
         if !is_settled {
             fields.set(disposition::ROLE, Value::Bool(false));
             fields.set(disposition::SETTLED, Value::Bool(true));

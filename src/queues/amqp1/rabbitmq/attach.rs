@@ -17,7 +17,7 @@ use crate::field::{source, target};
 use crate::performatives::{Attach, Terminus};
 use crate::types::{Fields, Value, code};
 
-/// The management API shows so much of an address.
+/// The management API shows at most this many bytes of an address.
 const ADDRESS_BYTES_MAX: usize = 2048;
 const TEMPORARY: &str = "temporary-queue";
 const VOLATILE: &str = "rabbitmq:volatile-queue";
@@ -68,6 +68,7 @@ impl AttachHandler<'_> {
                 "transactions are not supported on RabbitMQ's port",
             ));
         }
+
         if attach.settles_second() {
             if !attach.is_receiver {
                 return Err(unsupported(
@@ -76,6 +77,7 @@ impl AttachHandler<'_> {
             }
             warn_of_mode_second(self.queues);
         }
+
         self.link.role = if terminus.address()? == Some("/management") {
             pair(attach)?
         } else if attach.is_receiver {
@@ -86,6 +88,7 @@ impl AttachHandler<'_> {
                 attach.is_presettled,
             ))
         };
+
         let description = LinkDescription {
             channel: attach.channel,
             handle: attach.handle,
@@ -112,6 +115,7 @@ impl AttachHandler<'_> {
             && attach.is_presettled
             && !source.is_durable()
             && source.0.get(source::EXPIRY_POLICY).as_str() == Some("link-detach");
+
         let queue = match self.address(source)? {
             None if is_volatile => REPLY_TO.into(),
             None if source.is_dynamic() => self.temporary(source)?,
@@ -128,6 +132,7 @@ impl AttachHandler<'_> {
                 .into());
             }
         };
+
         let is_stream = self
             .queues
             .queue(self.vhost, &queue)
@@ -139,6 +144,7 @@ impl AttachHandler<'_> {
             (attach, source),
             self.queues,
         )?;
+
         if is_volatile {
             *source = dynamic(
                 code::SOURCE,
@@ -155,7 +161,7 @@ impl AttachHandler<'_> {
         Ok(Role::Consumer(consumer))
     }
 
-    /// `None` if each message has its own address.
+    /// Checks a target, and returns its address. `None` if each message has its own.
     fn target(&mut self, target: &mut Terminus) -> Result<Option<Address>, Refusal> {
         let address = match self.address(target)? {
             Some(address) => address,
@@ -165,6 +171,7 @@ impl AttachHandler<'_> {
             },
             None => return Ok(None),
         };
+
         if let Address::Queue { name, .. } = &address {
             self.queues
                 .declare_queue(self.session, name, None)
@@ -172,6 +179,7 @@ impl AttachHandler<'_> {
                 .or_else(unless_locked)?;
             self.queues.watch_queue(self.session, name);
         }
+
         let (exchange, key) = address.clone().into_route();
         let message = Message {
             exchange,
@@ -182,7 +190,8 @@ impl AttachHandler<'_> {
         Ok(Some(address))
     }
 
-    /// `None` for a dynamic terminus too. Creates the queue of an old address.
+    /// Parses a terminus's address, and creates its queue if it has the old format. `None` if the
+    /// terminus has no address, or is dynamic.
     fn address(&mut self, terminus: &Terminus) -> Result<Option<Address>, Refusal> {
         let Some(text) = terminus.address()?.filter(|_| !terminus.is_dynamic()) else {
             return Ok(None);
@@ -197,6 +206,7 @@ impl AttachHandler<'_> {
                 "bad address '{text}'. Use /queues/NAME or /exchanges/NAME/KEY, percent-encoded"
             ))
         })?;
+
         if Address::is_old(text) {
             let text = format!(
                 "the AMQP 1.0 address '{text:.255}' has the old format, which RabbitMQ 4.3 refuses by default. Use \
@@ -208,6 +218,7 @@ impl AttachHandler<'_> {
         } else {
             warn_of_unescaped(text, self.queues);
         }
+
         if let Address::Queue {
             name,
             is_created: true,
@@ -219,10 +230,11 @@ impl AttachHandler<'_> {
                 .queues
                 .queue(self.vhost, name)
                 .is_some_and(|queue| queue.is_declared);
-            match self
-                .queues
-                .declare_queue(self.session, name, Some(plain(terminus.is_durable())))
-            {
+            match self.queues.declare_queue(
+                self.session,
+                name,
+                Some(classic_queue(terminus.is_durable())),
+            ) {
                 Err(error) if !exists || lacks_permission(&error) => return Err(error.into()),
                 _ => {}
             }
@@ -242,7 +254,8 @@ impl AttachHandler<'_> {
         Ok(self.link.temporary.insert(name).clone())
     }
 
-    /// As in RabbitMQ, the queue outlives its link.
+    /// Declares a queue for a source that names an exchange, and binds it. As in RabbitMQ, the
+    /// queue outlives its link.
     fn bound_queue(
         &mut self,
         exchange: &str,
@@ -252,7 +265,7 @@ impl AttachHandler<'_> {
         self.queues.declare_exchange(self.session, exchange, None)?;
         let name = self
             .queues
-            .declare_queue(self.session, "", Some(plain(is_durable)))?
+            .declare_queue(self.session, "", Some(classic_queue(is_durable)))?
             .name;
         let binding = Binding {
             destination: Destination::Queue(name.clone()),
@@ -283,8 +296,8 @@ fn pair(attach: &mut Attach) -> Result<Role, Error> {
     Ok(Role::Answers(pair, VecDeque::new()))
 }
 
-/// Classic, whatever the virtual host's default is.
-fn plain(durable: bool) -> QueueSpec {
+/// The spec of a classic queue, whatever the virtual host's default type is.
+fn classic_queue(durable: bool) -> QueueSpec {
     let arguments = [("x-queue-type", tabmq_queues::Value::text("classic"))]
         .into_iter()
         .collect();

@@ -22,7 +22,8 @@ use crate::types::Value;
 
 const CHANNEL_MAX: u16 = 63;
 const HANDLE_MAX: u32 = 255;
-/// During an alarm, the connection is read until its remaining credit has brought in so many bytes.
+/// During an alarm, the connection is still read until it has published this many bytes with its
+/// remaining credit.
 const ALARM_BYTES_MAX: usize = 32 << 20;
 
 /// One client's connection: bytes in; bytes and calls on the queues out.
@@ -33,7 +34,7 @@ pub struct Connection {
     links: Links,
     /// Filled during the handshake, and then given to the queues.
     client: Client,
-    /// Those of its port, until the login.
+    /// The users of its port, kept until the login.
     port_users: Option<PortUsers>,
     is_in_process: bool,
     /// The client's close waits for the end of its links.
@@ -46,8 +47,8 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:5672`. `is_in_process`: the host reports the client's
-    /// end, so it may be silent.
+    /// `name` looks like `127.0.0.1:50000 -> 127.0.0.1:5672`. With `is_in_process`, the host
+    /// reports when the client ends, so the client needs no heartbeats.
     pub fn new(
         now: Instant,
         id: ConnectionId,
@@ -113,6 +114,7 @@ impl Connection {
         if self.is_closed() {
             return;
         }
+
         let is_delivery = matches!(output, Output::Delivery(..));
         let before = self.unsent_bytes();
         let context = &mut Context {
@@ -128,8 +130,8 @@ impl Connection {
         self.resume(now, queues);
     }
 
-    /// While blocked, the connection stops after its next message. An alarm may last, so then its
-    /// senders get no more credit instead, and its receivers go on.
+    /// While blocked, the connection is not read after its next message. An alarm may last long, so
+    /// during one its senders get no more credit instead, and its receivers keep working.
     pub fn set_blocked(
         &mut self,
         now: Instant,
@@ -164,8 +166,8 @@ impl Connection {
         }
     }
 
-    /// The socket is closed. What the client has sent still takes effect, since it need not wait
-    /// for answers.
+    /// Handles the socket's close. What the client has sent still takes effect, because a client
+    /// need not wait for answers.
     pub fn end(&mut self, queues: &mut Queues) {
         while self.endpoint.read(self.flow.now, &mut self.socket) {
             self.serve(queues);
@@ -198,8 +200,8 @@ impl Connection {
         self.socket.take_output(self.flow.now)
     }
 
-    /// The number of received bytes that were used since the last call. Those of an incomplete
-    /// frame count, which has its own limit.
+    /// The number of received bytes that were consumed since the last call. This includes those of
+    /// an incomplete frame, because a frame has its own size limit.
     pub fn take_read(&mut self) -> usize {
         self.flow.take_read()
     }
@@ -225,6 +227,7 @@ impl Connection {
                 break;
             }
         }
+
         if self.is_closing && self.links.is_empty() {
             // Exclusive queues are gone before the client learns of the end.
             queues.disconnect(self.links.connection);
@@ -238,7 +241,7 @@ impl Connection {
             self.flow.stall = None;
             return false;
         }
-        // It may publish so much while the server takes no messages.
+        // The bytes that the client may still publish while publishers are blocked.
         let allowance = if self.socket.is_blocked {
             ALARM_BYTES_MAX
         } else {
@@ -306,19 +309,22 @@ impl Connection {
         client
             .properties
             .set("container_id", tabmq_queues::Value::text(open.container_id));
+
         if let Err(error) = queues.connect(id, client) {
-            // A close must follow an open, after which RabbitMQ's Python client reconnects for
-            // ever. RabbitMQ sends neither.
+            // Just close the socket, as RabbitMQ does. A close frame would have to follow an open
+            // frame, and after that RabbitMQ's Python client reconnects for ever.
             let text = format!("refused an AMQP 1.0 client: {:.600}.", error.text);
             queues.warn("refused AMQP 1.0 clients", &text, &text);
             return self.socket.close();
         }
+
         let idle = Duration::from_millis(if self.is_in_process {
             0
         } else {
             IDLE_TIMEOUT_MS.into()
         });
         queues.set_tuning(id, Tuning::new(CHANNEL_MAX, FRAME_BYTES_MAX, idle));
+
         let properties = [
             ("product", "RabbitMQ"),
             ("version", RabbitMqVersion::of(queues).release()),

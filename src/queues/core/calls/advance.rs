@@ -1,5 +1,5 @@
-//! A test makes it later. Only what messages and queues wait for moves on: clients keep their own
-//! clock, and their time-outs.
+//! Lets a test advance the queues' clock. That affects only what messages and queues wait for:
+//! clients keep their own clock and timeouts.
 
 use tabmq_base::time::{Duration, Skewed};
 
@@ -12,10 +12,10 @@ use crate::shovel::ShovelId;
 pub trait Advancing {
     /// How much later it is for the queues than for their clients.
     fn ahead(&self) -> Duration;
-    /// Sets that without a step in between, for queues that have just been loaded.
+    /// Sets `ahead` without intermediate steps, for queues that have just been loaded.
     fn jump_to(&mut self, ahead: Duration);
-    /// Moves on to the next time at which something is due, at most to `ahead`. False while what
-    /// was due is still under way.
+    /// Advances to the next time at which something is due, at most to `ahead`. Returns false, and
+    /// does not advance, while earlier work is still in progress.
     fn step_towards(&mut self, ahead: Duration) -> bool;
 }
 
@@ -51,7 +51,7 @@ impl Advancing for Queues {
             self.read_ahead(date + step, date + left);
         }
 
-        // These go by the monotonic clock.
+        // These times are on the monotonic clock, which `ahead` doesn't move, so shift them back.
         for queue in self.queues.values_mut() {
             queue.used_at = queue.used_at - step;
             queue.selection.rests_until = queue.selection.rests_until - step;

@@ -1,5 +1,5 @@
-//! Finds the accepted settings that have no effect, and warns of them. `crate::audit` has the
-//! table.
+//! Finds settings that are accepted but have no effect, and warns of them. The table of settings is
+//! in `crate::audit`.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -15,7 +15,7 @@ use crate::stream_filter::{FILTER, MATCH_UNFILTERED};
 use crate::vhost::Exchange;
 use crate::{ConsumerSpec, Policy, QueueSettings, Queues, Table, Value};
 
-fn named(table: &Table) -> impl Iterator<Item = (Cow<'_, str>, &Value)> {
+fn named_entries(table: &Table) -> impl Iterator<Item = (Cow<'_, str>, &Value)> {
     table
         .0
         .iter()
@@ -56,8 +56,8 @@ impl Queues {
         &self.warnings.texts
     }
 
-    /// Adds a warning, unless this subject has had one. `kind` is a plural noun, by which their
-    /// number is bounded.
+    /// Adds a warning, unless this subject has had one. `kind` is a plural noun that names a group
+    /// of warnings, and each group has a limited size.
     #[doc(hidden)]
     pub fn warn(&mut self, kind: &'static str, subject: &str, text: &str) {
         self.warnings
@@ -77,11 +77,12 @@ impl Queues {
     }
 
     pub(super) fn audit_arguments(&mut self, place: Place, arguments: &Table, owner: &dyn Display) {
-        for (name, value) in named(arguments) {
+        for (name, value) in named_entries(arguments) {
             if name.starts_with("x-") {
                 self.audit_value(place, &name, value, owner);
             } else {
-                // The table's other names are policy keys and flags.
+                // Only an `x-` name can be an argument. The other names in the table of settings
+                // are policy keys and flags.
                 self.warnings.unknown(place, &name, owner);
             }
         }
@@ -95,7 +96,8 @@ impl Queues {
         }
     }
 
-    /// A second declaration changes nothing, but only some arguments have to be equal.
+    /// Warns of arguments that differ in a redeclaration. It changes nothing, but is refused only
+    /// if certain arguments differ.
     pub(super) fn audit_redeclaration(
         &mut self,
         resource: Resource,
@@ -106,7 +108,7 @@ impl Queues {
         for (name, value) in received.0.iter().filter(|(name, _)| name != "x-queue-type") {
             if !current
                 .get(name)
-                .is_some_and(|own| own.is_equivalent(value))
+                .is_some_and(|declared| declared.is_equivalent(value))
             {
                 let name = String::from_utf8_lossy(name);
                 let text = format_args!(
@@ -119,7 +121,7 @@ impl Queues {
     }
 
     pub(super) fn audit_exchange(&mut self, resource: Resource, exchange: &Exchange) {
-        for (name, _) in named(&exchange.spec.arguments) {
+        for (name, _) in named_entries(&exchange.spec.arguments) {
             if name == "x-delayed-type" && !exchange.settings.is_delayed
                 || !Router::reads(exchange.router.as_deref(), &name)
             {
@@ -156,7 +158,7 @@ impl Queues {
             vhost,
         };
         let apply_to = &policy.apply_to;
-        for (key, value) in named(&policy.definition) {
+        for (key, value) in named_entries(&policy.definition) {
             let place = if key == "alternate-exchange" {
                 Place::Exchange
             } else {
@@ -196,8 +198,8 @@ impl Queues {
         }
     }
 
-    /// Looks at a queue's arguments and policy together, and at the policies that its type has
-    /// ruled out.
+    /// Warns of settings that have no effect in the combination of a queue's arguments and policy,
+    /// and of policies that are skipped because of the queue's type.
     pub(super) fn audit_queue(&mut self, id: QueueId) {
         let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_declared()) else {
             return;
@@ -205,6 +207,7 @@ impl Queues {
         let Some(vhost) = self.vhosts.get(&queue.vhost) else {
             return;
         };
+
         let settings = &queue.settings;
         let arguments = &queue.spec.arguments;
         let resource = queue.resource();
@@ -212,15 +215,17 @@ impl Queues {
             .policy
             .as_ref()
             .and_then(|name| vhost.policies.get(name));
-        let asks = |key, word| chosen_text(settings.kind, key, arguments, chosen) == Some(word);
+        let is_requested =
+            |key, word| chosen_text(settings.kind, key, arguments, chosen) == Some(word);
         for (name, is_ignored) in [
             (
                 "x-overflow",
-                asks("overflow", "reject-publish-dlx") && settings.overflow == Overflow::DropHead,
+                is_requested("overflow", "reject-publish-dlx")
+                    && settings.overflow == Overflow::DropHead,
             ),
             (
                 "x-dead-letter-strategy",
-                asks("dead-letter-strategy", "at-least-once") && !queue.dead.is_enabled,
+                is_requested("dead-letter-strategy", "at-least-once") && !queue.dead.is_enabled,
             ),
             (
                 "x-dead-letter-routing-key",
@@ -232,6 +237,7 @@ impl Queues {
                     .ignored(Place::Queue, as_given(name, arguments), &resource);
             }
         }
+
         let target = settings.kind.target();
         let kind = settings.kind.as_str();
         if let Some(name) = &queue.policy
@@ -250,6 +256,7 @@ impl Queues {
                 text,
             );
         }
+
         for (name, policy) in &vhost.policies {
             if chosen.is_none_or(|chosen| policy.priority > chosen.priority)
                 && policy.is_for(target)
@@ -266,11 +273,12 @@ impl Queues {
                 );
             }
         }
+
         self.audit_patterns(&queue.vhost.clone());
     }
 
-    /// Warns of a stream's retention settings that differ from `applied`, since its topic exists
-    /// already.
+    /// Warns of a stream's retention settings that differ from `applied`. They have no effect,
+    /// because the stream's topic exists already.
     pub(super) fn audit_retention(&mut self, id: QueueId, applied: &QueueSettings) {
         let Some(queue) = self
             .queues

@@ -1,4 +1,4 @@
-//! Finding what a call names, and the refusals that many calls share.
+//! Looks up the sessions and queues that a call names, and builds the errors that many calls share.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::{Client, Error, ErrorKind, Queues, SessionId, Table};
 /// The name that a session consumes for direct replies. With a suffix, it is the name of that
 /// session's queue.
 pub(super) const REPLY_TO: &str = "amq.rabbitmq.reply-to";
-/// The most bytes of a definition's arguments, or of all its parts, so that it fits a batch.
+/// The size limit of a definition, and of its arguments alone, so that it fits in one batch.
 const DEFINITION_BYTES_MAX: usize = 256 << 10;
 
 pub(super) fn queue_named<'a>(vhost: &'a str, name: &'a str) -> Resource<'a> {
@@ -87,7 +87,8 @@ pub(super) fn check_new_name(what: &str, name: &str) -> Result<(), Error> {
     check_length("the name", name.as_bytes())
 }
 
-/// A copy of a table that holds on to no large input, and is what loading would give.
+/// Copies a table by encoding and decoding it. The copy keeps no large input buffer alive, and
+/// equals what loading it from the journal would give.
 pub(super) fn detach(table: &Table) -> Result<Table, Error> {
     if table.0.is_empty() {
         return Ok(Table::default());
@@ -131,7 +132,7 @@ impl Vhost {
 }
 
 impl Queues {
-    /// A session and its virtual host, which may have been deleted under it.
+    /// A session and its virtual host. Fails if the virtual host was deleted meanwhile.
     pub(super) fn scope(&self, session: SessionId) -> Result<(&Session, &Vhost), Error> {
         let session = self.sessions.get(&session);
         let session =
@@ -143,7 +144,7 @@ impl Queues {
         ))
     }
 
-    /// Like `scope`, for a call that goes on to change the state.
+    /// Like `scope`, but clones the client, so that the caller can change the state afterwards.
     pub(super) fn caller(&self, session: SessionId) -> Result<(Arc<Client>, &Vhost), Error> {
         self.scope(session)
             .map(|(session, vhost)| (session.client.clone(), vhost))
@@ -165,8 +166,10 @@ impl Queues {
             .lookup(resource.vhost, &name)
             .ok_or_else(|| not_found(resource))?;
         check_owner(queue, session)?;
-        // Within `/`, the declarer has passed the topic on, as with a binding. A right in another
-        // virtual host says nothing of topics.
+
+        // A queue that is fed by a topic may also need the right to read that topic. In `/` it
+        // doesn't, because its declarer has passed the topic on, as with a binding. But permissions
+        // in other virtual hosts say nothing about topics.
         if let Some(topic) = queue
             .settings
             .source_topic
@@ -195,8 +198,8 @@ impl Queues {
         }
     }
 
-    /// Makes the barriers that wait for a session's publishes and acks wait for the records after
-    /// this mark.
+    /// Notes that the session's publishes or acks have written the records since `before`. The
+    /// barriers that wait for its publishes and acks then wait for these records.
     pub(super) fn await_writes(&mut self, session: SessionId, before: Mark) {
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
@@ -209,7 +212,7 @@ impl Queues {
         }
     }
 
-    /// Makes a change, for whose records the session's barriers wait.
+    /// Makes a change, and has the session's barriers wait for the records that it writes.
     pub(super) fn change<T>(
         &mut self,
         session: SessionId,

@@ -7,8 +7,8 @@ use crate::queue::Role;
 use crate::session::PendingOutput;
 use crate::{DropReason, Queues, SessionId};
 
-/// Also deletes the messages that clients hold. Settling one of those later has no effect. The
-/// records of streams stay.
+/// Deletes all messages, even those that clients hold: settling one of those later has no effect.
+/// The records of streams stay.
 pub fn delete_all_messages(queues: &mut Queues) {
     for id in Vec::from_iter(queues.queues.keys().copied()) {
         queues.empty_queue(id);
@@ -21,7 +21,7 @@ pub fn delete_all_messages(queues: &mut Queues) {
     queues.run();
 }
 
-/// The topic of a stream has no records any more. The next list of topics would tell so later.
+/// Sets a topic's record count to 0 at once, without waiting for the next list of topics.
 pub fn note_emptied_topic(queues: &mut Queues, topic: &str) {
     if let Some(records) = queues.topics.known.get_mut(topic) {
         *records = 0;
@@ -53,7 +53,7 @@ impl Queues {
 
     /// Frees the prefetch that a session's deliveries take up, since a test may never settle them.
     fn forget_deliveries(&mut self, id: SessionId) {
-        // A worker of jobs keeps them until it has stopped these jobs, as after `clear`.
+        // A job worker keeps its deliveries until it has stopped those jobs, as after `clear`.
         let Some(session) = self
             .sessions
             .get_mut(&id)
@@ -65,7 +65,7 @@ impl Queues {
             link.records.clear();
         }
 
-        // A get or a browse was promised its delivery.
+        // Drop the unsent deliveries to consumers. A get or a browse still needs its answer.
         let mut unsent = 0;
         session.outputs.retain(|pending| match pending {
             PendingOutput::Delivery(outgoing)

@@ -76,7 +76,8 @@ impl Queues {
         ) == Some(Effect::Reject)
     }
 
-    /// True if these acks do not count now. Those of a transaction have passed `loses_acks`.
+    /// True if a fault delays or loses these acks. The acks of a transaction are exempt, because
+    /// `loses_acks` has checked them.
     pub(super) fn withholds_acks(&mut self, session: SessionId, deliveries: &[DeliveryId]) -> bool {
         if self.store.journal.is_in_group() {
             return false;
@@ -92,7 +93,7 @@ impl Queues {
         effect.is_some()
     }
 
-    /// When the next delayed ack counts.
+    /// When the next delayed ack takes effect.
     pub(super) fn next_late_ack(&self) -> Option<Instant> {
         self.faults.late_acks.keys().next().map(|(at, _)| *at)
     }
@@ -113,7 +114,7 @@ impl Queues {
     pub(super) fn take_late_acks(&mut self, session: SessionId) -> BTreeSet<DeliveryId> {
         self.faults
             .late_acks
-            .extract_if(.., |_, of| *of == session)
+            .extract_if(.., |_, owner| *owner == session)
             .map(|((_, id), _)| id)
             .collect()
     }
@@ -153,6 +154,7 @@ impl Queues {
         client
             .protocol
             .filter(|protocol| *protocol != JobQueue::PROTOCOL)?;
+
         let ids = ["connection_name", "container_id"]
             .map(|key| client.properties.get(key).and_then(|it| it.as_str()));
         let names = || {
@@ -176,6 +178,7 @@ impl Queues {
                     .as_deref()
                     .is_none_or(|name| names().any(|it| **it == *name))
         })?;
+
         rule.hits_left -= 1;
         self.faults.hits.push(Hit {
             id: rule.id,
@@ -193,6 +196,7 @@ impl Queues {
                 .or_else(|| names().next().cloned()),
             exchange: exchange.cloned(),
         });
+
         let effect = rule.effect;
         match effect {
             Effect::Delay(delay) => self

@@ -28,6 +28,7 @@ impl Queues {
             bytes: value.len() + 320 + 48 * headers,
             has_one_key,
         };
+
         for name in exchanges {
             let exchange = self
                 .vhosts
@@ -38,10 +39,11 @@ impl Queues {
             else {
                 continue;
             };
-            let others = self.history_bytes - history.bytes;
-            let is_whole = history.push(remembered.clone(), HISTORY_BYTES_MAX - others);
-            self.history_bytes = others + history.bytes;
-            if !is_whole {
+
+            let other_bytes = self.history_bytes - history.bytes;
+            let has_full_length = history.push(remembered.clone(), HISTORY_BYTES_MAX - other_bytes);
+            self.history_bytes = other_bytes + history.bytes;
+            if !has_full_length {
                 let resource = exchange_named(vhost, name);
                 let limit = HISTORY_BYTES_MAX >> 20;
                 let text = format_args!(
@@ -68,6 +70,7 @@ impl Queues {
         else {
             return;
         };
+
         let is_traced = self.trace.is_watched();
         for HistoryEntry {
             message,

@@ -1,4 +1,4 @@
-//! The jobs of one name as a list, in the order in which they were added.
+//! Lists the jobs of one job queue, in the order in which they were added.
 
 use std::collections::BinaryHeap;
 
@@ -11,17 +11,17 @@ use crate::session::{OutgoingDelivery, PendingOutput};
 use crate::store::Mark;
 use crate::{DeliveryId, MessageId, Queues, SessionId};
 
-/// What a job counts towards a page besides its body.
+/// The bytes that a job counts towards a page in addition to its body.
 const HEAD_BYTES: u64 = 256;
-/// The states, in the order of the counts.
+/// The codes of the states waiting, delayed, active and failed, in the order of the counts.
 const STATES: [u8; 4] = [0, 1, 2, 3];
 
 /// When the job was added, its message, its state, and the progress that its worker has reported.
 pub type JobRow = (u64, u64, u8, String);
 
 impl JobQueue {
-    /// The next page of the jobs that were added after `after`. The `reader` gets those whose
-    /// messages are not in `known`, which is sorted.
+    /// The next page of the jobs that were added after `after`. The session `reader` is also sent
+    /// their messages, except those in `known`, a sorted list of the ids that the client has.
     pub fn list(
         &self,
         queues: &mut Queues,
@@ -34,6 +34,7 @@ impl JobQueue {
             let all = session.progress.iter();
             all.filter_map(|(id, text)| Some((session.held.get(*id)?.message, text.clone())))
         }));
+
         let mut rows = Vec::new();
         let mut bytes = 0;
         for (added, state, entry) in self.oldest(queues, state, after, count) {
@@ -48,7 +49,7 @@ impl JobQueue {
             ));
             if known.binary_search(&entry.message.0).is_err() {
                 bytes += HEAD_BYTES + u64::from(entry.body_bytes);
-                self.show(queues, reader, &entry);
+                self.send_to_reader(queues, reader, &entry);
             }
         }
         rows
@@ -69,7 +70,7 @@ impl JobQueue {
         true
     }
 
-    /// The id of the first message of the job that this one has. It stays the same when the job
+    /// The id of the first message of the job that `message` holds. It stays the same when the job
     /// moves.
     pub(super) fn added(queues: &Queues, message: MessageId) -> u64 {
         queues
@@ -80,6 +81,7 @@ impl JobQueue {
             .unwrap_or(message.0)
     }
 
+    /// The `count` oldest jobs that were added after `after`, in the state `only` or in any.
     fn oldest(
         &self,
         queues: &Queues,
@@ -95,8 +97,10 @@ impl JobQueue {
         let lists = ready
             .flat_map(|(state, queue)| queue.ready.levels().map(move |level| (state, level)))
             .chain([(active, &main.held), (dead, &failed.held)]);
-        // A job that has moved may be anywhere after its first place.
-        let reach = if queues.store.first_messages.is_empty() {
+
+        // Lists are sorted by message id. A job that has moved is older than its id suggests, so if
+        // there are any, the whole lists must be searched.
+        let scan_limit = if queues.store.first_messages.is_empty() {
             count
         } else {
             usize::MAX
@@ -106,7 +110,7 @@ impl JobQueue {
             .filter(|(state, _)| is_wanted(*state))
             .flat_map(|(state, list)| {
                 list.iter_from(after.saturating_add(1))
-                    .take(reach)
+                    .take(scan_limit)
                     .map(move |entry| (state, entry))
             });
         let leaving = [(waiting, delayed), (dead, main)]
@@ -115,6 +119,7 @@ impl JobQueue {
         let leaving = leaving
             .flat_map(|(state, queue)| queue.leaving.iter().map(move |it| (state, it.entry)));
 
+        // Keep the `count` oldest jobs in a max-heap of indexes into `entries`.
         let mut latest_first = BinaryHeap::new();
         let mut entries = Vec::new();
         for (state, entry) in stored.chain(leaving) {
@@ -139,6 +144,7 @@ impl JobQueue {
                 }
             }
         }
+
         latest_first
             .into_sorted_vec()
             .into_iter()
@@ -146,8 +152,8 @@ impl JobQueue {
             .collect()
     }
 
-    /// Looking at a job does not wait for its commit.
-    fn show(&self, queues: &mut Queues, reader: SessionId, entry: &Entry) {
+    /// Sends a job's message to `reader`, without waiting for the job's commit.
+    fn send_to_reader(&self, queues: &mut Queues, reader: SessionId, entry: &Entry) {
         let id = self.parts(queues).map(|[main, ..]| main.id);
         if let Some(queue) = id.and_then(|id| queues.queues.get(&id))
             && let Some(session) = queues.sessions.get_mut(&reader)

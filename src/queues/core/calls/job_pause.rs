@@ -1,4 +1,4 @@
-//! A pause of all jobs of one name. It is only in memory: the clients tell it to the next server.
+//! Pauses a job queue. A pause is only in memory, and the clients report it to the next server.
 
 use tabmq_base::time::{Duration, Instant};
 
@@ -9,18 +9,18 @@ use crate::jms::VHOST;
 /// The shortest backoff, and the one at which it stops doubling, in ms.
 const BACKOFF_MS: (u64, u64) = (100, 60_000);
 
-/// Whether the jobs of one name are paused. No job is delivered while `is_manual`, or while there
-/// is a `refusal`.
+/// Whether a job queue is paused. No job is delivered while `is_manual` is true, or while there is
+/// a `refusal`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JobPause {
-    /// Grows with each change. It follows the clock, so that those of two servers can be compared.
+    /// Grows with each change. It follows the clock, so revisions of two servers can be compared.
     pub revision: u64,
-    /// A program has asked for it.
+    /// True if a program has asked for the pause.
     pub is_manual: bool,
     /// The status with which an HTTP server has refused a job, and the end of the pause.
     pub refusal: Option<(u16, Instant)>,
-    /// The pauses since the last success.
+    /// The number of pauses since the last success.
     streak: u32,
 }
 
@@ -47,7 +47,7 @@ impl JobPause {
     /// Pauses for the time that the HTTP server has asked for, or else for a backoff that grows
     /// from `backoff_ms`.
     pub fn refuse(&mut self, now: Instant, status: u16, wait_ms: Option<u32>, backoff_ms: u32) {
-        // The jobs that were running together are refused together.
+        // Jobs that ran together are refused together, which counts as one pause.
         if self.refusal.is_none() {
             self.streak = self.streak.saturating_add(1);
         }
@@ -70,7 +70,7 @@ impl JobQueue {
             .unwrap_or_default()
     }
 
-    /// After a success, the next pause is short again.
+    /// Resets the backoff after a success, so that the next pause is short again.
     pub fn end_backoff(&self, queues: &mut Queues) {
         let pause = self.pause(queues);
         if pause.streak > 0 {
@@ -78,7 +78,7 @@ impl JobQueue {
         }
     }
 
-    /// Replaces it, and delivers jobs if it has ended.
+    /// Replaces the pause, and delivers jobs if it has ended.
     pub fn set_pause(&self, queues: &mut Queues, pause: JobPause) {
         let id = queues
             .lookup(VHOST, self.queue(false))

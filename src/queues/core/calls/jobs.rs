@@ -1,5 +1,5 @@
-//! The messages of `tabmq/jobs`: a queue, a delayed exchange before it, and a queue for failed
-//! jobs.
+//! Stores the jobs of `tabmq/jobs` as messages. Each job queue has three parts: a queue of waiting
+//! jobs, a delayed exchange that feeds it, and a queue of failed jobs.
 
 use std::collections::BTreeMap;
 
@@ -19,59 +19,59 @@ use crate::{
 
 /// The key of the exchange's binding, which names the format of the jobs.
 const FORMAT: &str = "jobs-1";
-/// The key of one more binding, from the first job on whose files are outside the journal.
+/// The key of a second binding, added with the first job whose files are outside the journal.
 const FORMAT_WITH_FILES: &str = "jobs-2";
-/// The same, from the first job on whose files are stored in pieces.
+/// The key of a further binding, added with the first job whose files are stored in pieces.
 const FORMAT_WITH_PIECES: &str = "jobs-3";
-/// Begins the names of the queue and of the exchange, before the name of the jobs.
+/// The prefix of the names of the main queue and the exchange. The job queue's name follows.
 const PREFIX: &str = "jobs.";
-/// The same for the queue of failed jobs.
+/// The prefix of the name of the queue of failed jobs.
 const FAILED_PREFIX: &str = "failed-jobs.";
-/// Begins the id of a message that another client has published.
+/// The prefix of the id of a job that another client has published without a JMS group.
 const UNNAMED: &str = "message-";
 /// A page of jobs ends after this many bytes.
 pub(super) const PAGE_BYTES: u64 = 4 << 20;
 
-/// The end of what was written to the journal until some moment.
+/// A position in the journal, for asking whether the writes before it are stored.
 #[derive(Debug, Clone, Copy)]
 pub struct Commit(Mark);
 
 impl Commit {
-    /// Of all writes so far.
+    /// The position after all writes so far.
     pub fn latest(queues: &Queues) -> Self {
         Self(queues.store.journal.mark())
     }
 
-    /// Of a new write, which even a full disk takes. Its commit proves that no other server had
-    /// taken over.
+    /// Makes an empty write, which even a full disk accepts, and returns the position after it. Its
+    /// commit proves that no other server had taken over.
     pub fn new_write(queues: &mut Queues) -> Self {
         queues.store.remove_nothing();
         Self::latest(queues)
     }
 
-    /// True once they are stored.
+    /// True once the writes before this position are stored.
     pub fn is_stored(self, queues: &Queues) -> bool {
         queues.store.journal.is_committed(self.0)
     }
 
-    /// True once their removals are stored, which a full disk still takes.
+    /// True once the removals before this position are stored. A full disk still accepts removals.
     pub fn is_removed(self, queues: &Queues) -> bool {
         queues.store.is_deleted(self.0)
     }
 }
 
-/// What a client has added.
+/// A job that a client adds.
 #[derive(Debug)]
 pub struct NewJob {
     /// Its data.
     pub body: Bytes,
-    /// Of the body.
+    /// The content type of the body.
     pub content_type: String,
     /// The client's rules for its attempts.
     pub options: String,
     /// The name of its files, if they are outside the journal.
     pub files: Option<String>,
-    /// True if they are stored in several rows.
+    /// True if its files are stored in several pieces.
     pub has_pieces: bool,
 }
 
@@ -83,13 +83,14 @@ pub struct JobQueue {
     name: Name,
     failed: Name,
     consumer: Option<ConsumerId>,
-    /// The latest message of each id's hash. Only a search fills it, from `unindexed` on.
+    /// Maps the hash of each job id to its latest message. `find` fills it lazily.
     index: BTreeMap<u64, MessageId>,
+    /// The lowest message id that `index` doesn't cover yet.
     unindexed: u64,
 }
 
 impl JobQueue {
-    /// That of its clients, as the management API lists it.
+    /// The protocol of the job clients, as the management API lists it.
     pub const PROTOCOL: &str = "tabmq/jobs";
 
     /// Opens the session, and declares what is missing.
@@ -98,30 +99,38 @@ impl JobQueue {
             format!("{PREFIX}{name}").into(),
             format!("{FAILED_PREFIX}{name}").into(),
         );
+
         queues.store.changes.is_on = true;
         queues.open_session(session);
         queues
             .sessions
             .entry(session)
             .and_modify(|it| it.runs_jobs = true);
+
         let exchange = queues.scope(session)?.1.exchanges.get(&name);
-        let known = [FORMAT, FORMAT_WITH_FILES, FORMAT_WITH_PIECES];
-        let is_newer =
-            |key: &Bytes| key.starts_with(b"jobs-") && known.iter().all(|format| key != format);
+        let known_formats = [FORMAT, FORMAT_WITH_FILES, FORMAT_WITH_PIECES];
+        let is_newer = |key: &Bytes| {
+            key.starts_with(b"jobs-") && known_formats.iter().all(|format| key != format)
+        };
         if exchange.is_some_and(|it| it.bindings.iter().any(|it| is_newer(&it.key))) {
             return refuse("a newer version of tabmq has stored them");
         }
-        let table = |all: &[(&str, &str)]| {
-            all.iter()
+
+        let table = |pairs: &[(&str, &str)]| {
+            pairs
+                .iter()
                 .map(|(key, text)| (*key, Value::text(text)))
                 .collect()
         };
-        let all = [
+        let main_arguments = [
             ("x-queue-type", "classic"),
             ("x-dead-letter-exchange", ""),
             ("x-dead-letter-routing-key", &failed),
         ];
-        for (queue, arguments) in [(&name, table(&all)), (&failed, table(&all[..1]))] {
+        for (queue, arguments) in [
+            (&name, table(&main_arguments)),
+            (&failed, table(&main_arguments[..1])),
+        ] {
             let spec = QueueSpec {
                 durable: true,
                 arguments,
@@ -129,6 +138,7 @@ impl JobQueue {
             };
             queues.declare_queue(session, queue, Some(spec))?;
         }
+
         let kind = "x-delayed-message".into();
         let arguments = table(&[("x-delayed-type", "fanout")]);
         let spec = ExchangeSpec {
@@ -138,6 +148,7 @@ impl JobQueue {
             ..ExchangeSpec::default()
         };
         queues.declare_exchange(session, &name, Some(spec))?;
+
         if let Some(id) = queues.lookup(VHOST, &name).map(|queue| queue.id) {
             queues
                 .queues
@@ -156,8 +167,8 @@ impl JobQueue {
         })
     }
 
-    /// Calls `changed` with the names of the jobs whose counts, list or pause may have changed
-    /// since the last call. Returns true if a part of any jobs may have been deleted.
+    /// Calls `changed` with the name of each job queue whose counts, list or pause may have changed
+    /// since the last call. Returns true if a definition, such as a queue, was deleted.
     pub fn take_changes(queues: &mut Queues, changed: &mut dyn FnMut(&str)) -> bool {
         for id in queues.store.changes.queues.drain(..) {
             let Some(Queue { name, .. }) = queues.queues.get(&id).map(Box::as_ref) else {
@@ -185,7 +196,7 @@ impl JobQueue {
         )
     }
 
-    /// As `added`, also for a job that is gone by now.
+    /// The id of the job's first message, like `added`. It also works for a job that is gone.
     pub fn added_of(delivery: &Delivery) -> u64 {
         let first = delivery
             .message
@@ -196,8 +207,8 @@ impl JobQueue {
         })
     }
 
-    /// The numbers of waiting, delayed, active and failed jobs. `None` if somebody has deleted a
-    /// part.
+    /// The numbers of waiting, delayed, active and failed jobs. `None` if somebody has deleted one
+    /// of the queues, the exchange or its binding.
     pub fn counts(&self, queues: &Queues) -> Option<[u64; 4]> {
         let [main, delayed, failed] = self.parts(queues)?;
         let failed = failed.ready.len() + (failed.held.len() + main.leaving.len()) as u64;
@@ -218,7 +229,7 @@ impl JobQueue {
             .sum()
     }
 
-    /// Keeps jobs from the session, or ends that.
+    /// Stops or resumes deliveries to the session, whose worker gets no jobs while it is silent.
     pub fn set_silent(&self, queues: &mut Queues, is_silent: bool) {
         queues
             .sessions
@@ -272,6 +283,7 @@ impl JobQueue {
             queues.bind(self.session, &self.name, binding(&self.name, format))?;
             headers.set(jobs::FILES, Value::Text(files.into()));
         }
+
         let mut job = Message {
             body: new.body,
             ..Message::default()
@@ -281,7 +293,7 @@ impl JobQueue {
         self.put(queues, id, job, Some(delay))
     }
 
-    /// Publishes a job that is due after `delay` ms, or with `None`, has failed.
+    /// Publishes a job that is due after `delay` ms. With `None`, it goes to the failed jobs.
     fn put(
         &self,
         queues: &mut Queues,
@@ -298,9 +310,11 @@ impl JobQueue {
         job.routing_key = queue.to_string().into();
         job.properties.delivery_mode = Some(2);
         job.properties.expiration = None;
+
         let headers = job.properties.headers.get_or_insert_default();
         headers.set(fields::GROUP_ID, Value::text(id));
         headers.remove("x-delay");
+
         if let Some(ms @ 1..) = delay {
             headers.set("x-delay", Value::I64(ms.into()));
             return queues
@@ -314,6 +328,7 @@ impl JobQueue {
                 )
                 .map(drop);
         }
+
         queues.check_publish(self.session, &job)?;
         if queues.publish_to_queue(self.session, queue, job)? {
             Ok(())
@@ -322,8 +337,8 @@ impl JobQueue {
         }
     }
 
-    /// As `put`, for a job that replaces a message of a queue. The caller removes that in the same
-    /// group.
+    /// Like `put`, for a job that replaces the message `old`. The caller removes `old` in the same
+    /// atomic group of journal records.
     pub fn put_again(
         &self,
         queues: &mut Queues,
@@ -339,7 +354,7 @@ impl JobQueue {
         result
     }
 
-    /// Returns a job that has not run, which does not count as an interruption.
+    /// Requeues a job that has not run. That does not count as an interruption.
     pub fn release(&self, queues: &mut Queues, delivery: DeliveryId) {
         if let Some(held) = queues.take_delivery(self.session, delivery) {
             queues.requeue(held.queue, held.message, false);
@@ -351,20 +366,22 @@ impl JobQueue {
     /// Lets the session hold a waiting job that its worker has been running since an earlier
     /// connection. The job does not count towards the session's limit.
     pub fn claim(&mut self, queues: &mut Queues, id: &str, added: u64) -> Option<DeliveryId> {
-        let (at, entry) = self.find(queues, id)?;
+        let (queue_id, entry) = self.find(queues, id)?;
         let [main, ..] = self.parts(queues)?;
-        if at != main.id || Self::added(queues, entry.message) != added {
+        if queue_id != main.id || Self::added(queues, entry.message) != added {
             return None;
         }
+
         let delivery = DeliveryId(queues.next_id());
-        let queue = queues.queues.get_mut(&at)?;
+        let queue = queues.queues.get_mut(&queue_id)?;
         let session = queues.sessions.get_mut(&self.session)?;
         let entry = queue.take_ready(entry.message)?;
+
         queue.hold(entry);
-        queues.store.changes.note(at);
+        queues.store.changes.note(queue_id);
         session.held.insert(HeldDelivery {
             id: delivery,
-            queue: at,
+            queue: queue_id,
             message: entry.message,
             consumer: None,
             deadline: NEVER,
@@ -392,19 +409,19 @@ impl JobQueue {
         let is_same = |(_, entry): &(QueueId, Entry)| Self::added(queues, entry.message) == added;
         self.find(queues, id)
             .filter(is_same)
-            .is_some_and(|(at, entry)| delete(queues, at, entry.message, true))
+            .is_some_and(|(queue_id, entry)| delete(queues, queue_id, entry.message, true))
     }
 
     /// Deletes a job. A running one stays, unless `also_running`. Its worker then still holds the
     /// delivery.
     pub fn remove(&mut self, queues: &mut Queues, id: &str, also_running: bool) -> bool {
         self.find(queues, id)
-            .is_some_and(|(at, entry)| delete(queues, at, entry.message, also_running))
+            .is_some_and(|(queue_id, entry)| delete(queues, queue_id, entry.message, also_running))
     }
 
     /// Deletes all jobs.
     pub fn clear(&self, queues: &mut Queues) {
-        let all = Vec::from_iter(self.parts(queues).into_iter().flatten().flat_map(|queue| {
+        let entries = Vec::from_iter(self.parts(queues).into_iter().flatten().flat_map(|queue| {
             let leaving = queue.leaving.iter().map(|it| it.entry);
             queue
                 .ready
@@ -413,8 +430,8 @@ impl JobQueue {
                 .chain(leaving)
                 .map(|entry| (queue.id, entry.message))
         }));
-        for (at, message) in all {
-            delete(queues, at, message, true);
+        for (queue_id, message) in entries {
+            delete(queues, queue_id, message, true);
         }
     }
 
@@ -428,7 +445,7 @@ impl JobQueue {
     pub fn has_failed(&mut self, queues: &Queues, id: &str) -> bool {
         let failed = self.parts(queues).map(|[.., failed]| failed.id);
         self.find(queues, id)
-            .is_some_and(|(at, _)| Some(at) == failed)
+            .is_some_and(|(queue_id, _)| Some(queue_id) == failed)
     }
 
     /// The message of a delivery that the session still holds, unless the job was cancelled.
@@ -457,7 +474,7 @@ impl JobQueue {
         all
     }
 
-    /// False while so much waits for the disk that a move must not add to it.
+    /// False while too many bytes wait for the disk to publish a moved job again.
     pub fn may_move(queues: &Queues) -> bool {
         queues.may_republish()
     }
@@ -489,11 +506,12 @@ impl JobQueue {
             .collect()
     }
 
-    /// The name of the queue of failed jobs, or of the other one.
+    /// The name of the queue of failed jobs if `is_failed`, and otherwise of the main queue.
     pub fn queue(&self, is_failed: bool) -> &str {
         if is_failed { &self.failed } else { &self.name }
     }
 
+    /// The main queue, the exchange's queue of delayed messages, and the queue of failed jobs.
     pub(super) fn parts<'a>(&self, queues: &'a Queues) -> Option<[&'a Queue; 3]> {
         let exchange = queues.vhosts.get(VHOST)?.exchanges.get(&self.name)?;
         exchange
@@ -508,6 +526,7 @@ impl JobQueue {
         ])
     }
 
+    /// Finds a job in any state, and the queue that has it.
     fn find(&mut self, queues: &Queues, id: &str) -> Option<(QueueId, Entry)> {
         let parts = self.parts(queues)?;
         let lists = || {
@@ -518,20 +537,27 @@ impl JobQueue {
                     .map(|list| (it.id, list))
             })
         };
+
+        // Entries of deleted jobs stay in the index, so rebuild it once they are the majority.
         if self.index.len() > 2 * lists().map(|(_, list)| list.len()).sum::<usize>() {
             self.index = BTreeMap::new();
             self.unindexed = 0;
         }
-        // A job that moves becomes a new message, and ids rise.
+
+        // A job that moves becomes a new message with a higher id, so only new ids need indexing.
         let from = self.unindexed;
         for entry in lists().flat_map(|(_, list)| list.iter_from(from)) {
             self.index.insert(entry.group, entry.message);
             self.unindexed = self.unindexed.max(entry.message.0 + 1);
         }
+
         let hash = fields::group_named(id.as_bytes());
-        let place = |message: u64| lists().find_map(|(at, list)| Some((at, list.get(message)?)));
-        let unnamed =
-            || place(id.strip_prefix(UNNAMED)?.parse().ok()?).filter(|(_, entry)| entry.group == 0);
+        let entry_of = |message: u64| {
+            lists().find_map(|(queue_id, list)| Some((queue_id, list.get(message)?)))
+        };
+        let unnamed = || {
+            entry_of(id.strip_prefix(UNNAMED)?.parse().ok()?).filter(|(_, entry)| entry.group == 0)
+        };
         let leaving = |queue: &&Queue| {
             Some((
                 queue.id,
@@ -542,9 +568,12 @@ impl JobQueue {
                     .entry,
             ))
         };
-        (self.index.get(&hash).and_then(|message| place(message.0)))
-            .or_else(unnamed)
-            .or_else(|| parts.iter().find_map(leaving))
+        (self
+            .index
+            .get(&hash)
+            .and_then(|message| entry_of(message.0)))
+        .or_else(unnamed)
+        .or_else(|| parts.iter().find_map(leaving))
     }
 }
 
@@ -566,8 +595,8 @@ fn binding(name: &Name, format: &'static str) -> Binding {
     }
 }
 
-fn delete(queues: &mut Queues, at: QueueId, message: MessageId, also_running: bool) -> bool {
-    let Some(queue) = queues.queues.get_mut(&at) else {
+fn delete(queues: &mut Queues, queue_id: QueueId, message: MessageId, also_running: bool) -> bool {
+    let Some(queue) = queues.queues.get_mut(&queue_id) else {
         return false;
     };
     let entry = queue
@@ -588,6 +617,6 @@ fn delete(queues: &mut Queues, at: QueueId, message: MessageId, also_running: bo
     let Some(entry) = entry else { return false };
     queue.removed_while_held.remove(&message);
     queues.work_list.touch(queue);
-    queues.discard(at, &entry, DropReason::Purged);
+    queues.discard(queue_id, &entry, DropReason::Purged);
     true
 }

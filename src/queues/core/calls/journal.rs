@@ -20,16 +20,16 @@ impl Queues {
         self.store.journal.take_batch()
     }
 
-    /// The oldest batch that was taken is committed, from this offset on. This may make new
-    /// records.
+    /// Reports that the oldest batch from `take_batch` is committed at `base_offset`. This may
+    /// produce new records.
     pub fn committed(&mut self, base_offset: i64) {
         self.store.committed(base_offset);
         self.wake();
         self.rewrite_old();
     }
 
-    /// Makes the records that no call waits for: messages that are paged out, and the copies of
-    /// definitions. Once in each turn.
+    /// Produces the records that no call waits for: messages that are paged out, and the copies of
+    /// definitions. The server calls it once in each turn.
     pub fn maintain(&mut self) {
         self.store.page_out();
         self.store.write_copies(self.now);
@@ -43,25 +43,24 @@ impl Queues {
             && self.work_list.confirms.is_empty())
     }
 
-    /// True if `next_removals` would give some.
+    /// True if `next_removals` would return any tombstones.
     pub fn has_removals(&self) -> bool {
         self.store.has_removals()
     }
 
-    /// Tombstones that may be written as one batch ahead of the uncommitted records, which a full
-    /// disk refuses.
+    /// Tombstones to write as one batch, ahead of the uncommitted records that a full disk refuses.
     pub fn next_removals(&mut self) -> Vec<Record> {
         self.store.next_removals()
     }
 
-    /// What `next_removals` has last given is committed.
+    /// Reports that the latest batch from `next_removals` is committed.
     pub fn removals_stored(&mut self) {
         self.store.removals_stored();
         self.wake();
     }
 
-    /// The journal has tombstones with these keys that were written ahead. If another server wrote
-    /// them, the messages are still here.
+    /// Applies tombstones with these keys, which were written ahead of other records. If another
+    /// server wrote them, this one still has their messages.
     pub fn removals_found(&mut self, keys: &[Bytes]) {
         for key in keys {
             let Ok(Key::Entry(id, message)) = Key::read(key) else {
@@ -79,8 +78,8 @@ impl Queues {
         self.wake();
     }
 
-    /// Writes the tombstones again, because this server may have copied the message's records
-    /// since.
+    /// Removes an entry that another server has settled. The tombstones are written again, because
+    /// this server may have copied the message's records since.
     pub(super) fn remove_settled_elsewhere(&mut self, id: QueueId, entry: &Entry) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
@@ -102,7 +101,7 @@ impl Queues {
         self.store.remove_acked(id, entry);
     }
 
-    /// The bytes of records that are not committed, taken or not.
+    /// The bytes of uncommitted records, whether or not `take_batch` has returned them.
     pub fn uncommitted_bytes(&self) -> usize {
         self.store.journal.uncommitted_bytes()
     }
@@ -118,18 +117,20 @@ impl Queues {
         self.store.cache_bytes()
     }
 
-    /// While the disk is full, deliveries of committed messages go on, and `trim_offset` counts
-    /// uncommitted tombstones too, unless they belong to a dead letter or a transaction.
+    /// Sets whether the disk is full. While it is, committed messages are still delivered, and
+    /// `trim_offset` also counts uncommitted tombstones, unless they belong to a dead letter or a
+    /// transaction.
     pub fn set_disk_full(&mut self, is_full: bool) {
         if is_full == self.store.is_disk_full() {
             return;
         }
         self.store.set_disk_full(is_full);
         if is_full {
-            // Its leases would keep messages that consumers are about to free.
+            // Abandon the rewrite pass: its leases would pin messages that consumers will free.
             for id in self.rewrite.take().into_iter().flat_map(|pass| pass.leased) {
                 self.store.end_lease(id);
             }
+
             let sessions = self
                 .sessions
                 .iter()
@@ -152,20 +153,20 @@ impl Queues {
         self.store.wanted_offset()
     }
 
-    /// A record of the journal that was read again. What is kept is copied.
+    /// Takes a record that was read again from the journal, and copies what is needed of it.
     pub fn read(&mut self, offset: i64, record: Record) {
         self.store.read(offset, &record);
     }
 
-    /// The journal has no record in this range that `read` was not given.
+    /// Reports that `read` has been given every record that the journal has in this range.
     pub fn read_range(&mut self, offsets: Range<i64>) {
         self.store.read_range(&offsets);
         self.wake();
         self.rewrite_old();
     }
 
-    /// Takes back the deliveries to consumers that wait for a commit, so that they hold up neither
-    /// the session nor its prefetch. Those behind them go back too, which keeps the order.
+    /// Takes back the deliveries that wait for a commit, so that they block neither the session nor
+    /// its prefetch. Later deliveries to the same consumers go back too, which keeps the order.
     fn recall_uncommitted(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
@@ -185,12 +186,14 @@ impl Queues {
             }
             _ => true,
         });
+
         session.output_bytes -= recalled
             .iter()
             .map(|outgoing| u64::from(outgoing.body_bytes))
             .sum::<u64>();
         session.refund(recalled.len());
         self.work_list.list(id, session);
+
         for outgoing in recalled {
             if outgoing.message.is_none() {
                 self.store.end_lease(outgoing.message_id);
@@ -204,12 +207,14 @@ impl Queues {
         }
     }
 
-    /// Goes on with writing old records again. A step begins when the one before is committed.
+    /// Continues to copy old records to the journal's end, so that it can be trimmed. Each step
+    /// begins when the previous one is committed.
     fn rewrite_old(&mut self) {
         if self.store.is_disk_full() {
             return;
         }
         self.store.rewrite_definitions();
+
         let begin = |horizon| Rewrite {
             horizon,
             next: MessageId(0),
@@ -222,6 +227,7 @@ impl Queues {
         else {
             return;
         };
+
         while !self.store.is_rewriting() {
             if pass.leased.is_empty() {
                 pass.leased = self.store.lease_old(pass.next, pass.horizon);
@@ -237,6 +243,7 @@ impl Queues {
             {
                 break;
             }
+
             for (id, entries) in self.entries_of(&std::mem::take(&mut pass.leased)) {
                 if let Some(Fetched::Message(message)) = self.store.redeem(id) {
                     self.store.rewrite(id, &message, &entries);
@@ -248,13 +255,14 @@ impl Queues {
         self.rewrite = Some(pass);
     }
 
-    /// The ready and the held entries of these messages, whose ids rise.
+    /// The ready, held and dead-lettered entries of `messages`, which must be sorted by id.
     fn entries_of(&self, messages: &[MessageId]) -> SortedMap<MessageId, Vec<(QueueId, Entry)>> {
-        let mut found = SortedMap::new();
-        found.extend(messages.iter().map(|id| (*id, Vec::new())));
+        let mut by_message = SortedMap::new();
+        by_message.extend(messages.iter().map(|id| (*id, Vec::new())));
         let (Some(first), Some(last)) = (messages.first(), messages.last()) else {
-            return found;
+            return by_message;
         };
+
         for queue in self.queues.values() {
             for entries in queue
                 .ready
@@ -265,12 +273,12 @@ impl Queues {
                     .iter_from(first.0)
                     .take_while(|entry| entry.message <= *last)
                 {
-                    if let Some(entries) = found.get_mut(&entry.message) {
+                    if let Some(entries) = by_message.get_mut(&entry.message) {
                         entries.push((queue.id, entry));
                     }
                 }
             }
         }
-        found
+        by_message
     }
 }

@@ -11,12 +11,12 @@ use crate::store::record::{self, Definition};
 use crate::vhost::{Exchange, Vhost};
 use crate::{DropReason, LoadError, Permission, Queues, Record, Table, User, VhostSpec};
 
-/// A server takes its first id from the clock, so that it repeats none of an earlier server that
-/// the journal has forgotten.
+/// A server derives its first id from the clock. That way it doesn't reuse an id of an earlier
+/// server, even if the journal no longer has that id.
 const IDS_PER_MS: u64 = 1024;
 
 impl Queues {
-    /// Takes the journal's records, in order, before any other call. What is kept is copied.
+    /// Takes the journal's records, in order, before any other call. It copies what it needs.
     pub fn load(&mut self, offset: i64, record: Record) -> Result<(), LoadError> {
         let result = self.store.load(&mut self.loading, offset, &record);
         result.map_err(|LoadError(why)| {
@@ -34,40 +34,48 @@ impl Queues {
                 .saturating_mul(IDS_PER_MS)
                 .min(1 << 52),
         );
+
         let is_incomplete = self.store.is_incomplete();
         let definitions = self.store.loaded_definitions(&mut self.loading);
-        let is_new = definitions.is_empty();
-        let is_old = definitions
+        let is_empty_journal = definitions.is_empty();
+        let is_first_format = definitions
             .iter()
             .any(|(key, value)| record::is_first_format(key, value));
+
         let mut orphans = Vec::new();
         let mut positions = SortedMap::new();
-        let mut has_policies = false;
+        let mut has_applied_policies = false;
         for (key, value) in definitions {
-            // Once, for the exchanges that each virtual host begins with. What follows chooses its
-            // policy when it is added.
-            if key.first() > Some(&record::POLICY) && !std::mem::replace(&mut has_policies, true) {
+            // Definitions come sorted by kind. After the last policy, apply the policies once to
+            // the built-in exchanges. Later queues and exchanges choose theirs when added.
+            if key.first() > Some(&record::POLICY)
+                && !std::mem::replace(&mut has_applied_policies, true)
+            {
                 self.apply_policies();
             }
+
             let definition = Definition::read(key.clone(), value)?;
             if is_incomplete {
                 self.repair_vhost_of(&definition)?;
             }
-            if is_old
+            if is_first_format
                 && let Definition::Queue {
                     vhost, name, spec, ..
                 } = &definition
             {
                 self.keep_old_rules(vhost, name, &spec.arguments)?;
             }
+
             if !self.restore(definition, &mut positions)? {
                 orphans.push(key);
             }
         }
         orphans.iter().for_each(|key| self.store.undefine(key));
+
         if is_incomplete {
             self.repair_queues()?;
         }
+
         self.store.loaded(
             std::mem::take(&mut self.loading),
             |queue, entry, has_content| {
@@ -86,17 +94,19 @@ impl Queues {
                 true
             },
         );
+
         for id in Vec::from_iter(self.queues.keys().copied()) {
             self.create_topic(id, None);
             self.open_source(id, positions.remove(&id).unwrap_or_default());
         }
         self.list_for_dead_letters();
+
         let has_lost_users = is_incomplete && self.users.is_empty();
         if has_lost_users {
             self.repairs
                 .push("no user is left, so guest was created with the password guest".into());
         }
-        if is_new || has_lost_users {
+        if is_empty_journal || has_lost_users {
             self.put_vhost(
                 "/",
                 VhostSpec {
@@ -111,6 +121,7 @@ impl Queues {
             )?;
             self.put_permission("/", "guest", Permission::new(".*", ".*", ".*")?)?;
         }
+
         self.store
             .define(record::key(record::FORMAT, &[]), record::format());
         self.choose_jms_vhost();
@@ -144,7 +155,7 @@ impl Queues {
         Ok(())
     }
 
-    /// Applies a definition. False if what it belongs to is gone.
+    /// Applies a definition. False if it is an orphan: its virtual host or other parent is gone.
     fn restore(
         &mut self,
         definition: Definition,

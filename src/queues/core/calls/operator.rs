@@ -1,8 +1,8 @@
 //! An operator's changes: virtual hosts, users, permissions and policies.
 //!
-//! No permissions are checked. A put returns true if it has created the thing. A missing thing is
-//! `NotFound`. A name has 1 to 255 bytes, and a definition at most 256 KiB. `sync` tells when a
-//! change is committed.
+//! These calls check no permissions. A `put_*` returns true if it has created the object, and a
+//! missing object is `NotFound`. A name has 1 to 255 bytes, and a definition at most 256 KiB.
+//! `sync` reports when a change is committed.
 
 use super::checks::{check_length, check_size, detach, exchange_named, no_vhost, refuse};
 use crate::access::{Access, Hashing};
@@ -13,11 +13,11 @@ use crate::{
     VhostSpec,
 };
 
-/// The most policies of a virtual host. Each of its queues and exchanges is tried with all of them.
+/// The limit on a virtual host's policies, because each queue and exchange is matched against all.
 const POLICIES_MAX: usize = 1000;
 
 impl Queues {
-    /// Adds a virtual host, or changes what is said about it.
+    /// Adds a virtual host, or changes its description, tags and default queue type.
     pub fn put_vhost(&mut self, name: &str, spec: VhostSpec) -> Result<bool, Error> {
         if let Some(kind) = spec
             .default_queue_type
@@ -26,12 +26,14 @@ impl Queues {
         {
             return refuse(format!("unknown queue type '{kind}'"));
         }
+
         let value = record::vhost(
             &spec.description,
             &spec.tags,
             spec.default_queue_type.as_deref(),
         );
         self.define(record::VHOST, &[name], value)?;
+
         if let Some(vhost) = self.vhosts.get_mut(name) {
             vhost.spec = spec;
             return Ok(false);
@@ -44,9 +46,11 @@ impl Queues {
     /// Deletes a virtual host and all that is in it, and evicts its connections.
     pub fn delete_vhost(&mut self, name: &str) -> Result<(), Error> {
         self.vhost_mut(name)?;
-        // First, so that the rest is orphans if the server ends in between.
+
+        // This record goes first: if the server stops midway, the remaining records are orphans.
         self.store.undefine(&record::key(record::VHOST, &[name]));
         self.delete_parameters(name);
+
         let vhost = self.vhosts.get(name).ok_or_else(|| no_vhost(name))?;
         for user in vhost.permissions.keys() {
             self.store
@@ -56,6 +60,7 @@ impl Queues {
             self.store
                 .undefine(&record::key(record::POLICY, &[name, policy]));
         }
+
         for exchange in Vec::from_iter(vhost.exchanges.keys().cloned()) {
             self.remove_destination(name, Destination::Exchange(exchange));
         }
@@ -67,6 +72,7 @@ impl Queues {
         {
             self.remove_queue(queue, None);
         }
+
         self.evict_all(
             |client| *client.vhost == *name,
             &format!("vhost '{name}' is deleted"),
@@ -92,12 +98,14 @@ impl Queues {
             .remove(name)
             .ok_or_else(|| missing("user", name))?;
         self.store.undefine(&record::key(record::USER, &[name]));
+
         for (vhost_name, vhost) in &mut self.vhosts {
             if vhost.permissions.remove(name).is_some() {
                 self.store
                     .undefine(&record::key(record::PERMISSION, &[vhost_name, name]));
             }
         }
+
         self.evict_all(
             |client| client.is_checked && *client.user == *name,
             &format!("user '{name}' is deleted"),
@@ -119,6 +127,7 @@ impl Queues {
         rights
             .into_iter()
             .try_for_each(|access| check_pattern(permission.pattern(access)))?;
+
         let patterns =
             [Access::Configure, Access::Write, Access::Read].map(|it| permission.pattern(it));
         self.define(
@@ -126,6 +135,7 @@ impl Queues {
             &[vhost, user],
             record::permission(patterns),
         )?;
+
         self.forget_permits();
         Ok(self
             .vhost_mut(vhost)?
@@ -134,7 +144,7 @@ impl Queues {
             .is_none())
     }
 
-    /// Takes a virtual host from a user. The user's consumers go on.
+    /// Removes a user's permissions in a virtual host. The user's consumers keep running.
     pub fn delete_permission(&mut self, vhost: &str, user: &str) -> Result<(), Error> {
         self.vhost_mut(vhost)?
             .permissions
@@ -164,19 +174,20 @@ impl Queues {
             is_checked: true,
             ..Client::default()
         };
-        let fed = self
+        let fed_by_topics = self
             .topics
             .sources
             .values()
             .filter_map(|id| self.queues.get(id));
-        fed.filter(|queue| vhost != "/" && *queue.vhost == *vhost)
+        fed_by_topics
+            .filter(|queue| vhost != "/" && *queue.vhost == *vhost)
             .filter(|queue| policy.is_for(queue.settings.kind.target()) && policy.fits(&queue.name))
             .filter_map(|queue| queue.settings.source_topic.as_ref())
             .try_for_each(|topic| self.permit_topic(&client, topic))
     }
 
-    /// Like `put_policy`, for many policies: the existing queues and exchanges wait for
-    /// `apply_policies`.
+    /// Like `put_policy`, for setting many policies: the existing queues and exchanges don't change
+    /// until `apply_policies` is called.
     pub fn store_policy(
         &mut self,
         vhost: &str,
@@ -201,10 +212,12 @@ impl Queues {
         {
             policy.check_cost(queues.keys().chain(exchanges.keys()).map(|name| &**name))?;
         }
+
         // A definitions file puts its policies again at each start.
         policy.has_old_rules |= policies.get(name).is_some_and(|old| old.has_old_rules);
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
+
         self.audit_policy(vhost, name, &policy);
         Ok(self
             .vhost_mut(vhost)?
@@ -234,7 +247,7 @@ impl Queues {
         Ok(())
     }
 
-    /// Makes an `Output::Evicted`. False if there is no such connection.
+    /// Asks the server to close a connection, with an `Output::Evicted`. False if it doesn't exist.
     pub fn evict(&mut self, connection: ConnectionId, reason: &str) -> bool {
         let exists = self.connections.contains_key(&connection);
         self.work_list
@@ -251,8 +264,8 @@ impl Queues {
         self.rng.next_u64()
     }
 
-    /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No
-    /// others can change. With `None`, for all.
+    /// Chooses the policy again for each queue and exchange that has the policy `changed` or
+    /// matches its pattern. No others can be affected. With `None`, chooses again for all.
     fn policy_changed(&mut self, vhost_name: &str, changed: Option<&str>) {
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else {
             return;
@@ -263,11 +276,13 @@ impl Queues {
                 || current == changed
                 || policy.is_some_and(|policy| policy.fits(name))
         };
+
         for (name, exchange) in &mut vhost.exchanges {
             if is_concerned(name, exchange.policy.as_deref()) {
                 exchange.apply_policy(exchange_named(vhost_name, name), &vhost.policies);
             }
         }
+
         let queues = vhost.queues.values().filter_map(|id| self.queues.get(id));
         let concerned = queues.filter(|queue| is_concerned(&queue.name, queue.policy.as_deref()));
         for (queue, before) in
@@ -276,6 +291,7 @@ impl Queues {
             self.apply_queue_policy(queue);
             self.audit_retention(queue, &before);
         }
+
         self.audit_patterns(vhost_name);
         self.topology_changed();
     }
@@ -309,6 +325,7 @@ impl Queues {
             }));
     }
 
+    /// Clears each session's cached result of a permission check.
     fn forget_permits(&mut self) {
         self.sessions
             .values_mut()
@@ -316,8 +333,8 @@ impl Queues {
     }
 }
 
-/// regex-lite reads PCRE's recursion as a flag. It is refused here and not when compiling, so that
-/// a stored pattern still loads.
+/// Refuses PCRE's recursion `(?R)`, which regex-lite would read as a flag. The check is not part of
+/// compiling a pattern, so that a pattern that is stored already still loads.
 fn check_pattern(text: &str) -> Result<(), Error> {
     if text.contains("(?R)") {
         return refuse(format!(

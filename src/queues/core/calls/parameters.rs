@@ -37,6 +37,7 @@ impl Queues {
         names
             .iter()
             .try_for_each(|name| check_length("the name", name.as_bytes()))?;
+
         let value = detach(&Table::from_iter([("", value)]))?
             .remove("")
             .unwrap_or(Value::Void);
@@ -50,15 +51,17 @@ impl Queues {
             queue: None,
         };
         check_size(&record::parameter(&parameter))?;
+
         let old = self.parameters.get(&key);
         let is_new = old.is_none();
-        // A running shovel goes on if its definitions are imported again.
+        // Importing the same definition again must not restart a running shovel.
         if spec.is_some()
             && old.is_some_and(|old| old.value == parameter.value)
             && self.is_shovel_running(vhost, name)
         {
             return Ok(false);
         }
+
         self.atomically(|queues| {
             if let Some(spec) = spec {
                 parameter.queue = queues.remove_shovel(&key, Some(&spec));
@@ -98,18 +101,18 @@ impl Queues {
         Some(&self.parameters.get(&key_of(vhost, component, name))?.value)
     }
 
-    /// The component, name and value of each parameter of a virtual host. The empty one has the
+    /// The component, name and value of each parameter of a virtual host. The empty name gives the
     /// global parameters.
     pub fn parameters<'a>(
         &'a self,
         vhost: &str,
     ) -> impl Iterator<Item = (&'a Name, &'a Name, &'a Value)> + use<'a> {
         let vhost = Name::from(vhost);
-        let own = self
+        let in_vhost = self
             .parameters
             .range(key_of(&vhost, "", "")..)
-            .take_while(move |([own, ..], _)| *own == vhost);
-        own.map(|([_, component, name], parameter)| (component, name, &parameter.value))
+            .take_while(move |([other, ..], _)| *other == vhost);
+        in_vhost.map(|([_, component, name], parameter)| (component, name, &parameter.value))
     }
 
     pub(super) fn delete_parameters(&mut self, vhost: &str) {

@@ -80,8 +80,8 @@ struct ClientProgress<'a> {
     is_shovel: bool,
 }
 
-/// Describes all queues, and which of them get the messages of a JMS topic or of an exchange.
-/// Either name may be empty.
+/// Describes all queues, and marks those that get the messages of the JMS topic `topic` or of the
+/// exchange `exchange`. Either name may be empty.
 pub fn progress<'a>(queues: &'a Queues, topic: &str, exchange: &str) -> Progress<'a> {
     let mut bound = SortedSet::new();
     let mut exchanges = Vec::new();
@@ -161,7 +161,8 @@ fn queues_behind<'a>(vhost: &'a Vhost, first: &str) -> Vec<&'a str> {
     queues
 }
 
-/// JMS clients subscribe to advisories by themselves, and ack them late.
+/// True if the queue gets only advisory topics. Such a queue is not reported, because JMS clients
+/// subscribe to advisories on their own, and ack them late.
 fn has_only_advisories(queue: &Queue) -> bool {
     let topics = queue
         .spec

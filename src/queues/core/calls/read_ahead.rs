@@ -1,15 +1,15 @@
 //! Reads the delayed messages that a test's clock is about to reach.
 //!
-//! They become due in another order than the journal has them in. Without this, each one that has
-//! left the cache would cost a fetch of its own.
+//! They become due in a different order from the journal's. Without read-ahead, each one that has
+//! left the cache would need its own fetch.
 
 use std::collections::BTreeSet;
 
 use tabmq_base::time::Instant;
 
+use crate::Queues;
 use crate::queue::Role;
 use crate::state::ReadAhead;
-use crate::Queues;
 
 /// The leased messages may take this many times the memory of the cache, up to `LEASED_BYTES_MAX`.
 const LEASED_CACHES: usize = 4;

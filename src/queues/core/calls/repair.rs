@@ -1,5 +1,5 @@
-//! A journal with damaged or foreign records, and what takes the place of a definition that is lost
-//! together with its copy.
+//! Handles a journal with damaged or foreign records, and makes substitutes for definitions that
+//! are lost together with their backup copies.
 
 use std::ops::Range;
 
@@ -8,24 +8,24 @@ use crate::settings::QueueType;
 use crate::store::record::{self, Definition};
 use crate::{Error, MessageId, Name, QueueSpec, Queues, Record, VhostSpec};
 
-/// The virtual host for queues that could belong to several. Nobody has a permission in it.
+/// The virtual host for recovered queues whose own is not known. Nobody has a permission in it.
 const RECOVERED: &str = "recovered";
 
 impl Record {
-    /// True if no queue server has written it, not even a newer one. `Queues::load` is not for such
-    /// a record.
+    /// True if no queue server has written it, not even a newer one. Don't pass such a record to
+    /// `Queues::load`.
     pub fn is_foreign(&self) -> bool {
         record::is_foreign(&self.key, self.value.as_ref())
     }
 }
 
 impl Queues {
-    /// These offsets of the journal can't be read, while loading or later.
+    /// Reports that these offsets of the journal can't be read, while loading or later.
     pub fn damaged(&mut self, offsets: Range<i64>) {
         self.store.damaged_before(offsets.end);
     }
 
-    /// What `loaded` has made in place of lost definitions, in words.
+    /// Takes the descriptions of the substitutes that `loaded` has made for lost definitions.
     pub fn take_repairs(&mut self) -> Vec<String> {
         std::mem::take(&mut self.repairs)
     }
@@ -57,10 +57,12 @@ impl Queues {
             RECOVERED
         }
         .into();
+
         for (id, first) in self.store.loaded_queues(&self.loading) {
             if self.queues.contains_key(&id) {
                 continue;
             }
+
             self.repair_vhost(&vhost)?;
             let name = self
                 .addressee(first)
@@ -69,6 +71,7 @@ impl Queues {
             self.repairs.push(format!(
                 "the messages of a lost queue are in queue '{name}' of vhost '{vhost}', which has no arguments"
             ));
+
             let spec = QueueSpec {
                 durable: true,
                 ..QueueSpec::default()

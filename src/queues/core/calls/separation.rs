@@ -13,7 +13,8 @@ pub trait Separation {
     /// From now on, no topic is a stream, and a new stream's topic begins with `amq.stream.`.
     fn separate_from_kafka(&mut self);
 
-    /// The topics that streams had created under their own names before. They stay with the queues.
+    /// The topics that streams had created under their own names before the separation. The queues
+    /// may keep using them.
     fn kept_topics(&self) -> Vec<Name>;
 }
 
@@ -44,8 +45,8 @@ impl Queues {
         self.topics.kept.is_some()
     }
 
-    /// Answers a request for one of Kafka's topics, which a queue from before the separation can
-    /// make. False for others.
+    /// Refuses a request for one of Kafka's topics, which a queue from before the separation can
+    /// make. Returns false, and does nothing, for any other request.
     pub(super) fn refuse_separate(&mut self, request: &TopicRequest) -> bool {
         let (TopicRequest::Create { id, topic, .. }
         | TopicRequest::Append { id, topic, .. }

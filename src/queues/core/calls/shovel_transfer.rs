@@ -1,5 +1,5 @@
-//! Moving a shovel's messages: it takes its sessions' outputs, publishes when no other output is
-//! left, and acknowledges.
+//! Moves a shovel's messages. A shovel takes its sessions' outputs, publishes the deliveries once
+//! the queues have no other output left, and acknowledges them.
 
 use tabmq_base::time::{Duration, Instant};
 
@@ -9,13 +9,13 @@ use crate::shovel::{AckMode, Hold, Phase, Shovel, ShovelId};
 use crate::traffic::StepKind;
 use crate::{DeliveryId, Error, Message, Outcome, Output, Queues, Value};
 
-/// The most copies that all shovels make at one time of the clock. The rest follows when it has
-/// moved, so that a cycle of shovels leaves other clients their turns.
+/// The most copies that all shovels together make at one instant. The rest waits until the clock
+/// has advanced, so that a cycle of shovels can't starve other clients.
 const WORK_MAX: usize = 1024;
-/// The most messages of one shovel's turn, and what a start counts as.
+/// The most messages that a shovel moves in one turn. Starting a shovel counts as a whole turn.
 const TURN: usize = 64;
-/// Shovels wait while this many bytes are not written. It is below the limit at which clients wait,
-/// so they don't starve.
+/// Shovels wait while this many bytes are not written. Clients wait only at a higher limit, so
+/// shovels can't starve them.
 const UNWRITTEN_BYTES_MAX: usize = 4 << 20;
 /// A shovel takes no more deliveries while this many bytes of bodies wait in it.
 const WAITING_BYTES_MAX: usize = 1 << 20;
@@ -41,7 +41,8 @@ impl Queues {
                 ticket, accepted, ..
             } => match transfer.unconfirmed.remove(&ticket) {
                 Some(_) if accepted => self.acknowledge_shovelled(id, ticket),
-                // It is kept, since a requeue would spin and count towards a delivery limit.
+                // Keep the refused message and offer it again later. Requeueing it would cause a
+                // busy loop, and count towards a delivery limit.
                 Some(delivery) => {
                     transfer.wait(ticket, delivery);
                     transfer.hold = Some(Hold {
@@ -62,7 +63,7 @@ impl Queues {
         }
     }
 
-    /// Settles a message that a shovel had published when it stopped.
+    /// Settles a message that was still unconfirmed when its shovel stopped.
     pub(super) fn confirm_stopped_shovel(&mut self, ticket: u64, accepted: bool) {
         let Some(held) = self.shovels.unconfirmed.remove(&ticket) else {
             return;
@@ -81,9 +82,9 @@ impl Queues {
         }
     }
 
-    /// Gives each shovel that is due a turn. True if there was one.
+    /// Gives each shovel that is due a turn. True if any of them did some work.
     pub(super) fn run_shovels(&mut self) -> bool {
-        let before = self.shovels.work;
+        let work_before = self.shovels.work;
         for _ in 0..self.shovels.active.len() {
             let Some(id) = self
                 .shovels
@@ -92,10 +93,12 @@ impl Queues {
             else {
                 break;
             };
+
             if let Err(error) = self.run_shovel(id) {
                 self.shovels.work += 1;
                 self.terminate_shovel(id, error.text);
             }
+
             let Some(shovel) = self.shovels.all.get_mut(&id) else {
                 continue;
             };
@@ -103,7 +106,7 @@ impl Queues {
                 !matches!(&shovel.phase, Phase::Running(transfer) if transfer.waiting.is_empty());
             self.shovels.active.extend(shovel.is_active.then_some(id));
         }
-        self.shovels.work > before
+        self.shovels.work > work_before
     }
 
     /// When a shovel is due next.
@@ -114,6 +117,7 @@ impl Queues {
             .iter()
             .filter_map(|id| self.due_at(self.shovels.all.get(id)?))
             .min()?;
+        // If this instant's work is used up, wait for the next millisecond.
         Some(due.max(self.now + Duration::from_millis((self.shovels.work >= WORK_MAX).into())))
     }
 
@@ -121,7 +125,7 @@ impl Queues {
         self.jms.are_repetitions_blocked || self.store.is_disk_full()
     }
 
-    /// `None` while it waits for something other than time.
+    /// When a shovel can next run. `None` while it waits for something other than time.
     fn due_at(&self, shovel: &Shovel) -> Option<Instant> {
         match &shovel.phase {
             // Until the topics are listed, a shovel could declare a queue that hides one.
@@ -134,6 +138,7 @@ impl Queues {
                 transfer.next().filter(|_| {
                     unwritten <= UNWRITTEN_BYTES_MAX && !self.are_publishers_blocked()
                 })?;
+
                 let is_full = |(queue, bytes)| {
                     self.queues
                         .get(&queue)
@@ -150,8 +155,8 @@ impl Queues {
     }
 
     fn run_shovel(&mut self, id: ShovelId) -> Result<(), Error> {
-        let end = self.shovels.work + TURN;
-        while self.shovels.work < end
+        let work_limit = self.shovels.work + TURN;
+        while self.shovels.work < work_limit
             && let Some(shovel) = self.shovels.all.get(&id)
             && self.due_at(shovel).is_some_and(|at| at <= self.now)
         {
@@ -162,8 +167,9 @@ impl Queues {
             let Some(delivery) = transfer.next() else {
                 break;
             };
+
             let spec = &shovel.spec;
-            // The default exchange would drop the message.
+            // Stop if the destination queue is gone: the default exchange would drop the message.
             if let Some(name) = spec
                 .queue
                 .as_ref()
@@ -171,6 +177,7 @@ impl Queues {
             {
                 return Err(not_found(queue_named(&spec.to.uri().vhost, name)));
             }
+
             let cluster = spec
                 .adds_forward_headers
                 .then(|| self.parameter("", "", "cluster_name"))
@@ -184,12 +191,13 @@ impl Queues {
                 spec.ack_mode,
             )?;
         }
+
         self.throttle_shovel(id);
         Ok(())
     }
 
-    /// Publishes the next message. With confirms it waits until all queues of its route have room,
-    /// since each refused attempt would leave copies in the others.
+    /// Publishes the next message. With confirms, it first waits until all queues on the route have
+    /// room, because each refused attempt would leave copies in the other queues.
     fn forward(&mut self, id: ShovelId, message: Message, mode: AckMode) -> Result<(), Error> {
         let [_, session] = id.sessions();
         let bytes = message.body.len();
@@ -199,7 +207,8 @@ impl Queues {
             .route(&message.exchange, &message, false, false)
             .queues;
         self.shovels.work += route.len().max(1) + bytes / BYTES_PER_WORK_UNIT;
-        let full = route.into_iter().find(|queue| {
+
+        let full_queue = route.into_iter().find(|queue| {
             mode == AckMode::OnConfirm
                 && self
                     .queues
@@ -209,11 +218,12 @@ impl Queues {
         let Some(transfer) = self.shovels.transfer(id) else {
             return Ok(());
         };
-        transfer.hold = full.map(|queue| Hold {
+        transfer.hold = full_queue.map(|queue| Hold {
             until: self.now + RETRY,
             full: Some((queue, bytes)),
         });
-        let Some((ticket, delivery)) = full.is_none().then(|| transfer.take_next()).flatten()
+
+        let Some((ticket, delivery)) = full_queue.is_none().then(|| transfer.take_next()).flatten()
         else {
             return Ok(());
         };
@@ -224,10 +234,11 @@ impl Queues {
         )? {
             self.warn_unrouted(id, &unrouted);
         }
+
         if mode == AckMode::OnPublish {
             self.acknowledge_shovelled(id, ticket);
         } else if let Some(transfer) = self.shovels.transfer(id) {
-            // Only now, since no confirm follows a publish that has failed.
+            // Record it only after `publish` has succeeded, because a failed one gets no confirm.
             transfer.unconfirmed.insert(ticket, delivery);
         }
         Ok(())

@@ -65,8 +65,8 @@ impl Queues {
         Ok(())
     }
 
-    /// The virtual host and the name of each queue through which a shovel reads an exchange. They
-    /// belong in no export.
+    /// The virtual host and the name of each queue through which a shovel reads an exchange. An
+    /// export of definitions must leave these queues out.
     pub fn shovel_queues(&self) -> impl Iterator<Item = (&Name, &Name)> {
         self.shovels.all.values().filter_map(|shovel| {
             let key = [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()];
@@ -77,8 +77,8 @@ impl Queues {
         })
     }
 
-    /// For a server that shuts down: the shovels publish no more, and acknowledge what is still
-    /// confirmed.
+    /// Prepares a shutdown: the shovels stop publishing, but still acknowledge each message whose
+    /// confirm arrives.
     pub fn pause_shovels(&mut self) {
         self.shovels.are_paused = true;
     }
@@ -95,6 +95,7 @@ impl Queues {
             );
             self.warn("ignored settings", "Shovel internal", &text);
         }
+
         let id = ShovelId(self.shovels.next_id);
         let vhost = vhost.clone();
         let name = name.clone();
@@ -112,8 +113,8 @@ impl Queues {
         self.shovels.activate(id);
     }
 
-    /// Deletes the queue of a source exchange too, unless the successor has the same source. Then
-    /// it returns that queue.
+    /// Removes a shovel, and the queue through which it reads an exchange. If the successor has the
+    /// same source, the queue is kept for it and its name is returned.
     pub(super) fn remove_shovel(
         &mut self,
         key: &ParameterKey,
@@ -123,6 +124,7 @@ impl Queues {
         self.stop_shovel(id, Phase::Starting);
         let spec = self.shovels.all.remove(&id)?.spec;
         self.shovels.active.retain(|other| *other != id);
+
         let vhost = &spec.from.uri().vhost;
         let queue = self.parameters.get(key)?.queue.clone()?;
         if successor
@@ -163,9 +165,11 @@ impl Queues {
         };
         let spec = shovel.spec.clone();
         let key = [shovel.vhost.clone(), SHOVEL.into(), shovel.name.clone()];
+
         let [from, to] = id.sessions();
         self.connect_end(from, &key, &spec.from)?;
         self.connect_end(to, &key, &spec.to)?;
+
         // The source comes first, so that an exchange's messages are kept while the destination is
         // missing.
         let source = match &spec.source {
@@ -185,9 +189,11 @@ impl Queues {
                     .map(|it| &**it),
             )?;
         }
+
         if let Some(name) = &spec.queue {
             self.ensure_end(to, &key, &spec.to, name)?;
         }
+
         let remaining = match spec.delete_after {
             DeleteAfter::Never => None,
             DeleteAfter::QueueLength => Some(source.ready),
@@ -197,6 +203,7 @@ impl Queues {
             self.finish_shovel(id);
             return Ok(());
         }
+
         let consumer = ConsumerSpec {
             tag: Bytes::copy_from_slice(self.generate_name("amq.ctag-").as_bytes()),
             prefetch: spec.prefetch,
@@ -204,6 +211,7 @@ impl Queues {
             ..ConsumerSpec::default()
         };
         let consumer = self.consume(from, &source.name, consumer)?;
+
         if let Some(shovel) = self.shovels.all.get_mut(&id) {
             shovel.phase = Phase::Running(Transfer {
                 remaining,
@@ -234,9 +242,10 @@ impl Queues {
         let is_published =
             |ticket| matches!(&phase, Phase::Running(it) if it.unconfirmed.contains_key(&ticket));
         self.shovels.activate(id);
+
         let [from, to] = id.sessions();
-        // These returns don't count towards a delivery limit, or a shovel that keeps failing would
-        // use it up.
+        // Requeueing here doesn't count towards a delivery limit. Otherwise a shovel that keeps
+        // failing would use the limit up.
         let held = self
             .sessions
             .get(&from)
@@ -251,6 +260,7 @@ impl Queues {
                 None => {}
             }
         }
+
         self.disconnect(from.connection);
         self.disconnect(to.connection);
     }
@@ -273,6 +283,7 @@ impl Queues {
                 ErrorKind::AccessRefused.because(format!("the login of user '{user}' was refused"))
             );
         }
+
         let client = Client {
             vhost: uri.vhost.clone(),
             user: uri.user.clone().unwrap_or_else(|| "none".into()),
@@ -286,8 +297,8 @@ impl Queues {
         Ok(())
     }
 
-    /// An end without a password has no permissions to pass, but it must not give its author a
-    /// topic that the author can't read.
+    /// Checks that the shovel's author may read `topic`. An anonymous end has no permissions of its
+    /// own, so the author could otherwise use it to get around the check.
     fn permit_author(
         &self,
         key: &ParameterKey,
@@ -337,7 +348,7 @@ impl Queues {
                     }),
                 )
             }
-            found => found,
+            result => result,
         }
     }
 
@@ -351,11 +362,12 @@ impl Queues {
         binding_key: &str,
     ) -> Result<Declared, Error> {
         self.declare_exchange(session, exchange, None)?;
+
         let parameter = self.parameters.get(key).cloned();
-        let kept = parameter
+        let existing = parameter
             .as_ref()
             .and_then(|it| self.declare_queue(session, it.queue.as_ref()?, None).ok());
-        let queue = match kept {
+        let queue = match existing {
             Some(queue) => queue,
             None => self.atomically(|queues| {
                 let arguments = Table::from_iter([("x-queue-type", Value::text("classic"))]);
@@ -374,6 +386,7 @@ impl Queues {
                     })
             })?,
         };
+
         let destination = Destination::Queue(queue.name.clone());
         let key = binding_key.to_owned().into();
         self.bind(

@@ -17,7 +17,7 @@ impl Queues {
         self.churn.view(self.now, self.churn.counts)
     }
 
-    /// Of each virtual host. It takes a pass over all queues and sessions.
+    /// The statistics of each virtual host. This takes a pass over all queues and sessions.
     pub fn vhost_stats(&self) -> SortedMap<Name, Stats<'_>> {
         let all = self.vhosts.iter().zip(self.vhost_counts().into_values());
         all.map(|((name, vhost), counts)| (name.clone(), vhost.meter.view(self.now, counts)))
@@ -30,7 +30,7 @@ impl Queues {
         Some(meter.view(self.now, meter.counts))
     }
 
-    /// Of one queue.
+    /// The statistics of one queue.
     pub fn queue_stats(&self, vhost: &str, name: &str) -> Option<Stats<'_>> {
         let queue = self.lookup(vhost, name)?;
         Some(
@@ -71,7 +71,7 @@ impl Queues {
         ))
     }
 
-    /// Of one session.
+    /// The statistics of one session, and the mode that its client has chosen.
     pub fn session_stats(&self, session: SessionId) -> Option<(Stats<'_>, SessionMode)> {
         let session = self.sessions.get(&session)?;
         Some((
@@ -127,14 +127,15 @@ impl Queues {
         }
     }
 
-    /// Samples all meters if an interval has ended since the last `tick`. Nothing has changed since
-    /// that end.
+    /// Samples all meters if an interval has ended since the last `tick`. The samples get the time
+    /// of that end, since nothing has changed after it.
     pub(super) fn sample(&mut self, now: Instant) {
         let at = self.next_sample;
         if now < at {
             return;
         }
         self.next_sample = next_sample(now);
+
         let totals = Vec::from_iter(self.vhost_counts().into_values());
         for (vhost, counts) in self.vhosts.values_mut().zip(totals) {
             vhost.meter.sample(at, counts);
@@ -143,11 +144,13 @@ impl Queues {
                 .values_mut()
                 .for_each(|it| it.meter.sample(at, it.meter.counts));
         }
+
         let ready = Vec::from_iter(self.queues.values().map(|queue| self.ready_count(queue)));
         for (queue, ready) in self.queues.values_mut().zip(ready) {
             let counts = queue_counts(queue, ready);
             queue.meter.sample(at, counts);
         }
+
         let sessions = self.sessions.values_mut().map(|session| &mut session.meter);
         let connections = self
             .connections
@@ -160,27 +163,29 @@ impl Queues {
     }
 
     fn vhost_counts(&self) -> SortedMap<&str, Counts> {
-        let mut all: SortedMap<_, _> = self
+        let mut by_vhost: SortedMap<_, _> = self
             .vhosts
             .iter()
             .map(|(name, it)| (&**name, it.meter.counts))
             .collect();
+
         for session in self.sessions.values() {
-            if let Some(counts) = all.get_mut(&*session.client.vhost) {
+            if let Some(counts) = by_vhost.get_mut(&*session.client.vhost) {
                 counts.add(&session.meter.counts);
             }
         }
+
         for queue in self
             .queues
             .values()
             .filter(|queue| queue.role != Role::Reply && !queue.is_delay())
         {
-            if let Some(counts) = all.get_mut(&*queue.vhost) {
+            if let Some(counts) = by_vhost.get_mut(&*queue.vhost) {
                 counts[Stat::Ready] += self.ready_count(queue);
                 counts[Stat::Unacked] += queue.held.len() as u64;
             }
         }
-        all
+        by_vhost
     }
 }
 

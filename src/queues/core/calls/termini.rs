@@ -3,20 +3,20 @@
 use crate::amqp1::LinkDescription;
 use crate::{DeliveryId, Error, ErrorKind, Name, QueueSpec, Queues, SessionId};
 
-/// For a session that stands for one link. It is a trait so that the released types get no new
-/// methods.
+/// The calls of a session that stands for one AMQP 1.0 link. It is a trait so that the released
+/// types get no new methods.
 pub trait Termini {
     /// Declares an exclusive queue with a generated name.
     fn declare_dynamic(&mut self, session: SessionId) -> Result<Name, Error>;
 
-    /// When this queue is deleted, the session gets `Output::Failed` with `NotFound`. Its number
-    /// must not be used again.
+    /// Watches a queue: when it is deleted, the session gets `Output::Failed` with `NotFound`. The
+    /// session's number must not be reused, because the watch outlives the session.
     fn watch_queue(&mut self, session: SessionId, queue: &str);
 
     /// The deliveries that a session has not settled, oldest first.
     fn unsettled(&self, session: SessionId) -> Vec<DeliveryId>;
 
-    /// Keeps this for `link_description`.
+    /// Stores the link's description for `link_description`.
     fn describe_link(&mut self, session: SessionId, description: LinkDescription);
 
     /// `None` for a session that is no link of RabbitMQ's dialect.

@@ -1,5 +1,5 @@
-//! Reading the state. Each list is in the order of names or ids, and is empty if what it belongs to
-//! is missing.
+//! Read-only views of the state. Each list is sorted by name or id, and is empty if its virtual
+//! host, queue or other parent doesn't exist.
 
 use super::connections::sessions_of;
 use crate::entry::Entry;
@@ -132,7 +132,7 @@ impl Queues {
             .map(|(source, binding)| (source, binding))
     }
 
-    /// The queues of a virtual host. In `/` also the Kafka topics, with `is_declared: false`.
+    /// The queues of a virtual host. `/` also lists the Kafka topics, with `is_declared: false`.
     pub fn queues<'a>(&'a self, vhost: &str) -> impl Iterator<Item = QueueView<'a>> + use<'a> {
         self.listed_queues(vhost)
             .map(|queue| self.queue_view(queue))
@@ -196,7 +196,7 @@ impl Queues {
         queue.map_or(0, |queue| queue.selection.groups.count(consumer))
     }
 
-    /// What a consumer has not acknowledged, oldest first. Nothing for a stream.
+    /// The messages that a consumer has not acknowledged, oldest first. Empty for a stream.
     pub fn held_messages(&self, consumer: ConsumerId) -> impl Iterator<Item = MessageView<'_>> {
         let session = self
             .consumers
@@ -234,7 +234,7 @@ impl Queues {
             })
     }
 
-    /// The numbers of all virtual hosts together.
+    /// The counters, summed over all virtual hosts.
     pub fn counters(&self) -> Counters {
         self.counters
     }

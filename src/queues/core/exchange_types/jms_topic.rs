@@ -40,6 +40,7 @@ pub(crate) fn parse(arguments: &Table) -> Result<TopicSelector, String> {
     if text.len() > BYTES_MAX {
         return Err(format!("a selector has at most {BYTES_MAX} bytes"));
     }
+
     let mut rest = text;
     let mut headers = BTreeMap::new();
     let term = Term::read(&mut rest, 0).filter(|_| rest.trim() == ".");
@@ -139,6 +140,7 @@ impl Term {
                 _ => return None,
             },
         };
+
         let operands = match (operator, operands) {
             ("ident", [Self::Binary(header)]) => {
                 let name = format!("h{}", headers.len());
@@ -150,6 +152,7 @@ impl Term {
             }
             _ => operands,
         };
+
         let operands: Vec<_> = operands
             .iter()
             .map(|it| it.translate(headers))

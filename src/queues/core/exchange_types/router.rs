@@ -43,8 +43,8 @@ pub(crate) enum Router {
     JmsTopic(BTreeMap<Binding, TopicSelector>),
 }
 
-/// A generator that draws through a shared reference, since routing only reads the virtual host. A
-/// cell would not be `Sync`.
+/// A random generator that works through a shared reference, because routing only borrows the
+/// virtual host. It is atomic because a `Cell` would not be `Sync`.
 #[derive(Debug, Default)]
 pub(crate) struct SharedRng(AtomicU64);
 
@@ -65,7 +65,7 @@ fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
 }
 
 impl Router {
-    /// `None` if this is no type of a plugin.
+    /// The router of an exchange type. `None` if the type does not come from a plugin.
     pub fn new(kind: &str, arguments: &Table) -> Result<Option<Self>, Error> {
         let random = |is_local| Self::Random {
             is_local,
@@ -85,7 +85,7 @@ impl Router {
         }))
     }
 
-    /// Draws from `source` only for a random exchange.
+    /// Seeds a random exchange. Other types draw nothing from `source`.
     pub fn seed(&mut self, source: &mut Rng) {
         if let Self::Random { rng, .. } = self {
             *rng = SharedRng(source.next_u64().into());
@@ -175,14 +175,14 @@ impl Router {
         }
     }
 
-    /// Calls `found` with each destination of a message. `keys` are its routing key and those of
+    /// Calls `visit` with each destination of a message. `keys` are its routing key and those of
     /// `CC` and `BCC`.
     pub fn route<'a, 'k>(
         &'a self,
         bindings: impl Iterator<Item = &'a Binding>,
         message: &Message,
         keys: impl Iterator<Item = &'k [u8]>,
-        found: impl FnMut(&'a Destination),
+        visit: impl FnMut(&'a Destination),
     ) {
         let picked = match self {
             Self::ConsistentHash(hashed, slots) => {
@@ -193,7 +193,7 @@ impl Router {
             }
             Self::Random { rng, slots, .. } => slots.pick(|count| rng.below(count)),
             Self::RecentHistory(_) => {
-                return bindings.map(|binding| &binding.destination).for_each(found);
+                return bindings.map(|binding| &binding.destination).for_each(visit);
             }
             Self::JmsTopic(selectors) => {
                 let matching = selectors
@@ -201,10 +201,10 @@ impl Router {
                     .filter(|(_, selector)| selector.matches(message));
                 return matching
                     .map(|(binding, _)| &binding.destination)
-                    .for_each(found);
+                    .for_each(visit);
             }
         };
-        picked.into_iter().for_each(found);
+        picked.into_iter().for_each(visit);
     }
 
     /// True if the message is to be added to the exchange's history.
@@ -233,7 +233,8 @@ impl HashInput {
         }
     }
 
-    /// An integer is its own key. Messages that lack the value share one.
+    /// The number that chooses a message's slot. An integer header is used without hashing. All
+    /// messages that lack the value get the same number.
     fn key(&self, message: &Message) -> u64 {
         let properties = &message.properties;
         let hash = match self {

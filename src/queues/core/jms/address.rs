@@ -19,7 +19,7 @@ pub enum AddressKind {
     Topic,
     /// A queue that only its connection reads, and that ends with it.
     TempQueue,
-    /// The same as a topic.
+    /// A topic that only its connection reads, and that ends with it.
     TempTopic,
 }
 
@@ -27,7 +27,7 @@ impl AddressKind {
     /// In the order of their numbers.
     pub const ALL: [Self; 4] = [Self::Queue, Self::Topic, Self::TempQueue, Self::TempTopic];
 
-    /// What stands before a qualified name.
+    /// The prefix of a qualified name.
     pub fn scheme(self) -> &'static str {
         ["queue://", "topic://", "temp-queue://", "temp-topic://"][self as usize]
     }
@@ -48,7 +48,8 @@ impl AddressKind {
 pub struct Address {
     /// Its kind.
     pub kind: AddressKind,
-    /// Steps with dots between them. In a pattern `*` is one step, and `>` is the rest or nothing.
+    /// Segments separated by dots. In a pattern, `*` matches one segment, and `>` all that remain,
+    /// if any.
     pub name: Name,
 }
 
@@ -89,8 +90,8 @@ impl Address {
         Self::parse(&String::from_utf8_lossy(&message.routing_key), default)
     }
 
-    /// The destination of a message in this queue: the topic if that is a subscription, and else
-    /// the queue.
+    /// The destination of a message in this queue: its topic if the queue is a subscription, and
+    /// otherwise the queue itself.
     pub fn in_queue(queue: &str, message: &Message) -> Self {
         match Self::of_queue(queue) {
             Some(queue) => queue,

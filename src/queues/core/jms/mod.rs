@@ -21,16 +21,16 @@ pub use budget::SelectorBudget;
 
 use crate::{DeliveryId, Error, ErrorKind, Message, Name, Queues, SessionId, Table, Value};
 
-/// The virtual host of all destinations, unless they have their own.
+/// The virtual host of all destinations, unless JMS is separated into `OWN_VHOST`.
 pub const VHOST: &str = "/";
-/// See `JmsSeparation`. Stored data has this name.
+/// The virtual host of a separated JMS (see `JmsSeparation`). This name is in stored data.
 pub(crate) const OWN_VHOST: &str = "tabmq-activemq";
 /// The queue for persistent messages that were rejected or have expired in a queue without a
 /// dead-letter exchange.
 pub const DEAD_LETTER_QUEUE: &str = "ActiveMQ.DLQ";
 /// The exchange in which scheduled messages wait. A browser can have this name as its queue.
 pub const SCHEDULER: &str = "ActiveMQ.Scheduler";
-/// The exchange of the advisory topics, and the first steps of their names.
+/// The exchange of the advisory topics, and the prefix of their names.
 pub const ADVISORIES: &str = "ActiveMQ.Advisory";
 /// The argument of a queue that lets in only what this selector matches.
 pub const SELECTOR: &str = "x-jms-selector";
@@ -47,18 +47,18 @@ pub const SUBSCRIPTION_NAME: &str = "x-jms-subscription";
 /// A new consumer that takes the first message that it may have, instead of the head of its queue.
 #[derive(Debug, Clone, Default)]
 pub struct SubscriberSpec {
-    /// Its name. Only shown.
+    /// Its name, which is only displayed.
     pub tag: Bytes,
-    /// Only shown: its session's credit limits it.
+    /// Only displayed. What limits the consumer is its session's credit.
     pub prefetch: u32,
     /// A message is deleted when it is sent.
     pub no_ack: bool,
     /// The messages that it takes.
     pub selector: Option<Arc<Selector>>,
-    /// Those with a higher one are served first.
+    /// Consumers with a higher priority are served first.
     pub priority: i64,
-    /// Of such consumers the oldest with the highest priority gets all messages, and all others
-    /// wait.
+    /// Among exclusive consumers, the oldest with the highest priority gets all messages, and all
+    /// other consumers wait.
     pub is_exclusive: bool,
     /// It is shown the messages that the queue has now, also the held ones, and takes none. Then it
     /// is `Cancelled`.
@@ -83,13 +83,13 @@ pub enum Notice {
     Added(Address),
     /// A queue was deleted.
     Removed(Address),
-    /// A message has expired there. With its JMS id.
+    /// A message of this destination has expired. The second field is its JMS id.
     Expired(Address, Option<Bytes>),
-    /// A message has gone from there to `DEAD_LETTER_QUEUE`.
+    /// A message has moved from this destination to `DEAD_LETTER_QUEUE`.
     DeadLettered(Address, Option<Bytes>),
 }
 
-/// What a queue lets in.
+/// The selector and `noLocal` rule by which a subscription's queue admits messages.
 #[derive(Debug, Clone)]
 pub(crate) struct Filter {
     selector: Option<Selector>,
@@ -97,7 +97,7 @@ pub(crate) struct Filter {
 }
 
 impl Filter {
-    /// `None` if the arguments let all in.
+    /// The filter in a queue's arguments. `None` if they admit every message.
     pub fn of(arguments: &Table) -> Result<Option<Box<Self>>, Error> {
         let selector = parse_selector(
             arguments
@@ -110,7 +110,8 @@ impl Filter {
             .then(|| Box::new(Self { selector, no_local })))
     }
 
-    /// `sender`: the properties of the publisher's connection. The work is added to `steps`.
+    /// True if the queue takes this message. `sender` has the properties of the publisher's
+    /// connection. The selector's work is added to `steps`.
     pub fn admits(&self, message: &Message, sender: Option<&Table>, steps: &mut usize) -> bool {
         let is_local = self.no_local.is_some()
             && sender.and_then(|it| it.get(CLIENT_ID)) == self.no_local.as_ref();
@@ -143,7 +144,7 @@ pub fn give_back(
 /// The state that JMS adds to the queues.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct State {
-    /// `None` until somebody asks for them.
+    /// The pending notices. `None` until somebody first asks for them.
     pub notices: Option<std::collections::VecDeque<Notice>>,
     /// The topics that were used, each with the number of its messages.
     pub topics: tabmq_base::sorted::SortedMap<Name, u64>,

@@ -22,15 +22,16 @@ pub(crate) struct Schedule {
     cron: Option<Cron>,
 }
 
-/// What a message that is due leads to.
+/// The result of a scheduled message becoming due.
 pub(crate) struct Firing {
     pub delivery: Option<Message>,
-    /// They wait again.
+    /// The messages to schedule for later deliveries.
     pub jobs: Vec<Message>,
 }
 
 impl Schedule {
-    /// What a client's message asks for. One that has come from a schedule is not scheduled again.
+    /// The schedule in a client's message, if any. A message that a schedule has delivered is not
+    /// scheduled again.
     pub fn asked_by(now: Instant, message: &Message) -> Result<Option<Self>, Error> {
         let has = |name: &str| message.header(name).is_some();
         if ![DELAY, PERIOD, CRON].into_iter().any(has) || has(JOB_ID) {
@@ -64,12 +65,14 @@ impl Schedule {
                     ))
                 })
             });
+
         let schedule = Self {
             delay: time(DELAY)?,
             period: time(PERIOD)?,
             repeat: number(REPEAT)?,
             cron: cron.transpose()?,
         };
+
         if schedule.repeat > REPEAT_MAX {
             return Err(refusal("The scheduled repeat value is too large".into()));
         }
@@ -86,7 +89,7 @@ impl Schedule {
             .map_or(Some(now + self.wait()), |cron| cron.next(now))
     }
 
-    /// From the send, or from each time of the cron entry, to the first delivery.
+    /// The time from the send, or from each match of the cron entry, to the first delivery.
     fn wait(&self) -> Duration {
         if self.delay.is_zero() {
             self.period
@@ -95,7 +98,7 @@ impl Schedule {
         }
     }
 
-    /// The message that waits.
+    /// The message that waits in the scheduler, with its job id and due time.
     pub fn job(&self, now: Instant, mut message: Message, id: &str) -> Message {
         message
             .properties
@@ -105,7 +108,8 @@ impl Schedule {
         due_at(message, self.first(now).unwrap_or(now))
     }
 
-    /// `id` gives a message id that is new. The clients' clock is `ahead` behind `now`.
+    /// Fires a job that is due. `id` generates a new message id. The clients' clock is `ahead`
+    /// earlier than `now`.
     pub fn fire(
         now: Instant,
         ahead: Duration,
@@ -118,10 +122,12 @@ impl Schedule {
                 jobs: Vec::new(),
             };
         };
+
         let next_time = schedule.cron.and_then(|cron| cron.next(now));
         let mut jobs = Vec::from_iter(next_time.map(|at| due_at(job.clone(), at)));
         let mut copy = job.clone();
         let headers = copy.properties.headers.get_or_insert_default();
+        // Each match of a cron entry starts a separate series, with the delay and the repeats.
         if schedule.cron.is_some() && (schedule.repeat != 0 || !schedule.delay.is_zero()) {
             headers.set(CRON, Value::text(""));
             jobs.push(due_at(copy, now + schedule.wait()));
@@ -130,22 +136,25 @@ impl Schedule {
                 jobs,
             };
         }
+
         if schedule.repeat != 0 {
             headers.set(REPEAT, Value::I32((schedule.repeat - 1).max(-1) as i32));
             jobs.push(due_at(copy, now + schedule.period));
         }
+
         let mut delivery = job.clone();
-        // The last of several keeps no id that an earlier one might have had.
+        // Each delivery of a series gets a new id, including the last, so that none shares an id.
         if [REPEAT, CRON].iter().any(|name| job.header(name).is_some()) {
             delivery.properties.message_id = Some(id().into());
         }
+
         let sent_at = fields::timestamp(job);
         let expiration = fields::expiration(job);
         let headers = delivery.properties.headers.get_or_insert_default();
         for name in [DELAY, PERIOD, REPEAT, CRON, DUE] {
             headers.remove(name);
         }
-        // The time to live begins now.
+        // The time to live starts at the delivery, not at the send.
         if sent_at > 0 && expiration > sent_at {
             let stamp = (now - ahead).as_timestamp();
             headers.set(TIMESTAMP, Value::I64(stamp));

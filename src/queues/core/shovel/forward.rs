@@ -18,6 +18,7 @@ impl Shovel {
         if changes_bare_message(&spec.properties, &old.properties) {
             amqp1::drop_sections(&mut properties);
         }
+
         let mut set =
             |name: &[u8], value| properties.headers.get_or_insert_default().set(name, value);
         delivery
@@ -25,6 +26,7 @@ impl Shovel {
             .0
             .iter()
             .for_each(|(name, value)| set(name, value.clone()));
+
         if spec.adds_forward_headers {
             let earlier = if let Some(Value::Array(hops)) = old.header(HOPS) {
                 &hops[..]
@@ -37,6 +39,7 @@ impl Shovel {
         if spec.adds_timestamp {
             set(b"x-shovelled-timestamp", Value::I64((now.0 / 1000) as i64));
         }
+
         let exchange = spec
             .queue
             .as_ref()
@@ -55,45 +58,46 @@ impl Shovel {
     }
 
     fn hop(&self, cluster: &str) -> Value {
-        let own = [
+        let identity = [
             ("shovelled-by", cluster),
             ("shovel-type", "dynamic"),
             ("shovel-name", &self.name),
             ("shovel-vhost", &self.vhost),
         ];
-        let fields = own.into_iter().chain(self.spec.endpoints());
+        let fields = identity.into_iter().chain(self.spec.endpoints());
         Value::Table(Table::from_iter(
             fields.map(|(name, text)| (name.replace('_', "-"), Value::text(text))),
         ))
     }
 }
 
-/// In AMQP 1.0, the delivery mode, the priority and the expiration are outside the bare message.
-fn changes_bare_message(set: &Properties, own: &Properties) -> bool {
-    let set = Properties {
+/// True if the overrides change an AMQP 1.0 message's bare message. The delivery mode, the priority
+/// and the expiration are not part of that.
+fn changes_bare_message(overrides: &Properties, original: &Properties) -> bool {
+    let overrides = Properties {
         delivery_mode: None,
         priority: None,
         expiration: None,
-        ..set.clone()
+        ..overrides.clone()
     };
-    amqp1::has_sections(own) && overlay(set, own.clone()) != *own
+    amqp1::has_sections(original) && overlay(overrides, original.clone()) != *original
 }
 
-fn overlay(set: Properties, own: Properties) -> Properties {
+fn overlay(overrides: Properties, original: Properties) -> Properties {
     Properties {
-        content_type: set.content_type.or(own.content_type),
-        content_encoding: set.content_encoding.or(own.content_encoding),
-        headers: own.headers,
-        delivery_mode: set.delivery_mode.or(own.delivery_mode),
-        priority: set.priority.or(own.priority),
-        correlation_id: set.correlation_id.or(own.correlation_id),
-        reply_to: set.reply_to.or(own.reply_to),
-        expiration: set.expiration.or(own.expiration),
-        message_id: set.message_id.or(own.message_id),
-        timestamp: set.timestamp.or(own.timestamp),
-        kind: set.kind.or(own.kind),
-        user_id: set.user_id.or(own.user_id),
-        app_id: set.app_id.or(own.app_id),
-        cluster_id: set.cluster_id.or(own.cluster_id),
+        content_type: overrides.content_type.or(original.content_type),
+        content_encoding: overrides.content_encoding.or(original.content_encoding),
+        headers: original.headers,
+        delivery_mode: overrides.delivery_mode.or(original.delivery_mode),
+        priority: overrides.priority.or(original.priority),
+        correlation_id: overrides.correlation_id.or(original.correlation_id),
+        reply_to: overrides.reply_to.or(original.reply_to),
+        expiration: overrides.expiration.or(original.expiration),
+        message_id: overrides.message_id.or(original.message_id),
+        timestamp: overrides.timestamp.or(original.timestamp),
+        kind: overrides.kind.or(original.kind),
+        user_id: overrides.user_id.or(original.user_id),
+        app_id: overrides.app_id.or(original.app_id),
+        cluster_id: overrides.cluster_id.or(original.cluster_id),
     }
 }

@@ -8,14 +8,14 @@ use tabmq_base::time::Duration;
 use super::uri::Uri;
 use crate::{Error, ErrorKind, Name, Properties, Table, Value};
 
-/// The most messages that a shovel holds, if its prefetch is 0 or higher.
+/// The most messages that a shovel holds. A prefetch of 0, or above this, is replaced by it.
 const PREFETCH_MAX: u32 = 65_535;
 
 /// When a shovel acknowledges a message at its source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AckMode {
     OnConfirm,
-    /// Also for `no-ack`, which could only lose more.
+    /// Also used for `no-ack`, whose only difference would be that it loses more messages.
     OnPublish,
 }
 
@@ -37,7 +37,7 @@ pub(crate) enum Source {
 /// What the source and the destination have in common.
 #[derive(Debug, Clone)]
 pub(crate) struct End {
-    /// At least one. The first is used, since all mean this server.
+    /// At least one URI. Only the first is used, because all of them name this server.
     pub uris: Vec<Uri>,
     pub protocol: &'static str,
     pub queue_arguments: Table,
@@ -57,13 +57,13 @@ pub(crate) struct ShovelSpec {
     pub prefetch: u32,
     pub delete_after: DeleteAfter,
     pub ack_mode: AckMode,
-    /// `None`: it stays stopped after a failure.
+    /// `None` if the shovel stays stopped after a failure.
     pub reconnect_delay: Option<Duration>,
     pub adds_forward_headers: bool,
     pub adds_timestamp: bool,
-    /// Those that replace a message's own.
+    /// The properties that replace a message's own.
     pub properties: Properties,
-    /// It has `internal` or `internal_owner`.
+    /// True if the definition has `internal` or `internal_owner`.
     pub is_internal: bool,
 }
 
@@ -78,7 +78,7 @@ impl End {
 }
 
 impl ShovelSpec {
-    /// `NotImplemented` for a shovel that needs AMQP 1.0.
+    /// Parses and checks a definition. `NotImplemented` for a shovel that needs AMQP 1.0.
     pub fn parse(name: &str, definition: &Value) -> Result<Self, Error> {
         let Value::Table(table) = definition else {
             return Err(validation_failed(format!("{name} is not an object")));
@@ -142,6 +142,7 @@ impl ShovelSpec {
             (None, None) => return Err("Must specify 'src-exchange' or 'src-queue'".into()),
             _ => return Err("Cannot specify 'src-exchange' and 'src-queue'".into()),
         };
+
         let exchange = fields.name("dest-exchange")?;
         let queue = fields.name("dest-queue")?;
         if exchange.is_some() && queue.is_some() {
@@ -150,6 +151,7 @@ impl ShovelSpec {
         if queue.as_deref() == Some("") || source == Source::Queue("".into()) {
             return Err("The name of a queue must not be empty".into());
         }
+
         let ack_mode = fields.one_of("ack-mode", &["on-confirm", "on-publish", "no-ack"])?;
         let wanted = r#"a number greater than or equal to 0, "never" or "queue-length""#;
         let delete_after =
@@ -165,6 +167,7 @@ impl ShovelSpec {
         if ack_mode == "no-ack" && matches!(delete_after, Some(DeleteAfter::Count(_))) {
             return Err("Cannot specify 'no-ack' and numerical 'delete-after'".into());
         }
+
         let prefetch = fields.get(
             &["src-prefetch-count", "prefetch-count"],
             "a number",
@@ -178,6 +181,7 @@ impl ShovelSpec {
         })?;
         let properties = fields.table(&["dest-publish-properties", "publish-properties"])?;
         let has_owner = !fields.table(&["internal_owner"])?.0.is_empty();
+
         Ok(Self {
             from: fields.end(
                 name,
@@ -237,6 +241,7 @@ fn read_properties(table: &Table) -> Result<Properties, String> {
     let delivery_mode = byte("delivery_mode")?;
     let priority = byte("priority")?;
     let timestamp = fields.get(&["timestamp"], "a number", natural)?;
+
     let mut text = |key| {
         fields
             .name(key)
@@ -274,7 +279,8 @@ struct Fields<'a> {
 }
 
 impl Fields<'_> {
-    /// The first of these keys that is there. The later ones are older names of the same setting.
+    /// The value of the first of these keys that is present. The later keys are older names of the
+    /// same setting.
     fn get<T>(
         &mut self,
         keys: &[&'static str],
@@ -318,7 +324,7 @@ impl Fields<'_> {
         Ok(self.get(keys, "boolean", flag)?.unwrap_or(false))
     }
 
-    /// The first word is the default.
+    /// Reads one of `words`. The first is the default.
     fn one_of(
         &mut self,
         key: &'static str,
@@ -335,7 +341,8 @@ impl Fields<'_> {
             .unwrap_or(words[0]))
     }
 
-    /// Erlang exports an empty object as an empty list.
+    /// Reads an object. An empty list counts as one, because Erlang exports an empty object that
+    /// way.
     fn table(&mut self, keys: &[&'static str]) -> Result<Table, String> {
         let table = self.get(keys, "an object", |value| match value {
             Value::Table(table) => Some(table.clone()),
@@ -359,6 +366,7 @@ impl Fields<'_> {
             Value::Array(texts) if !texts.is_empty() => texts,
             text => std::slice::from_ref(text),
         };
+
         let uris: Result<_, _> = texts
             .iter()
             .map(|text| Uri::parse(text.as_str().unwrap_or("")))

@@ -14,8 +14,8 @@ use crate::entry::QueueId;
 use crate::session::HeldDelivery;
 use crate::{ConnectionId, Delivery, Name, SessionId};
 
-/// The ids of the shovels' connections. No server counts that far, and JavaScript can still tell
-/// them apart.
+/// The ids of the shovels' connections. No client's id gets that high, and they are still exact as
+/// JavaScript numbers.
 const CONNECTIONS: Range<u64> = 1 << 52..1 << 53;
 
 /// Identifies a shovel.
@@ -44,12 +44,12 @@ impl ShovelId {
 pub(crate) struct Shovels {
     pub all: BTreeMap<ShovelId, Shovel>,
     pub next_id: u64,
-    /// Those that are to start or have messages to publish. They take turns.
+    /// The shovels that must start or have messages to publish. They take turns.
     pub active: VecDeque<ShovelId>,
-    /// What stopped shovels have published, by ticket. It stays held in its source queue until its
-    /// confirm comes.
+    /// The deliveries that stopped shovels have published, by ticket. Each stays held in its source
+    /// queue until its confirm arrives.
     pub unconfirmed: BTreeMap<u64, HeldDelivery>,
-    /// The work that they have done since the clock last moved.
+    /// The work that all shovels have done since the clock last advanced.
     pub work: usize,
     /// True while the server shuts down.
     pub are_paused: bool,
@@ -85,7 +85,7 @@ pub(crate) struct Transfer {
     pub waiting_bytes: usize,
     pub unconfirmed: BTreeMap<u64, Delivery>,
     pub forwarded: u64,
-    /// The acks after which the shovel is deleted.
+    /// The number of acks that are left until the shovel is deleted.
     pub remaining: Option<u64>,
     pub hold: Option<Hold>,
 }
@@ -94,7 +94,7 @@ pub(crate) struct Transfer {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Hold {
     pub until: Instant,
-    /// It ends earlier when this queue has room for a body of this size.
+    /// If set, the pause ends early once this queue has room for a body of this size.
     pub full: Option<(QueueId, usize)>,
 }
 
@@ -130,7 +130,7 @@ impl Transfer {
             .inspect(|(_, delivery)| self.waiting_bytes -= delivery.message.body.len())
     }
 
-    /// The messages that it may still publish.
+    /// How many more messages it may publish. `None` without a limit.
     pub fn unpublished(&self) -> Option<u64> {
         self.remaining
             .map(|remaining| remaining.saturating_sub(self.unconfirmed.len() as u64))

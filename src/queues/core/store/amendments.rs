@@ -1,6 +1,6 @@
-//! What links have changed of a message in one queue: its count of failures, and its annotations.
-//! Few entries have any, so they are kept beside the entries, in the form that ends an entry's
-//! record.
+//! The changes that AMQP 1.0 links have made to a message in one queue: its count of failures, and
+//! its annotations. Few entries have any, so they are kept in a separate map, encoded as at the end
+//! of an entry's record.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,19 +15,20 @@ use crate::{Message, MessageId, Table, Value};
 
 /// The most annotations of an entry, and their bytes.
 pub(crate) const ANNOTATIONS_MAX: (usize, usize) = (64, 16 << 10);
-/// They are never paged out, so no annotations are added beyond this many bytes.
+/// The limit for all amendments together, which are never paged out. Beyond it, no annotations are
+/// added.
 pub(crate) const AMENDED_BYTES_MAX: usize = 64 << 20;
 
 /// The failure counts and annotations that AMQP 1.0 links have added to entries.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Amendments {
     by_key: BTreeMap<Bytes, Bytes>,
-    /// Of the values.
+    /// The total size of the values.
     pub bytes: usize,
 }
 
 impl Amendments {
-    /// Empty if the entry has none.
+    /// An entry's encoded amendments. Empty if it has none.
     pub fn get(&self, queue: QueueId, message: MessageId) -> &[u8] {
         if self.bytes == 0 {
             return &[];
@@ -37,7 +38,7 @@ impl Amendments {
             .map_or(&[], |value| value)
     }
 
-    /// An empty value removes them.
+    /// Sets an entry's encoded amendments. An empty value removes them.
     pub fn set(&mut self, queue: QueueId, message: MessageId, value: &[u8]) {
         if self.bytes + value.len() == 0 {
             return;
@@ -79,7 +80,7 @@ impl Amendments {
         let mut value = self.failures(queue, message).to_be_bytes().to_vec();
         write_table(&mut value, &all);
         all.0.retain(|(name, _)| !is_hidden(name));
-        // The values matter more than their types.
+        // If they don't fit, drop the hidden headers that record their types, and keep the values.
         if value.len() > ANNOTATIONS_MAX.1 {
             value.truncate(FAILURES_BYTES);
             write_table(&mut value, &all);
@@ -122,7 +123,8 @@ impl Amendments {
     }
 }
 
-/// Sets a header, and forgets the type of its earlier value. A new type follows its value.
+/// Sets a header, and removes the hidden header with its old value's type. If the new value has
+/// such a header, that is set after it.
 fn amend(headers: &mut Table, name: &[u8], value: Value) {
     headers
         .0

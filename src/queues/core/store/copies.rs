@@ -1,5 +1,5 @@
-//! A second copy of each definition, in a later batch. The definitions share a batch, so damage
-//! there would cost all queues and users.
+//! Writes a backup copy of each definition in a later batch. The definitions share one batch, so
+//! damage to it would otherwise lose all queues and users.
 
 use std::collections::BTreeMap;
 

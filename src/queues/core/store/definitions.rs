@@ -6,7 +6,7 @@ use super::journal::{CommitAction, Mark};
 use super::state::Store;
 use crate::Record;
 
-/// What a definition takes in the journal, about.
+/// An estimate of a definition's size in the journal.
 pub(super) fn journal_bytes(key: &[u8], value: &[u8]) -> u64 {
     (key.len() + value.len() + 16) as u64
 }
@@ -43,8 +43,8 @@ impl Store {
         }
     }
 
-    /// The mark of a definition's last change. Who declares it again waits for this, and not for
-    /// the writes of others.
+    /// The mark of a definition's last change. A client that redeclares it waits for this mark, and
+    /// not for the writes of other clients.
     pub fn defined_at(&self, key: &[u8]) -> Mark {
         self.definitions
             .get(key)

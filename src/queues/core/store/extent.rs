@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 /// The least bytes of journal between two samples.
 const SAMPLE_BYTES: u64 = 16 << 10;
 
-/// The offsets that the journal's start must not pass, called pins. A definition pins its record,
-/// and a message the first record of its content. Entries pin nothing, since they lie behind their
-/// content.
+/// Tracks the offsets that the journal's start must not pass, called pins. A definition pins its
+/// record, and a message the first record of its content. Entries pin nothing, because they come
+/// after their content.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Extent {
     /// A bit for each offset, by `offset / 64`. No word is 0.
@@ -16,7 +16,7 @@ pub(super) struct Extent {
     end: i64,
     /// The bytes of all records that were loaded or committed.
     bytes: u64,
-    /// Some offsets, each with what `bytes` was there.
+    /// Sampled offsets, each with the value of `bytes` at that offset.
     samples: VecDeque<(i64, u64)>,
 }
 

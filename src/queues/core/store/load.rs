@@ -15,17 +15,18 @@ use crate::id_map::{IdMap, Keyed};
 use crate::packed::Words;
 use crate::{LoadError, MessageId, Record};
 
-/// What is known only at the journal's end. Records that were written again come in any order.
+/// The state that is collected while the journal is read. It is complete only at the end, because
+/// records that were rewritten come in any order.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Loading {
-    /// Each with its offset.
+    /// Each queue's entries, with their offsets in the journal.
     entries: BTreeMap<QueueId, IdMap<(Entry, i64)>>,
     /// The offsets of all pieces but the first.
     pieces: BTreeMap<(MessageId, u32), i64>,
-    /// The memory of the messages that are kept. These are the first ones, which are delivered
-    /// first.
+    /// The memory used by the contents that stay loaded. The first ones are kept, because they are
+    /// delivered first.
     memory: usize,
-    /// The copies of definitions, by the keys of these.
+    /// The backup copies of definitions, by the key of the original.
     copies: BTreeMap<Bytes, Bytes>,
     /// The queues whose deletion was read.
     deleted: BTreeSet<QueueId>,
@@ -72,13 +73,13 @@ impl Store {
             (Key::Entry(queue, id), value) => {
                 self.journal.skip_ids(queue.0.max(id.0));
                 let entries = loading.entries.entry(queue).or_default();
-                let read = value
+                let decoded = value
                     .as_ref()
                     .map(|value| record::read_entry(id, value))
                     .transpose()?;
                 self.amendments
-                    .set(queue, id, read.map_or(&[], |(_, amendments)| amendments));
-                match read {
+                    .set(queue, id, decoded.map_or(&[], |(_, amendments)| amendments));
+                match decoded {
                     Some((entry, _)) => entries.insert((entry, offset)),
                     None => drop(entries.remove(id.0)),
                 }
@@ -107,6 +108,7 @@ impl Store {
             }
             return Ok(());
         };
+
         record::read_definition_version(key, &mut &value[..])?;
         let key = Bytes::copy_from_slice(key);
         if let Some(original) = original {
@@ -132,6 +134,7 @@ impl Store {
         loading.memory -= self.contents.remove(id.0).map_or(0, |old| old.memory());
         self.first_messages.remove(&id);
         let Some(value) = value else { return Ok(()) };
+
         let bytes = record::read_content_length(value)?;
         self.note_first_message(id, jobs::headers(value.clone()).as_ref());
         let mut content = Content {
@@ -142,6 +145,7 @@ impl Store {
             moves: 0,
             message: None,
         };
+
         if record::pieces(bytes) == 1 && loading.memory + value.len() < self.cache_bytes_max {
             content.message = Some(Arc::new(record::read_content(
                 Bytes::copy_from_slice(value),
@@ -153,8 +157,8 @@ impl Store {
         Ok(())
     }
 
-    /// True if the journal lacks records: some could not be read, or the one that each journal has
-    /// is missing.
+    /// True if the journal lacks records: some could not be read, or the format record, which every
+    /// journal has, is missing.
     pub fn is_incomplete(&self) -> bool {
         self.damage.is_some() || self.extent.bytes() > 0 && self.format_offset().is_none()
     }
@@ -179,8 +183,8 @@ impl Store {
             .collect()
     }
 
-    /// Keeps the messages of a queue from expiring or dying. Without its definition they would go
-    /// nowhere.
+    /// Keeps the messages of a queue whose definition is lost from expiring or being dead-lettered,
+    /// because they would have nowhere to go.
     pub fn preserve(&mut self, loading: &mut Loading, queue: QueueId) {
         let Some(entries) = loading.entries.get_mut(&queue) else {
             return;
@@ -208,7 +212,8 @@ impl Store {
             .iter()
             .map(|(key, (value, _))| journal_bytes(key, value))
             .sum();
-        // Before the first write, since skipped ids count as committed.
+
+        // Skip the queues' ids before the first write, because skipped ids count as committed.
         let all = self
             .definitions
             .iter()
@@ -222,6 +227,7 @@ impl Store {
                 .and_then(|it| it.queue());
             self.journal.skip_ids(queue.map_or(0, |queue| queue.0));
         }
+
         self.restore_from(std::mem::take(&mut loading.copies));
         if let Some((_, found_at)) = &mut self.damage {
             *found_at = self.extent.bytes();
@@ -232,8 +238,8 @@ impl Store {
             .collect()
     }
 
-    /// Ends loading. `add` gets each entry and whether it has its content, and returns false if the
-    /// queue does not exist. What a crash has left over is deleted.
+    /// Ends loading, and deletes the records that a crash has left over. `add` gets each entry and
+    /// whether its content exists, and returns false if the queue does not exist.
     pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry, bool) -> bool) {
         let Loading {
             entries,
@@ -244,6 +250,7 @@ impl Store {
         for ((id, piece), offset) in pieces {
             self.delete_leftover(Key::Content(id, piece), offset);
         }
+
         for (queue, mut entries) in entries {
             for (entry, offset) in entries.drain() {
                 let content = self.contents.get_mut(entry.message.0);
@@ -252,17 +259,19 @@ impl Store {
                     self.journal.remove(Key::Entry(queue, entry.message), None);
                     continue;
                 };
+
                 content.users += 1;
                 self.users += 1;
                 if offset < content.offset {
-                    // The server ended after it wrote the content again, and before it did that for
-                    // this entry.
+                    // The server stopped after rewriting the content, but before rewriting this
+                    // entry.
                     self.extent.pin(offset);
                     self.write_entry(queue, &entry);
                     self.journal.note(CommitAction::Unpin(offset));
                 }
             }
         }
+
         for content in self.contents.drain() {
             let id = content.id;
             let memory = content.memory();
@@ -273,6 +282,7 @@ impl Store {
                 }
                 continue;
             }
+
             self.extent.pin(content.offset);
             self.live_bytes += content.journal_bytes();
             self.contents.insert(content);
@@ -282,9 +292,10 @@ impl Store {
         }
     }
 
-    /// Deletes a content without entries. On a full disk the predecessor may still run, and write
-    /// these. But it never writes the format between a content and its entries, so the tombstone of
-    /// an earlier content may overtake the fence.
+    /// Deletes a content that has no entries. On a full disk, the previous server may still run and
+    /// write those entries, so the tombstone must not overtake the fence that stops it. A content
+    /// before the format record is exempt: a server never writes that record between a content and
+    /// its entries.
     fn delete_leftover(&mut self, key: Key, offset: i64) {
         if Some(offset) < self.format_offset() {
             self.journal.remove(key, None);
@@ -294,7 +305,8 @@ impl Store {
         }
     }
 
-    /// Removes the pieces of whole contents from `pieces`, and deletes the contents that lack one.
+    /// Removes the pieces of complete contents from `pieces`, and deletes contents that lack a
+    /// piece.
     fn join_pieces(&mut self, pieces: &mut BTreeMap<(MessageId, u32), i64>) {
         for mut content in self.contents.drain() {
             let id = content.id;

@@ -1,8 +1,8 @@
 //! The jobs whose move to another queue is not committed.
 //!
-//! A move writes a new message, which a full disk refuses. The job is still stored at its old
-//! place, so it may run. Its end must then free that place, or there might never be room for the
-//! move.
+//! A move writes a new message, which a full disk refuses. The job is still stored in its old
+//! queue, so it may run anyway. When it ends, its old records must be freed, or there might never
+//! be room for the move.
 
 use tabmq_journal::jobs;
 
@@ -13,7 +13,7 @@ use crate::entry::Entry;
 use crate::{MessageId, Table, Value};
 
 impl Store {
-    /// The mark from which this entry survives a crash, at some place.
+    /// The mark from which this entry's job survives a crash, in this queue or an earlier one.
     pub fn first_mark_of(&self, entry: &Entry) -> Mark {
         self.old_places
             .get(&entry.message)
@@ -30,7 +30,8 @@ impl Store {
         }
     }
 
-    /// Notes a new message. One with several entries is no mere move.
+    /// Notes that a new message replaces `moving_job`. A message with several entries is not a
+    /// move.
     pub(super) fn note_move(&mut self, id: MessageId, has_one_entry: bool) {
         if let Some(old) = self.moving_job.take().filter(|_| has_one_entry) {
             let mut places = self.old_places.remove(&old.1).unwrap_or_default();
@@ -39,7 +40,7 @@ impl Store {
         }
     }
 
-    /// Nothing replaces this message, so the tombstones of its old places may overtake now.
+    /// Lets the tombstones of a job's old entries overtake, because nothing replaces its message.
     pub(super) fn free_old_places(&mut self, id: MessageId) {
         for (queue, old) in self.old_places.remove(&id).unwrap_or_default() {
             self.journal.remove(Key::Entry(queue, old), None);

@@ -6,7 +6,7 @@ use super::journal::CommitAction;
 use super::record;
 use super::state::{Store, TRANSIENT, UNCOMMITTED};
 
-/// Such messages may take this many times the memory of the cache, up to `KEPT_BYTES_MAX`.
+/// Transient messages may take this many times the memory of the cache, up to `KEPT_BYTES_MAX`.
 const KEPT_CACHES: usize = 8;
 const KEPT_BYTES_MAX: usize = 128 << 20;
 /// The bytes that are paged out together.
@@ -15,11 +15,11 @@ const STEP_BYTES: usize = 1 << 20;
 impl Store {
     /// Pages out the oldest messages, if there are too many.
     pub fn page_out(&mut self) {
-        let kept = self
+        let transient_bytes_max = self
             .cache_bytes_max
             .saturating_mul(KEPT_CACHES)
             .min(KEPT_BYTES_MAX);
-        while self.transient_bytes > kept && !self.is_disk_full {
+        while self.transient_bytes > transient_bytes_max && !self.is_disk_full {
             let mut bytes = 0;
             let transient = self
                 .contents
@@ -35,6 +35,7 @@ impl Store {
             if step.is_empty() {
                 return;
             }
+
             for (id, message) in step {
                 self.paged_below = id.0 + 1;
                 let Some(content) = self.contents.get_mut(id.0) else {
@@ -49,6 +50,7 @@ impl Store {
                 self.journal.note(CommitAction::PagedOut(id));
                 self.journal.removals.written(id, self.journal.mark());
             }
+
             // Tells the next server that no entries follow: see `delete_leftover`.
             self.write_definition(
                 record::key(record::FORMAT, &[]).into(),

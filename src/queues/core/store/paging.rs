@@ -1,8 +1,7 @@
-//! Reading messages again that have left memory.
+//! Reads messages that have left memory back from the journal.
 //!
-//! Who needs one takes a lease, which keeps the content in the journal until `redeem` or
-//! `end_lease`. The live messages that come with the same fetch go into the cache, which is the
-//! read-ahead.
+//! A caller that needs a message takes a lease, which keeps the content in the journal until
+//! `redeem` or `end_lease`. Other live messages in the same fetch go into the cache as read-ahead.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -16,7 +15,7 @@ use super::state::{Fetched, PendingRead, Store};
 use crate::{MessageId, Record};
 
 impl Store {
-    /// Asks for a message that has an entry.
+    /// Takes a lease on a message that has an entry, and has it read unless it is in memory.
     pub fn lease(&mut self, id: MessageId) {
         let content = self.contents.get_mut(id.0);
         let (cursor, result) = content.map_or((0, Some(Fetched::Lost)), |content| {
@@ -44,7 +43,7 @@ impl Store {
         self.wanted.get(&id)?.result.as_ref()
     }
 
-    /// Ends a lease if reading has ended.
+    /// Ends a lease and returns what was read, unless reading is still in progress.
     pub fn redeem(&mut self, id: MessageId) -> Option<Fetched> {
         let fetched = self.fetched(id)?.clone();
         self.end_lease(id);
@@ -85,38 +84,41 @@ impl Store {
         else {
             return;
         };
+
         let wanted = self
             .wanted
             .get_mut(&id)
             .filter(|wanted| wanted.result.is_none());
         let count = record::pieces(content.bytes);
-        // More would push out its own beginning, which is needed first, or what another reader is
-        // about to use.
+        // Read ahead at most a third of the cache. More would evict the start of the read-ahead,
+        // which is needed first, or what another reader is about to use.
         let has_room = self.ahead_bytes < self.cache_bytes_max / 3;
         let is_ahead =
             has_room && count == 1 && content.message.is_none() && content.offset == offset;
         if piece >= count || wanted.is_none() && !is_ahead {
             return;
         }
-        let mut whole = Bytes::copy_from_slice(value);
-        let read = |whole| record::read_content(whole, None).ok().map(Arc::new);
+
+        let mut encoded = Bytes::copy_from_slice(value);
+        let read = |encoded| record::read_content(encoded, None).ok().map(Arc::new);
         let message = match wanted {
-            None => read(whole),
+            None => read(encoded),
             Some(wanted) => {
                 if count > 1 {
-                    wanted.pieces.insert(piece, whole);
+                    wanted.pieces.insert(piece, encoded);
                     if wanted.pieces.len() < count as usize {
                         return;
                     }
-                    whole = Vec::from_iter(std::mem::take(&mut wanted.pieces).into_values())
+                    encoded = Vec::from_iter(std::mem::take(&mut wanted.pieces).into_values())
                         .concat()
                         .into();
                 }
-                let message = read(whole);
+                let message = read(encoded);
                 wanted.result = Some(message.clone().map_or(Fetched::Lost, Fetched::Message));
                 message
             }
         };
+
         if content.message.is_none() && message.is_some() {
             content.message = message;
             let memory = content.memory();
@@ -125,11 +127,12 @@ impl Store {
         }
     }
 
-    /// All records in this range were given to `read`.
+    /// Notes that `read` has been given all records in this range. A wanted message that was not
+    /// among them is either sought further on, or lost.
     pub fn read_range(&mut self, offsets: &Range<i64>) {
         self.ahead_bytes = 0;
-        // While a second copy is on its way, compaction may take the first before the server hears
-        // of the commit.
+        // While a rewritten copy is uncommitted, compaction may remove the original before the
+        // server learns of the commit. A missing record is then not lost.
         let may_move = !self.journal.is_committed(self.rewritten);
         for (id, wanted) in &mut self.wanted {
             if wanted.result.is_some() || !offsets.contains(&wanted.cursor) {
@@ -139,6 +142,7 @@ impl Store {
                 .contents
                 .get_mut(id.0)
                 .map_or(0, |content| content.offset);
+
             // A message can leave the cache when its first piece is committed, and its last one is
             // not.
             let is_at_end =
@@ -150,6 +154,7 @@ impl Store {
                 wanted.result = Some(Fetched::Lost);
             }
         }
+
         self.skip_answered();
     }
 

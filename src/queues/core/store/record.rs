@@ -17,9 +17,9 @@ use crate::{
     QueueSpec, Table, User, VhostSpec,
 };
 
-/// Versions stay below this. Text begins with a larger byte.
+/// All versions are below this, so a value that begins with text is not taken for a newer version.
 const VERSIONS: u8 = 32;
-/// An entry's amendments begin with its failures.
+/// The size of the failure count with which an entry's amendments begin.
 pub(crate) const FAILURES_BYTES: usize = 4;
 
 impl From<crate::Error> for LoadError {
@@ -53,17 +53,19 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
         Ok(Key::Definition) => Definition::is_valid(key.clone(), value),
         Ok(Key::Content(_, 0)) => read_content_length(&value)
             .is_ok_and(|length| pieces(length) > 1 || read_content(value.clone(), None).is_ok()),
-        Ok(Key::Entry(_, id)) => read_entry(id, &value).is_ok_and(|(read, amendments)| {
-            !amendments.is_empty() || entry(&read).1 == value.len()
+        Ok(Key::Entry(_, id)) => read_entry(id, &value).is_ok_and(|(decoded, amendments)| {
+            !amendments.is_empty() || entry(&decoded).1 == value.len()
         }),
         _ => true,
     };
+
     let is_newer = |value: &Bytes| match value.first() {
         Some(VERSIONS..) => {
             (1..=newest_version(key)).any(|known| is_valid([&[known], &value[1..]].concat().into()))
         }
         version => version > Some(&newest_version(key)),
     };
+
     is_key(key.clone()) != Some(true)
         || value.is_some_and(|value| !is_valid(value.clone()) && !is_newer(value))
 }
@@ -81,12 +83,14 @@ fn newest_version(key: &[u8]) -> u8 {
     }
 }
 
+/// `Some(true)` if the bytes are exactly one well-formed key.
 fn is_key(mut key: Bytes) -> Option<bool> {
     if let Some(original) = original_key(&key) {
         return is_key(original);
     }
     Key::read(&key).ok()?;
     let kind = key.get_u8();
+
     let (names, rest) = match kind {
         VHOST | USER => (1, 0),
         PERMISSION..=QUEUE => (2, 0),
@@ -95,6 +99,7 @@ fn is_key(mut key: Bytes) -> Option<bool> {
         ENTRY => (0, 16),
         _ => (0, 0),
     };
+
     for _ in 0..names {
         read_short(&mut key).ok()?;
     }
@@ -121,7 +126,7 @@ fn read_version(value: &mut impl Buf) -> Result<(), LoadError> {
     }
 }
 
-/// The same for a definition with this key. Returns the version.
+/// Reads, checks and returns the version of a definition with this key.
 pub(crate) fn read_definition_version(key: &[u8], value: &mut impl Buf) -> Result<u8, LoadError> {
     match value.try_get_u8()? {
         version if (VERSION..=newest_version(key)).contains(&version) => Ok(version),
@@ -140,6 +145,7 @@ pub(crate) fn content(message: &Message, head: &mut Vec<u8>) -> Bytes {
     write_short(head, message.exchange.as_bytes());
     write_short(head, &message.routing_key);
     write_properties(head, &message.properties);
+
     let length = 5 + head.len() + message.body.len();
     let mut value = Vec::with_capacity(length);
     value.put_u8(VERSION);
@@ -154,15 +160,16 @@ pub(crate) fn read_content_length(mut piece: &[u8]) -> Result<u32, LoadError> {
     read_version(&mut piece)?;
     let rest = piece.len();
     let length = piece.try_get_u32()?;
-    let is_whole = rest + 1 == PIECE_BYTES.min(length as usize);
-    if is_whole {
+    let has_expected_length = rest + 1 == PIECE_BYTES.min(length as usize);
+    if has_expected_length {
         Ok(length)
     } else {
         Err(DecodeError::Cut.into())
     }
 }
 
-/// The message shares the buffer of `value`. A caller that knows the exchange saves an allocation.
+/// Decodes a content. The message shares the buffer of `value`. Passing the exchange, if it is
+/// known, saves an allocation.
 pub(crate) fn read_content(
     mut value: Bytes,
     exchange: Option<&Name>,
@@ -180,7 +187,7 @@ pub(crate) fn read_content(
     })
 }
 
-/// The value is the first so many bytes.
+/// Encodes an entry. Returns a buffer, and the length of the value at its start.
 pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
     let (version, length) = if entry.is_jms || entry.group != 0 {
         (JMS_ENTRY_VERSION, 27)
@@ -189,6 +196,7 @@ pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
     };
     let mut value = [version; 27];
     let mut to = &mut value[1..];
+
     let death = match entry.death {
         None => 0,
         Some(DeathReason::DeliveryLimit) => 8,
@@ -208,8 +216,8 @@ pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
     (value, length)
 }
 
-/// The journal does not know who has seen a message, so each counts as redelivered. Also returns
-/// its amendments.
+/// Decodes an entry, and returns it with its amendments. The journal does not record who has seen a
+/// message, so every entry counts as redelivered.
 pub(crate) fn read_entry(
     message: MessageId,
     mut value: &[u8],
@@ -221,6 +229,7 @@ pub(crate) fn read_entry(
     } else {
         read_version(&mut value)?
     }
+
     let flags = value.try_get_u8()?;
     let entry = Entry {
         message,
@@ -240,6 +249,7 @@ pub(crate) fn read_entry(
         is_stored: true,
         is_redelivered: true,
     };
+
     if is_amended && !are_amendments(value) {
         return Err(DecodeError::Cut.into());
     }
@@ -272,18 +282,18 @@ pub(crate) fn is_first_format(key: &[u8], value: &[u8]) -> bool {
     key == [FORMAT] && value == [VERSION]
 }
 
-fn nothing() -> Vec<u8> {
+fn version_only() -> Vec<u8> {
     vec![VERSION]
 }
 
 pub(crate) fn binding(rank: Option<u64>) -> Vec<u8> {
-    rank.map_or_else(nothing, |rank| {
+    rank.map_or_else(version_only, |rank| {
         [&[RANKED_BINDING_VERSION][..], &rank.to_be_bytes()].concat()
     })
 }
 
 pub(crate) fn parameter(parameter: &Parameter) -> Vec<u8> {
-    let mut to = nothing();
+    let mut to = version_only();
     for name in [&parameter.author, &parameter.queue] {
         write_short(&mut to, name.as_deref().unwrap_or("").as_bytes());
     }
@@ -305,7 +315,7 @@ pub(crate) fn policy(policy: &Policy) -> Vec<u8> {
 }
 
 pub(crate) fn exchange(spec: &ExchangeSpec, delayed: Option<QueueId>) -> Vec<u8> {
-    let mut to = nothing();
+    let mut to = version_only();
     to.put_u64(delayed.map_or(0, |queue| queue.0));
     to.put_u8(u8::from(spec.auto_delete) | u8::from(spec.internal) << 1);
     write_short(&mut to, spec.kind.as_bytes());

@@ -1,8 +1,9 @@
 //! The uncommitted tombstones that may overtake other records.
 //!
-//! A full disk takes only tombstones, and in the journal's order these wait behind messages. So the
-//! server writes them ahead, and once more at their turn. A tombstone must not overtake what
-//! replaces its entry, such as a dead letter. And it is useless before a value of its own key.
+//! A full disk accepts only tombstones, but in the journal's order they would wait behind messages.
+//! So the server writes them ahead, and again when their turn comes. A tombstone must not overtake
+//! what replaces its entry, such as a dead letter. It also has no effect if a value with the same
+//! key is written after it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
@@ -11,15 +12,15 @@ use super::mark::Mark;
 use super::record::Key;
 use crate::MessageId;
 
-/// The tombstones of one batch, unless a transaction has more.
+/// The most tombstones in one batch, unless a single transaction has more.
 const BATCH_COUNT: usize = 1024;
 
 /// The uncommitted changes of a message, after its first records.
 #[derive(Debug, Clone, Copy, Default)]
 struct Changes {
-    /// The last value that was written.
+    /// The mark of the last value that was written.
     written: Mark,
-    /// The last entry that was replaced by something else.
+    /// The end of the last group that has replaced one of its entries by something else.
     moved: Mark,
 }
 
@@ -27,21 +28,21 @@ struct Changes {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Removals {
     committed: Mark,
-    /// In the order of their marks. Those of a transaction share a mark.
+    /// The tombstones that may overtake, sorted by mark. Those of one transaction share a mark.
     ready: VecDeque<(Mark, Key)>,
-    /// By the mark that each waits for, and its own.
+    /// The tombstones that wait for a commit, by the mark that each waits for and then its own.
     waiting: BTreeMap<(Mark, Mark), Key>,
-    /// Those that have waited.
+    /// The tombstones from `waiting` whose wait is over.
     due: BTreeMap<Mark, Key>,
-    /// Of the last batch: the last mark of `ready`, and those of `due`.
+    /// What the last batch took: the last mark from `ready`, and the marks from `due`.
     taken: (Mark, Vec<Mark>),
     changes: BTreeMap<MessageId, Changes>,
-    /// The groups with tombstones that keep their place.
+    /// The marks of the groups whose tombstones must not overtake.
     bound: VecDeque<RangeInclusive<Mark>>,
 }
 
 impl Removals {
-    /// A value of a message was written again.
+    /// Notes that a value of this message was written again.
     pub fn written(&mut self, id: MessageId, mark: Mark) {
         self.changes.entry(id).or_default().written = mark;
     }
@@ -66,6 +67,7 @@ impl Removals {
             } else {
                 Mark(id.0)
             };
+
             if earliest <= self.committed {
                 self.ready.push_back((tombstones[0].0, key));
             }
@@ -86,22 +88,27 @@ impl Removals {
         }
     }
 
-    /// What has replaced this message is deleted too.
+    /// Lets this message's tombstones overtake, because what replaced it is deleted too.
     pub fn unbind(&mut self, id: MessageId) {
         self.changes
             .entry(id)
             .and_modify(|changes| changes.moved = Mark::default());
     }
 
-    /// The journal is committed up to this mark.
+    /// Notes that the journal is committed up to this mark.
     pub fn commit(&mut self, mark: Mark) {
         self.committed = mark;
-        while self.ready.pop_front_if(|(own, _)| *own <= mark).is_some() {}
+        while self
+            .ready
+            .pop_front_if(|(tombstone, _)| *tombstone <= mark)
+            .is_some()
+        {}
         while self
             .bound
             .pop_front_if(|group| *group.end() <= mark)
             .is_some()
         {}
+
         while let Some(first) = self
             .waiting
             .first_entry()
@@ -112,6 +119,7 @@ impl Removals {
         while let Some(first) = self.due.first_entry().filter(|first| *first.key() <= mark) {
             first.remove();
         }
+
         self.changes
             .retain(|_, changes| changes.written.max(changes.moved) > mark);
         if self.ready.is_empty() {
@@ -136,16 +144,21 @@ impl Removals {
                 .take_while(|it| it.0 <= last)
                 .map(|it| it.1),
         );
+
         let due = self.due.iter().take(BATCH_COUNT.saturating_sub(keys.len()));
         keys.extend(due.clone().map(|(_, key)| *key));
         self.taken = (last, due.map(|(mark, _)| *mark).collect());
         keys
     }
 
-    /// The last batch is committed.
+    /// Notes that the batch from `next_batch` is committed.
     pub fn stored(&mut self) {
         let (last, due) = std::mem::take(&mut self.taken);
-        while self.ready.pop_front_if(|(own, _)| *own <= last).is_some() {}
+        while self
+            .ready
+            .pop_front_if(|(tombstone, _)| *tombstone <= last)
+            .is_some()
+        {}
         for mark in due {
             self.due.remove(&mark);
         }

@@ -6,7 +6,7 @@ use super::state::Store;
 use crate::entry::{Entry, QueueId};
 use crate::{Message, MessageId};
 
-/// The definitions are written again after this many bytes of journal, plus 16 times their own.
+/// The definitions are rewritten after this many bytes of journal, plus 16 times their own size.
 const DEFINITIONS_AFTER_BYTES: u64 = 32 << 10;
 /// Old messages are written again when the journal has this many bytes, plus 4 times those of the
 /// live records.
@@ -20,8 +20,8 @@ const ENTRY_BYTES: u64 = 52;
 const STEP: (usize, u64) = (1024, 1 << 20);
 
 impl Store {
-    /// Keeps the definitions near the journal's end, also while a backlog grows. On a full disk it
-    /// is too late for that, and consumers could free nothing behind them.
+    /// Keeps the definitions near the journal's end, even while a backlog grows. Once the disk is
+    /// full they can't be moved, and would keep the journal from being trimmed past them.
     pub fn rewrite_definitions(&mut self) {
         let (bytes_then, mark) = self.definitions_written;
         let is_due =
@@ -48,19 +48,24 @@ impl Store {
         {
             return Some(end);
         }
+
         let (length, middle) = self.extent.measure();
         let entry_bytes = ENTRY_BYTES * self.users + self.amendments.bytes as u64;
-        // The definitions alone hold up to 17 times their bytes.
+        // Between two of their rewrites, the definitions alone pin up to 17 times their size.
         let live = self.live_bytes + entry_bytes + 5 * self.definition_bytes;
-        // A search costs as much as there are messages, so as much must be written between two.
-        let is_rested =
+
+        // A search takes time in proportion to the live messages, so about as many bytes must be
+        // written between two searches.
+        let has_grown =
             self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
-        // Or the live bytes must have halved, since acks write little.
+        // Acks write little, so also search when the live bytes have halved.
         let has_shrunk = 2 * live < self.live_checked;
-        ((is_rested || has_shrunk) && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
+
+        ((has_grown || has_shrunk) && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
             self.messages_checked = self.extent.bytes();
             self.live_checked = live;
-            // Not only the older half, if nearly all is dead: nothing more may be written for long.
+            // If nearly all is dead, rewrite everything and not only the older half, because
+            // nothing more may be written for a long time.
             if length > 8 * live + 8 * MESSAGES_AFTER_BYTES {
                 self.extent.end()
             } else {
@@ -69,7 +74,7 @@ impl Store {
         })
     }
 
-    /// The journal can't be read just before this offset.
+    /// Notes that the journal can't be read just before this offset.
     pub fn damaged_before(&mut self, end: i64) {
         self.damage = self.damage.max(Some((end, self.extent.bytes())));
     }
@@ -112,6 +117,7 @@ impl Store {
         if entries.is_empty() || content.users as usize != entries.len() {
             return;
         }
+
         let old = content.offset;
         let value = record::content(message, &mut self.scratch);
         self.write_content(id, value, CommitAction::ContentWritten(id));

@@ -22,18 +22,19 @@ pub(super) const TRANSIENT: i64 = -2;
 /// `Content::offset` of a message whose records are not committed.
 pub(super) const UNCOMMITTED: i64 = -1;
 
-/// A message, once for all its queues.
+/// A message's properties and body, stored once for all queues that have an entry for it.
 #[derive(Debug, Clone)]
 pub(super) struct Content {
     pub id: MessageId,
-    /// Of its first record, or one of the two constants, which keep the index small.
+    /// The offset of its first record, `TRANSIENT` or `UNCOMMITTED`. An enum would take more
+    /// memory.
     pub offset: i64,
     /// The length of its whole value.
     pub bytes: u32,
-    /// Its entries and leases. At 0 it stays until its tombstone is committed.
+    /// The number of its entries and leases. At 0, it stays until its tombstone is committed.
     pub users: u32,
-    /// Its entries that were removed in a group that is not committed. What replaces them may still
-    /// be lost.
+    /// The number of its entries that were removed in an uncommitted group of records. The messages
+    /// that replace them may still be lost.
     pub moves: u32,
     pub message: Option<Arc<Message>>,
 }
@@ -81,7 +82,8 @@ impl Keyed for Content {
 }
 
 impl Content {
-    /// About what it takes in memory now. The same on each platform, so that a simulation is.
+    /// An estimate of its current memory. It is the same on each platform, which keeps simulations
+    /// deterministic.
     pub fn memory(&self) -> usize {
         self.message.as_ref().map_or(0, |message| {
             let headers = message
@@ -93,13 +95,13 @@ impl Content {
         })
     }
 
-    /// About what its records take in the journal.
+    /// An estimate of the size of its records in the journal.
     pub fn journal_bytes(&self) -> u64 {
         u64::from(self.bytes) + 30
     }
 }
 
-/// What reading a message again has given.
+/// The result of reading a message from the journal.
 #[derive(Debug, Clone)]
 pub(crate) enum Fetched {
     Message(Arc<Message>),
@@ -112,14 +114,14 @@ pub(crate) enum Fetched {
 #[derive(Debug, Clone)]
 pub(super) struct PendingRead {
     pub leases: u32,
-    /// Where reading goes on.
+    /// The offset at which reading continues.
     pub cursor: i64,
     pub pieces: SortedMap<u32, Bytes>,
     pub result: Option<Fetched>,
 }
 
-/// The contents of messages and the durable definitions: in the journal, and as far as they fit, in
-/// memory.
+/// Holds the contents of messages and the durable definitions in the journal, and in memory as far
+/// as they fit.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Store {
     pub journal: Journal,
@@ -133,7 +135,7 @@ pub(crate) struct Store {
     /// The sum of `users` of all contents: about the number of entries.
     pub(super) users: u64,
     pub(super) transient_bytes: usize,
-    /// The messages below this id that only memory had are paged out.
+    /// Transient messages below this id have been paged out.
     pub(super) paged_below: u64,
     /// The offset of the first piece of the last content that was paged out.
     pub(super) paging_out_at: i64,
@@ -142,8 +144,8 @@ pub(crate) struct Store {
     pub moving_job: Option<(QueueId, MessageId)>,
     /// The entries that each uncommitted message of a job replaces, oldest first.
     pub(super) old_places: BTreeMap<MessageId, Vec<(QueueId, MessageId)>>,
-    /// The header `jobs::ADDED` of the messages that have it, so that a list needs no contents for
-    /// its order.
+    /// The header `jobs::ADDED` of the messages that have it, so that a list of jobs can be sorted
+    /// without reading their contents.
     pub first_messages: BTreeMap<MessageId, u64>,
 
     pub(super) cache_bytes_max: usize,
@@ -155,22 +157,22 @@ pub(crate) struct Store {
     /// The order in which committed contents leave memory. It also has some that were deleted.
     pub(super) cache_order: VecDeque<MessageId>,
     pub(super) wanted: BTreeMap<MessageId, PendingRead>,
-    /// The order in which they are read, so that nobody waits for ever behind one who reads an
-    /// older part.
+    /// The order in which `wanted` is read. It is first come, first served, so that a consumer of
+    /// old offsets can't starve the others.
     pub(super) wanted_order: VecDeque<MessageId>,
 
-    /// Each value, with the mark of its last change.
+    /// Each definition's value by its key, with the mark of its last change.
     pub(super) definitions: BTreeMap<Bytes, (Bytes, Mark)>,
-    /// Where the committed definitions are.
+    /// The offsets of the committed definitions.
     pub(super) definition_offsets: BTreeMap<Bytes, i64>,
     pub(super) definition_bytes: u64,
     /// The committed definitions whose copies are to be written.
     pub(super) uncopied: BTreeSet<Bytes>,
     pub(super) copies_due_at: Option<Instant>,
-    /// True if the host has the copies written.
+    /// True if the host wants backup copies of the definitions.
     pub(super) keeps_copies: bool,
-    /// True from a rewrite of the definitions until that of their copies. The next rewrite must not
-    /// share their batch.
+    /// True from a rewrite of the definitions until their copies are rewritten too. The next
+    /// rewrite must not share a batch with the copies.
     pub(super) awaits_copies: bool,
     /// The definitions that have a copy.
     pub(super) copied: BTreeSet<Bytes>,
@@ -180,7 +182,7 @@ pub(crate) struct Store {
     pub(super) definitions_written: (u64, Mark),
     /// `Extent::bytes` when old messages were last looked for.
     pub(super) messages_checked: u64,
-    /// The live bytes then.
+    /// `live_bytes` at that time.
     pub(super) live_checked: u64,
     /// The mark of the last content that was written again.
     pub(super) rewritten: Mark,
@@ -222,12 +224,12 @@ impl Store {
             .map(|content| (content.offset, content.bytes))
     }
 
-    /// Counts a committed content that is in memory, and makes room by dropping those that came
-    /// first.
+    /// Adds a committed content that is in memory to the cache, and evicts the oldest to make room.
     pub(super) fn cache(&mut self, id: MessageId, memory: usize) {
         self.cache_order.push_back(id);
         self.cache_bytes += memory;
         self.cache_count += 1;
+
         while self.cache_bytes > self.cache_bytes_max
             && let Some(oldest) = self.cache_order.pop_front()
         {
@@ -241,6 +243,7 @@ impl Store {
                 content.message = None;
             }
         }
+
         if self.cache_order.len() > 4 * self.cache_count + 256 {
             let contents = &self.contents;
             self.cache_order.retain(|id| {

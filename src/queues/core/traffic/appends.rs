@@ -1,5 +1,5 @@
-//! Which published message a record of a stream is. A record does not have the message's id, so the
-//! last appends are remembered.
+//! Matches the records of a stream with the published messages. A record does not have the
+//! message's id, so the latest appends are remembered.
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,7 @@ use crate::{Message, MessageId};
 
 /// The most appends that are remembered.
 const APPENDS_MAX: usize = 1024;
-/// So many bytes of a body tell it from those that are appended at the same time.
+/// This many bytes of a body are hashed to tell it from others that are appended at the same time.
 const COMPARED_BYTES: usize = 256;
 
 /// One message that was appended to a stream.
@@ -36,7 +36,7 @@ impl Appends {
         });
     }
 
-    /// `None` if the topic has refused it.
+    /// Notes where an append has landed. `position` is `None` if the topic has refused it.
     pub fn end(&mut self, stream: QueueId, message: MessageId, position: Option<(i32, i64)>) {
         let Some(index) = self
             .0
@@ -51,7 +51,8 @@ impl Appends {
         }
     }
 
-    /// The id of a record. One that is not known gets `new`, also for its other readers.
+    /// The message id of a record. An unknown record gets the id `new`, which its other readers
+    /// then get too.
     pub fn identify(
         &mut self,
         stream: QueueId,
@@ -62,12 +63,12 @@ impl Appends {
         let position = Some(position);
         let fingerprint = fingerprint(message);
         let is_like = |it: &Append| it.stream == stream && it.fingerprint == fingerprint;
-        let known = self
+        let at_position = self
             .0
             .iter()
             .rposition(|it| it.position == position && is_like(it));
         // A reader can have the record before the producer has its answer.
-        match known.or_else(|| {
+        match at_position.or_else(|| {
             self.0
                 .iter()
                 .position(|it| it.position.is_none() && is_like(it))

@@ -11,7 +11,7 @@ use crate::{Client, ConnectionId, Name};
 
 /// The most closed connections that are remembered.
 const CLOSED_MAX: usize = 200;
-/// The most flows of a client. Its messages in further ones are only in its total.
+/// The most flows of a client. Messages of further flows count only in its total.
 const FLOWS_MAX: usize = 16;
 /// The most characters of the name that a client has given itself.
 const NAME_CHARS_MAX: usize = 100;
@@ -42,15 +42,15 @@ pub struct Party {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Counts {
-    /// With the unroutable ones.
+    /// The published messages, including the unroutable ones.
     pub published: u64,
     /// Those that have reached no queue.
     pub unroutable: u64,
-    /// With redeliveries.
+    /// The deliveries, including redeliveries.
     pub delivered: u64,
     /// Acknowledged by the client.
     pub acked: u64,
-    /// With or without requeue.
+    /// The rejected messages, with or without requeue.
     pub rejected: u64,
 }
 
@@ -78,7 +78,7 @@ pub struct ClientTraffic {
     pub counts: Counts,
     /// In the order of their first messages.
     pub flows: Vec<Flow>,
-    /// A second, and the number of its publishes in it.
+    /// The current second, and the number of the client's publishes in it.
     share: (u64, u32),
 }
 
@@ -88,7 +88,7 @@ pub struct Clients {
     all: SortedMap<ConnectionId, ClientTraffic>,
     /// Oldest first.
     closed: VecDeque<ConnectionId>,
-    /// Of AMQP and of JMS.
+    /// The totals of the AMQP clients and of the JMS clients.
     totals: [Counts; 2],
 }
 
@@ -97,7 +97,7 @@ pub struct Clients {
 pub(crate) struct Endpoint<'a> {
     pub exchange: Option<&'a Name>,
     pub name: &'a [u8],
-    /// Counts only for the management API. Other clients have a protocol.
+    /// Used only for the management API. For other clients, their connection decides.
     pub is_jms: bool,
 }
 
@@ -123,8 +123,8 @@ impl Party {
 }
 
 impl ClientTraffic {
-    /// True for its first publishes in each second, which are recorded however busy the other
-    /// clients are.
+    /// Counts a publish. True for the client's first `SHARE` publishes in each second, which are
+    /// recorded however busy the other clients are.
     pub(crate) fn takes_share(&mut self, now: Instant) -> bool {
         let (second, taken) = self.share;
         self.share = (
@@ -160,7 +160,7 @@ impl Clients {
         &mut self,
         connection: ConnectionId,
         client: &Client,
-        place: Endpoint,
+        endpoint: Endpoint,
         count: &dyn Fn(&mut Counts),
     ) -> &mut ClientTraffic {
         let connection = client.protocol.map_or(MANAGEMENT, |_| connection);
@@ -177,21 +177,23 @@ impl Clients {
             *traffic = new();
             self.closed.retain(|other| *other != connection);
         }
+
         count(&mut traffic.counts);
         let is_jms = client
             .protocol
-            .map_or(place.is_jms, |_| traffic.party.is_jms);
+            .map_or(endpoint.is_jms, |_| traffic.party.is_jms);
         count(&mut self.totals[usize::from(is_jms)]);
-        let is_meant = |flow: &Flow| {
-            flow.exchange.as_ref() == place.exchange && flow.name.as_bytes() == place.name
+
+        let is_same_endpoint = |flow: &Flow| {
+            flow.exchange.as_ref() == endpoint.exchange && flow.name.as_bytes() == endpoint.name
         };
-        if let Some(flow) = traffic.flows.iter_mut().find(|flow| is_meant(flow)) {
+        if let Some(flow) = traffic.flows.iter_mut().find(|flow| is_same_endpoint(flow)) {
             count(&mut flow.counts);
         } else if traffic.flows.len() < FLOWS_MAX
-            && let Ok(name) = std::str::from_utf8(place.name)
+            && let Ok(name) = std::str::from_utf8(endpoint.name)
         {
             let mut flow = Flow {
-                exchange: place.exchange.cloned(),
+                exchange: endpoint.exchange.cloned(),
                 name: name.into(),
                 counts: Counts::default(),
             };

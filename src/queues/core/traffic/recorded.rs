@@ -10,9 +10,9 @@ use crate::{DeathReason, DropReason, Message, MessageId, Name, Properties, Table
 
 /// The most bytes of a body that are recorded.
 pub const BODY_BYTES_MAX: usize = 64 << 10;
-/// The most steps of a message. Of more, the first and the last are kept.
+/// The most steps of a message. Beyond that, steps in the middle are dropped.
 const STEPS_MAX: usize = 128;
-/// About the memory of a message without its texts, of a step, and of a header without its texts.
+/// The estimated memory of a message, a step and a header value, each without its strings.
 const MESSAGE_BYTES: usize = 640;
 const STEP_BYTES: usize = 96;
 const VALUE_BYTES: usize = 64;
@@ -21,7 +21,7 @@ const VALUE_BYTES: usize = 64;
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Recorded {
-    /// As in the events.
+    /// The message's id, which the events use too.
     pub id: MessageId,
     /// How many messages were recorded before it.
     pub number: u64,
@@ -31,7 +31,7 @@ pub struct Recorded {
     pub vhost: Name,
     /// When it was first seen.
     pub at: Instant,
-    /// `None` if it has been only in the journal since then.
+    /// `None` if the content has not been in memory since then.
     pub content: Option<Content>,
     /// `None` if it was published before the oldest recorded message, or by a Kafka client.
     pub origin: Option<Routing>,
@@ -46,7 +46,7 @@ pub struct Recorded {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Content {
-    /// It holds on to no larger buffer.
+    /// The message, which keeps no larger buffer alive.
     pub message: Arc<Message>,
     /// The size of the whole body.
     pub body_bytes: usize,
@@ -96,7 +96,8 @@ pub enum StepKind {
         needs_ack: bool,
         offset: Option<i64>,
     },
-    /// A client has acknowledged it; without `client`, one of an earlier server. A stream keeps it.
+    /// A client has acknowledged it. `client` is `None` for one of an earlier server. `is_kept` is
+    /// true in a stream, which keeps acknowledged records.
     Acked {
         client: Option<Arc<Party>>,
         is_kept: bool,

@@ -1,13 +1,13 @@
-//! Which messages are recorded under load. Recording one costs about a quarter of what the server
-//! does for it otherwise.
+//! Decides which messages are recorded under load. Recording a message adds about a quarter to the
+//! server's work for it.
 
 use tabmq_base::time::{Duration, Instant};
 
-/// So many messages are recorded at once, and after them one in each `EVERY_MS`.
+/// A burst of this many messages is recorded, and after that one every `EVERY_MS`.
 const BURST: u64 = 2000;
 const EVERY_MS: u64 = 2;
-/// After a publish was left out, older messages are left out for this long, since they could have
-/// only a part of their history.
+/// After a publish was skipped, messages whose publish is not recorded are skipped for this long,
+/// because only a part of their history could be recorded.
 const CALM: Duration = Duration::from_secs(1);
 
 /// Why a message might be recorded.
@@ -24,8 +24,8 @@ pub(crate) enum Trigger {
 /// A rate limiter that decides which messages are recorded.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sampler {
-    /// For each budget, the time at which it is whole again.
-    whole_at: [u64; 2],
+    /// For each of the two budgets, the time at which it is completely refilled.
+    refilled_at: [u64; 2],
     /// When a message was last left out.
     pub skipped_at: Option<Instant>,
     publish_skipped_at: Option<Instant>,
@@ -35,9 +35,9 @@ impl Sampler {
     pub fn admits(&mut self, now: Instant, trigger: Trigger) -> bool {
         let is_busy =
             trigger == Trigger::Seen && self.publish_skipped_at.is_some_and(|at| now < at + CALM);
-        let whole_at = &mut self.whole_at[usize::from(trigger == Trigger::Failed)];
-        if !is_busy && *whole_at < now.0 + BURST * EVERY_MS {
-            *whole_at = now.0.max(*whole_at) + EVERY_MS;
+        let refilled_at = &mut self.refilled_at[usize::from(trigger == Trigger::Failed)];
+        if !is_busy && *refilled_at < now.0 + BURST * EVERY_MS {
+            *refilled_at = now.0.max(*refilled_at) + EVERY_MS;
             return true;
         }
         self.skipped_at = Some(now);

@@ -1,5 +1,5 @@
-//! The answers to requests, which leave in the order of the requests, each when what it has stored
-//! is committed.
+//! The answers to requests. They are sent in the order of the requests, each once its request's
+//! writes are committed.
 
 use std::collections::VecDeque;
 
@@ -9,10 +9,10 @@ use crate::{Error, Exception};
 /// The pending answer to one request.
 #[derive(Debug, Clone, Default)]
 struct Answer {
-    /// Its confirms and its barrier that have not come.
+    /// The number of confirms and barriers that it still waits for.
     waits: u32,
     error: Option<Error>,
-    /// The consumer that gets messages after it.
+    /// The consumer to start once this answer is sent.
     starts: Option<ConsumerNumber>,
 }
 
@@ -20,18 +20,18 @@ struct Answer {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Answers {
     waiting: VecDeque<Answer>,
-    /// The number of the first of them, which is also the ticket of its sends.
+    /// The number of the first answer in `waiting`. An answer's number is the ticket of its sends.
     first: u64,
-    /// The numbers of those whose barrier has not come.
+    /// The numbers of the answers whose barrier has not come.
     barriers: VecDeque<u64>,
-    /// That of the current request.
+    /// The answer to the current request.
     next: Answer,
     is_wanted: bool,
     awaits_writes: bool,
 }
 
 impl Answers {
-    /// The current answer waits for all sends and acks so far, not only for definitions.
+    /// Makes the current answer wait for all sends and acks so far, not only for definitions.
     pub fn await_writes(&mut self) {
         self.awaits_writes = true;
     }
@@ -40,7 +40,7 @@ impl Answers {
         self.next.starts = Some(consumer);
     }
 
-    /// For a send of the current request.
+    /// The confirm ticket for a send of the current request. `None` if no answer is wanted.
     pub fn ticket(&mut self) -> Option<u64> {
         self.next.waits += u32::from(self.is_wanted);
         self.is_wanted
@@ -77,7 +77,8 @@ impl Client {
         self.answers.awaits_writes = false;
     }
 
-    /// True if an `Event::Answer` will follow: if one was wanted, and for each error.
+    /// Ends a request. True if an `Event::Answer` will follow: if one was wanted, or after an
+    /// error.
     pub fn end_request(&mut self, result: Result<(), Error>, context: &mut Context) -> bool {
         let answers = &mut self.answers;
         let mut answer = Answer {
@@ -90,6 +91,7 @@ impl Client {
                 .inspect(|consumer| self.start(*consumer, context));
             return false;
         }
+
         if self.has_logged_in {
             answer.waits += 1;
             answers
@@ -99,6 +101,7 @@ impl Client {
                 .queues
                 .barrier(control(self.id), answers.awaits_writes);
         }
+
         answers.waiting.push_back(answer);
         self.give_answers(context);
         true

@@ -14,13 +14,13 @@ use crate::{Error, JmsMessage};
 
 /// The credit of a consumer that only its socket limits.
 const UNLIMITED: i64 = i64::MAX / 2;
-/// A pull whose time is over looks this often whether its search has ended.
+/// A pull that has timed out checks this often whether its search has ended.
 const SEARCH_POLL: Duration = Duration::from_millis(2);
 
 /// A message that a client has and has not settled.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Unacked {
-    /// `None` for a browser's.
+    /// `None` for a browser's message.
     pub delivery: Option<DeliveryId>,
     /// The hash of its JMSMessageID.
     pub id: u64,
@@ -32,19 +32,20 @@ pub(super) struct Unacked {
 #[derive(Debug, Clone)]
 pub(super) struct Consumer {
     pub spec: SubscriberSpec,
-    /// Its consumers in the queues, except those that a wildcard has added later. Each with its
-    /// queue, if it has named that.
+    /// Its consumers in the queues, except those that a wildcard has added later. Each comes with
+    /// its queue's address if the client has named that queue explicitly.
     pub sources: Vec<(ConsumerId, Option<Address>)>,
-    /// The one of them that reads its topics.
+    /// The source that reads the queue of its topic subscription.
     pub subscription: Option<ConsumerId>,
-    /// By sequence number, without those that a transaction has settled.
+    /// Its unsettled messages by sequence number, except those that a transaction has settled.
     pub unacked: SortedMap<u64, Unacked>,
     pub is_started: bool,
-    /// It stays while a transaction has settled messages of it.
+    /// True once it has ended. It is kept as long as a transaction has settled some of its
+    /// messages.
     pub has_ended: bool,
-    /// Set while a pull waits: until when.
+    /// The deadline of the pull that is waiting, if any.
     pub pull: Option<Instant>,
-    /// Of a link. Its `pull` is a drain, which asks for all of this.
+    /// Set for an AMQP 1.0 link. Its `pull` is then a drain, which asks for all of this credit.
     pub credit: Option<Credit>,
     /// For a listing of schedules: where the messages go, and the due times that are asked for.
     pub forwards: Option<(Address, RangeInclusive<Instant>)>,
@@ -148,18 +149,19 @@ impl Client {
         last_seen: u64,
         context: &mut Context,
     ) {
-        // So that none gets what another one gives back.
+        // Stop all of them first, so that none gets a message that another one gives back.
         for number in numbers {
             context.queues.add_credit(self.session(*number), -UNLIMITED);
         }
+
         for &number in numbers {
             let session = self.session(number);
             let Some(consumer) = self.consumers.get_mut(&number) else {
                 continue;
             };
-            let mut fates = SortedMap::new();
+            let mut releases = SortedMap::new();
             for (sequence, unacked) in std::mem::take(&mut consumer.unacked) {
-                fates.insert(
+                releases.insert(
                     unacked.delivery,
                     if sequence <= last_seen {
                         Release::Seen
@@ -168,6 +170,7 @@ impl Client {
                     },
                 );
             }
+
             let settlements = self
                 .transactions
                 .values()
@@ -177,7 +180,8 @@ impl Client {
                 .flat_map(|it| &it.messages)
                 .peekable();
             let is_kept = kept.peek().is_some();
-            fates.extend(kept.map(|(_, unacked)| (unacked.delivery, Release::Keep)));
+            releases.extend(kept.map(|(_, unacked)| (unacked.delivery, Release::Keep)));
+
             consumer.has_ended = true;
             consumer
                 .pull
@@ -185,7 +189,7 @@ impl Client {
                 .map(|until| self.pulls.remove(&(until, number)));
             context.broker.remove_consumer(session, context.queues);
             context.queues.unsubscribe(session, &|id| {
-                fates.get(&Some(id)).copied().unwrap_or(Release::Unseen)
+                releases.get(&Some(id)).copied().unwrap_or(Release::Unseen)
             });
             if !is_kept {
                 self.consumers.remove(&number);
@@ -215,16 +219,19 @@ impl Client {
                 Some(link) => link.awaits_deliveries(session, context.queues),
                 None => credit <= 0,
             };
+
             consumer.pull = (is_on_its_way || context.queues.is_searching(session))
                 .then_some(context.now + SEARCH_POLL);
             match consumer.pull {
                 Some(again) => drop(self.pulls.insert((again, number))),
                 None => {
-                    let asked = consumer
+                    let unused_credit = consumer
                         .credit
                         .as_mut()
                         .map_or(1, |link| std::mem::take(&mut link.left));
-                    context.queues.add_credit(session, -i64::from(asked));
+                    context
+                        .queues
+                        .add_credit(session, -i64::from(unused_credit));
                     self.events.push_back(Event::Nothing(number));
                 }
             }
@@ -263,8 +270,10 @@ impl Client {
             None => Some(delivery),
         };
         let Some(delivery) = admitted else { return };
+
         let mut message = JmsMessage::of(&delivery.message, delivery.message_id);
         let sent_to = || Address::of(&delivery.message);
+        // A listing of schedules sends a copy of each message instead of dispatching it.
         if let Some((to, due)) = &consumer.forwards {
             let at = fields::integer(&delivery.message, fields::DUE).map(|ms| Instant(ms as u64));
             message.id = context.queues.new_jms_id().into();
@@ -280,6 +289,7 @@ impl Client {
             }
             return;
         }
+
         let queue = delivery.consumer.and_then(|id| context.queues.queue_of(id));
         let destination = match queue {
             Some(queue) => Address::in_queue(queue, &delivery.message),
@@ -296,6 +306,7 @@ impl Client {
                 .original_destination
                 .extend(Some(sent_to()).filter(|it| it.kind == AddressKind::Topic));
         }
+
         let was_pulled = consumer.credit.is_some()
             || consumer
                 .pull
@@ -310,6 +321,7 @@ impl Client {
             };
             consumer.unacked.insert(self.last_sequence, unacked);
         }
+
         if let Some(id) = delivery.extra_headers.get(fields::TRACE_ID) {
             message.properties.set(fields::TRACE_ID, id.clone());
         }
@@ -332,7 +344,7 @@ impl Client {
         self.events.push_back(Event::Message(dispatch));
     }
 
-    /// A browser has ended in one queue, or a consumer's queue was deleted.
+    /// Handles the end of a source: a browser has finished a queue, or a queue was deleted.
     pub(super) fn cancelled(
         &mut self,
         number: ConsumerNumber,
@@ -350,8 +362,9 @@ impl Client {
         if consumer.spec.is_browser {
             return self.end_browse(number, context);
         }
+
         let result = match named {
-            // Its use makes it again.
+            // Using a JMS queue creates it, so create the deleted queue again.
             Some(queue) => match context.queues.open_destination(&queue) {
                 Ok(()) => consumer.read(session, &queue.key(), Some(&queue), context.queues),
                 Err(error) => Err(error.into()),

@@ -1,8 +1,8 @@
-//! What a client of AMQP 1.0 needs besides: consumers that go by credit instead of a prefetch, and
-//! messages that return to their queue.
+//! The additions for AMQP 1.0 clients: consumers that are limited by link credit instead of a
+//! prefetch, and messages that return to their queue.
 //!
-//! A consumer's credit in the queues is the client's, less the deliveries that are on their way
-//! here and those that were kept.
+//! A consumer's credit in the queues is the client's credit, minus the deliveries that are on their
+//! way here and those in `Credit::kept`.
 
 use std::collections::VecDeque;
 
@@ -29,7 +29,7 @@ pub trait Linked {
     /// `Connection::is_held_up`.
     fn set_starved(&mut self, is_starved: bool);
 
-    /// As `send`. `complete` gets the message in the form of the queues.
+    /// Like `send`. `complete` may amend the message after its conversion to the queues' form.
     fn send_with(
         &mut self,
         sending: Sending,
@@ -38,8 +38,8 @@ pub trait Linked {
         context: &mut Context,
     ) -> Result<(), Error>;
 
-    /// Lets exactly so many more messages go to a consumer without a prefetch. With `drains`,
-    /// `Event::Nothing` ends the credit when there are no more.
+    /// Sets how many more messages a consumer without a prefetch may get. With `drains`,
+    /// `Event::Nothing` ends the credit once no message is left.
     fn set_credit(
         &mut self,
         number: ConsumerNumber,
@@ -57,7 +57,7 @@ pub trait Linked {
         context: &mut Context,
     );
 
-    /// Commits or rolls back. In the second case its messages return to their queues, as failed.
+    /// Commits or rolls back. After a rollback, its messages return to their queues as failed.
     fn discharge(&mut self, name: &[u8], commits: bool, context: &mut Context)
     -> Result<(), Error>;
 
@@ -82,8 +82,8 @@ impl Credit {
         i64::from(self.left) - self.kept.len() as i64 > queues.credit(session)
     }
 
-    /// Pays for a delivery. Those without credit go back together, so that they keep their order. A
-    /// browser's must stay.
+    /// Uses one credit for a delivery. Deliveries without credit are kept, and then returned
+    /// together so that they keep their order. A browser's can't be returned, and wait for credit.
     pub fn admit(
         &mut self,
         session: SessionId,
@@ -94,6 +94,7 @@ impl Credit {
             self.left -= 1;
             return Some(delivery);
         }
+
         let can_return = delivery.id.is_some();
         self.kept.push_back(delivery);
         if can_return && !self.awaits_deliveries(session, queues) {
@@ -140,12 +141,14 @@ impl Linked for Client {
         let Some(consumer) = self.consumers.get_mut(&number).filter(|it| !it.has_ended) else {
             return;
         };
+
         let credit = consumer.credit.get_or_insert_default();
         let more = i64::from(left) - i64::from(std::mem::replace(&mut credit.left, left));
         let due = Vec::from_iter(credit.kept.drain(..credit.kept.len().min(left as usize)));
         let pull = drains.then_some(context.now);
         std::mem::replace(&mut consumer.pull, pull).map(|at| self.pulls.remove(&(at, number)));
         self.pulls.extend(pull.map(|at| (at, number)));
+
         context.queues.add_credit(session, more);
         for delivery in due {
             self.deliver(number, delivery, context);
@@ -190,7 +193,7 @@ impl Linked for Client {
             self.rollback(name, context)
         };
         if !commits || result.is_err() {
-            // The oldest first, since a consumer with credit gets each again at once.
+            // Release the oldest first, because a consumer with credit gets each one again at once.
             let settled = settlements
                 .iter()
                 .flat_map(|it| it.messages.iter().map(|(at, _)| (*at, it.consumer)));

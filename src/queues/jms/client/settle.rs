@@ -18,7 +18,7 @@ const CAUSE_BYTES_MAX: usize = 4096;
 /// How a client settles messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// They count no more towards the prefetch, but are not settled.
+    /// They no longer count towards the prefetch, but are not settled.
     Received,
     /// They are done.
     Ack,
@@ -48,7 +48,7 @@ pub(super) struct Transaction {
 }
 
 impl Transaction {
-    /// Returns the error.
+    /// Marks the transaction as failed, and passes the error on.
     pub fn fail(&mut self, error: Error) -> Error {
         self.failure.get_or_insert_with(|| error.text.clone());
         error
@@ -67,6 +67,7 @@ impl Transaction {
             };
             it.verdict == Verdict::Ack && context.queues.loses_acks(session, deliveries)
         };
+
         if self.failure.is_some() {
             return self.failure.clone();
         }
@@ -110,15 +111,17 @@ impl Client {
         let Some(consumer) = self.consumers.get(&number) else {
             return Ok(());
         };
-        let meant = consumer
+        let in_range = consumer
             .unacked
             .range(*sequences.start()..)
             .take_while(|(at, _)| sequences.contains(at));
-        let messages = Vec::from_iter(meant.map(|(sequence, unacked)| (*sequence, *unacked)));
+        let messages = Vec::from_iter(in_range.map(|(sequence, unacked)| (*sequence, *unacked)));
+
         let transaction = transaction.filter(|_| verdict != Verdict::Received);
         transaction
             .map(|name| self.transaction(name)?.count(messages.len()))
             .transpose()?;
+
         let Some(consumer) = self.consumers.get_mut(&number) else {
             return Ok(());
         };
@@ -134,6 +137,7 @@ impl Client {
                 _ => consumer.unacked.remove(sequence),
             };
         }
+
         let credit = messages
             .iter()
             .filter(|(_, unacked)| unacked.has_credit)
@@ -151,7 +155,7 @@ impl Client {
         Ok(())
     }
 
-    /// Lets the unsettled messages count no more towards the prefetch. The client may still settle
+    /// Stops counting the unsettled messages towards the prefetch. The client may still settle
     /// them.
     pub(crate) fn free_prefetch(&mut self, context: &mut Context) {
         for number in Vec::from_iter(self.consumers.keys().copied()) {
@@ -198,8 +202,8 @@ impl Client {
         self.transaction(name).map(drop)
     }
 
-    /// Makes a transaction's commit fail, because a part of it has failed without the program
-    /// hearing of it.
+    /// Makes a transaction's commit fail, because one of its steps has failed without the client's
+    /// program being told.
     pub fn fail_transaction(&mut self, name: &[u8], error: &Error) {
         // A reply to a requester that has gone must not keep its request from being committed.
         if error.exception != Exception::DestinationDoesNotExist {
@@ -217,6 +221,7 @@ impl Client {
             return Err(Exception::TransactionRolledBack
                 .because(format!("The transaction was rolled back: {failure}")));
         }
+
         let Transaction {
             sends, settlements, ..
         } = self.take_transaction(name)?;
@@ -227,7 +232,7 @@ impl Client {
                 broker: context.broker,
             };
             for send in sends {
-                // A queue may have been deleted meanwhile. A temporary one stays so.
+                // Create queues again that were deleted meanwhile, except temporary ones.
                 send.to
                     .iter()
                     .for_each(|part| drop(context.queues.open_destination(part)));
@@ -237,6 +242,7 @@ impl Client {
                 .iter()
                 .for_each(|settlement| self.apply(settlement, context));
         });
+
         self.release_ended(&settlements, context);
         Ok(())
     }
@@ -282,7 +288,7 @@ impl Client {
         Ok(transaction)
     }
 
-    /// The consumers that have ended were kept for this transaction.
+    /// Removes the ended consumers that were kept only for this transaction.
     fn release_ended(&mut self, settlements: &[Settlement], context: &mut Context) {
         let mut ended = tabmq_base::sorted::SortedSet::new();
         ended.extend(

@@ -20,17 +20,17 @@ use crate::{Error, Exception};
 /// What a consumer asks for.
 #[derive(Debug, Clone, Default)]
 pub struct Subscription {
-    /// Its name. Only shown.
+    /// Its name, which is only displayed.
     pub tag: Bytes,
     /// The parts of its destination, which may be patterns.
     pub from: Vec<Address>,
-    /// Blank for all messages.
+    /// The JMS selector. Blank selects all messages.
     pub selector: String,
     /// The most messages that wait for their ack. With 0 it gets one for each `pull`.
     pub prefetch: u32,
-    /// A message is settled when it is sent.
+    /// True if a message is settled as soon as it is sent.
     pub is_auto: bool,
-    /// Those with a higher one are served first.
+    /// Consumers with a higher priority are served first.
     pub priority: i8,
     /// While it is the oldest such consumer of a queue, it gets all messages.
     pub is_exclusive: bool,
@@ -46,36 +46,39 @@ impl Client {
     /// Adds a consumer. It gets messages after this request's answer.
     pub fn subscribe(
         &mut self,
-        asked: Subscription,
+        subscription: Subscription,
         context: &mut Context,
     ) -> Result<ConsumerNumber, Error> {
-        self.check_subscription(&asked, context)?;
-        let selector = jms::parse_selector(&asked.selector)
+        self.check_subscription(&subscription, context)?;
+        let selector = jms::parse_selector(&subscription.selector)
             .map_err(|it| Exception::InvalidSelector.because(it.text))?;
-        asked
+        subscription
             .from
             .iter()
             .filter(|it| !reads_many_queues(it))
             .try_for_each(|it| context.queues.open_destination(it))?;
-        // So that the queues that are there count as old.
+
+        // Handle pending notices first, or a wildcard would also take existing queues for new ones.
         context.broker.serve(context.queues);
+
         let spec = SubscriberSpec {
-            tag: asked.tag.slice(..asked.tag.len().min(255)),
-            prefetch: asked.prefetch.min(PREFETCH_MAX),
-            no_ack: asked.is_auto,
+            tag: subscription.tag.slice(..subscription.tag.len().min(255)),
+            prefetch: subscription.prefetch.min(PREFETCH_MAX),
+            no_ack: subscription.is_auto,
             selector: selector.map(Arc::new),
-            priority: asked.priority.into(),
-            is_exclusive: asked.is_exclusive,
-            is_browser: asked.is_browser,
+            priority: subscription.priority.into(),
+            is_exclusive: subscription.is_exclusive,
+            is_browser: subscription.is_browser,
         };
+
         let number = self.open_consumer(context.queues)?;
         let session = self.session(number);
         let mut consumer = Consumer::new(spec.clone());
-        self.attach(session, &asked, &mut consumer, context)
+        self.attach(session, &subscription, &mut consumer, context)
             .inspect_err(|_| context.queues.close_session(session))?;
         context
             .broker
-            .add_consumer(session, asked.from, spec, context.queues);
+            .add_consumer(session, subscription.from, spec, context.queues);
         self.consumers.insert(number, consumer);
         self.answers.start_after(number);
         Ok(number)
@@ -119,11 +122,15 @@ impl Client {
         Ok(self.last_consumer)
     }
 
-    fn check_subscription(&self, asked: &Subscription, context: &Context) -> Result<(), Error> {
+    fn check_subscription(
+        &self,
+        subscription: &Subscription,
+        context: &Context,
+    ) -> Result<(), Error> {
         self.logged_in()?;
-        check_parts(&asked.from)?;
+        check_parts(&subscription.from)?;
         let refuse = |text: &str| Err(Exception::InvalidDestination.because(text));
-        if asked
+        if subscription
             .durable
             .as_ref()
             .is_some_and(|name| name.is_empty() || name.len() > NAME_BYTES_MAX)
@@ -132,19 +139,20 @@ impl Client {
                 "A subscription's name has 1 to {NAME_BYTES_MAX} bytes"
             )));
         }
-        for part in &asked.from {
+
+        for part in &subscription.from {
             if part.kind.is_temporary() {
                 context.broker.check_owner(self.id, part)?;
             }
-            if asked.is_browser && !part.kind.is_queue() {
+            if subscription.is_browser && !part.kind.is_queue() {
                 return refuse("Only a queue can be browsed");
             }
-            if asked.durable.is_some() && part.kind.is_queue() {
+            if subscription.durable.is_some() && part.kind.is_queue() {
                 return refuse(
                     "Invalid Subscription: cannot durably subscribe to a Queue destination!",
                 );
             }
-            if asked.durable.is_some() && (part.is_advisory() || part.kind.is_temporary()) {
+            if subscription.durable.is_some() && (part.is_advisory() || part.kind.is_temporary()) {
                 return refuse(
                     "Cannot create a durable subscription for an advisory or a temporary Topic",
                 );
@@ -156,12 +164,14 @@ impl Client {
     fn attach(
         &self,
         session: SessionId,
-        asked: &Subscription,
+        subscription: &Subscription,
         consumer: &mut Consumer,
         context: &mut Context,
     ) -> Result<(), Error> {
-        let (queues, topics): (Vec<_>, Vec<_>) =
-            asked.from.iter().partition(|part| part.kind.is_queue());
+        let (queues, topics): (Vec<_>, Vec<_>) = subscription
+            .from
+            .iter()
+            .partition(|part| part.kind.is_queue());
         for queue in queues.iter().filter(|queue| !reads_many_queues(queue)) {
             consumer.read(session, &queue.key(), Some(queue), context.queues)?;
         }
@@ -172,22 +182,24 @@ impl Client {
                     .any(|it| reads_many_queues(it) && it.matches(name))
             };
             for queue in Vec::from_iter(public_queues(context.queues).filter(fits)) {
-                // A queue that AMQP has made can refuse it.
+                // A queue that was declared through AMQP may refuse the subscriber, and is skipped.
                 consumer
                     .read(session, &queue.name, None, context.queues)
                     .ok();
             }
         }
+
         if topics.is_empty() {
             return Ok(());
         }
         let queue = context
             .queues
-            .atomically(|queues| self.open_subscription(asked, &topics, queues))?;
+            .atomically(|queues| self.open_subscription(subscription, &topics, queues))?;
         if topics.iter().any(|topic| topic.is_advisory()) {
             context.broker.replay(&topics, &queue, context.queues);
         }
-        // The queue has applied the selector.
+
+        // The subscription's queue applies the selector when a message arrives.
         let spec = SubscriberSpec {
             selector: None,
             ..consumer.spec.clone()
@@ -201,32 +213,33 @@ impl Client {
     /// Declares and binds the queue of a subscription, and returns its name.
     fn open_subscription(
         &self,
-        asked: &Subscription,
+        subscription: &Subscription,
         topics: &[&Address],
         queues: &mut Queues,
     ) -> Result<String, Error> {
         let session = control(self.id);
         let client_id = self.logged_in()?;
         let list = Address::list(&Vec::from_iter(topics.iter().map(|topic| (*topic).clone())));
-        let is_durable = asked.durable.is_some();
+        let is_durable = subscription.durable.is_some();
         let arguments = [
             (jms::TOPICS, Some(&*list)),
             (
                 jms::SELECTOR,
-                Some(&*asked.selector).filter(|text| !text.is_empty()),
+                Some(&*subscription.selector).filter(|text| !text.is_empty()),
             ),
-            (jms::NO_LOCAL, asked.no_local.then_some(&*client_id)),
+            (jms::NO_LOCAL, subscription.no_local.then_some(&*client_id)),
             (jms::CLIENT_ID, Some(&*client_id)),
-            (jms::SUBSCRIPTION_NAME, asked.durable.as_deref()),
-            // Not the virtual host's default: a quorum queue would store all messages, and limit
-            // their deliveries.
+            (jms::SUBSCRIPTION_NAME, subscription.durable.as_deref()),
+            // Override the virtual host's default type, because a quorum queue would store all
+            // messages and limit their deliveries.
             ("x-queue-type", Some("classic")),
         ];
         let arguments: Table = arguments
             .into_iter()
             .filter_map(|(name, it)| Some((name, Value::text(it?))))
             .collect();
-        let queue = match &asked.durable {
+
+        let queue = match &subscription.durable {
             Some(name) => durable_queue(&client_id, name),
             None => format!(
                 "{}{}.{}",
@@ -235,8 +248,11 @@ impl Client {
                 self.last_consumer
             ),
         };
-        if let (Some(old), Some(name)) = (queues.queue(queues.jms_vhost(), &queue), &asked.durable)
-        {
+
+        if let (Some(old), Some(name)) = (
+            queues.queue(queues.jms_vhost(), &queue),
+            &subscription.durable,
+        ) {
             if old.consumers > 0 {
                 return Err(Error::new(format!(
                     "Durable consumer is in use for client: {client_id} and subscriptionName: {name}"
@@ -246,6 +262,7 @@ impl Client {
                 queues.delete_queue(session, &queue, false, false)?;
             }
         }
+
         let spec = QueueSpec {
             durable: is_durable,
             exclusive: !is_durable,
@@ -253,6 +270,7 @@ impl Client {
             arguments,
         };
         queues.declare_queue(session, &queue, Some(spec))?;
+
         for topic in topics {
             if topic.is_advisory() {
                 let spec = ExchangeSpec {

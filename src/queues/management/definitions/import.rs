@@ -1,8 +1,8 @@
 //! `POST /api/definitions`: loads RabbitMQ's definitions.json.
 //!
-//! A mistake that RabbitMQ refuses too, such as a queue in a missing virtual host, refuses the
-//! whole file. The definitions are first loaded into a scratch `Queues`, which has copies of the
-//! existing things that they name, so then nothing has changed.
+//! A mistake that RabbitMQ refuses too, such as a queue in a missing virtual host, fails the whole
+//! import and changes nothing. To that end, the definitions are first loaded into a scratch
+//! `Queues`, which has copies of the existing objects that they name.
 //!
 //! An item that RabbitMQ can load and tabmq can't, such as the exchange of a plugin, is skipped
 //! with all that needs it. As in RabbitMQ, an existing queue or exchange stays as it is.
@@ -47,15 +47,16 @@ const LISTS: [(&str, Load); 10] = [
     ("parameters", |import, fields| import.parameter(fields)),
 ];
 const GLOBAL_LISTS: usize = 5;
-/// The most sentences of `ignored`. One more counts the rest.
+/// The most sentences in `ignored`. A final sentence counts the rest.
 const IGNORED_MAX: usize = 100;
 
-/// With a virtual host, all items go there.
+/// Imports the request's definitions. If `vhost` is given, all items go there.
 pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
     call.administrator()?;
     if vhost.is_some_and(|vhost| call.queues.vhost(vhost).is_none()) {
         return Err(bad_request("vhost_not_found"));
     }
+
     let definitions = parse(call.text()?)?;
     let session = call.session;
     let by = call.caller.user.clone();
@@ -78,13 +79,16 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
             .map(|()| import.ignored)
             .map_err(|error| bad_request(error.text))
     };
+
     load(&mut scratch(call.queues, Fields(&definitions), vhost))?;
     let mut ignored = load(call.queues)?;
     if ignored.len() > IGNORED_MAX {
         let rest = ignored.split_off(IGNORED_MAX).len();
         ignored.push(format!("and {rest} more"));
     }
-    // Over HTTP few clients read the body of a success. The package prints it for its own requests.
+
+    // Few HTTP clients read the body of a success, so also add warnings. The package needs none for
+    // its own requests, because it prints the response.
     for sentence in ignored.iter().filter(|_| host.is_known()) {
         call.queues.warn(
             "ignored definitions",
@@ -131,8 +135,8 @@ fn list<'a>(definitions: Fields<'a>, name: &str) -> Result<&'a [Json], Error> {
         .ok_or_else(|| wrong(name, "a list", value))
 }
 
-/// Empty queues with copies of what the definitions name and `real` has. What can't be copied is
-/// reported by the import.
+/// New queues with copies of the objects that the definitions name and `real` has. Errors in
+/// copying are ignored here, because the import reports them.
 fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
     let mut scratch = Queues::new(
         real.now(),
@@ -142,8 +146,9 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
         },
     );
     let _ = scratch.loaded(real.now());
-    // The defaults may have been deleted.
+    // Remove the defaults, which `real` may no longer have.
     let _ = (scratch.delete_vhost("/"), scratch.delete_user("guest"));
+
     let mut named = SortedSet::new();
     for item in LISTS
         .iter()
@@ -158,11 +163,13 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
             ["name", "source", "destination"].map(|field| (vhost, text(field).unwrap_or(""))),
         );
     }
-    // Not the request's connection, so that exclusive queues are locked for it here too.
+
+    // Use connections other than the request's, so that exclusive queues are locked here too.
     let mut session = SessionId {
         connection: ConnectionId(u64::MAX),
         number: 1,
     };
+
     let mut topics = Vec::new();
     for (vhost, name) in named {
         let Some(spec) = real.vhost(vhost) else {
@@ -174,11 +181,12 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
                 scratch.put_vhost(vhost, spec.clone()),
                 open_session(&mut scratch, session, vhost, None),
             );
-            // They count towards the limit.
+            // Copy all policies, because they count towards the limit.
             for (name, policy) in real.policies(vhost) {
                 let _ = scratch.store_policy(vhost, name, policy.clone());
             }
         }
+
         if let Some(exchange) = real.exchange(vhost, name) {
             let _ = scratch.declare_exchange(session, name, Some(exchange.spec.clone()));
         }
@@ -195,6 +203,7 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
             None => {}
         }
     }
+
     scratch.set_topics(topics);
     scratch
 }
@@ -206,7 +215,7 @@ struct Import<'a> {
     session: SessionId,
     /// The virtual host in which the session is open.
     opened: Option<Name>,
-    /// The virtual host of the path.
+    /// The virtual host in the request's path.
     vhost: Option<&'a str>,
     /// The caller.
     by: Option<Name>,
@@ -231,6 +240,7 @@ impl Import<'_> {
                 ));
             }
         }
+
         for (name, load) in loaded {
             for (at, item) in list(definitions, name)?.iter().enumerate() {
                 let reported = self.ignored.len();
@@ -329,10 +339,10 @@ impl Import<'_> {
             // The file's own queues and exchanges are loaded later.
             let items =
                 ["exchanges", "queues"].map(|name| list(self.definitions, name).unwrap_or(&[]));
-            let own = items.into_iter().flatten();
-            let own =
-                own.filter(|item| self.vhost.or(item["vhost"].as_str()).unwrap_or("/") == &*vhost);
-            policy.check_cost(own.filter_map(|item| item["name"].as_str()))?;
+            let in_file = items.into_iter().flatten();
+            let in_file = in_file
+                .filter(|item| self.vhost.or(item["vhost"].as_str()).unwrap_or("/") == &*vhost);
+            policy.check_cost(in_file.filter_map(|item| item["name"].as_str()))?;
             self.queues
                 .store_policy(&vhost, fields.name("name")?, policy)
         });
@@ -414,6 +424,7 @@ impl Import<'_> {
         let vhost = self.open(fields)?;
         let name = fields.name("name")?;
         let mut spec = topology::queue_of(fields, true)?;
+
         // `rabbitmqctl export_definitions` writes the type beside the arguments, and some versions
         // write its Erlang module.
         let argument = spec.arguments.get("x-queue-type");
@@ -424,9 +435,9 @@ impl Import<'_> {
             .trim_start_matches("rabbit_")
             .trim_end_matches("_queue")
         {
-            own @ ("classic" | "quorum" | "stream") => {
-                let own = tabmq_queues::Value::text(own);
-                spec.arguments.set("x-queue-type", own);
+            type_name @ ("classic" | "quorum" | "stream") => {
+                let type_name = tabmq_queues::Value::text(type_name);
+                spec.arguments.set("x-queue-type", type_name);
             }
             _ if kind.starts_with("rabbit_") => {
                 self.skipped
@@ -435,6 +446,7 @@ impl Import<'_> {
             }
             _ => {}
         }
+
         let resource = Resource {
             what: "queue",
             name,
@@ -457,7 +469,7 @@ impl Import<'_> {
                 self.report_kept(QueueSettings::check_equivalent(resource, old.spec, &spec));
             }
             None => match self.queues.declare_queue(self.session, name, Some(spec)) {
-                // Such as a quorum queue that is not durable. RabbitMQ passes over it too.
+                // An example is a quorum queue that is not durable. RabbitMQ skips it too.
                 Err(error) if error.text.starts_with("invalid property") => {
                     self.ignored.push(error.text);
                     self.skipped
@@ -486,6 +498,7 @@ impl Import<'_> {
         if is_reserved(source) || is_reserved(name) {
             return self.skip(RESERVED);
         }
+
         let destination = match fields.required("destination_type")? {
             "queue" => Destination::Queue(name.into()),
             "exchange" => Destination::Exchange(name.into()),
@@ -497,6 +510,7 @@ impl Import<'_> {
                 ));
             }
         };
+
         let ends = [Destination::Exchange(source.into()), destination.clone()];
         if ends
             .into_iter()
@@ -506,9 +520,9 @@ impl Import<'_> {
         }
         let binding = bindings::binding_of(fields, destination)?;
         match (source, &binding.destination) {
-            // Each queue has this one.
+            // Every queue has this binding implicitly.
             ("", Destination::Queue(_)) if binding.key == name => Ok(()),
-            // It routes nothing in RabbitMQ either, so the response does not differ.
+            // Such a binding routes nothing in RabbitMQ either, so only warn.
             ("", _) => {
                 let text = format!(
                     "ignored the binding of '{name}' to the default exchange, which routes only by the names of queues."
@@ -524,8 +538,8 @@ impl Import<'_> {
         }
     }
 
-    /// Opens the session in an item's virtual host, and returns that. An export of a single one
-    /// names none: then it is `/`.
+    /// Opens the session in an item's virtual host, and returns its name. That is `/` if none is
+    /// given, as in the export of a single virtual host.
     fn open(&mut self, fields: Fields) -> Result<Name, Error> {
         let vhost = self.vhost.or(fields.text("vhost")?).unwrap_or("/");
         if self.queues.vhost(vhost).is_none() {

@@ -3,8 +3,8 @@
 use tabmq_queues::jms::{Address, AddressKind, fields};
 use tabmq_queues::{Message, Queues, SessionId, Value};
 
-/// The properties that a message gets with its death. A part of a composite send has an original
-/// destination too, but not these.
+/// The properties that a JMS message gets when it dies. They identify a dead letter, because a part
+/// of a composite send has an original destination too.
 const ORIGINAL_EXPIRATION: &str = "originalExpiration";
 const CAUSE: &str = "dlqDeliveryFailureCause";
 
@@ -27,6 +27,7 @@ fn before_death(dead_letter: &Message) -> Option<(&str, Message)> {
     let Value::Table(death) = deaths.first()? else {
         return None;
     };
+
     let mut message = dead_letter.clone();
     // Any client can write this header, so its values may be anything.
     let is_short = |bytes: &[u8]| bytes.len() <= crate::request::json::SHORT_BYTES_MAX;
@@ -54,17 +55,19 @@ pub fn died_in(message: &Message) -> Option<Address> {
     Some(Address::parse(original, AddressKind::Queue))
 }
 
-/// As in ActiveMQ, a dead letter of a topic goes to all of the topic's subscriptions.
+/// Sends a JMS dead letter back. As in ActiveMQ, one from a topic goes to all its subscriptions.
 pub fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
     let Some(to) = died_in(dead_letter) else {
         return false;
     };
+
     let mut message = dead_letter.clone();
     if let Some(headers) = &mut message.properties.headers {
         for name in [fields::ORIGINAL_DESTINATION, ORIGINAL_EXPIRATION, CAUSE] {
             headers.remove(name);
         }
     }
+
     if queues.check_send(&to, &message).is_err() {
         return false;
     }

@@ -1,5 +1,5 @@
-//! Messages as JSON without loss, both ways. RabbitMQ's own form drops the types of headers, and
-//! JavaScript rounds its large numbers.
+//! Converts messages to JSON and back without loss. RabbitMQ's own form drops the types of headers,
+//! and JavaScript would round its large numbers.
 //!
 //! A text is a string, or `{ "base64": … }` if it is not UTF-8. A header is `[name, type, value]`,
 //! and an element of an array is `[type, value]`. Floats and numbers of 64 bits are strings.
@@ -41,6 +41,7 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
     for (name, text) in texts(&mut properties) {
         add(name, text.as_deref().map(text_json));
     }
+
     let mut json = json!({
         "id": id.0,
         "exchange": &*message.exchange,
@@ -50,6 +51,7 @@ pub fn message_json(id: MessageId, message: &Message, body_bytes: usize, shown: 
         "payload": BASE64_STANDARD.encode(&message.body[..shown.min(message.body.len())]),
         "payload_bytes": body_bytes,
     });
+
     if amqp1::has_sections(&message.properties) {
         json["has_sections"] = true.into();
     }
@@ -75,6 +77,7 @@ pub fn message_of(fields: Fields) -> Result<Message, Error> {
     {
         return Err(invalid("'payload_bytes' is not the size of 'payload'"));
     }
+
     let given = fields.object("properties")?;
     let byte = |name| {
         Ok::<_, Error>(
@@ -104,6 +107,7 @@ pub fn message_of(fields: Fields) -> Result<Message, Error> {
     }
     amqp1::drop_sections(&mut properties);
     check_properties(&properties)?;
+
     let exchange =
         crate::request::json::short("exchange", fields.text("exchange")?.unwrap_or(""))?.into();
     let routing_key = fields

@@ -31,8 +31,9 @@ const REFUSED: &str = "rejected Unable to publish message. Check queue limits.";
 #[derive(Debug, Clone)]
 pub enum Inspection {
     Read {
-        /// Of the messages that are still to come.
+        /// The views of the messages that are still to come.
         views: VecDeque<EntryView>,
+        /// The most bytes of each body to show.
         shown: usize,
         has_more: bool,
         /// The JSON of an array without its brackets.
@@ -54,11 +55,12 @@ pub enum Inspection {
 #[derive(Debug, Clone)]
 pub enum Target {
     Queue(Name),
-    /// The place where it has died.
+    /// Back to the queue or destination in which it died.
     Back(MoveBack),
 }
 
-/// The ready ones are runs of consecutive ids, each as its first id and its length.
+/// Lists the ids of a queue's messages. The ready ones are runs of consecutive ids, each given as
+/// its first id and its length.
 pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     call.administrator()?;
     call.see(vhost)?;
@@ -69,6 +71,7 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
             "The messages of a stream are the records of its topic.",
         ));
     }
+
     let mut runs: Vec<(u64, u64)> = Vec::new();
     for view in queues.waiting_entries(vhost, name) {
         if let Some((_, length)) = runs
@@ -82,6 +85,7 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
             break;
         }
     }
+
     let delivered = queues.delivered_entries(vhost, name);
     let ready_count = queue.ready + queues.unsent_count(vhost, name);
     // Writing to a string can't fail.
@@ -92,12 +96,13 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
     for (at, (first, length)) in runs.iter().enumerate() {
         let _ = write!(body, "{}{first},{length}", if at == 0 { "" } else { "," });
     }
+
     body += r#"],"unacked":["#;
-    let mut last = (None, Json::Null.to_string());
+    let mut last_holder = (None, Json::Null.to_string());
     for (at, view) in delivered.iter().take(UNACKED_MAX).enumerate() {
-        if view.holder != last.0 {
+        if view.holder != last_holder.0 {
             let holder = view.holder.and_then(|id| queues.connection(id));
-            last = (
+            last_holder = (
                 view.holder,
                 Json::from(holder.map(|it| Party::new(it.id, it.client).name)).to_string(),
             );
@@ -107,7 +112,7 @@ pub fn ids(call: &Call, vhost: &str, name: &str) -> Reply {
             "{}[{},{}]",
             if at == 0 { "" } else { "," },
             view.id.0,
-            last.1
+            last_holder.1
         );
     }
     Ok(Response {
@@ -142,6 +147,7 @@ impl Inspection {
         });
         let ids =
             ids.ok_or_else(|| wrong("ids", &format!("a list of up to {READ_MAX} ids"), given))?;
+
         let shown = fields
             .natural("truncate", u32::MAX.into())?
             .map_or(usize::MAX, |bytes| bytes as usize);
@@ -155,20 +161,21 @@ impl Inspection {
         })
     }
 
-    /// To the `destination` of JMS, into the `queue` with its own exchange and routing key, or else
-    /// to the message's exchange.
+    /// Publishes to the JMS `destination` if the request has one. Otherwise the message goes
+    /// straight into `queue`, keeping its own exchange and routing key, or else to its exchange.
     pub fn publish(call: &mut Call, vhost: &str) -> Reply<Self> {
         open(call, vhost)?;
         let body = call.json()?;
         let fields = Fields(&body);
         let mut message = exact::message_of(fields)?;
-        // `publish_to_queue` does not check it.
+        // Check the expiration here, because `publish_to_queue` does not.
         message
             .properties
             .expiration
             .as_deref()
             .map(expiration)
             .transpose()?;
+
         let queues = &mut *call.queues;
         let session = call.session;
         let is_routed = if let Some(destination) = fields.text("destination")? {
@@ -216,7 +223,8 @@ impl Inspection {
         })
     }
 
-    /// `is_retry`: the message goes back to where it has died, and else to the body's `queue`.
+    /// Moves one message: with `is_retry` back to where it died, and otherwise to the body's
+    /// `queue`.
     pub fn move_one(
         call: &mut Call,
         vhost: &str,
@@ -237,6 +245,7 @@ impl Inspection {
                 .ok_or_else(|| missing("queue_not_found"))?;
             Target::Queue(target.into())
         };
+
         call.queues
             .read_entries(call.session, queue, &[message_id(id)?])?;
         call.queues.barrier(call.session, false);
@@ -318,7 +327,7 @@ impl Inspection {
 }
 
 impl Target {
-    /// False if the message must stay.
+    /// Publishes the message to this target. False if that fails, so that the original must stay.
     fn take(&self, queues: &mut Queues, session: SessionId, message: &Message) -> bool {
         match self {
             Self::Back(move_back) => move_back(queues, session, message),
@@ -357,7 +366,7 @@ fn is_lost(delivery: &Delivery) -> bool {
 }
 
 fn entry_json(view: &EntryView, message: &Message, shown: usize) -> Json {
-    let place = json!({
+    let entry_fields = json!({
         "state": match view.state {
             EntryState::Pending => "pending",
             EntryState::Unacked => "unacked",
@@ -369,6 +378,6 @@ fn entry_json(view: &EntryView, message: &Message, shown: usize) -> Json {
     });
     merged(
         exact::message_json(view.id, message, message.body.len(), shown),
-        place,
+        entry_fields,
     )
 }

@@ -36,7 +36,7 @@ pub enum Transfer {
     },
     Get(Get),
     Browse(List),
-    /// A browser of JMS. It ends with its last message, or after `wanted` more.
+    /// A JMS browser. It ends with its last message, or after `wanted` more.
     Subscribed {
         list: List,
         wanted: u32,
@@ -100,6 +100,7 @@ impl Transfer {
         call.queues
             .queue(vhost, queue)
             .ok_or_else(|| missing("queue_not_found"))?;
+
         let body = call.json()?;
         let fields = Fields(&body);
         fields.require(&["ackmode", "count", "encoding"])?;
@@ -114,6 +115,7 @@ impl Transfer {
                 )));
             }
         };
+
         let wanted = fields.natural("count", i64::MAX as u64)?.unwrap_or(0);
         let list = List::new(
             fields.required("encoding")?,
@@ -143,11 +145,12 @@ impl Transfer {
         Ok(Self::Browse(list))
     }
 
-    /// Looks at the first `count` messages. Those that can't be moved stay in their places.
+    /// Moves the first `count` dead letters back. Those that can't be moved stay in their places.
     pub fn retry(call: &mut Call, vhost: &str, queue: &str, move_back: MoveBack) -> Reply<Self> {
         call.open(vhost)?;
         let ready = call.queues.queue(vhost, queue).ok_or_else(not_found)?.ready;
-        // Moving a message into any queue is what a publish to the default exchange does.
+        // Moving a message into any queue amounts to publishing to the default exchange, so it
+        // needs the same permission.
         if let Some(user) = &call.caller.user
             && !call
                 .queues
@@ -156,6 +159,7 @@ impl Transfer {
         {
             return Err(Access::Write.refused("exchange", "", vhost, user).into());
         }
+
         let wanted = Fields(&call.json()?)
             .natural("count", i64::MAX as u64)?
             .map_or(ready, |it| it.min(ready));
@@ -251,7 +255,7 @@ pub fn count_wanted(call: &Call) -> Reply<u32> {
 }
 
 impl List {
-    /// In the format that the query names.
+    /// An empty list in the format that the query names.
     pub fn asked_by(call: &Call, item: Item) -> Reply<Self> {
         Self::new(
             call.url.get("encoding").unwrap_or("auto"),
@@ -315,7 +319,7 @@ impl Get {
 }
 
 impl Retry {
-    /// True if any message will come.
+    /// Asks for the next dead letters. True if any will come.
     fn ask(
         &mut self,
         session: SessionId,

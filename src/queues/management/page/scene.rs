@@ -22,7 +22,7 @@ const TEXT_BYTES_MAX: usize = 100;
 /// The largest map or list that is decoded for each frame.
 const VALUE_BYTES_MAX: usize = 1024;
 
-/// It shows messages and connections of all users, so it is for administrators.
+/// The scene shows the messages and connections of all users, so it is only for administrators.
 pub(crate) fn get(call: &Call, vhost: &str) -> Reply<Json> {
     call.administrator()?;
     call.see(vhost)?;
@@ -41,12 +41,14 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
             .queues(vhost)
             .filter(|queue| !has_only_advisories(queue)),
     );
+
     let exchanges = queues.exchanges(vhost).filter(|exchange| is_drawn(exchange.name)).map(|exchange| {
         let resource = Resource { what: "exchange", name: exchange.name, vhost };
         let settings = ExchangeSettings::new(resource, exchange.spec, exchange.policy.map(|(_, policy)| policy));
         let alternate = settings.ok().and_then(|settings| settings.alternate);
         json!({ "name": &**exchange.name, "type": &*exchange.spec.kind, "alternate_exchange": alternate.as_deref() })
     });
+
     let bindings = queues
         .bindings(vhost)
         .filter(|(source, _)| is_drawn(source))
@@ -60,6 +62,7 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
                 "arguments": table_json(&binding.arguments),
             })
         });
+
     let all_queues = shown.iter().map(|queue| {
         let waiting = queues.waiting_entries(vhost, queue.name).take(messages);
         queue_json(
@@ -69,6 +72,7 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
             waiting.map(|view| message_json(queues, view)).collect(),
         )
     });
+
     let consumers = shown
         .iter()
         .flat_map(|queue| queues.consumers_of(vhost, queue.name))
@@ -80,6 +84,7 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
                 held.map(|view| message_json(queues, view)).collect(),
             )
         });
+
     json!({
         "exchanges": Json::from_iter(exchanges),
         "bindings": Json::from_iter(bindings),

@@ -25,8 +25,9 @@ const BODY_BYTES_MAX: usize = 4 << 20;
 const CLIENTS_MAX: usize = 500;
 const QUEUES_MAX: usize = 500;
 
-/// Of the newest `window` messages, up to `count` that have changed since the version `after`,
-/// oldest first. If older ones have changed too, `cut` is the number of the newest of those.
+/// Lists the messages that have changed since the version `after`: up to `count` of the newest
+/// `window`, oldest first. If older ones have changed too, `cut` is the number of the newest that
+/// was left out.
 pub fn messages(call: &Call) -> Reply<Json> {
     let recording = recording(call)?;
     let most = traffic::MESSAGES_MAX as u64;
@@ -34,6 +35,7 @@ pub fn messages(call: &Call) -> Reply<Json> {
     let window = call.url.natural("window", most)?.unwrap_or(most) as usize;
     let count = call.url.natural("count", most)?.unwrap_or(COUNT) as usize;
     let shown = shown_bytes(call)?;
+
     let mut items = Vec::new();
     let mut steps = 0;
     let mut bytes = 0;
@@ -56,6 +58,7 @@ pub fn messages(call: &Call) -> Reply<Json> {
         items.push(recorded_json(call.queues, recorded, shown));
     }
     items.reverse();
+
     let mut json = json!({
         "began_at": recording.began_at().0,
         "version": recording.version(),
@@ -84,18 +87,20 @@ pub fn message(call: &Call, id: &str) -> Reply<Json> {
 pub fn counts(call: &Call) -> Reply<Json> {
     let recording = recording(call)?;
     let queues = &*call.queues;
-    let known = recording.clients();
-    let connected = clients::listed(queues)
-        .take(CLIENTS_MAX)
-        .map(|it| match known.get(it.id) {
-            Some(traffic) if traffic.closed_at.is_none() => client_json(traffic),
-            _ => idle_client_json(&Party::new(it.id, it.client)),
-        });
+    let recorded_clients = recording.clients();
+    let connected =
+        clients::listed(queues)
+            .take(CLIENTS_MAX)
+            .map(|it| match recorded_clients.get(it.id) {
+                Some(traffic) if traffic.closed_at.is_none() => client_json(traffic),
+                _ => idle_client_json(&Party::new(it.id, it.client)),
+            });
     let is_gone = |it: &&ClientTraffic| it.closed_at.is_some() || it.party.protocol.is_none();
-    let gone = known
+    let gone = recorded_clients
         .iter()
         .filter(is_gone)
         .filter(|it| queues.connection(it.party.connection).is_none());
+
     let is_used = |queue: &QueueView| {
         let has_messages = queue.counters.published > 0 || queue.is_declared && queue.ready > 0;
         (has_messages || queue.consumers > 0) && !scene::has_only_advisories(queue)
@@ -106,11 +111,12 @@ pub fn counts(call: &Call) -> Reply<Json> {
             .filter(is_used)
             .map(move |it| (vhost, it))
     });
+
     let mut json = json!({
         "began_at": recording.began_at().0,
         "now": recording.now().0,
-        "amqp": counts_json(known.total(false)),
-        "jms": counts_json(known.total(true)),
+        "amqp": counts_json(recorded_clients.total(false)),
+        "jms": counts_json(recorded_clients.total(true)),
     });
     json["clients"] = connected.chain(gone.map(client_json)).collect();
     json["queues"] = used
@@ -144,7 +150,7 @@ fn recorded_json(queues: &Queues, recorded: &Recorded, shown: usize) -> Json {
         "jms": &*recorded.vhost == queues.jms_vhost() && content.is_some_and(|it| fields::text(&it.message, fields::BODY).is_some()),
         "steps_omitted": recorded.steps_omitted,
     });
-    // `json!` would copy these.
+    // Assign these separately, because `json!` would copy them.
     json["content"] = content
         .map(|it| exact::message_json(recorded.id, &it.message, it.body_bytes, shown))
         .into();

@@ -17,7 +17,7 @@ const NO_ACCESS: &str = "User not authorised to access virtual host";
 /// The context of a request's handler: the caller, the URL, the body and the queues.
 pub struct Call<'a> {
     pub queues: &'a mut Queues,
-    /// Open after `open`.
+    /// The request's session, which is usable after `open`.
     pub session: SessionId,
     pub caller: Caller,
     pub url: &'a Url,
@@ -25,7 +25,7 @@ pub struct Call<'a> {
     pub rates: Rates,
     /// Why publishers are blocked.
     pub blocked: Option<&'static str>,
-    /// Of the connections that are not `running`.
+    /// The states of the connections that are not `running`.
     pub connection_states: &'a SortedMap<ConnectionId, &'static str>,
 }
 
@@ -99,8 +99,8 @@ impl Call<'_> {
             .collect()
     }
 
-    /// The virtual hosts of a list: the one of the path, or without one all that the caller may
-    /// look into.
+    /// The virtual hosts that a list covers: the one in the path, or else all that the caller may
+    /// see.
     pub fn vhosts(&self, vhost: Option<&str>) -> Reply<Vec<Name>> {
         match vhost {
             Some(vhost) => self.see(vhost).map(|()| vec![vhost.into()]),

@@ -19,7 +19,7 @@ const AGE_MAX: u64 = 366 * 24 * 3600;
 /// A field: its name, the counts that it adds up, and the one that it subtracts.
 type Figure = (&'static str, &'static [Stat], Option<Stat>);
 
-/// Fields, with the beginning of the parameters that ask for their samples.
+/// A group of fields, with the prefix of the query parameters that ask for their samples.
 pub struct Figures(&'static str, &'static [Figure]);
 
 const MESSAGES: &[Figure] = &[
@@ -42,7 +42,7 @@ const MESSAGES: &[Figure] = &[
 ];
 /// The `message_stats` of a channel, a virtual host or the server.
 pub const OF_CLIENTS: Figures = Figures("msg_rates", MESSAGES);
-/// The first three concern no single queue.
+/// The `message_stats` of a queue. The first three of `MESSAGES` don't apply to a single queue.
 pub const OF_QUEUE: Figures = Figures("msg_rates", MESSAGES.split_at(3).1);
 pub const OF_EXCHANGE: Figures = Figures(
     "msg_rates",
@@ -105,6 +105,7 @@ impl Rates {
             }
             ranges.push((kind, age / step, step * 1000));
         }
+
         let names_rates = |list: &str| list.contains("_stats") || list.contains("_details");
         let are_shown =
             url.get("columns").is_none_or(names_rates) || url.get("sort").is_some_and(names_rates);
@@ -134,7 +135,7 @@ impl Rates {
 
     /// The fields for the sum of these objects.
     pub fn json(&self, Figures(kind, figures): &Figures, objects: &[Stats]) -> Json {
-        let range = self.ranges.iter().find(|(own, ..)| own == kind);
+        let range = self.ranges.iter().find(|(other, ..)| other == kind);
         let mut fields = Map::new();
         for &(name, added, subtracted) in *figures {
             let sum = |value: &dyn Fn(&Stats, Stat) -> Option<f64>| {
@@ -148,6 +149,7 @@ impl Rates {
                     Some(sum + sign * value(stats, stat)?)
                 })
             };
+
             let count = sum(&|stats, stat| Some(stats.get(stat) as f64)).unwrap_or_default();
             let rate = sum(&|stats, stat| Some(stats.rate(stat))).unwrap_or_default();
             let mut details = json!({ "rate": rate });
@@ -162,7 +164,7 @@ impl Rates {
         Json::Object(fields)
     }
 
-    /// Newest first, as far back as they are remembered.
+    /// Adds the samples, newest first, as far back as they are remembered.
     fn add_samples(
         &self,
         details: &mut Json,
@@ -174,11 +176,13 @@ impl Rates {
         if self.samples.get() > SAMPLES_MAX {
             return;
         }
+
         let times = (0..=steps).map_while(|back| last_sample(self.now).0.checked_sub(back * step));
         let samples = Vec::from_iter(times.map_while(|at| Some((at, value(Instant(at))?))));
         let (Some((end, last)), Some((start, first))) = (samples.first(), samples.last()) else {
             return;
         };
+
         details["avg_rate"] =
             ((last - first) * 1000.0 / (end - start).max(SAMPLE_INTERVAL_MS) as f64).into();
         details["avg"] =

@@ -75,8 +75,8 @@ pub fn put_vhost(call: &mut Call, name: &str) -> Reply {
     )?))
 }
 
-/// Returns true if the virtual host is new. Then the user who has added it gets all permissions in
-/// it.
+/// Adds or changes a virtual host. Returns true if it is new, in which case the user `by` gets all
+/// permissions in it.
 pub fn add_vhost(
     queues: &mut Queues,
     name: &str,
@@ -90,7 +90,7 @@ pub fn add_vhost(
     Ok(is_new)
 }
 
-/// Each field can stand in `metadata` too, as in definitions.
+/// Reads a virtual host's spec. Each field may also be inside `metadata`, as in definitions.
 pub fn vhost_of(fields: Fields) -> Result<VhostSpec, Error> {
     let metadata = fields.object("metadata")?;
     let with = |name| {
@@ -165,8 +165,8 @@ pub fn put_user(call: &mut Call, name: &str) -> Reply {
     Ok(Response::put(is_new))
 }
 
-/// A user without a password and its hash can't log in. Nor can one whose hash is of no use, for
-/// which the reason is returned.
+/// Reads a user. One with neither a password nor a hash can't log in. Nor can one with an unusable
+/// hash, and then the second value says why.
 pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<(User, Option<String>), Error> {
     let tags = fields
         .tags("tags")?

@@ -94,12 +94,14 @@ pub fn sessions_of(call: &Call, name: &str) -> Reply<Json> {
             "connection does not use AMQP 1.0 on RabbitMQ's port",
         ));
     }
+
     let mut links = Vec::from_iter(
         queues
             .sessions(connection.id)
             .filter_map(|view| Some((queues.link_description(view.id)?, view))),
     );
     links.sort_by_key(|(link, _)| link.channel);
+
     let sessions = links.chunk_by(|(one, _), (next, _)| one.channel == next.channel).map(|links| {
         let list = |is_outgoing| -> Json {
             let links = links.iter().filter(|(link, _)| link.is_outgoing == is_outgoing);
@@ -127,18 +129,20 @@ fn link_json(link: &LinkDescription, view: &SessionView) -> Json {
     json
 }
 
-/// A channel's name is its connection's, and its number in brackets.
+/// A channel's name is its connection's name, followed by its number in parentheses.
 pub fn channel(call: &Call, name: &str) -> Reply<Json> {
     let (connection, number) = name
         .strip_suffix(')')
         .and_then(|it| it.rsplit_once(" ("))
         .ok_or_else(not_found)?;
+
     let queues = &*call.queues;
     let connection = named(call, connection)?;
     let session = queues
         .sessions(connection.id)
         .find(|it| Ok(it.id.number) == number.parse());
     let session = session.ok_or_else(not_found)?;
+
     let vhost = &connection.client.vhost;
     let consumers = queues
         .consumers(vhost)
@@ -162,7 +166,7 @@ pub fn consumers(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     Ok(list.into())
 }
 
-/// The connections of clients: not those of requests and of the server's own work.
+/// The connections of clients, without those of management requests and the server's own work.
 pub fn listed(queues: &Queues) -> impl Iterator<Item = ConnectionView<'_>> {
     queues
         .connections()
@@ -203,7 +207,12 @@ pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
 
 fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> Json {
     let client = connection.client;
-    let (host, port) = address(client.name.split_once(" -> ").map_or("", |(_, own)| own));
+    let (host, port) = address(
+        client
+            .name
+            .split_once(" -> ")
+            .map_or("", |(_, local)| local),
+    );
     let mut json = json!({
         "vhost": &*client.vhost,
         "user": &*client.user,
@@ -242,7 +251,7 @@ fn connection_json(call: &Call, process: &Host, connection: &ConnectionView) -> 
 pub fn connection_details(connection: &ConnectionView) -> Json {
     let name = &connection.client.name;
     let (host, port) = address(name.split_once(" -> ").map_or("", |(peer, _)| peer));
-    // Not null for a shovel or a page: rabbitmqadmin would refuse the whole list.
+    // Never null, even for a shovel or a page, or rabbitmqadmin would refuse the whole list.
     json!({ "name": &**name, "peer_host": host.unwrap_or(""), "peer_port": port.unwrap_or(0) })
 }
 

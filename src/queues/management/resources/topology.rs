@@ -39,7 +39,7 @@ fn exchange_json(call: &Call, vhost: &str, exchange: &ExchangeView) -> Json {
     if let Some((name, _)) = exchange.policy {
         json["policy"] = (**name).into();
     }
-    // As in RabbitMQ, an exchange has none before its first message.
+    // As in RabbitMQ, an exchange has no `message_stats` before its first message.
     if let Some(stats) = call
         .queues
         .exchange_stats(vhost, exchange.name)
@@ -75,7 +75,8 @@ pub fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
     Ok(Response::put(is_new))
 }
 
-/// `durable`: the default, which differs between a request and definitions.
+/// Reads an exchange's spec. `durable` is the default, which differs between a request and a file
+/// of definitions.
 pub fn exchange_of(fields: Fields, durable: bool) -> Result<ExchangeSpec, Error> {
     Ok(ExchangeSpec {
         kind: fields.text("type")?.unwrap_or("direct").to_owned(),
@@ -122,7 +123,7 @@ pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
 fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
     let queues = &*call.queues;
     let definition = |(_, policy): (&Name, &Policy)| table_json(&policy.definition);
-    // A delivery that waits for the journal has reached no client.
+    // A delivery that waits for the journal has reached no client, so it counts as ready.
     let unsent = queues.unsent_count(vhost, queue.name);
     let state = json!({
         "type": queue.settings.kind.as_str(),
@@ -140,6 +141,7 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
         "messages_ready": queue.ready + unsent,
         "messages_unacknowledged": queue.unacked - unsent,
     });
+
     let mut json = queue_definition(vhost, queue);
     if let Some(stats) = queues
         .queue_stats(vhost, queue.name)
@@ -149,6 +151,7 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
         json["message_stats"] = call.rates.json(&rates::OF_QUEUE, &[stats]);
     }
     json = merged(json, state);
+
     if queue.settings.kind != QueueType::Classic {
         json = merged(
             json,
@@ -162,6 +165,7 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
     {
         json["exclusive_consumer_tag"] = String::from_utf8_lossy(&consumer.spec.tag).into();
     }
+
     if queue.settings.kind == QueueType::Quorum {
         let (held, held_bytes) = queues.held_dead_letters(vhost, queue.name);
         json["messages"] = (queue.ready + queue.unacked + held).into();
@@ -173,6 +177,7 @@ fn queue_json(call: &Call, vhost: &str, queue: &QueueView) -> Json {
             .delivery_limit
             .map_or("unlimited".into(), Json::from);
     }
+
     if !queue.is_declared {
         json["kafka_only"] = true.into();
     }
@@ -218,7 +223,7 @@ pub fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
     Ok(Response::put(is_new))
 }
 
-/// `durable`: as in `exchange_of`.
+/// Reads a queue's spec. `durable` is the default, as in `exchange_of`.
 pub fn queue_of(fields: Fields, durable: bool) -> Result<QueueSpec, Error> {
     Ok(QueueSpec {
         durable: fields.flag("durable", durable)?,

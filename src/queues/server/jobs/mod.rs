@@ -1,7 +1,7 @@
 //! A connection of `tabmq/jobs`. No port speaks this protocol, so it has no login.
 //!
-//! It offers what AMQP lacks: to find a message by its id, to move it without sending it again, and
-//! to refuse it on a full disk. The client has the rules for attempts and backoff.
+//! It offers what AMQP lacks: finding a message by its id, moving it without sending it again, and
+//! refusing it when the disk is full. The rules for attempts and backoff are in the client.
 
 mod frame;
 mod pause;
@@ -31,11 +31,11 @@ const INPUT_BYTES_MAX: usize = 64 << 20;
 /// What a reply confirms.
 #[derive(Debug, Clone)]
 enum Write {
-    /// A new job, with its id to take it back.
+    /// A new job. Its id is kept to remove it again if the disk turns out to be full.
     Added(String),
-    /// A job that has the same id.
+    /// No new job, because one with the same id exists.
     Found,
-    /// False if there was nothing to move.
+    /// A move to another state. False if there was nothing to move.
     Moved(bool),
 }
 
@@ -51,18 +51,20 @@ pub struct Connection {
     pub output: Vec<u8>,
     /// A request that waits for the journal to catch up. Later ones wait behind it.
     next: Option<Request>,
-    /// A request whose messages are being read, and its result so far. One at a time bounds the
-    /// memory.
+    /// A request whose messages are being read, and its result so far. Only one request reads at a
+    /// time, which bounds the memory.
     reading: Option<(Request, Result<bool, Error>)>,
-    /// Replies that wait for a commit.
+    /// Replies that wait for a commit, each with the number of its call.
     writes: VecDeque<(Commit, u64, Write)>,
+    /// Replies that wait until a removal is stored, each with its call's number and its result.
     removals: VecDeque<(Commit, u64, bool)>,
-    /// True from a removal that a program awaits until the caller takes it. Those of `Done` may
-    /// linger, as acks do.
+    /// Set by a removal that a program awaits, and cleared by the server. `Done` doesn't set it,
+    /// because its removal may be written late, like an ack.
     pub awaits_removal: bool,
     watch: Watch,
+    /// The pause that the client was last told about.
     told_pause: Option<JobPause>,
-    /// For all connections with the same jobs.
+    /// Notices to pass on to all connections of the same job queue.
     notices: Vec<Notice>,
     pub is_closed: bool,
 }
@@ -83,12 +85,12 @@ impl Connection {
         self.is_closed |= self.input.len() > INPUT_BYTES_MAX;
     }
 
-    /// The name of its jobs, once it has opened them.
+    /// The name of its job queue, once it has opened one.
     pub fn jobs_name(&self) -> Option<&str> {
         self.jobs.as_ref().map(|_| self.jobs_name.as_str())
     }
 
-    /// True while a request or a reply waits for the journal, or for room in the window.
+    /// True while a request or a reply waits for the journal, or for the client to read its output.
     pub fn is_waiting(&self) -> bool {
         self.next.is_some() || !self.writes.is_empty() || !self.removals.is_empty()
     }
@@ -106,17 +108,22 @@ impl Connection {
             .jobs
             .as_ref()
             .is_some_and(|jobs| jobs.counts(queues).is_none());
+
         let mut has_worked = false;
         while let Some(request) = self.next_request() {
-            // `Unused` must not overtake the last job of a closed tab, whose files it would give
-            // up.
-            let waits = matches!(request.op, Op::Add | Op::Fail | Op::Retry | Op::Unused);
+            // `Unused` waits too. If it overtook the last `Add` of a closed tab, it would report
+            // that job's files as unused.
+            let waits_for_journal =
+                matches!(request.op, Op::Add | Op::Fail | Op::Retry | Op::Unused);
             let call = request.call;
-            let reads = matches!(request.op, Op::Failed | Op::List);
-            if waits && is_blocked && !is_full || reads && self.output.len() > WINDOW_BYTES {
+            let returns_jobs = matches!(request.op, Op::Failed | Op::List);
+            if waits_for_journal && is_blocked && !is_full
+                || returns_jobs && self.output.len() > WINDOW_BYTES
+            {
                 self.next = Some(request);
                 break;
             }
+
             has_worked = true;
             if let Err(error) = self.carry_out(now, request, is_full, queues) {
                 self.send(&Response::Refusal {
@@ -125,6 +132,7 @@ impl Connection {
                 });
             }
         }
+
         self.reply(is_full, queues);
         has_worked |= self.follow_pause(now, queues);
         self.watch(now, queues) || has_worked
@@ -199,7 +207,7 @@ impl Connection {
         self.notices.push(Notice::Cancelled);
     }
 
-    /// The second one reads, so that it waits behind no delivery.
+    /// The worker's session, and a second one for reading jobs, so that no delivery delays a read.
     fn sessions(&self) -> [SessionId; 2] {
         [1, 2].map(|number| SessionId {
             connection: ConnectionId(self.id),
@@ -223,6 +231,7 @@ impl Connection {
             return Err(ErrorKind::NotImplemented
                 .because("another tab has a different version of tabmq. Reload both"));
         }
+
         let [session, reader] = self.sessions();
         let properties = Table::from_iter([("connection_name", Value::text(&request.note))]);
         let vhost = VHOST.into();
@@ -234,11 +243,13 @@ impl Connection {
             properties,
             ..Client::default()
         };
+
         queues.connect(session.connection, client)?;
         queues.open_session(reader);
         self.jobs = Some(JobQueue::open(queues, session, &request.name)?);
         self.jobs_name = request.name.clone();
         self.watch.listens = request.listens;
+
         self.adopt_pause(now, request.pause, queues);
         self.follow_pause(now, queues);
         self.send(&Response::Reply {
@@ -261,6 +272,7 @@ impl Connection {
         let Some(jobs) = &mut self.jobs else {
             return self.open(now, &request, queues);
         };
+
         if (request.op == Op::Probe || request.op == Op::Add && request.is_repeat)
             && let Some((_, commit)) = jobs.look_up(queues, &request.id)
         {
@@ -270,6 +282,7 @@ impl Connection {
             self.writes.push_back((commit, call, Write::Found));
             return Ok(());
         }
+
         // A retry needs no room: the job runs from memory, and is stored as a failed one until it
         // is done.
         let lacks_room = match request.op {
@@ -279,6 +292,7 @@ impl Connection {
         };
         self.awaits_removal |=
             matches!(request.op, Op::Remove | Op::Cancel | Op::Clear | Op::Unused);
+
         match request.op {
             _ if lacks_room => return Err(ErrorKind::Exhausted.because(FULL)),
             Op::Add => {
@@ -409,7 +423,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Replaces a job by one with the request's failure, or for a retry, without any.
+    /// Replaces a job's message by one that has the request's failure. A retry removes the failure.
     fn move_job(
         &self,
         request: &Request,
@@ -421,20 +435,22 @@ impl Connection {
         };
         let [session, _] = self.sessions();
         let old = delivery.message_id;
-        let place = (jobs.queue(request.op == Op::Retry), old);
+        let old_location = (jobs.queue(request.op == Op::Retry), old);
         let mut job = Message::clone(&delivery.message);
         let headers = job.properties.headers.get_or_insert_default();
+
         if request.op == Op::Retry {
             headers.remove(FAILURE);
             let mut result = Ok(false);
             queues.replace_message(session, jobs.queue(true), old, &mut |queues| {
                 result = jobs
-                    .put_again(queues, place, &request.id, job.clone(), Some(0))
+                    .put_again(queues, old_location, &request.id, job.clone(), Some(0))
                     .map(|()| true);
                 result.is_ok()
             });
             return result;
         }
+
         // It may have been cancelled while it was read.
         if jobs.held(queues, DeliveryId(request.tag)).is_none() {
             return Ok(false);
@@ -442,15 +458,16 @@ impl Connection {
         headers.set(FAILURE, Value::text(&request.note));
         queues.atomically(|queues| {
             queues.moving(old, |queues| {
-                jobs.put_again(queues, place, &request.id, job, request.delay)
+                jobs.put_again(queues, old_location, &request.id, job, request.delay)
             })?;
             queues.settle(session, &[DeliveryId(request.tag)], Outcome::Ack);
             Ok(true)
         })
     }
 
-    /// On a full disk, new jobs are taken back. A job that has moved is still stored at its old
-    /// place.
+    /// Sends the replies whose writes are stored. If the disk is full, a new job that isn't stored
+    /// is removed and refused. A move succeeds anyway, because the job is still stored in its old
+    /// queue.
     fn reply(&mut self, is_full: bool, queues: &mut Queues) {
         while let Some((commit, call, write)) = self
             .writes
@@ -469,6 +486,7 @@ impl Connection {
             };
             self.send(&Response::Reply { call, ok });
         }
+
         while let Some((_, call, ok)) = self.removals.pop_front_if(|it| it.0.is_removed(queues)) {
             self.send(&Response::Reply { call, ok });
         }

@@ -21,7 +21,7 @@ impl Connection {
         jobs.set_pause(queues, pause);
     }
 
-    /// Takes what a client has learned from an earlier server, unless this one knows better.
+    /// Adopts the pause that a client knows from an earlier server, unless this one's is newer.
     pub(super) fn adopt_pause(&mut self, now: Instant, facts: PauseFacts, queues: &mut Queues) {
         let Some(jobs) = self
             .jobs
@@ -30,6 +30,7 @@ impl Connection {
         else {
             return;
         };
+
         let mut pause = JobPause::default();
         pause.revision = facts.revision;
         pause.is_manual = facts.is_manual;
@@ -49,6 +50,7 @@ impl Connection {
             pause.revision += 1;
             jobs.set_pause(queues, pause);
         }
+
         if self
             .told_pause
             .replace(pause)

@@ -1,5 +1,4 @@
-//! Finds the connections of jobs that have something to do, so that a turn costs nothing for the
-//! idle ones.
+//! Finds the job connections that have something to do, so that idle ones cost nothing in a turn.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::{ConnectionId, JobQueue, Queues};
@@ -12,7 +11,7 @@ pub struct Roster {
 }
 
 impl Roster {
-    /// A connection has opened the jobs of this name.
+    /// Registers a connection that has opened the job queue of this name.
     pub fn add(&mut self, name: &str, connection: ConnectionId) {
         self.by_name
             .entry(name.to_owned())
@@ -20,7 +19,7 @@ impl Roster {
             .push(connection);
     }
 
-    /// Such a connection has closed.
+    /// Removes a connection that has closed.
     pub fn remove(&mut self, name: &str, connection: ConnectionId) {
         let Some(connections) = self.by_name.get_mut(name) else {
             return;
@@ -36,7 +35,7 @@ impl Roster {
         self.by_name.get(name).cloned().unwrap_or_default()
     }
 
-    /// Has a connection served the next time.
+    /// Marks a connection to be served in the next turn.
     pub fn wake(&mut self, connection: ConnectionId) {
         self.due.insert(connection);
     }

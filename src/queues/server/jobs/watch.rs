@@ -1,4 +1,4 @@
-//! What a connection sends unasked: counts, the news of other connections, and pings.
+//! What a connection sends without a request: counts, notices from other connections, and pings.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -8,18 +8,18 @@ use super::Connection;
 use super::frame::{self, Request, Response};
 use crate::host::WINDOW_BYTES;
 
-/// A worker that has jobs is pinged, because a hidden tab's timers are slow. It loses them after
-/// `PINGS_MAX` without an answer.
+/// The server pings a worker that holds jobs, because a hidden tab's own timers are slow. The
+/// worker loses its jobs after `PINGS_MAX` pings without an answer.
 const PING_EVERY: Duration = Duration::from_secs(5);
 const PINGS_MAX: u32 = 6;
-/// A worker that was silent for so long must answer a ping before it gets a job, because its tab
+/// A worker that was silent for this long must answer a ping before it gets a job, because its tab
 /// may be paused.
 const SILENT_AFTER: Duration = Duration::from_millis(100);
 const COUNTS_EVERY: Duration = Duration::from_millis(50);
-/// A frozen tab reads nothing, so it misses the results beyond this.
+/// A frozen tab reads nothing. Once this much output waits for it, it gets no more notices.
 const UNREAD_BYTES_MAX: usize = 32 << 20;
 
-/// What the other connections with the same jobs learn.
+/// An event that is passed on to the connections of the same job queue.
 #[derive(Debug, Clone)]
 pub enum Notice {
     Done {
@@ -64,13 +64,15 @@ pub(super) struct Watch {
     pub listens: bool,
     /// True if the client has sent something since the last turn.
     pub has_heard: bool,
-    /// The counts that the client has, once it has asked for them, and the revision if it listens.
+    /// The counts that the client has, once it has asked for them. With them is the job queue's
+    /// revision if the client listens, and otherwise 0.
     told: Option<([u64; 4], u64)>,
     counts_at: Option<Instant>,
     ping_at: Option<Instant>,
     pings: u32,
     silent_at: Option<Instant>,
-    /// While it is silent: the revision when that began, and whether it was pinged since.
+    /// While the worker is silent: the revision at which that began, and whether it has been
+    /// pinged.
     silence: Option<(u64, bool)>,
 }
 
@@ -89,12 +91,13 @@ impl Connection {
         )
     }
 
-    /// The notices since the last call, with the name of their jobs.
+    /// The notices since the last call, with the name of their job queue.
     pub fn take_notices(&mut self) -> Option<(String, Vec<Notice>)> {
         (!self.notices.is_empty())
             .then(|| (self.jobs_name.clone(), std::mem::take(&mut self.notices)))
     }
 
+    /// Sends the client the notices that concern it.
     pub fn tell(&mut self, notices: &[Notice], queues: &mut Queues) {
         let Some(jobs) = &self.jobs else { return };
         if notices
@@ -105,6 +108,7 @@ impl Connection {
                 self.send(&Response::Cancelled { tag: delivery.0 });
             }
         }
+
         for notice in notices {
             match notice {
                 _ if !self.watch.listens || self.output.len() > UNREAD_BYTES_MAX => return,
@@ -135,14 +139,16 @@ impl Connection {
     pub(super) fn watch(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let has_heard = std::mem::take(&mut self.watch.has_heard);
         let Some(jobs) = &self.jobs else { return false };
-        let has_news = self.watch.told.is_some()
-            && self.watch.told != self.facts(queues)
+
+        let are_counts_stale = self.watch.told.is_some()
+            && self.watch.told != self.counts_and_revision(queues)
             && self.output.len() < WINDOW_BYTES;
         let watch = &mut self.watch;
-        watch.counts_at = has_news.then(|| watch.counts_at.unwrap_or(now + COUNTS_EVERY));
+        watch.counts_at = are_counts_stale.then(|| watch.counts_at.unwrap_or(now + COUNTS_EVERY));
         watch.ping_at = jobs
             .is_working(queues)
             .then(|| watch.ping_at.unwrap_or(now + PING_EVERY));
+
         let is_back = has_heard && watch.silence.take().is_some();
         if has_heard {
             watch.pings = 0;
@@ -154,40 +160,44 @@ impl Connection {
             watch.silence = Some((jobs.revision(queues), false));
             jobs.set_silent(queues, true);
         }
-        let mut pings = false;
-        // Also if another worker has taken the new job, so that the two share the next ones.
+
+        let mut should_ping = false;
+        // Ping a silent worker when a job is there for it. Do so even if another worker has taken
+        // the new job, so that the two share the next ones.
         if let Some((revision, is_pinged @ false)) = &mut watch.silence
             && jobs.has_room(queues)
             && (*revision != jobs.revision(queues)
                 || jobs.counts(queues).is_some_and(|it| it[0] > 0))
         {
             *is_pinged = true;
-            pings = true;
+            should_ping = true;
         }
+
         if watch.ping_at.is_some_and(|at| at <= now) {
             self.is_closed |= watch.pings == PINGS_MAX;
             watch.ping_at = Some(now + PING_EVERY);
             watch.pings += 1;
-            pings = true;
+            should_ping = true;
         }
+
         if watch.counts_at.take_if(|at| *at <= now).is_some() {
             self.send_counts(queues);
         }
-        if pings {
+        if should_ping {
             self.send(&Response::Ping);
         }
         is_back
     }
 
     pub(super) fn send_counts(&mut self, queues: &Queues) {
-        self.watch.told = self.facts(queues);
+        self.watch.told = self.counts_and_revision(queues);
         self.watch
             .told
             .into_iter()
             .for_each(|(counts, _)| self.send(&Response::Counts { counts }));
     }
 
-    fn facts(&self, queues: &Queues) -> Option<([u64; 4], u64)> {
+    fn counts_and_revision(&self, queues: &Queues) -> Option<([u64; 4], u64)> {
         let jobs = self.jobs.as_ref()?;
         Some((
             jobs.counts(queues)?,

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::JOURNAL_TOPIC;
 
-/// After this many reports, the last one of a kind also covers all that follow.
+/// Beyond this many reports, each new one is merged into the last report of its kind.
 const REPORTS_MAX: usize = 100;
 
 /// What is wrong with the journal.
@@ -17,7 +17,7 @@ pub struct Damage {
     pub from: i64,
     /// The offset after the last.
     pub to: i64,
-    /// For people.
+    /// A description for people to read.
     pub message: String,
 }
 
@@ -49,6 +49,7 @@ impl Reports {
         });
     }
 
+    /// Adds a report, or extends the last one of its kind if that is adjacent or the list is full.
     fn add(&mut self, kind: &'static str, offsets: Range<i64>, what: &str) {
         let is_full = self.0.len() >= REPORTS_MAX;
         let last = self.0.iter().rposition(|it| it.kind == kind);

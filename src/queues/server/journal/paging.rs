@@ -1,4 +1,4 @@
-//! Reads records again that the queues want and no longer have in memory.
+//! Fetches journal records that the queues need and no longer have in memory.
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Instant;
@@ -23,7 +23,7 @@ pub struct Paging {
     /// True if the last offset was not in the log, so that the log's start is needed.
     is_out_of_range: bool,
     pages: Pages,
-    /// The ends of the damage that was reported.
+    /// The end offsets of the damaged ranges that have been reported.
     reported: SortedSet<i64>,
     /// The request for records or for the log's start.
     pub retry: Retry,
@@ -40,7 +40,7 @@ impl Paging {
         }
     }
 
-    /// Asks for what the queues want. They know the journal up to `end`.
+    /// Requests the records that the queues need. `end` is how far they know the journal.
     pub fn advance(
         &mut self,
         now: Instant,
@@ -74,6 +74,7 @@ impl Paging {
         if !self.retry.ends(tag) {
             return Ok(());
         }
+
         let mut read = 0..0;
         if tag.api == ApiKey::ListOffsets {
             read = self.wanted.start..listed(answer).unwrap_or(0).min(self.wanted.end);
@@ -102,6 +103,7 @@ impl Paging {
                 Page::Failed => {}
             }
         }
+
         if read.is_empty() {
             self.retry.failed(now, net);
         } else {

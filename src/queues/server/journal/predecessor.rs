@@ -1,5 +1,5 @@
-//! Asks which kind of server has had the journal last. The group can't say whether a server outside
-//! it is alive.
+//! Finds out whether the last server that wrote the journal was a member of the group. The group
+//! can't tell whether a server outside it is alive.
 
 use tabmq_base::time::{Instant, earliest};
 use tabmq_client::LATEST;
@@ -16,9 +16,9 @@ use crate::retry::{RequestResult, Retry};
 pub enum Predecessor {
     /// It has joined the group.
     Member,
-    /// It has not.
+    /// It has not joined the group.
     Outsider,
-    /// The coordinator does not know. `end` is the journal's.
+    /// The coordinator does not know. `end` is the journal's end offset.
     Unknown { end: i64 },
 }
 
@@ -72,11 +72,11 @@ impl PredecessorQuery {
                     FatalError::unless_retriable(&failure, "describe")?;
                 }
             }
-        } else if let Some(Reply::IsOutsider(known)) =
+        } else if let Some(Reply::IsOutsider(verdict)) =
             self.identity.handle_response(now, net, tag, answer)?
         {
-            self.needs_end = known.is_none();
-            self.found = known.map(|is_outsider| {
+            self.needs_end = verdict.is_none();
+            self.found = verdict.map(|is_outsider| {
                 if is_outsider {
                     Predecessor::Outsider
                 } else {

@@ -1,10 +1,9 @@
 //! Writes tombstones ahead of the batches that a full disk refuses. tabmq's brokers take them, and
 //! compact the journal to make room.
 //!
-//! The refused batches hold the next sequence numbers, so these batches have no producer, and no
-//! broker fences them. That costs nothing that a trim would not: their messages were acknowledged
-//! or dropped. A batch counts as stored once `tail` has shown that it lies before the fence of any
-//! successor.
+//! The refused batches hold the next sequence numbers, so a batch of tombstones has no producer id,
+//! and no broker fences it. That is as safe as a trim: its messages were acknowledged or dropped.
+//! It counts as stored once `tail` has shown that it lies before any successor's fence.
 
 use tabmq_base::time::{Duration, Instant, Skewed, earliest};
 use tabmq_client::net::{Net, Tag};
@@ -16,8 +15,8 @@ use super::trim::CHECK_AGE_MAX;
 use crate::partition::{Partition, produced};
 use crate::retry::{RequestResult, Retry};
 
-/// A batch with fewer tombstones is followed by a pause. The header of a batch is as large as a
-/// small message.
+/// A batch with fewer tombstones than this is followed by a pause, in which more can collect. A
+/// batch's header alone is as large as a small message.
 const FEW: usize = 16;
 const PAUSE: Duration = Duration::from_millis(10);
 

@@ -14,10 +14,10 @@ use crate::warnings::Warnings;
 
 /// The time between two trims. Each is a write on every replica.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The same after a refusal, which the broker may log.
+/// The time until the next attempt after a refusal. It is long, because the broker may log each.
 const REFUSED_INTERVAL: Duration = Duration::from_secs(60);
-/// DeleteRecords has no topic id, and would hit a new topic with the same name. So it follows a
-/// request that has one within this time.
+/// DeleteRecords has no topic id, so it could hit a new topic with the same name. It is only sent
+/// within this time after a request with the topic id has succeeded.
 pub const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
 
 /// Sends the DeleteRecords requests that move the journal's start.
@@ -29,12 +29,12 @@ pub struct Trim {
     due_at: Option<Instant>,
     /// The request in flight, and its offset.
     in_flight: Option<(Tag, i64)>,
-    /// That the cluster refuses.
+    /// The warning that the cluster refuses to delete records.
     pub warnings: Warnings,
 }
 
 impl Trim {
-    /// The queues may need fewer records now.
+    /// Schedules a trim, because the queues may need fewer records now.
     pub fn schedule(&mut self, now: Instant) {
         self.due_at.get_or_insert(now + INTERVAL);
     }
@@ -67,7 +67,7 @@ impl Trim {
 
     /// Takes a response. No failure ends the server: compaction frees space too.
     pub fn handle_response(&mut self, now: Instant, tag: Tag, answer: RequestResult) {
-        let Some((_, offset)) = self.in_flight.take_if(|(own, _)| *own == tag) else {
+        let Some((_, offset)) = self.in_flight.take_if(|(sent, _)| *sent == tag) else {
             return;
         };
         match deleted(answer) {

@@ -1,5 +1,5 @@
-//! A member of the servers' group, with the classic group protocol. It has connections of its own,
-//! so that neither a rebalance nor a slow write delays the other.
+//! A member of the servers' group, with the classic group protocol. It has its own connections, so
+//! that rebalances and slow journal writes don't delay each other.
 //!
 //! ```text
 //! Out ─► Unjoined ─► Joining ─► Syncing ─► Stable      any ─► Leaving ─► Out
@@ -35,8 +35,8 @@ pub const GROUP: &str = "tabmq-queues";
 const PROTOCOL: &str = "standby";
 /// A standby learns with its next heartbeat that the active server has left.
 const HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_millis(500);
-/// What is tried if the brokers refuse a session timeout, in seconds. Their bounds are only in the
-/// brokers' configs, which need another permission.
+/// The session timeouts, in seconds, to try if the brokers refuse the configured one. The allowed
+/// range is only in the brokers' configs, and reading those needs another permission.
 const SESSION_TIMEOUTS: [u64; 13] = [1, 3, 6, 10, 15, 20, 30, 45, 60, 120, 300, 600, 1800];
 /// The pause after a refusal that only an administrator can end.
 const REFUSED_PAUSE: Duration = Duration::from_secs(5);
@@ -67,9 +67,9 @@ struct Heartbeat {
 /// This server's membership in the group of all servers that share the journal.
 #[derive(Debug, Clone)]
 pub struct Member {
-    /// What it says about itself. After a change it joins again.
+    /// What the member reports about itself in JoinGroup. A change makes it join again.
     pub status: Status,
-    /// While this is true it is silent, so the coordinator removes it.
+    /// While true, the member sends no heartbeats or joins, so the coordinator removes it.
     pub is_suspended: bool,
     net: Net,
     connections: SortedMap<ConnId, Address>,
@@ -78,25 +78,27 @@ pub struct Member {
     coordinator: Option<(BrokerId, Address)>,
     finding: Retry,
     session_timeout: Duration,
-    /// The last one is tried next.
+    /// The session timeouts that are left to try, with the next one at the end.
     other_timeouts: Vec<Duration>,
     phase: Phase,
     id: StrBytes,
     generation: i32,
+    /// The status that was sent in the last JoinGroup.
     joined_as: Status,
     join_at: Instant,
     heartbeat: Option<Heartbeat>,
     heartbeat_at: Instant,
     is_known: bool,
-    /// The first and the last response of the coordinator since the last break.
+    /// The times of the coordinator's first and last response since contact was last lost.
     contact: Option<(Instant, Instant)>,
+    /// When the last heartbeat that confirmed the current generation was sent.
     confirmed_at: Option<Instant>,
     failure: Option<Failure>,
     refusal: Option<Failure>,
 }
 
 impl Member {
-    /// It looks for the coordinator, but does not join yet.
+    /// Creates a member that looks for the coordinator, but does not join yet.
     pub fn new(now: Instant, bootstrap: Vec<Address>, session_timeout: Duration) -> Self {
         let mut net = Net::new(
             GROUP.to_owned(),
@@ -177,24 +179,24 @@ impl Member {
         self.heartbeat_at = now;
     }
 
-    /// Since when the coordinator has answered without a break in which it could have removed a
-    /// working member.
+    /// Since when the coordinator has been answering, without a gap long enough for it to have
+    /// removed a working member.
     pub fn in_contact_since(&self, now: Instant) -> Option<Instant> {
         let (since, last) = self.contact?;
         (now.since(last) <= self.session_timeout / 2).then_some(since)
     }
 
-    /// The one that it asks for now.
+    /// The session timeout that the member currently requests.
     pub fn session_timeout(&self) -> Duration {
         self.session_timeout
     }
 
-    /// The last failure that may pass by itself.
+    /// The last retriable failure.
     pub fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
-    /// A failure that does not, if there is a new one.
+    /// Takes the last failure that is not retriable, if there is a new one.
     pub fn take_refusal(&mut self) -> Option<Failure> {
         self.refusal.take()
     }
@@ -234,7 +236,9 @@ impl Member {
             }
             brokers.push(Owner::Group, output);
         }
-        // The next JoinGroup must not wait behind one whose connection has broken without a word.
+
+        // Close the connections to a failed coordinator. One of them may have broken silently, and
+        // the next JoinGroup would wait behind its request.
         let Some(failed) = self.failed.take() else {
             return;
         };
@@ -257,6 +261,7 @@ impl Member {
             }
             return;
         }
+
         match self.phase {
             Phase::Out | Phase::Leaving(Some(_)) => return,
             Phase::Leaving(None) => {
@@ -264,7 +269,12 @@ impl Member {
                 let body = LeaveGroupRequest::default()
                     .with_group_id(group_id())
                     .with_members(members);
-                self.phase = Phase::Leaving(self.ask(now, Lane::Group, body.into(), timeout));
+                self.phase = Phase::Leaving(self.send_to_coordinator(
+                    now,
+                    Lane::Group,
+                    body.into(),
+                    timeout,
+                ));
                 return;
             }
             _ if self.is_suspended => return,
@@ -272,13 +282,14 @@ impl Member {
             Phase::Stable(_) if self.joined_as != self.status => self.send_join(now),
             _ => {}
         }
+
         if self.heartbeat.is_none() && self.heartbeat_at <= now && !self.id.is_empty() {
             let body = HeartbeatRequest::default()
                 .with_group_id(group_id())
                 .with_generation_id(self.generation)
                 .with_member_id(self.id.clone());
             let generation = matches!(self.phase, Phase::Stable(_)).then_some(self.generation);
-            let tag = self.ask(now, Lane::Group, body.into(), timeout);
+            let tag = self.send_to_coordinator(now, Lane::Group, body.into(), timeout);
             self.heartbeat = tag.map(|tag| Heartbeat {
                 tag,
                 sent_at: now,
@@ -289,7 +300,13 @@ impl Member {
         }
     }
 
-    fn ask(&mut self, now: Instant, lane: Lane, body: Request, timeout: Duration) -> Option<Tag> {
+    fn send_to_coordinator(
+        &mut self,
+        now: Instant,
+        lane: Lane,
+        body: Request,
+        timeout: Duration,
+    ) -> Option<Tag> {
         let (coordinator, _) = self.coordinator.as_ref()?;
         // Each of the four APIs has at least this version since Kafka 2.4.
         let version = if body.key() == ApiKey::JoinGroup {
@@ -304,12 +321,12 @@ impl Member {
     }
 
     fn send_join(&mut self, now: Instant) {
-        let in_contact = self
+        let contact_duration = self
             .in_contact_since(now)
             .map_or(Duration::ZERO, |since| now.since(since));
         let protocol = JoinGroupRequestProtocol {
             name: PROTOCOL.into(),
-            metadata: self.status.encode(in_contact),
+            metadata: self.status.encode(contact_duration),
         };
         let session_ms = self.session_timeout.as_millis() as i32;
         let body = JoinGroupRequest::default()
@@ -321,7 +338,7 @@ impl Member {
             .with_protocols(vec![protocol]);
         self.joined_as = self.status.clone();
         self.phase = self
-            .ask(now, Lane::Join, body.into(), self.join_timeout())
+            .send_to_coordinator(now, Lane::Join, body.into(), self.join_timeout())
             .map_or(Phase::Unjoined, Phase::Joining);
     }
 
@@ -331,13 +348,13 @@ impl Member {
 
     fn handle_response(&mut self, now: Instant, tag: Tag, answer: RequestResult) {
         let result = if self.finding.ends(tag) {
-            self.found(answer)
+            self.handle_coordinator_response(answer)
                 .inspect_err(|_| self.finding.failed(now, &mut self.net))
         } else if let Some(heartbeat) = self.heartbeat.take_if(|heartbeat| heartbeat.tag == tag) {
             self.handle_heartbeat_response(now, heartbeat, answer)
         } else if self.phase == Phase::Leaving(Some(tag)) {
             self.phase = Phase::Leaving(None);
-            self.left(answer)
+            self.handle_leave_response(answer)
         } else if self.phase == Phase::Joining(tag) || self.phase == Phase::Syncing(tag) {
             self.phase = Phase::Unjoined;
             self.handle_rebalance_response(now, answer)
@@ -349,7 +366,7 @@ impl Member {
         }
     }
 
-    fn found(&mut self, answer: RequestResult) -> Result<(), Failure> {
+    fn handle_coordinator_response(&mut self, answer: RequestResult) -> Result<(), Failure> {
         let Response::FindCoordinator(body) = answer? else {
             return Err(Failure::incomplete());
         };
@@ -361,7 +378,7 @@ impl Member {
         Ok(())
     }
 
-    fn left(&mut self, answer: RequestResult) -> Result<(), Failure> {
+    fn handle_leave_response(&mut self, answer: RequestResult) -> Result<(), Failure> {
         let Response::LeaveGroup(body) = answer? else {
             return Err(Failure::incomplete());
         };
@@ -382,6 +399,7 @@ impl Member {
         };
         let is_current =
             matches!(self.phase, Phase::Stable(_)) && heartbeat.generation == Some(self.generation);
+
         match ErrorCode::try_from_code(body.error_code) {
             None if is_current => self.confirmed_at = Some(heartbeat.sent_at),
             Some(ErrorCode::RebalanceInProgress | ErrorCode::IllegalGeneration) if is_current => {
@@ -394,7 +412,8 @@ impl Member {
             Some(ErrorCode::UnknownMemberId) => {}
             Some(_) => return Failure::check(body.error_code),
         }
-        self.heard(now);
+
+        self.record_contact(now);
         Ok(())
     }
 
@@ -409,6 +428,7 @@ impl Member {
             Response::SyncGroup(body) => body.error_code,
             _ => return Err(Failure::incomplete()),
         };
+
         match (ErrorCode::try_from_code(code), response) {
             (None, Response::JoinGroup(body)) => self.send_sync(now, body),
             (None, Response::SyncGroup(body)) => {
@@ -426,7 +446,8 @@ impl Member {
             }
             _ => return Failure::check(code),
         }
-        self.heard(now);
+
+        self.record_contact(now);
         Ok(())
     }
 
@@ -434,6 +455,7 @@ impl Member {
         self.id = joined.member_id;
         self.generation = joined.generation_id;
         self.is_known = true;
+
         // Only the leader gets the members.
         let metadata: Vec<&[u8]> = joined
             .members
@@ -449,13 +471,14 @@ impl Member {
                     member_id: member.member_id.clone(),
                     assignment,
                 });
+
         let body = SyncGroupRequest::default()
             .with_group_id(group_id())
             .with_generation_id(self.generation)
             .with_member_id(self.id.clone())
             .with_assignments(assignments.collect());
         self.phase = self
-            .ask(now, Lane::Join, body.into(), self.join_timeout())
+            .send_to_coordinator(now, Lane::Join, body.into(), self.join_timeout())
             .map_or(Phase::Unjoined, Phase::Syncing);
     }
 
@@ -468,7 +491,7 @@ impl Member {
         self.heartbeat = None;
     }
 
-    fn heard(&mut self, now: Instant) {
+    fn record_contact(&mut self, now: Instant) {
         self.contact = Some((self.in_contact_since(now).unwrap_or(now), now));
         self.failure = None;
     }
@@ -487,6 +510,7 @@ impl Member {
             Phase::Leaving(_) => self.phase = Phase::Leaving(None),
             _ => {}
         }
+
         if failure.is_retriable() {
             self.failure = Some(failure);
         } else {
@@ -497,20 +521,22 @@ impl Member {
 
     /// When `advance` is due.
     pub fn deadline(&self, now: Instant) -> Option<Instant> {
-        let beats = self.heartbeat.is_none()
+        let is_heartbeat_scheduled = self.heartbeat.is_none()
             && self.coordinator.is_some()
             && !(self.id.is_empty() || self.is_suspended)
             && !matches!(self.phase, Phase::Out | Phase::Leaving(_));
-        let own = [
+        let deadlines = [
             self.finding.deadline(now),
             Some(self.join_at).filter(|at| *at > now),
-            beats.then_some(self.heartbeat_at),
+            is_heartbeat_scheduled.then_some(self.heartbeat_at),
         ];
-        own.into_iter().fold(self.net.next_deadline(), earliest)
+        deadlines
+            .into_iter()
+            .fold(self.net.next_deadline(), earliest)
     }
 }
 
-/// A coordinator that hangs must leave time to find the next one.
+/// Half the session timeout, so that a coordinator that hangs leaves time to find the next one.
 fn request_timeout(session_timeout: Duration) -> Duration {
     (session_timeout / 2).clamp(Duration::from_secs(1), Duration::from_secs(5))
 }

@@ -22,7 +22,7 @@ pub struct Status {
     pub is_active: bool,
     /// How often it was next and could not take over.
     pub declines: u32,
-    /// Where clients find it, for people.
+    /// Where clients find it, as text for people to read.
     pub label: String,
 }
 
@@ -90,6 +90,8 @@ pub fn assign(members: &[&[u8]]) -> Vec<Bytes> {
         .filter_map(|(at, bytes)| Some((at, Status::decode(bytes)?)));
     let (active, waiting): (Vec<_>, Vec<_>) =
         statuses.partition(|(_, (status, _))| status.is_active);
+
+    // Prefer the member that has declined least often, and then the one longest in contact.
     let next = waiting
         .iter()
         .min_by_key(|(_, (status, in_contact))| (status.declines, Reverse(*in_contact)));

@@ -17,13 +17,13 @@ use crate::JOURNAL_TOPIC;
 use crate::partition::{LIST_OFFSETS_VERSION, list_offsets};
 use crate::retry::{RequestResult, Retry};
 
-/// The time between two rounds that nobody has asked for.
+/// The time between two periodic rounds.
 const INTERVAL: Duration = Duration::from_secs(5);
-/// With many partitions, that time is this for each.
+/// The interval is at least this long for each partition, so large clusters are polled less often.
 const INTERVAL_EACH: Duration = Duration::from_millis(10);
 /// The time for each request of a round. A client may be waiting.
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// A waiter that has seen no round for this long goes on with the last list.
+/// A waiter that has seen no round for this long continues with the last list.
 const WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// A call of `Queues::topic_done` that waits for a round.
@@ -48,17 +48,19 @@ struct Count {
 /// each leader.
 #[derive(Debug, Clone, Default)]
 pub struct Catalog {
-    /// What the queues were told.
+    /// The record counts that the queues were last given.
     topics: SortedMap<Name, u64>,
     /// The number of the last round that has begun.
     round: u64,
     due_at: Instant,
     metadata: Retry,
-    /// False after a failure, when any broker is asked.
+    /// True after a failed Metadata request: the next one goes to any broker, not to the
+    /// controller.
     asks_any: bool,
-    /// The round whose offsets are awaited.
+    /// The counts of the round that is waiting for its offsets.
     counts: Option<SortedMap<Name, Count>>,
-    /// Its requests, each with the sign of its offsets.
+    /// The round's ListOffsets requests, each with the sign of its offsets: -1 for starts, 1 for
+    /// ends.
     lookups: SortedMap<Tag, i64>,
     waiters: VecDeque<Waiter>,
 }
@@ -77,19 +79,21 @@ impl Catalog {
     /// Ends a round that is complete, and begins one that is due.
     pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
         let counts = self.counts.take_if(|_| self.lookups.is_empty());
-        let done = counts.map_or(0, |counts| self.publish(counts, queues));
+        let completed_round = counts.map_or(0, |counts| self.publish(counts, queues));
         while let Some(waiter) = self
             .waiters
-            .pop_front_if(|waiter| waiter.round <= done || waiter.until <= now)
+            .pop_front_if(|waiter| waiter.round <= completed_round || waiter.until <= now)
         {
             queues.topic_done(waiter.id, Ok(waiter.has_created));
         }
+
         if self.counts.is_some()
             || !self.metadata.is_free(now)
             || (self.due_at > now && self.waiters.is_empty())
         {
             return;
         }
+
         self.round += 1;
         let body = MetadataRequest::default()
             .with_topics(None)
@@ -103,21 +107,23 @@ impl Catalog {
             }));
     }
 
-    /// Returns the round.
+    /// Gives the queues the counts of a complete round, and returns the round's number.
     fn publish(&mut self, counts: SortedMap<Name, Count>, queues: &mut Queues) -> u64 {
         let mut topics = SortedMap::new();
         for (name, count) in counts {
-            let last = self.topics.get(&name).copied().unwrap_or(0);
+            let previous_count = self.topics.get(&name).copied().unwrap_or(0);
             topics.insert(
                 name,
                 if count.offsets_missing == 0 {
                     count.records.max(0) as u64
                 } else {
-                    last
+                    previous_count
                 },
             );
         }
-        // The queues may have forgotten a topic that they have deleted, and that is back.
+
+        // Send an unchanged list too if somebody waits: the queues forget a topic when they delete
+        // it, and it may have been created again.
         if topics != self.topics || !self.waiters.is_empty() {
             queues.set_topics(
                 topics
@@ -147,6 +153,7 @@ impl Catalog {
         if self.metadata.ends(tag) {
             self.asks_any = answer.is_err();
         }
+
         match (answer, sign, &mut self.counts) {
             (Ok(Response::Metadata(body)), ..) if !body.brokers.is_empty() => {
                 self.count(now, net, body)
@@ -173,10 +180,12 @@ impl Catalog {
         }
     }
 
+    /// Requests the start and end offsets of all partitions in a Metadata response.
     fn count(&mut self, now: Instant, net: &mut Net, mut body: MetadataResponse) {
         let mut counts = SortedMap::new();
         let mut partitions = 0;
         let mut by_leader: SortedMap<BrokerId, Vec<ListOffsetsTopic>> = SortedMap::new();
+
         for topic in std::mem::take(&mut body.topics) {
             let is_listed = topic.error_code == 0 && !topic.is_internal;
             let Some(name) = topic
@@ -203,22 +212,23 @@ impl Catalog {
                 if topics.last().is_none_or(|last| last.name != name) {
                     topics.push(ListOffsetsTopic::default().with_name(name.clone()));
                 }
-                let asked =
+                let request =
                     ListOffsetsPartition::default().with_partition_index(partition.partition_index);
                 topics
                     .last_mut()
                     .into_iter()
-                    .for_each(|last| last.partitions.push(asked.clone()));
+                    .for_each(|last| last.partitions.push(request.clone()));
                 partitions += 1;
             }
         }
+
         net.learn(now, body);
         for (leader, mut topics) in by_leader {
             for (timestamp, sign) in [(EARLIEST, -1), (LATEST, 1)] {
                 topics
                     .iter_mut()
                     .flat_map(|topic| &mut topic.partitions)
-                    .for_each(|one| one.timestamp = timestamp);
+                    .for_each(|partition| partition.timestamp = timestamp);
                 let body = list_offsets(topics.clone());
                 self.lookups.insert(
                     net.send(
@@ -233,6 +243,7 @@ impl Catalog {
                 );
             }
         }
+
         self.counts = Some(counts);
         self.due_at = now + INTERVAL.max(INTERVAL_EACH * partitions);
     }

@@ -41,18 +41,18 @@ pub enum Change {
 /// The changes of one topic, each with its id for `Queues::topic_done`.
 #[derive(Debug, Clone, Default)]
 struct Topic {
-    /// Those that the producer does not have. The first is a creation or a deletion, unless the
-    /// topic is new.
+    /// The changes that have not been handed to the producer. The first is a creation or a
+    /// deletion, unless the topic is new.
     waiting: VecDeque<(u64, Change)>,
     /// The number of appends that the producer has.
     appending: usize,
-    /// The request of the first in `waiting`.
+    /// The state of the request for the first change in `waiting`.
     retry: Retry,
-    /// When that change fails; `None` until it has begun.
+    /// When that change times out; `None` until it has begun.
     until: Option<Instant>,
-    /// True from its creation until its first append has ended. That one gets its own batch, as in
-    /// an idle stream of RabbitMQ. Otherwise all that come while the producer connects would share
-    /// one, and the offset `last` would be the first.
+    /// True from the topic's creation until its first append has ended. That append gets its own
+    /// batch, as in an idle stream of RabbitMQ. Otherwise all messages that arrive while the
+    /// producer connects would share one batch, and a consumer at `last` would get them all.
     is_new: bool,
 }
 
@@ -68,7 +68,7 @@ pub struct Changes {
     producer: Producer,
     /// When the producer needs a turn.
     producer_at: Option<Instant>,
-    /// Refused configs, and failures of which no client may learn the reason.
+    /// Warnings about refused configs, and about failures whose reason may reach no client.
     pub warnings: Warnings,
 }
 
@@ -147,7 +147,7 @@ impl Changes {
         self.producer.set_skew(skew);
     }
 
-    /// An input for the producer.
+    /// Passes an input to the producer.
     pub fn take(&mut self, now: Instant, input: ClientInput<ProducerCall>) {
         self.producer.take(now, input);
         self.producer_at = Some(now);
@@ -158,8 +158,9 @@ impl Changes {
         if self.producer_at.is_none_or(|at| at > now) {
             return;
         }
+
         self.producer.handle(now, ClientInput::Tick);
-        let mut begun = Vec::new();
+        let mut first_appended = Vec::new();
         self.producer_at = loop {
             match self.producer.poll_output() {
                 ClientOutput::Net(output) => send(output),
@@ -171,13 +172,14 @@ impl Changes {
                         .get_mut(&name)
                         .into_iter()
                         .for_each(|topic| topic.appending -= 1);
-                    begun.extend(
+                    first_appended.extend(
                         self.topics
                             .get(&name)
                             .filter(|topic| topic.is_new)
                             .map(|_| name.clone()),
                     );
                     self.forget_if_idle(&name);
+
                     if let Ok(ProducerReply::Sent(results)) = &result
                         && let [
                             SendResult {
@@ -203,11 +205,14 @@ impl Changes {
                 ClientOutput::Wait(at) => break at,
             }
         };
-        begun.iter().for_each(|name| self.go_on(now, name, false));
+
+        first_appended
+            .iter()
+            .for_each(|name| self.resume_waiting(now, name, false));
     }
 
-    /// Takes up the waiting changes of a topic that has none under way.
-    fn go_on(&mut self, now: Instant, name: &Name, is_new: bool) {
+    /// Starts the waiting changes of a topic that has none in progress.
+    fn resume_waiting(&mut self, now: Instant, name: &Name, is_new: bool) {
         let Some(topic) = self.topics.get_mut(name) else {
             return;
         };
@@ -258,6 +263,7 @@ impl Changes {
                     net.send_to_any(now, body.into(), 6, 2 * REQUEST_TIMEOUT)
                 }
             };
+
             topic.retry.sent(Some(tag));
             topic.until.get_or_insert(now + TIMEOUT);
             self.requests.insert(tag, name.clone());
@@ -280,6 +286,7 @@ impl Changes {
             return;
         };
         topic.retry.ends(tag);
+
         let (id, operation, result) = match topic.waiting.front_mut() {
             Some((id, Change::Create(creation))) => {
                 (*id, "Create", creation.handle_response(answer))
@@ -287,6 +294,7 @@ impl Changes {
             Some((id, _)) => (*id, "Delete", deleted(answer).map(|()| Progress::Unchanged)),
             None => return,
         };
+
         let is_new = matches!(result, Ok(Progress::Created(_)));
         match result {
             Ok(Progress::Continues) => return,
@@ -309,8 +317,9 @@ impl Changes {
                 queues.topic_done(id, Err(reason));
             }
         }
+
         topic.waiting.pop_front();
-        self.go_on(now, &name, is_new);
+        self.resume_waiting(now, &name, is_new);
     }
 
     /// When `produce` or `advance` is due.

@@ -59,6 +59,7 @@ pub fn to_record(message: &Message) -> ProducerRecord {
         headers.push((String::from_utf8_lossy(&name).into_owned(), bytes));
         types.push(letter);
     }
+
     let mut add = |name: &str, value: Option<Bytes>| {
         headers.extend(value.map(|value| (name.to_owned(), Some(value))))
     };
@@ -70,6 +71,7 @@ pub fn to_record(message: &Message) -> ProducerRecord {
         add(name, value.take());
     }
     add(TYPES, needs_types.then(|| types.into()));
+
     let key = Some(message.routing_key.clone()).filter(|key| !key.is_empty());
     ProducerRecord {
         key,
@@ -98,6 +100,7 @@ pub fn to_message(record: Record) -> Message {
         body: copy(&value.unwrap_or_default()),
         ..Message::default()
     };
+
     let mut table = Table::default();
     let mut is_of_amqp = false;
     for (at, (name, value)) in headers.into_iter().enumerate() {
@@ -118,11 +121,13 @@ pub fn to_message(record: Record) -> Message {
         });
         table.0.push((copy(short(name.as_bytes())), value));
     }
+
     let key = key.unwrap_or_default();
     message.routing_key = copy(short(&key));
     if key.len() > SHORT_BYTES_MAX {
         table.set("x-kafka-key", untyped(copy(&key)));
     }
+
     let properties = &mut message.properties;
     properties.headers = (types.is_some() || !table.0.is_empty()).then_some(table);
     if !is_of_amqp {
@@ -134,7 +139,7 @@ pub fn to_message(record: Record) -> Message {
     message
 }
 
-/// `None` if this is no property, or no valid value of it.
+/// Sets a property from a header. `None` if the name is not a property's, or the value is invalid.
 fn set_property(message: &mut Message, name: &str, value: &Bytes) -> Option<()> {
     let properties = &mut message.properties;
     match name {
@@ -174,7 +179,7 @@ fn write_value(value: Value) -> (u8, Option<Bytes>) {
         Value::Array(_) | Value::Table(_) => {
             let mut bytes = Vec::new();
             codec::write_table(&mut bytes, &Table(vec![(Bytes::new(), value)]));
-            // Behind the table's length and the empty name come the letter and the value.
+            // Skip the table's length (4 bytes) and the empty name (1) to get the letter and value.
             (bytes[5], Some(Bytes::from(bytes).slice(6..)))
         }
     }

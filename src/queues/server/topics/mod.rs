@@ -38,7 +38,7 @@ pub struct Topics {
 }
 
 impl Topics {
-    /// It connects in its first `advance`.
+    /// Creates the client, which connects in its first `advance`.
     pub fn new(client: ClientOptions, seed: u64) -> Self {
         let mut net = Net::new(
             client.client_id.clone(),
@@ -68,7 +68,7 @@ impl Topics {
         self.changes.take(now, input);
     }
 
-    /// For the timestamps of the streams' records.
+    /// Sets the clock skew for the timestamps of the streams' records.
     pub fn set_skew(&mut self, skew: Skew) {
         self.changes.set_skew(skew);
     }

@@ -17,8 +17,8 @@ use crate::partition::Fetched;
 
 /// The pause before a batch that can't be decoded is fetched again.
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
-/// A leader that is cut off and was replaced has a shorter log. Only a log that ends before a
-/// cursor for this long is a new one, which is read from its start.
+/// How long a log must end before a cursor to count as a new log, which is read from its start. A
+/// shorter wait could be misled by a leader that is cut off and was replaced.
 const SHORT_LOG_WAIT: Duration = Duration::from_secs(30);
 
 /// Where a reader is in a partition.
@@ -30,35 +30,35 @@ pub enum Position {
     At(i64),
 }
 
-/// How far a cursor must read for a drain.
+/// How far a cursor must read for a drain: a request to report when all current records are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Goal {
-    /// Also if the rest can't be read.
+    /// The cursor has read far enough, or the rest can't be read.
     Reached,
     /// The request in flight is older than the drain, so its answer may lack records.
     AfterRequest,
-    /// The next fetch tells.
+    /// The next fetch will show how far to read.
     Unknown,
-    /// The high watermark of that fetch.
+    /// Read up to this offset, the high watermark of the first fetch after the drain.
     Offset(i64),
 }
 
-/// A reader's part in one partition.
+/// A reader's state in one partition.
 #[derive(Debug, Clone)]
 pub struct Cursor {
-    /// See `Position`.
+    /// Where the next fetch begins.
     pub position: Position,
     /// True if the last fetch has reached the end of the log.
     pub is_at_end: bool,
-    /// True while a request concerns it.
+    /// True while a request for this partition is in flight.
     pub is_asking: bool,
     /// The end of the pause after a failure.
     pub not_before: Instant,
-    /// See `Goal`.
+    /// How far to read for the current drain.
     pub goal: Goal,
     /// The records before this offset are not given to the queues.
     given_to: i64,
-    /// The offset that is not in the leader's log, and since when.
+    /// The offset that is not in the leader's log, and when that was first noticed.
     out_of_range: Option<(i64, Instant)>,
     /// Fetched batches with their base offsets. Each is decoded when it is needed, since it may
     /// grow to 64 MiB.
@@ -89,7 +89,7 @@ impl Cursor {
         !self.is_asking && self.batches.is_empty() && self.not_before <= now
     }
 
-    /// The leader's log does not have the position, so its start is needed.
+    /// Handles OFFSET_OUT_OF_RANGE: the log's start offset must be looked up.
     pub fn found_out_of_range(&mut self, now: Instant) {
         if let Position::At(at) = self.position {
             self.out_of_range.get_or_insert((at, now));
@@ -97,32 +97,36 @@ impl Cursor {
         self.position = Position::Sought(StreamOffset::First);
     }
 
-    /// Takes the offset for the timestamp that `timestamp_of` has given.
-    pub fn located(&mut self, now: Instant, found: i64) {
+    /// Takes the offset that ListOffsets has returned for the timestamp from `timestamp_of`.
+    pub fn located(&mut self, now: Instant, listed_offset: i64) {
         let Position::Sought(start) = self.position else {
             return;
         };
+
         self.out_of_range
-            .take_if(|(at, since)| *at < found || now.since(*since) >= SHORT_LOG_WAIT);
+            .take_if(|(at, since)| *at < listed_offset || now.since(*since) >= SHORT_LOG_WAIT);
         if let Some((at, _)) = self.out_of_range {
             self.position = Position::At(at);
             return;
         }
+
         let (position, given_to) = match start {
-            StreamOffset::Time(_) if found < 0 => (Position::Sought(StreamOffset::Next), 0),
-            // The whole last batch.
-            StreamOffset::Last => (Position::At((found - 1).max(0)), 0),
+            StreamOffset::Time(_) if listed_offset < 0 => (Position::Sought(StreamOffset::Next), 0),
+            // Fetching the last record returns its whole batch, and all of that is delivered.
+            StreamOffset::Last => (Position::At((listed_offset - 1).max(0)), 0),
             // An offset beyond the end can't be fetched yet, so the records before it are read and
             // skipped.
-            StreamOffset::Offset(offset) => (Position::At(offset.min(found).max(0)), offset),
-            _ => (Position::At(found), found),
+            StreamOffset::Offset(offset) => {
+                (Position::At(offset.min(listed_offset).max(0)), offset)
+            }
+            _ => (Position::At(listed_offset), listed_offset),
         };
         self.position = position;
         self.given_to = given_to;
     }
 }
 
-/// The timestamp of the ListOffsets for a start.
+/// The timestamp to send in ListOffsets to find this start.
 pub fn timestamp_of(start: StreamOffset) -> i64 {
     match start {
         StreamOffset::First => EARLIEST,
@@ -140,18 +144,18 @@ pub struct Reader {
     pub topic_id: Option<Uuid>,
     /// By partition.
     pub cursors: SortedMap<i32, Cursor>,
-    /// Until its starts are known, when it gives up waiting for them.
+    /// When the reader stops waiting for its start offsets. `None` once it has opened.
     pub opens_until: Option<Instant>,
     /// The id of the topic that had the name before. A broker that lags behind may still name it.
     deleted_id: Option<Uuid>,
-    /// The start in partitions that it has no cursor for yet.
+    /// Where to start in a partition that has no cursor yet.
     from: StreamOffset,
     credit: u64,
-    /// The drains that wait until it has caught up.
+    /// The number of drains that wait until the reader has caught up.
     drains: u32,
     /// The partitions with fetched batches, which take turns.
     ready: VecDeque<i32>,
-    /// The rest of the batch that is being given, and its partition.
+    /// A partition, and its decoded records that the queues have not been given yet.
     decoded: (i32, VecDeque<Record>),
 }
 
@@ -226,6 +230,7 @@ impl Reader {
             return;
         };
         cursor.out_of_range = None;
+
         let new = fetched
             .batches
             .iter()
@@ -234,6 +239,7 @@ impl Reader {
             .batches
             .extend(new.map(|(header, batch)| (header.base_offset.0, batch.clone())));
         cursor.position = Position::At(at.max(fetched.next));
+
         // An open transaction ends the readable records before the high watermark.
         cursor.is_at_end = fetched.next <= at || fetched.next >= fetched.high_watermark;
         cursor.goal = match cursor.goal {
@@ -270,8 +276,8 @@ impl Reader {
         }
     }
 
-    /// The queues take this many more records. With 0, they ask to hear when they have all that is
-    /// there now.
+    /// Lets the reader give the queues this many more records. 0 starts a drain: the queues are
+    /// told when they have all records that exist now.
     pub fn add_credit(&mut self, records: u32) {
         self.credit += u64::from(records);
         if records == 0 {
@@ -289,7 +295,7 @@ impl Reader {
         }
     }
 
-    /// How far it is.
+    /// Reports how far the reader has got.
     pub fn progress(&self, id: ReaderId) -> ReaderProgress<'_> {
         let positions = self
             .cursors
@@ -310,7 +316,7 @@ impl Reader {
         }
     }
 
-    /// Answers the drains if it has given all, or if its topic has nothing that can be read.
+    /// Answers the drains once all records are given to the queues, or if the topic can't be read.
     pub fn end_drains(&mut self, id: ReaderId, is_unreadable: bool, queues: &mut Queues) {
         let is_read =
             || self.topic_id.is_some() && self.cursors.values().all(|it| it.goal == Goal::Reached);
@@ -323,7 +329,8 @@ impl Reader {
         }
     }
 
-    /// Gives the queues what they have credit for. True if a cursor has become free.
+    /// Gives the queues the records that they have credit for. True if a cursor has used up its
+    /// batches, and may fetch again.
     pub fn give(&mut self, now: Instant, id: ReaderId, queues: &mut Queues) -> bool {
         let mut has_freed = false;
         while self.credit > 0 && self.opens_until.is_none() {
@@ -332,6 +339,7 @@ impl Reader {
                 queues.topic_record(id, self.decoded.0, record.offset.0, to_message(record));
                 continue;
             }
+
             let Some(index) = self.ready.pop_front() else {
                 break;
             };
@@ -341,6 +349,7 @@ impl Reader {
             let Some((base_offset, batch)) = cursor.batches.pop_front() else {
                 continue;
             };
+
             match decode_records(&batch) {
                 Ok(mut records) => {
                     records.retain(|record| record.offset.0 >= cursor.given_to);
@@ -356,6 +365,7 @@ impl Reader {
                     cursor.not_before = now + UNREADABLE_PAUSE;
                 }
             }
+
             has_freed |= cursor.batches.is_empty();
             self.ready
                 .extend((!cursor.batches.is_empty()).then_some(index));

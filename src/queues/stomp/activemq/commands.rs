@@ -50,7 +50,8 @@ impl Stomp {
                 &format!("Must specify the transaction you are {doing}"),
             )
         };
-        let fatal = match (&*command, client.client_id().is_some()) {
+        // The arms that don't return at once close the connection if they fail.
+        let result = match (&*command, client.client_id().is_some()) {
             ("CONNECT" | "STOMP", false) => self.connect(frame, reply, link, client, context),
             ("CONNECT" | "STOMP", true) => {
                 Err(Error::new("Received a duplicate CONNECT or STOMP frame"))
@@ -71,8 +72,8 @@ impl Stomp {
             }
             _ => Err(Error::new(format!("Unknown STOMP action: {command}"))),
         };
-        reply.closes = fatal.is_err();
-        fatal
+        reply.closes = result.is_err();
+        result
     }
 
     fn connect(
@@ -94,6 +95,7 @@ impl Stomp {
                 "Invalid Protocol version[{accepted}], supported versions are: [1.2, 1.1, 1.0]"
             ))
         })?;
+
         let heartbeats = frame.text("heart-beat").unwrap_or_else(|| "0,0".into());
         let interval = |text: &str| text.trim_ascii().parse::<u32>().ok();
         let intervals = heartbeats
@@ -106,6 +108,7 @@ impl Stomp {
         } else {
             (sends, wants)
         };
+
         let passcode = frame.text("passcode").unwrap_or_default();
         tabmq_jms::authenticate(
             client,
@@ -122,10 +125,11 @@ impl Stomp {
             token: None,
         };
         client.connect(login, context)?;
+
         self.version = version;
         link.end_handshake();
         let ms = |ms: u32| Duration::from_millis(ms.into());
-        // A little early, since some clients allow no delay.
+        // Send heartbeats a little early, because some clients tolerate no delay.
         link.set_heartbeats(ms(wants - wants / 5), 2 * ms(sends));
         reply.connected = Some((client_id, format!("{wants},{sends}")));
         Ok(())
@@ -159,7 +163,7 @@ impl Stomp {
                 context,
             )
         });
-        // The COMMIT may be on its way already.
+        // Fail the transaction too, because the client may have sent its COMMIT already.
         if let (Err(error), Some(name)) = (&sent, frame.header("transaction")) {
             client.fail_transaction(name, error);
         }
@@ -180,10 +184,12 @@ impl Stomp {
                 String::from_utf8_lossy(id)
             )));
         }
+
         let destination = frame.text("destination").filter(|text| !text.is_empty());
         let destination =
             destination.ok_or_else(|| Error::new("Invalid empty or 'null' Destination header"))?;
         let from = self.destinations.parse(&destination, client, context)?;
+
         let is_true = |name| {
             frame
                 .header(name)
@@ -202,6 +208,7 @@ impl Stomp {
                 "Queue Browser feature only valid for Stomp v1.1+ clients!",
             ));
         }
+
         let prefetch = match number("activemq.prefetchSize")? {
             // STOMP can't pull, so a consumer without a prefetch would get nothing.
             Some(prefetch) => prefetch.clamp(1, u32::MAX.into()) as u32,
@@ -215,6 +222,7 @@ impl Stomp {
             Some(b"client-individual") => AckMode::Individual,
             _ => AckMode::Auto,
         };
+
         let id = id.map(|id| Bytes::copy_from_slice(id));
         let selector = frame
             .text("selector")
@@ -233,6 +241,7 @@ impl Stomp {
             no_local: is_true("activemq.noLocal"),
             durable,
         };
+
         let number = client.subscribe(subscription, context)?;
         self.by_id.extend(id.clone().map(|id| (id, number)));
         self.subscribers
@@ -264,6 +273,7 @@ impl Stomp {
                 ));
             }
         };
+
         if let Some(name) = frame.text(SUBSCRIPTION_NAME) {
             let client_id = client.client_id().cloned().unwrap_or_default();
             return client.remove_subscription(&client_id, &name, context);
@@ -303,14 +313,16 @@ impl Stomp {
         if is_nack && self.version == Version::V1_0 {
             return Err(Error::new("NACK received but connection is in v1.0 mode."));
         }
-        let found = self.find(command, frame, client)?;
+
+        let target = self.find(command, frame, client)?;
         let transaction = transaction_of(frame, client)?;
-        let (number, sequence) = found.ok_or_else(|| {
+        let (number, sequence) = target.ok_or_else(|| {
             let id = frame.text("message-id").unwrap_or_else(|| "null".into());
             Error::new(format!(
                 "Unexpected {command} received for message-id [{id}]"
             ))
         })?;
+
         let is_cumulative = !is_nack
             && self
                 .subscribers

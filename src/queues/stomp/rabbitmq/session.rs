@@ -21,7 +21,7 @@ use super::transactions::{Step, Transactions};
 use super::{headers, message};
 use crate::frame::{Frame, Version, Writer};
 
-/// Between the consumer tag, the session and the delivery tag of a message id.
+/// Separates the consumer tag, the session and the delivery tag in a message id.
 const SEPARATOR: &str = "@@";
 
 /// Why a session closes.
@@ -42,7 +42,7 @@ pub struct Session {
     unacked: Unacked,
     transactions: Transactions,
     replies: Replies,
-    /// While true, the next frame must wait.
+    /// True while a SUBSCRIBE waits for the lookup of a Kafka topic. The next frame must then wait.
     pub is_finding_topic: bool,
     /// `Some` while it is closing.
     pub end: Option<End>,
@@ -141,12 +141,13 @@ impl Session {
         match delivery.id {
             // The end of the session requeues it.
             Some(_) if self.end.is_some() => return,
-            // The client could not acknowledge it any more. It keeps its position.
+            // The subscription has ended, so the client could not ack it. Put it back in place.
             Some(id) if !self.subscriptions.is_active(consumer) => {
                 return queues.modify(self.id, &[id], false, false, Table::default());
             }
             _ => {}
         }
+
         let Some(subscription) = self.subscriptions.get(consumer) else {
             return;
         };
@@ -156,6 +157,7 @@ impl Session {
             body,
             ..
         } = &*delivery.message;
+
         let tag = self.unacked.add(delivery.id);
         let id = format!(
             "{}{SEPARATOR}{}{SEPARATOR}{tag}",
@@ -258,6 +260,7 @@ impl Session {
                 );
             }
         }
+
         let (exchange, key) = to.route();
         let exchange = exchange.into();
         let routing_key = key.to_owned().into();
@@ -287,6 +290,7 @@ impl Session {
                 ),
             )
         };
+
         let id = frame
             .text(header)
             .ok_or_else(|| lacks("Missing header", "the"))?;
@@ -303,6 +307,7 @@ impl Session {
                 format!("Message with id {} has no subscription", quoted(&id)),
             )
         })?;
+
         let outcome = match (frame.command == "ACK", headers::flag(frame, "requeue")) {
             (true, _) => Outcome::Ack,
             (false, Some(false)) => Outcome::Reject,
@@ -358,8 +363,8 @@ impl Session {
         Ok(())
     }
 
-    /// Applies all steps, or none. A wrong step closes the connection, which requeues the messages
-    /// that were taken for acks.
+    /// Applies all steps, or none. An invalid step closes the connection, which requeues the
+    /// messages that its earlier steps were about to ack.
     fn commit(&mut self, frame: &Frame, queues: &mut Queues) -> Result<(), Refusal> {
         let mut publishes = Vec::new();
         let mut settlements = Vec::new();
@@ -378,12 +383,14 @@ impl Session {
                 }
             }
         }
+
         let acks = settlements
             .iter()
             .filter(|(_, outcome)| *outcome == Outcome::Ack);
         if queues.loses_acks(self.id, acks.flat_map(|(ids, _)| ids).copied()) {
             return Ok(());
         }
+
         queues.atomically(|queues| {
             for (ids, outcome) in settlements {
                 queues.settle(self.id, &ids, outcome);
@@ -403,7 +410,7 @@ impl Session {
     fn close(&mut self, end: End, queues: &mut Queues) {
         if self.end.is_none() {
             self.transactions = Transactions::default();
-            // These would lose what they get now.
+            // Cancel the consumers without acks, which would lose whatever they got from now on.
             self.subscriptions
                 .without_acks()
                 .for_each(|consumer| queues.cancel(consumer));
@@ -423,17 +430,18 @@ fn check_headers(frame: &Frame) -> Result<(), Refusal> {
             .is_some_and(|value| value.len() > NAME_BYTES_MAX)
     };
     let is_subscription = frame.command == "SUBSCRIBE" || frame.command == "UNSUBSCRIBE";
-    let kept: &[&str] = if is_subscription {
+    let retained_headers: &[&str] = if is_subscription {
         &["receipt", "id", "destination"]
     } else {
         &["receipt", "transaction"]
     };
-    if let Some(name) = kept.iter().copied().find(is_too_long) {
+    if let Some(name) = retained_headers.iter().copied().find(is_too_long) {
         return Err(Refusal::new(
             "Invalid header",
             format!("'{name}' has at most {NAME_BYTES_MAX} bytes.\n"),
         ));
     }
+
     let is_true = |name| frame.header(name).is_some_and(|value| value == "true");
     if is_subscription
         && frame.header("id").is_none()

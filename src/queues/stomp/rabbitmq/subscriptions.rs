@@ -62,7 +62,7 @@ impl Subscription {
 pub struct Subscriptions {
     session: SessionId,
     active: SortedMap<String, ConsumerId>,
-    /// Also the cancelled ones whose last deliveries may still come.
+    /// All subscriptions, including the cancelled ones whose last deliveries may still come.
     all: SortedMap<ConsumerId, Subscription>,
     /// As in RabbitMQ, only the first use of `/queue/…` on a connection declares the queue, so
     /// later frames need no arguments.
@@ -156,6 +156,7 @@ impl Subscriptions {
                 ));
             }
         };
+
         let tag = tag_of(frame)
             .map_err(|_| Refusal::unparsable(format!("An id may not start with {TEMP_QUEUE}")))?;
         if self.active.contains_key(&tag) {
@@ -163,11 +164,13 @@ impl Subscriptions {
             return Err(Refusal::new("Duplicated subscription identifier", body).fatal());
         }
         let arguments = consumer_arguments(frame)?;
+
         self.declare(frame, from, queues)?;
         self.prefetch = prefetch;
         queues.set_session_mode(self.session, |mode| {
             mode.prefetch = prefetch.try_into().unwrap_or(u16::MAX)
         });
+
         let (exchange, key) = from.route();
         let topic = matches!(from, Destination::Topic(_)).then(|| key.to_owned());
         let subscription = |queue| Subscription {
@@ -179,6 +182,7 @@ impl Subscriptions {
         if exchange.is_empty() {
             return self.consume(subscription(key.into()), arguments, queues);
         }
+
         let name = subscription_queue(frame, key)
             .map_or_else(|| queues.generate_name(SUBSCRIPTION_PREFIX), Name::from);
         let is_new = queues.declare_queue(self.session, &name, None).is_err();
@@ -214,6 +218,7 @@ impl Subscriptions {
             );
             Refusal::new("No subscription found", body)
         })?;
+
         queues.cancel(consumer);
         let topic = self
             .get(consumer)
@@ -231,6 +236,7 @@ impl Subscriptions {
         if let Some(subscription) = self.find(&tag) {
             return Ok(subscription.queue.clone());
         }
+
         let spec = QueueSpec {
             exclusive: true,
             auto_delete: true,

@@ -1,4 +1,4 @@
-//! Messages of JMS that expire or are rejected in a queue without a dead-letter exchange.
+//! Dead-letters JMS messages that expire or are rejected in a queue with no dead-letter exchange.
 
 use bytes::Bytes;
 use tabmq_base::time::Duration;
@@ -50,7 +50,7 @@ impl Queues {
         self.run();
     }
 
-    /// Lets the messages of JMS expire that are behind the head.
+    /// Expires the JMS messages of a queue, including those that are not at its head.
     pub(in crate::calls) fn sweep(&mut self, id: QueueId) {
         let Some(queue) = self.queues.get_mut(&id) else {
             return;
@@ -65,6 +65,7 @@ impl Queues {
                 next = next.min(entry.deadline)
             }
         }
+
         let pause = SWEEP_PAUSE + Duration::from_millis(queue.ready.len() / SWEPT_PER_MS);
         queue.selection.next_expiry = next;
         queue.selection.rests_until = self.now + pause;
@@ -94,13 +95,15 @@ impl Queues {
             self.jms
                 .notify(|| Notice::Expired(source.clone(), jms_id.clone()));
         }
-        let is_passing_subscriber = !source.kind.is_queue() && !queue.spec.durable;
+
+        let is_nondurable_subscription = !source.kind.is_queue() && !queue.spec.durable;
         if !old.properties.is_persistent()
-            || is_passing_subscriber
+            || is_nondurable_subscription
             || &*queue.name == DEAD_LETTER_QUEUE
         {
             return self.discard(id, entry, DropReason::Died(reason));
         }
+
         self.trace.dead_lettered(queue, entry.message, reason);
         self.jms
             .notify(|| Notice::DeadLettered(source.clone(), jms_id.clone()));
@@ -109,6 +112,7 @@ impl Queues {
             kind: AddressKind::Queue,
             name: DEAD_LETTER_QUEUE.into(),
         });
+
         self.store.journal.begin();
         let placed = self.place_at_destination(
             &letter,

@@ -1,4 +1,4 @@
-//! Destinations, which their first use makes.
+//! JMS destinations, which are created by their first use.
 
 use tabmq_base::time::Instant;
 
@@ -14,7 +14,7 @@ use crate::{
     Table, Value,
 };
 
-/// The most topics that are listed. Further ones work all the same.
+/// The most topics that are listed. Further topics still work.
 const LISTED_TOPICS_MAX: usize = 10_000;
 
 impl Address {
@@ -37,7 +37,8 @@ impl Queues {
     pub fn open_destination(&mut self, address: &Address) -> Result<(), Error> {
         address.check()?;
         match address.kind {
-            // AMQP's clients wait for replies in such queues, which are not to be made again.
+            // These are AMQP clients' reply queues, which must not be created again once they are
+            // gone.
             AddressKind::Queue
                 if ["amq.gen-", REPLY_TO]
                     .iter()
@@ -77,7 +78,7 @@ impl Queues {
         self.jms.topics.remove(name);
     }
 
-    /// The next notice. They are kept from the first call on.
+    /// The next notice. Notices are collected only from the first call on.
     pub fn pop_notice(&mut self) -> Option<Notice> {
         self.jms.notices.get_or_insert_default().pop_front()
     }
@@ -106,12 +107,12 @@ impl Queues {
     }
 
     pub(super) fn open_queue(&mut self, address: &Address) {
-        let found = self
+        let existing = self
             .lookup(self.jms.vhost(), &address.name)
             .map(|queue| (queue.id, queue.is_declared()));
-        if !matches!(found, Some((_, true))) && self.vhosts.contains_key(self.jms.vhost()) {
-            // A queue hides the topic of its name.
-            found.inspect(|(topic, _)| self.remove_queue(*topic, None));
+        if !matches!(existing, Some((_, true))) && self.vhosts.contains_key(self.jms.vhost()) {
+            // Remove the undeclared entry of a Kafka topic with this name, which the queue hides.
+            existing.inspect(|(topic, _)| self.remove_queue(*topic, None));
             let id = QueueId(self.next_id());
             let spec = QueueSpec {
                 durable: true,
@@ -129,6 +130,7 @@ impl Queues {
             ));
             self.store_queue(id);
         }
+
         if let Some(topic) = address.virtual_topic() {
             let destination = Destination::Queue(address.name.clone());
             let binding = Binding {
@@ -187,7 +189,7 @@ impl Queues {
         )
     }
 
-    /// Tells that a queue was made or deleted, if it is a destination that all may use.
+    /// Adds a notice that a queue was created or deleted, if it is a destination that all may use.
     pub(in crate::calls) fn notify_queue(&mut self, queue: &Queue, notice: fn(Address) -> Notice) {
         if queue.role == Role::Plain && !queue.spec.exclusive && &*queue.vhost == self.jms.vhost() {
             Address::of_queue(&queue.name)

@@ -37,20 +37,20 @@ impl Queues {
         self.open_destination(to)
     }
 
-    /// False if a queue's length limit would refuse one of these sends, were they made together and
-    /// none consumed meanwhile.
+    /// False if a queue's length limit would refuse one of these sends, assuming that all are made
+    /// together and nothing is consumed meanwhile.
     pub fn has_room<'a>(&self, sends: impl Iterator<Item = (&'a Address, &'a Message)>) -> bool {
         let Some(vhost) = self.vhosts.get(self.jms.vhost()) else {
             return true;
         };
         let mut added = SortedMap::<QueueId, (u64, u64)>::default();
-        let mut at_once = sends.filter(|(_, it)| {
+        let mut unscheduled = sends.filter(|(_, it)| {
             !matches!(
                 Schedule::asked_by(self.skew.date(self.now), it),
                 Ok(Some(_))
             )
         });
-        at_once.all(|(to, message)| {
+        unscheduled.all(|(to, message)| {
             let message = addressed(message.clone(), to);
             let route = vhost.route(&message.exchange, &message, true, false);
             let queues = route.queues.iter().filter_map(|id| self.queues.get(id));
@@ -72,7 +72,7 @@ impl Queues {
         })
     }
 
-    /// While publishers are blocked, so are the schedules that repeat.
+    /// Holds back the repeating schedules while publishers are blocked.
     pub fn block_repetitions(&mut self, is_blocked: bool) {
         self.jms.are_repetitions_blocked = is_blocked;
     }
@@ -105,7 +105,7 @@ impl Queues {
         self.published(session, placed, ticket);
     }
 
-    /// Sends an advisory to the subscriptions of its topic, or only to this one of them.
+    /// Sends an advisory to the subscriptions of its topic, or just to the one named `only`.
     pub fn advise(&mut self, topic: &Address, mut message: Message, only: Option<&str>) {
         let Some(vhost) = self.vhosts.get(self.jms.vhost()) else {
             return;
@@ -123,30 +123,33 @@ impl Queues {
         }
     }
 
-    /// Deletes the scheduled messages that are due in this time: all, or those of one job. Gives
+    /// Deletes the scheduled messages that are due in this range: all, or those of one job. Returns
     /// their number.
     pub fn unschedule(&mut self, job: Option<&[u8]>, due: impl RangeBounds<Instant>) -> usize {
         let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else {
             return 0;
         };
+
         let group = job.map(fields::group_named);
-        let is_meant = |entry: &Entry| {
+        let is_selected = |entry: &Entry| {
             due.contains(&entry.deadline) && group.is_none_or(|it| it == entry.group)
         };
-        let mut entries = Vec::from_iter(queue.ready.iter().filter(is_meant));
+        let mut entries = Vec::from_iter(queue.ready.iter().filter(is_selected));
         for entry in &entries {
             queue.ready.remove(entry.level, entry.message);
             if let Role::Delay(due) = &mut queue.role {
                 due.remove(&(entry.deadline, entry.message));
             }
         }
+
         queue.leaving.retain(|leaving| {
-            if is_meant(&leaving.entry) && leaving.is_leased {
+            if is_selected(&leaving.entry) && leaving.is_leased {
                 self.store.end_lease(leaving.entry.message);
             }
-            entries.extend(is_meant(&leaving.entry).then_some(leaving.entry));
-            !is_meant(&leaving.entry)
+            entries.extend(is_selected(&leaving.entry).then_some(leaving.entry));
+            !is_selected(&leaving.entry)
         });
+
         let count = entries.len();
         self.drop_entries(&queue, entries.into_iter(), DropReason::Purged);
         self.queues.insert(queue.id, queue);
@@ -166,14 +169,15 @@ impl Queues {
         result
     }
 
-    /// Makes a session's barriers wait for all that was written, by whomever.
+    /// Makes a session's barriers wait for all records so far, whoever has written them.
     pub fn await_all(&mut self, session: SessionId) {
         if let Some(session) = self.sessions.get_mut(&session) {
             session.written = self.store.journal.mark();
         }
     }
 
-    /// Replaces a scheduled message that is due by its delivery and its next time, in one batch.
+    /// Replaces a scheduled message that is due by its delivery and its next repetition, in one
+    /// batch.
     pub(in crate::calls) fn fire(&mut self, scheduler: QueueId, entry: &Entry, job: &Message) {
         let firing = Schedule::fire(self.skew.date(self.now), self.ahead, job, || {
             self.new_jms_id()
@@ -189,6 +193,7 @@ impl Queues {
             });
             return self.work_list.touch(queue);
         }
+
         let origin = Origin {
             cause: Some(entry.message),
             ..Origin::jms()
@@ -202,6 +207,7 @@ impl Queues {
         for job in &firing.jobs {
             self.place_job(scheduler, job, origin);
         }
+
         match placed
             .and_then(|placed| self.topics.appending.get_mut(&placed.id))
             .filter(|_| firing.jobs.is_empty())
@@ -234,6 +240,7 @@ impl Queues {
         {
             *count += 1;
         }
+
         let route = self
             .vhosts
             .get(self.jms.vhost())

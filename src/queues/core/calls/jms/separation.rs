@@ -1,8 +1,8 @@
 //! Gives JMS a virtual host of its own, for a host whose JMS clients need no login while all others
 //! do.
 //!
-//! The choice is made once, after loading, and follows the stored data. So later runs find the
-//! destinations with any logins.
+//! The choice is made once, after loading, and depends only on the stored data. A later run
+//! therefore finds the destinations whatever its logins are.
 
 use crate::jms::{Address, OWN_VHOST, VHOST};
 use crate::{Queues, VhostSpec};
@@ -48,7 +48,8 @@ impl Queues {
         self.jms.has_own_vhost = self.has_jms_vhost() && !self.has_shared_jms_data();
     }
 
-    /// Its tag tells it from a user's virtual host of the same name.
+    /// True if JMS's virtual host exists. Its tag distinguishes it from a user's with the same
+    /// name.
     fn has_jms_vhost(&self) -> bool {
         self.vhost(OWN_VHOST)
             .is_some_and(|spec| spec.tags.iter().any(|tag| tag == OWN_VHOST))

@@ -13,8 +13,8 @@ use crate::{
 };
 
 impl Queues {
-    /// Adds a subscriber. From then on each delivery to this session takes one of its credit, of
-    /// which it has none yet.
+    /// Adds a subscriber. From then on, each delivery to this session uses one credit. The session
+    /// starts without any.
     pub fn subscribe(
         &mut self,
         session: SessionId,
@@ -29,13 +29,14 @@ impl Queues {
         let tag = Bytes::copy_from_slice(&spec.tag);
         let no_ack = spec.no_ack;
         let prefetch = spec.prefetch;
-        let shown = ConsumerSpec {
+        let consumer_spec = ConsumerSpec {
             tag,
             no_ack,
             exclusive: false,
             prefetch,
             arguments,
         };
+
         let queue = if spec.is_browser && queue == SCHEDULER {
             self.scheduler()
                 .ok_or_else(|| not_found(queue_named(self.jms.vhost(), queue)))?
@@ -48,10 +49,11 @@ impl Queues {
                 ));
             }
             if !spec.is_browser {
-                check_consumer(queue, self.scope(session)?.0, &shown)?;
+                check_consumer(queue, self.scope(session)?.0, &consumer_spec)?;
             }
             queue.id
         };
+
         let id = ConsumerId(self.next_id());
         let kind = match spec.is_browser {
             true => ConsumerKind::Browser {
@@ -61,6 +63,7 @@ impl Queues {
                 is_exclusive: spec.is_exclusive,
             },
         };
+
         if let (Some(session), Some(queue)) =
             (self.sessions.get_mut(&session), self.queues.get_mut(&queue))
         {
@@ -69,7 +72,8 @@ impl Queues {
             if spec.is_browser {
                 queue.selection.browsers.push(id);
             } else {
-                // Nobody has noted what came back while there was no subscriber.
+                // Searches aren't told of requeued entries while the queue has no subscriber, so
+                // the first subscriber resets them.
                 for other in queue
                     .consumers
                     .iter()
@@ -85,12 +89,13 @@ impl Queues {
                 queue.ready.restore_order();
             }
         }
+
         let search = Search::new(spec.selector.clone());
         let consumer = Consumer::new(
             session,
             self.client_of(session),
             queue,
-            shown,
+            consumer_spec,
             spec.priority,
         );
         self.consumers.insert(
@@ -101,6 +106,7 @@ impl Queues {
                 ..consumer
             },
         );
+
         if spec.is_exclusive && !spec.is_browser {
             self.choose_exclusive(queue);
         }
@@ -113,8 +119,8 @@ impl Queues {
         Some(&self.queues.get(&self.consumers.get(&consumer)?.queue)?.name)
     }
 
-    /// The deliveries that a session with subscribers may still get. Negative if it has more than
-    /// it should.
+    /// The number of deliveries that a session with subscribers may still get. Negative if it has
+    /// received too many.
     pub fn credit(&self, session: SessionId) -> i64 {
         self.sessions
             .get(&session)
@@ -170,6 +176,7 @@ impl Queues {
             }
         }
         session.output_bytes = 0;
+
         let held = Vec::from_iter(session.held.iter());
         let consumers = session.consumers.clone();
         for held in held {
@@ -184,6 +191,7 @@ impl Queues {
                 self.make_ready(held.queue, entry, was_sent);
             }
         }
+
         consumers
             .into_iter()
             .for_each(|consumer| self.remove_consumer(consumer));
@@ -207,7 +215,7 @@ impl Queues {
         self.run();
     }
 
-    /// Gives the others what a consumer that has ended had for itself.
+    /// Passes the message groups and the exclusive role of an ended consumer on to the others.
     pub(in crate::calls) fn pass_on(&mut self, id: ConsumerId, consumer: &Consumer) {
         let Some(queue) = self.queues.get_mut(&consumer.queue) else {
             return;
@@ -238,7 +246,7 @@ impl Queues {
         queue.selection.exclusive = exclusive
             .max_by_key(|(_, priority)| *priority)
             .map(|(id, _)| id);
-        // A group of a consumer that waits would never be served.
+        // Free all groups, because one that a waiting consumer owns would never be served.
         queue.selection.groups.free(None);
         let consumers = queue.consumers.clone();
         self.group_freed(id, 0);
