@@ -86,7 +86,7 @@ pub enum Mutation {
     /// A consumer sends waiting commits in the next generation, where they overwrite those of other
     /// members.
     CommitsOutliveGeneration,
-    /// A fetch does not list an aborted transaction whose marker is behind the fetched records.
+    /// A fetch does not list an aborted transaction whose marker comes after the fetched records.
     LateAbortNotListed,
     /// The open transaction of a fenced producer is committed.
     FencingCommits,

@@ -91,7 +91,7 @@ impl LeaderEpoch {
 }
 
 impl ProducerEpoch {
-    /// The epoch after this one; the largest has none.
+    /// The epoch after this one. The largest epoch stays as it is.
     pub fn next(self) -> ProducerEpoch {
         ProducerEpoch(self.0.saturating_add(1))
     }
@@ -122,7 +122,7 @@ impl fmt::Display for TopicId {
 #[derive(Clone, PartialEq, Eq, Hash, serde::Serialize)]
 pub struct TopicName(Arc<str>);
 
-/// As the texts. Most comparisons are of clones, and so need no `memcmp`.
+/// Names are ordered by their text. Most comparisons are between clones, and so need no `memcmp`.
 impl Ord for TopicName {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         if Arc::ptr_eq(&self.0, &other.0) {

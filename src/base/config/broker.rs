@@ -33,9 +33,10 @@ pub struct BrokerConfig {
     pub has_run: bool,
     profile: Profile,
     has_kafka_3_defaults: bool,
-    fixed: SortedMap<&'static str, String>,
-    own: SortedMap<String, String>,
-    shared: SortedMap<String, String>,
+    /// The static configs, given at the start.
+    static_values: SortedMap<&'static str, String>,
+    dynamic_values: SortedMap<String, String>,
+    cluster_values: SortedMap<String, String>,
     values: Values,
 }
 
@@ -178,9 +179,9 @@ impl BrokerConfig {
             has_run: false,
             profile,
             has_kafka_3_defaults: false,
-            fixed: SortedMap::new(),
-            own: SortedMap::new(),
-            shared: SortedMap::new(),
+            static_values: SortedMap::new(),
+            dynamic_values: SortedMap::new(),
+            cluster_values: SortedMap::new(),
             values: Values::default(),
         };
         config.values = Values::of(&config);
@@ -208,32 +209,32 @@ impl BrokerConfig {
                 });
             }
             name => {
-                self.fixed.insert(name, value);
+                self.static_values.insert(name, value);
             }
         }
         self.values = Values::of(self);
         Ok(())
     }
 
-    /// Replaces the dynamic configs. `own`: those of this broker. `shared`: those of all brokers.
-    /// Invalid values are ignored.
+    /// Replaces the dynamic configs. `dynamic_values` are set for this broker, and `cluster_values`
+    /// for all brokers. Invalid values are ignored.
     pub fn set_dynamic(
         &mut self,
-        own: SortedMap<String, String>,
-        shared: SortedMap<String, String>,
+        dynamic_values: SortedMap<String, String>,
+        cluster_values: SortedMap<String, String>,
     ) {
-        self.own = own;
-        self.shared = shared;
+        self.dynamic_values = dynamic_values;
+        self.cluster_values = cluster_values;
         self.values = Values::of(self);
     }
 
     /// True if `set_dynamic` with these arguments would change nothing.
     pub fn has_dynamic(
         &self,
-        own: &SortedMap<String, String>,
-        shared: &SortedMap<String, String>,
+        dynamic_values: &SortedMap<String, String>,
+        cluster_values: &SortedMap<String, String>,
     ) -> bool {
-        (&self.own, &self.shared) == (own, shared)
+        (&self.dynamic_values, &self.cluster_values) == (dynamic_values, cluster_values)
     }
 
     /// Checks dynamic broker configs, as Kafka's validator does. Unknown names are accepted,
@@ -244,9 +245,9 @@ impl BrokerConfig {
                 .iter()
                 .filter_map(|(name, value)| Some((row(name)?, value)))
         };
-        if let Some((fixed, _)) = known().find(|(row, _)| !row.dynamic) {
+        if let Some((read_only, _)) = known().find(|(row, _)| !row.dynamic) {
             return Err(ConfigError::ReadOnly {
-                name: fixed.name.to_owned(),
+                name: read_only.name.to_owned(),
             });
         }
         known().try_for_each(|(row, value)| row.kind.normalize(row.name, value).map(drop))
@@ -256,7 +257,7 @@ impl BrokerConfig {
     pub fn config_kind(&self, name: &str) -> Option<(super::Kind, Option<String>)> {
         let row = row(name)?;
         let value = self
-            .fixed
+            .static_values
             .get(row.name)
             .map(String::as_str)
             .or(self.default_of(row));
@@ -267,7 +268,7 @@ impl BrokerConfig {
     pub fn entries(&self) -> Vec<ConfigEntry> {
         let rows = BROKER.iter().filter(|row| match row.name {
             "zookeeper.connect" => self.is_chosen(row.name),
-            name => !name.ends_with(".throttled.rate") || self.is_set(name),
+            name => !name.ends_with(".throttled.rate") || self.has_dynamic_value(name),
         });
         let known = rows.map(|row| {
             let synonyms = self.synonyms(row.name);
@@ -280,10 +281,11 @@ impl BrokerConfig {
                 doc: row.doc,
             }
         });
+
         let names = self
-            .own
+            .dynamic_values
             .keys()
-            .chain(self.shared.keys())
+            .chain(self.cluster_values.keys())
             .collect::<crate::sorted::SortedSet<_>>();
         let unknown = names
             .into_iter()
@@ -303,7 +305,7 @@ impl BrokerConfig {
     pub fn shared_entries(&self) -> Vec<ConfigEntry> {
         let entry = |(name, value): (&String, &String)| {
             let row = row(name);
-            let value = normal(row, value).unwrap_or_default();
+            let value = normalized(row, value).unwrap_or_default();
             let synonym = Synonym {
                 name: name.clone(),
                 value,
@@ -318,7 +320,7 @@ impl BrokerConfig {
                 doc: row.map_or("", |row| row.doc),
             }
         };
-        self.shared.iter().map(entry).collect()
+        self.cluster_values.iter().map(entry).collect()
     }
 
     pub(super) fn profile(&self) -> Profile {
@@ -351,12 +353,13 @@ impl BrokerConfig {
         let layers = [
             (
                 Source::DynamicBroker,
-                Self::own_value as for<'a> fn(&'a Self, &'static str) -> Option<Cow<'a, str>>,
+                Self::dynamic_value as for<'a> fn(&'a Self, &'static str) -> Option<Cow<'a, str>>,
             ),
-            (Source::DynamicDefaultBroker, Self::shared_value),
-            (Source::StaticBroker, Self::fixed_value),
+            (Source::DynamicDefaultBroker, Self::cluster_value),
+            (Source::StaticBroker, Self::static_value),
             (Source::Default, Self::default_value),
         ];
+
         let all = layers.into_iter().flat_map(|(source, of)| {
             family.iter().filter_map(move |name| {
                 Some(Synonym {
@@ -371,22 +374,22 @@ impl BrokerConfig {
 
     /// True if a config has a static or a dynamic value.
     pub(super) fn is_chosen(&self, name: &str) -> bool {
-        self.is_set(name) || self.fixed.contains_key(name)
+        self.has_dynamic_value(name) || self.static_values.contains_key(name)
     }
 
-    fn is_set(&self, name: &str) -> bool {
-        self.own.contains_key(name) || self.shared.contains_key(name)
+    fn has_dynamic_value(&self, name: &str) -> bool {
+        self.dynamic_values.contains_key(name) || self.cluster_values.contains_key(name)
     }
 
-    fn own_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
-        normal(row(name), self.own.get(name)?).map(Cow::Owned)
+    fn dynamic_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
+        normalized(row(name), self.dynamic_values.get(name)?).map(Cow::Owned)
     }
 
-    fn shared_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
-        normal(row(name), self.shared.get(name)?).map(Cow::Owned)
+    fn cluster_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
+        normalized(row(name), self.cluster_values.get(name)?).map(Cow::Owned)
     }
 
-    fn fixed_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
+    fn static_value(&self, name: &'static str) -> Option<Cow<'_, str>> {
         match name {
             "node.id" | "broker.id" => Some(Cow::Owned(self.node_id.to_string())),
             "advertised.listeners" => Some(Cow::Owned(format!(
@@ -395,7 +398,7 @@ impl BrokerConfig {
             ))),
             "broker.rack" => self.rack.as_deref().map(Cow::Borrowed),
             name => self
-                .fixed
+                .static_values
                 .get(name)
                 .map(|value| Cow::Borrowed(value.as_str())),
         }
@@ -415,9 +418,9 @@ impl BrokerConfig {
 
     /// The current value of a broker config.
     pub fn value(&self, name: &'static str) -> Option<Cow<'_, str>> {
-        self.own_value(name)
-            .or_else(|| self.shared_value(name))
-            .or_else(|| self.fixed_value(name))
+        self.dynamic_value(name)
+            .or_else(|| self.cluster_value(name))
+            .or_else(|| self.static_value(name))
             .or_else(|| self.default_value(name))
     }
 
@@ -426,15 +429,15 @@ impl BrokerConfig {
     }
 }
 
-/// Gives a broker that has not started the defaults from before Kafka 4.0. It is no method, so that
-/// the released type gets none.
+/// Gives a broker that has not started the defaults from before Kafka 4.0. It is a free function,
+/// because a method would become part of the released type's API.
 pub fn use_kafka_3_defaults(config: &mut BrokerConfig) {
     config.has_kafka_3_defaults = true;
     config.values = Values::of(config);
 }
 
 /// Normalizes a dynamic value. `None` if it is invalid.
-fn normal(row: Option<&Row>, value: &str) -> Option<String> {
+fn normalized(row: Option<&Row>, value: &str) -> Option<String> {
     match row {
         Some(row) => row.kind.normalize(row.name, value).ok(),
         None => Some(value.to_owned()),
@@ -499,9 +502,9 @@ mod tests {
             [(Source::Default, "log.retention.hours=168".into())]
         );
         config.set("log.cleaner.backoff.ms", "10000").unwrap();
-        let own = map(&[("log.retention.ms", "1000000")]);
+        let dynamic_values = map(&[("log.retention.ms", "1000000")]);
         config.set_dynamic(
-            own,
+            dynamic_values,
             map(&[
                 ("log.retention.ms", "2000000"),
                 ("message.max.bytes", "3000000"),
@@ -542,12 +545,12 @@ mod tests {
                 (Source::Default, "broker.id=-1".into())
             ]
         );
-        let shared: Vec<String> = config
+        let cluster_values: Vec<String> = config
             .shared_entries()
             .into_iter()
             .map(|entry| entry.name)
             .collect();
-        assert_eq!(shared, ["log.retention.ms", "message.max.bytes"]);
+        assert_eq!(cluster_values, ["log.retention.ms", "message.max.bytes"]);
     }
 
     #[test]

@@ -51,24 +51,26 @@ pub fn check_client_metrics(own: &SortedMap<String, String>) -> Result<(), Confi
                 reason: format!("Unknown client metrics configuration: {name}"),
             })?;
         let value = row.kind.normalize(name, value)?;
-        let is_interval = value
+
+        let is_valid_interval = value
             .parse()
             .is_ok_and(|ms: i32| (100..=3_600_000).contains(&ms));
-        if name == INTERVAL && !is_interval {
+        if name == INTERVAL && !is_valid_interval {
             let reason = format!(
                 "Invalid value {value} for {INTERVAL}, interval must be between 100 and 3600000 (1 hour)"
             );
             return Err(ConfigError::Conflict { reason });
         }
+
         let is_pattern = |item: &&str| {
             let parts: Vec<&str> = item.split('=').map(str::trim).collect();
-            matches!(parts.as_slice(), [by, pattern] if MATCHED.contains(by) && !pattern.is_empty())
+            matches!(parts.as_slice(), [property, pattern] if MATCHED.contains(property) && !pattern.is_empty())
         };
         if name == MATCH
-            && let Some(wrong) = items(&value).into_iter().find(|item| !is_pattern(item))
+            && let Some(invalid) = items(&value).into_iter().find(|item| !is_pattern(item))
         {
             return Err(ConfigError::Pattern {
-                pattern: wrong.to_owned(),
+                pattern: invalid.to_owned(),
             });
         }
     }

@@ -37,7 +37,7 @@ const RANGES: &[(&str, &str, &str)] = &[
 ];
 
 /// Session timeouts, each with the heartbeat interval that must be shorter.
-const LONGER: &[(&str, &str)] = &[
+const TIMEOUTS_AND_HEARTBEATS: &[(&str, &str)] = &[
     (
         "consumer.session.timeout.ms",
         "consumer.heartbeat.interval.ms",
@@ -204,6 +204,7 @@ pub fn check_group_configs(
         })?;
         row.kind.normalize(name, value)?;
     }
+
     let number = |name: &str| -> i64 {
         let found = row(name).and_then(|row| entry(broker, row, own, Source::Group).value);
         found
@@ -216,6 +217,7 @@ pub fn check_group_configs(
             .and_then(|value| value.parse().ok())
             .unwrap_or_default()
     };
+
     for (name, min, max) in RANGES {
         let min = limit(min);
         let max = limit(max);
@@ -224,7 +226,7 @@ pub fn check_group_configs(
             return Err(ConfigError::Conflict { reason });
         }
     }
-    for (longer, shorter) in LONGER {
+    for (longer, shorter) in TIMEOUTS_AND_HEARTBEATS {
         if number(longer) <= number(shorter) {
             return Err(ConfigError::Conflict {
                 reason: format!("{longer} must be greater than {shorter}"),

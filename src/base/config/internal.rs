@@ -98,8 +98,9 @@ pub const SHARES_TOPIC: &InternalTopic = &InternalTopic {
     partitions: "share.coordinator.state.topic.num.partitions",
     replication_factor: "share.coordinator.state.topic.replication.factor",
     configs: &[
-        // Each record here has the whole state of its key. Kafka's may have a part of it, so there
-        // the coordinator itself deletes obsolete records, and the policy is `delete`.
+        // Each record here has the whole state of its key. In Kafka a record may have only a part
+        // of it, so Kafka's coordinator itself deletes obsolete records, and the policy is
+        // `delete`.
         ("cleanup.policy", Value::Is("compact")),
         ("compression.type", Value::Is("producer")),
         (

@@ -60,23 +60,25 @@ pub struct TopicConfig {
 impl TopicConfig {
     /// `own`: the values set on the topic, which `check_topic_configs` has accepted.
     pub fn resolve(broker: &BrokerConfig, own: &SortedMap<String, String>) -> TopicConfig {
-        let word = |name: &str| topic_value(broker, name, own.get(name).map(String::as_str));
-        let number = |name: &str| word(name).parse::<i64>().unwrap_or(-1);
-        let policies = word("cleanup.policy");
-        let policy = |wanted: &str| policies.split(',').any(|policy| policy == wanted);
-        let ratio = decimal(&word("min.cleanable.dirty.ratio")).unwrap_or(0.5);
+        let text = |name: &str| topic_value(broker, name, own.get(name).map(String::as_str));
+        let number = |name: &str| text(name).parse::<i64>().unwrap_or(-1);
+        let policies = text("cleanup.policy");
+        let has_policy = |wanted: &str| policies.split(',').any(|policy| policy == wanted);
+        let ratio = decimal(&text("min.cleanable.dirty.ratio")).unwrap_or(0.5);
         let lag_max = number("max.compaction.lag.ms");
         let max_message_bytes = number("max.message.bytes")
             .unsigned_abs()
             .min(BATCH_BYTES_MAX as u64);
-        // A batch must fit into a segment. Kafka's default of 1 GiB has room for any; the default
-        // here is smaller.
+
+        // A batch must fit into a segment. Kafka's default of 1 GiB has room for any batch. The
+        // default here is smaller, so it is raised to `max.message.bytes` unless the user has
+        // chosen a size.
         let is_chosen = own.contains_key("segment.bytes") || broker.is_chosen("log.segment.bytes");
         let segment_bytes_min = if is_chosen { 0 } else { max_message_bytes };
         TopicConfig {
             flush: number("flush.messages") < i64::MAX || number("flush.ms") < i64::MAX,
-            delete: policy("delete"),
-            compact: policy("compact"),
+            delete: has_policy("delete"),
+            compact: has_policy("compact"),
             min_cleanable_dirty_permille: (ratio * 1000.0) as u32,
             min_compaction_lag: Duration::from_millis(
                 number("min.compaction.lag.ms").unsigned_abs(),
@@ -94,11 +96,11 @@ impl TopicConfig {
             segment: Duration::from_millis(number("segment.ms").unsigned_abs()),
             max_message_bytes: max_message_bytes as usize,
             min_insync_replicas: number("min.insync.replicas").unsigned_abs() as usize,
-            log_append_time: word("message.timestamp.type") == "LogAppendTime",
+            log_append_time: text("message.timestamp.type") == "LogAppendTime",
             timestamp_before_max_ms: number("message.timestamp.before.max.ms"),
             timestamp_after_max_ms: number("message.timestamp.after.max.ms"),
-            unclean_leader_election: word("unclean.leader.election.enable") == "true",
-            compression: Compression::named(&word("compression.type")),
+            unclean_leader_election: text("unclean.leader.election.enable") == "true",
+            compression: Compression::named(&text("compression.type")),
             producer_id_expiration: broker.producer_id_expiration(),
         }
     }
@@ -185,6 +187,7 @@ pub fn check_topic_configs(
         })?;
         row.kind.normalize(name, value)?;
     }
+
     let number = |name: &str| -> i64 {
         topic_value(broker, name, own.get(name).map(String::as_str))
             .parse()

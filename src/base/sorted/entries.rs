@@ -1,4 +1,4 @@
-//! The iterator behind those of maps and sets.
+//! The iterator on which the iterators of `SortedMap` and `SortedSet` are built.
 
 /// The entries of a series of runs. Unlike `Flatten` it knows its length.
 #[derive(Clone)]

@@ -225,7 +225,7 @@ impl Effects {
         self.events.push_back(event);
     }
 
-    /// Emits an event that is made from the sentence of its reason, and keeps the code for
+    /// Emits the event that `event` builds from the reason's text, and keeps the code for
     /// [`Effects::code_of`].
     pub fn event_because(&mut self, coded: Coded, event: impl FnOnce(String) -> ClusterEvent) {
         self.events.push_back(event(coded.text.clone()));
@@ -279,8 +279,8 @@ impl Dated for Turn<'_> {
     }
 }
 
-/// What the date would be if the clock had never been set back. Records that were on their way when
-/// it was set back have such timestamps.
+/// What the date would be if the wall clock had never been set back. Records that were in flight at
+/// that moment still have timestamps of the earlier setting.
 pub fn latest_date(turn: &Turn<'_>) -> Instant {
     turn.fx.highest_skew.date(turn.now)
 }

@@ -26,11 +26,12 @@ pub(super) fn write(epochs: &[EpochStart]) -> String {
 
 /// Reads the file. The error has the position of the malformed line.
 pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
-    let wrong = |at, what| Err((at, Fault::CheckpointMalformed(what)));
+    let malformed = |at, what| Err((at, Fault::CheckpointMalformed(what)));
     let text = match std::str::from_utf8(bytes) {
         Ok(text) => text,
-        Err(error) => return wrong(error.valid_up_to(), "not text"),
+        Err(error) => return malformed(error.valid_up_to(), "not text"),
     };
+
     // Every line must have a line end, also the last one: otherwise a number that was cut off would
     // be read as a smaller number.
     let mut at = 0;
@@ -39,27 +40,29 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
         at += line.len();
         (start, line.strip_suffix('\n'))
     });
+
     let end = bytes.len();
     match lines.next() {
         Some((_, Some(VERSION))) => {}
-        _ => return wrong(0, "the first line is to be the version, 0"),
+        _ => return malformed(0, "the first line is to be the version, 0"),
     }
     let count = match lines.next() {
         Some((at, Some(line))) => match line.parse::<usize>() {
             Ok(count) => count,
             Err(_) => {
-                return wrong(
+                return malformed(
                     at,
                     "the second line is to be the number of lines that follow",
                 );
             }
         },
-        _ => return wrong(end.min(VERSION.len() + 1), "the second line is cut short"),
+        _ => return malformed(end.min(VERSION.len() + 1), "the second line is cut short"),
     };
+
     let mut epochs: Vec<EpochStart> = Vec::new();
     for (at, line) in lines {
         let Some(line) = line else {
-            return wrong(at, "the last line is cut short");
+            return malformed(at, "the last line is cut short");
         };
         let numbers = line.split_once(' ').and_then(|(epoch, start)| {
             let epoch = epoch.parse::<i32>().ok()?;
@@ -67,21 +70,21 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<EpochStart>, (usize, Fault)> {
             (epoch >= 0 && start >= 0).then_some((LeaderEpoch(epoch), Offset(start)))
         });
         let Some((epoch, start)) = numbers else {
-            return wrong(at, "a line is to be an epoch and a start offset");
+            return malformed(at, "a line is to be an epoch and a start offset");
         };
         if epochs
             .last()
             .is_some_and(|last| last.epoch >= epoch || last.start >= start)
         {
-            return wrong(at, "epochs and their start offsets are to ascend");
+            return malformed(at, "epochs and their start offsets are to ascend");
         }
         if epochs.len() == count {
-            return wrong(at, "more lines than the second line says");
+            return malformed(at, "more lines than the second line says");
         }
         epochs.push(EpochStart { epoch, start });
     }
     if epochs.len() < count {
-        return wrong(end, "fewer lines than the second line says");
+        return malformed(end, "fewer lines than the second line says");
     }
     Ok(epochs)
 }

@@ -83,7 +83,7 @@ impl FileError {
 }
 
 impl FileError {
-    /// The code, the values and the sentence.
+    /// The error as a code with its parameters and an English message.
     pub fn coded(&self) -> Coded {
         coded!("file", "{file}, byte {at}", file = self.file, at = self.at)
             .because(self.fault.coded())
@@ -97,7 +97,7 @@ impl fmt::Display for FileError {
 }
 
 impl Fault {
-    /// The code, the values and the sentence.
+    /// The error as a code with its parameters and an English message.
     pub fn coded(&self) -> Coded {
         match self {
             Fault::NoLog => coded!("noLog", "there is no .log file among these files"),

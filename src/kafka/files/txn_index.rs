@@ -11,7 +11,7 @@ use tabmq_protocol::marker::TxnMarker;
 pub(super) struct TxnIndex {
     /// The producer id and first offset of each open transaction, oldest first.
     open: Vec<(i64, i64)>,
-    /// The file of the current segment.
+    /// The bytes of the current segment's `.txnindex` so far.
     pub entries: Vec<u8>,
 }
 

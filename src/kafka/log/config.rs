@@ -26,8 +26,8 @@ pub struct LogConfig {
     pub retention_bytes: Option<u64>,
     /// `cleanup.policy` has `compact`: the rules by which the log is compacted.
     pub compaction: Option<CompactionRules>,
-    /// `flush.messages` is below its default: an append is done only when it is flushed to the
-    /// disk.
+    /// `flush.messages` or `flush.ms` is below its default: an append is done only when it is
+    /// flushed to the disk.
     pub flush: bool,
     /// What its records may use of the storage's reserve.
     pub claim: Claim,

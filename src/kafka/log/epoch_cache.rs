@@ -73,13 +73,13 @@ impl EpochCache {
 
     /// Forgets epochs that end at or below `start`; the one in effect at `start` now begins there.
     pub fn truncate_from_start(&mut self, start: Offset) {
-        let gone = self
+        let begun_count = self
             .entries
             .iter()
             .take_while(|entry| entry.start <= start)
             .count();
-        if let Some(last) = gone.checked_sub(1) {
-            self.entries.drain(..last);
+        if let Some(in_effect) = begun_count.checked_sub(1) {
+            self.entries.drain(..in_effect);
             if let Some(entry) = self.entries.first_mut() {
                 entry.start = start;
             }

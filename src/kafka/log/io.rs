@@ -28,7 +28,8 @@ pub struct Chunk {
     pub bytes: Bytes,
 }
 
-/// The row that storage keeps for each segment beside its chunks. Storage does not read it.
+/// The row that storage keeps for each segment, in addition to its chunks. Storage does not read
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SegmentRow {
     /// The segment's base offset.
@@ -44,7 +45,7 @@ pub enum Claim {
     /// None of the reserve. This is the claim of clients' records.
     #[default]
     None,
-    /// Its first half. Groups and their offsets claim it, so that consumers can go on.
+    /// Its first half. Groups and their offsets claim it, so that consumers can continue.
     Half,
     /// All of it. Metadata claims it, and so do operations that free space.
     Whole,
@@ -68,8 +69,8 @@ pub enum IoOp {
         claim: Claim,
     },
     /// Reads chunks in order. The first one has the greatest base at or below `from`; if there is
-    /// none, it is the log's first chunk. The read goes on until it has about `bytes_max` bytes,
-    /// but brings at least two chunks if there are two: after compaction, the first may end below
+    /// none, it is the log's first chunk. The read continues until it has about `bytes_max` bytes,
+    /// but returns at least two chunks if there are two: after compaction, the first may end below
     /// `from`.
     Read {
         /// The log.
@@ -176,8 +177,9 @@ impl IoOp {
 
     /// True if the operation is `Done` only once it is flushed to the disk.
     pub fn flushes(&self) -> bool {
-        // After a failed write, a leader reuses offsets within its epoch. If a power cut undid a
-        // follower's truncation, the epochs would not show that the two logs differ.
+        // A truncation is always flushed. After a failed write, a leader reuses offsets within its
+        // epoch. If a power cut undid a follower's truncation, the epochs would not show that the
+        // two logs differ.
         matches!(
             self,
             IoOp::Append { flush: true, .. }

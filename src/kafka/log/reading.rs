@@ -149,8 +149,8 @@ impl PartitionLog {
         )
     }
 
-    /// Adds batches to `selected`. True if a limit ended it, false if the next batch is missing or
-    /// damaged.
+    /// Adds batches to `selected`. Returns true if a limit ended it, false if the next batch is
+    /// missing or damaged.
     fn select(
         &self,
         selected: &mut SelectedBatches,
@@ -165,10 +165,10 @@ impl PartitionLog {
             }
 
             let mut run = 0..0;
-            let mut end = None;
+            let mut hit_limit = None;
             for found in self.batches_of(chunk) {
                 let Some((header, range)) = found else {
-                    end = Some(false);
+                    hit_limit = Some(false);
                     break;
                 };
                 // Chunks of two reads overlap if the log was compacted between them.
@@ -176,20 +176,19 @@ impl PartitionLog {
                     continue;
                 }
                 if !self.may_lack(selected.at, header.base_offset) {
-                    end = Some(false);
+                    hit_limit = Some(false);
                     break;
                 }
                 let fits =
                     selected.size + range.len() <= bytes_max || (selected.size == 0 && min_one);
                 if !fits || header.next_offset() > up_to {
                     // If the first batch is damaged, its length and end may be wrong: that is
-                    // damage, not a limit. Otherwise the reader would try this batch again for
-                    // ever.
-                    end = Some(selected.size > 0 || is_whole(chunk, range));
+                    // damage, not a limit. Otherwise the reader would try this batch again forever.
+                    hit_limit = Some(selected.size > 0 || has_valid_checksum(chunk, range));
                     break;
                 }
-                if !is_whole(chunk, range.clone()) {
-                    end = Some(false);
+                if !has_valid_checksum(chunk, range.clone()) {
+                    hit_limit = Some(false);
                     break;
                 }
 
@@ -205,7 +204,7 @@ impl PartitionLog {
             if !run.is_empty() {
                 selected.pieces.push(chunk.bytes.slice(run));
             }
-            if let Some(limited) = end {
+            if let Some(limited) = hit_limit {
                 return limited;
             }
         }
@@ -217,10 +216,10 @@ impl PartitionLog {
         &'a self,
         chunk: &'a Chunk,
     ) -> impl Iterator<Item = Option<(BatchHeader, Range<usize>)>> + 'a {
-        let mut before = None;
+        let mut previous_end = None;
         stored_batches(chunk, self.is_sealed(chunk.base)).map(move |found| {
             let (header, range) = found.ok()?;
-            let expected = before.replace(header.next_offset());
+            let expected = previous_end.replace(header.next_offset());
             let fits = match expected {
                 Some(next) => header.base_offset >= next && self.may_lack(next, header.base_offset),
                 None => header.base_offset == chunk.base,
@@ -255,7 +254,7 @@ impl PartitionLog {
 }
 
 /// True if the batch's checksum is right.
-fn is_whole(chunk: &Chunk, range: Range<usize>) -> bool {
+fn has_valid_checksum(chunk: &Chunk, range: Range<usize>) -> bool {
     chunk
         .bytes
         .get(range)

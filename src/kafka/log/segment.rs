@@ -31,8 +31,8 @@
 //! ```
 //!
 //! With these rows, opening a log needs to scan only the chunks of the last segment. A row of
-//! version 4 is open, but has the sums, epochs, index and aborted transactions below its checkpoint
-//! (`checkpoint.rs`).
+//! version 4 is open, but has the size, timestamps, epochs, index and aborted transactions below
+//! its checkpoint (`checkpoint.rs`).
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -83,7 +83,7 @@ impl SegmentFacts {
 #[derive(Debug, Clone)]
 pub(super) struct Checkpoint {
     pub at: Offset,
-    /// The segment's sums below `at`.
+    /// The segment's size and timestamps below `at`.
     pub facts: SegmentFacts,
     /// The producer state at `at`, encoded.
     pub producers: Bytes,
@@ -145,7 +145,7 @@ impl Segment {
         }
     }
 
-    /// Adds a batch to the sums and, every `index_bytes`, to the time index.
+    /// Adds a batch to `facts` and, every `index_bytes`, to the time index.
     pub fn note(&mut self, batch: &BatchFacts, index_bytes: u64) {
         let indexed = self.facts.size_bytes / index_bytes;
         if (self.facts.size_bytes + batch.size as u64) / index_bytes > indexed
@@ -214,7 +214,7 @@ impl Segment {
         })
     }
 
-    /// Removes index entries at or above `end`. Does not change the sums.
+    /// Removes index entries at or above `end`. Does not change `facts`.
     pub fn truncate_indexes(&mut self, end: Offset) {
         self.time_index.retain(|entry| entry.offset < end);
         self.aborted.retain(|aborted| aborted.marker < end);
@@ -339,7 +339,7 @@ impl Segment {
 /// The contents of a segment's row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DecodedRow {
-    /// The segment. If it was open, its sums and its time index cover only the batches below its
+    /// The segment. If it was open, its `facts` and its time index cover only the batches below its
     /// checkpoint, and are empty without one.
     pub segment: Segment,
     /// True if it was closed when the row was written.
@@ -372,7 +372,7 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
         return None;
     }
 
-    let present = |value: i64| (value >= 0).then_some(value);
+    let if_present = |value: i64| (value >= 0).then_some(value);
     let flags = reader.u8()?;
     let closed = flags & FLAG_CLOSED != 0;
     let sparse = flags & FLAG_SPARSE != 0;
@@ -384,12 +384,12 @@ pub(super) fn decode_with_trailer(row: &SegmentRow) -> Option<(DecodedRow, Optio
     let cleaned_to = if version == ROW_VERSION_1 {
         None
     } else {
-        present(reader.i64()?).map(Offset)
+        if_present(reader.i64()?).map(Offset)
     };
     let facts = SegmentFacts {
         size_bytes: reader.u64()?,
-        first_timestamp: present(reader.i64()?),
-        max_timestamp: present(reader.i64()?),
+        first_timestamp: if_present(reader.i64()?),
+        max_timestamp: if_present(reader.i64()?),
     };
 
     let mut epochs = Vec::new();

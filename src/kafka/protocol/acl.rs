@@ -1,7 +1,7 @@
 //! The messages of ACLs, as far as needed to refuse them. A response's list of ACLs is always
 //! empty.
 
-// The schemas have the texts.
+// Kafka's schemas document the fields.
 #![allow(missing_docs)]
 
 use super::codec::{Codec, Field, Message, Record};

@@ -9,7 +9,7 @@
 //!
 //! under the heading of the part that serves it. `CALLER` is `client`, `peer` (another broker) or
 //! `any`. `SHAPE` says where an error goes: `code` is a field `error_code` of the response,
-//! `code_and_message` has `error_message` beside it, and `each` is a hand-written [`Refuse`] that
+//! `code_and_message` also has `error_message`, and `each` is a hand-written [`Refuse`] that
 //! repeats the error for each thing the request names. `FIELD` is the request's own timeout in ms.
 //!
 //! There are two tables. The enums of the first are released and can't grow, so a new API goes into
@@ -56,7 +56,7 @@ pub trait ApiMessage: Message {
 pub struct Api {
     pub key: i16,
     pub name: &'static str,
-    /// The first and the last that is served.
+    /// The first and the last version that is served.
     pub versions: (i16, i16),
     pub caller: Caller,
 }
@@ -443,7 +443,7 @@ apis! {
 }
 
 /// The table that can grow. `tabmq::` must not export it.
-// `Wire::only` takes no list of these.
+// The functions for `Wire::only` are dead code here, because it takes no list of these APIs.
 #[allow(dead_code)]
 pub mod added {
     use super::{Api, ApiList, ApiMessage, Caller, Record, Refuse, Serve, is_listed};

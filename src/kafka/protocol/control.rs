@@ -95,7 +95,7 @@ fn batch_of(timestamp: i64, records: impl IntoIterator<Item = (i16, Vec<u8>)>) -
 
 /// The records of a control batch with their offsets; those of other types are left out.
 pub fn read_control(batch: &Bytes) -> Result<Vec<(Offset, ControlRecord)>, BatchError> {
-    let mut found = Vec::new();
+    let mut records = Vec::new();
     for record in decode_records(batch)? {
         let (Some([_, _, kind @ ..]), Some(value)) =
             (record.key.as_deref(), record.value.as_deref())
@@ -107,9 +107,9 @@ pub fn read_control(batch: &Bytes) -> Result<Vec<(Offset, ControlRecord)>, Batch
             kind.map_err(|_| BatchError::Records("a control record's key has another size"))?;
         let decoded = ControlRecord::decode(kind, value);
         let decoded = decoded.map_err(|_| BatchError::Records("a control record can't be read"))?;
-        found.extend(decoded.map(|decoded| (record.offset, decoded)));
+        records.extend(decoded.map(|decoded| (record.offset, decoded)));
     }
-    Ok(found)
+    Ok(records)
 }
 
 impl ControlRecord {
@@ -174,9 +174,9 @@ fn read_voter(r: &mut Reader<'_>) -> Result<Voter, Malformed> {
     let directory = r.uuid()?;
     let endpoints = r.array(|r| {
         r.string()?;
-        let place = (r.string()?, r.u16()?);
+        let endpoint_address = (r.string()?, r.u16()?);
         r.tagged()?;
-        Ok(place)
+        Ok(endpoint_address)
     })?;
     let _min = r.i16()?;
     let _max = r.i16()?;

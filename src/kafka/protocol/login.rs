@@ -1,6 +1,6 @@
 //! The messages of logins and credentials.
 
-// The schemas have the texts.
+// Kafka's schemas document the fields.
 #![allow(missing_docs)]
 
 use bytes::Bytes;

@@ -295,12 +295,12 @@ impl Refuse for FindCoordinatorRequest {
     type Answer = FindCoordinatorResponse;
 
     fn refuse(&self, version: i16, error: ErrorCode, message: &str) -> FindCoordinatorResponse {
-        let nowhere = BrokerId(-1);
+        let no_broker = BrokerId(-1);
         if version < FIND_BATCHED {
             return FindCoordinatorResponse::default()
                 .with_error_code(error.code())
                 .with_error_message(Some(text(message)))
-                .with_node_id(nowhere)
+                .with_node_id(no_broker)
                 .with_port(-1);
         }
         let coordinators = self.coordinator_keys.iter().map(|key| {
@@ -308,7 +308,7 @@ impl Refuse for FindCoordinatorRequest {
                 .with_key(key.clone())
                 .with_error_code(error.code())
                 .with_error_message(Some(text(message)))
-                .with_node_id(nowhere)
+                .with_node_id(no_broker)
                 .with_port(-1)
         });
         FindCoordinatorResponse::default().with_coordinators(coordinators.collect())
@@ -591,11 +591,11 @@ impl Refuse for DeleteTopicsRequest {
             .topic_names
             .iter()
             .map(|name| (Some(name.clone()), Default::default()));
-        let by_state = self
+        let by_name_or_id = self
             .topics
             .iter()
             .map(|topic| (topic.name.clone(), topic.topic_id));
-        let topics = by_name.chain(by_state).map(|(name, id)| {
+        let topics = by_name.chain(by_name_or_id).map(|(name, id)| {
             DeletableTopicResult::default()
                 .with_name(name)
                 .with_topic_id(id)

@@ -76,6 +76,7 @@ pub struct Gap {
 }
 
 impl Report {
+    /// Adds these gaps of a partition to the list of missing offsets.
     pub(crate) fn lacks(&mut self, topic: &str, partition: PartitionIndex, gaps: &[Gap]) {
         let missing = |&Gap { from, to }| Missing {
             topic: topic.to_owned(),

@@ -124,7 +124,8 @@ pub async fn open_logs_with(
 
     let scan = |id: LogId, mut chunks: Vec<Chunk>| {
         inspect(id, &chunks);
-        // The log keeps its last chunks, and they would keep their whole bundle in memory.
+        // Copy the chunks: the log keeps its last ones, and they would keep their whole bundle in
+        // memory.
         for chunk in &mut chunks {
             chunk.bytes = bytes::Bytes::copy_from_slice(&chunk.bytes);
         }
@@ -166,7 +167,7 @@ pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
     })
     .await?;
 
-    let found = |(id, rows)| {
+    let with_tail = |(id, rows)| {
         (
             id,
             RecoveredLog {
@@ -177,7 +178,7 @@ pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
     };
     Ok(Recovered {
         meta,
-        logs: rows.into_iter().map(found).collect(),
+        logs: rows.into_iter().map(with_tail).collect(),
     })
 }
 
@@ -193,12 +194,12 @@ struct Progress {
     fallback: Option<Offset>,
 }
 
-/// Passes on the chunks from each start to the end of its log, in slices. The chunks of a log come
-/// in order; slices of several logs alternate.
+/// Calls `on_chunks` with the chunks from each start to the end of its log, in slices. The chunks
+/// of a log come in order; slices of several logs alternate.
 async fn read_ends(
     storage: &impl Storage,
     mut waiting: Vec<Progress>,
-    mut take: impl FnMut(LogId, Vec<Chunk>),
+    mut on_chunks: impl FnMut(LogId, Vec<Chunk>),
 ) -> Result<(), IoError> {
     while !waiting.is_empty() {
         let reading = waiting.split_off(waiting.len().saturating_sub(OPENING_LOGS));
@@ -231,7 +232,7 @@ async fn read_ends(
                 waiting.push(Progress { at, ..progress });
             } else if let Some(last) = chunks.last() {
                 progress.at = last.base.plus(1);
-                take(progress.log, chunks);
+                on_chunks(progress.log, chunks);
                 waiting.extend((!reached_end).then_some(progress));
             }
         }

@@ -17,7 +17,7 @@
 //! (`clients/src/main/resources/common/message`). Each struct has a method `with_…` for each field.
 //! What the fields mean is in Kafka's protocol guide and in those schemas.
 
-// The schemas have the texts.
+// Kafka's schemas document the fields.
 #![allow(missing_docs)]
 
 mod admin;

@@ -68,7 +68,7 @@ impl LocalReads {
         }
     }
 
-    /// Storage has completed a read for a coordinator.
+    /// Handles the result of a read from storage for a coordinator.
     pub(crate) fn storage_read(
         &mut self,
         replicas: &mut Replicas,
@@ -83,22 +83,22 @@ impl LocalReads {
             .partitions
             .get(&read.log)
             .filter(|partition| partition.leading().is_some());
-        let found = match (partition, result) {
+        let batches = match (partition, result) {
             (None, _) => Err(ErrorCode::NotLeaderOrFollower),
             (Some(partition), IoResult::Read(chunks))
                 if partition.log.truncations() == read.truncations =>
             {
                 let end = partition.log.log_end_offset();
-                let found = partition
+                let batches = partition
                     .log
                     .supply(&chunks, read.from, end, read.bytes_max, true);
-                let found = found.map_err(|damaged| loss::hole(damaged, &chunks, end));
-                // If it waited, the coordinator might never load.
-                loss::served(replicas, turn, read.log, read.from, found, false)
+                let batches = batches.map_err(|damaged| loss::hole(damaged, &chunks, end));
+                // Don't wait for replicas that are down, or the coordinator might never load.
+                loss::served(replicas, turn, read.log, read.from, batches, false)
             }
             _ => Err(ErrorCode::KafkaStorageError),
         };
-        self.done.push((id, found));
+        self.done.push((id, batches));
     }
 
     /// The reads completed since the last call.

@@ -13,7 +13,7 @@ use tabmq_base::types::{BrokerEpoch, BrokerId, Offset};
 /// After a failed write, the leader trusts a follower's fetch offset again from this fetch on. A
 /// follower has at most two fetches in flight, so it sent the third one after it had processed
 /// every response from before the failure.
-const FETCHES_UNTIL_BELIEVED: u32 = 3;
+const FETCHES_UNTIL_TRUSTED: u32 = 3;
 
 /// The state of a partition's leader. It lasts for one leader epoch, or for several in a row with
 /// the same leader.
@@ -109,8 +109,8 @@ impl Leader {
         self.ahead.retain(|id, _| self.followers.contains_key(id));
     }
 
-    /// Begins a new leader epoch with the same leader. Records of the old epoch differ by their
-    /// epoch.
+    /// Begins a new leader epoch with the same leader. No follower counts as ahead any more,
+    /// because the epoch tells its extra records from new ones.
     pub(crate) fn new_epoch(&mut self, now: Instant, epoch_start: Offset, isr: &[BrokerId]) {
         self.epoch_start = epoch_start;
         self.pending_isr = None;
@@ -155,7 +155,7 @@ impl Leader {
 
         if let Some(fetches) = self.ahead.get_mut(&fetch.follower) {
             *fetches += 1;
-            if *fetches >= FETCHES_UNTIL_BELIEVED && fetch.offset <= leader_end {
+            if *fetches >= FETCHES_UNTIL_TRUSTED && fetch.offset <= leader_end {
                 self.ahead.remove(&fetch.follower);
                 follower.served_to = fetch.offset;
             }
@@ -191,7 +191,8 @@ impl Leader {
         }
     }
 
-    /// A write has failed, and the log ends at `end` again.
+    /// Handles a failed write, after which the log ends at `end` again. Followers that were sent
+    /// later records count as ahead.
     pub(crate) fn cut_back(&mut self, end: Offset) {
         self.epoch_start = self.epoch_start.min(end);
         for (id, follower) in &mut self.followers {
@@ -212,10 +213,10 @@ impl Leader {
     /// the ISR. It may be away for long, and come back with those records. Only a new leader epoch
     /// distinguishes them from what is appended from now on.
     pub(crate) fn is_stuck(&self, now: Instant, isr: &[BrokerId], lag_max: Duration) -> bool {
-        let gone = |(id, follower): (&BrokerId, &FollowerProgress)| {
+        let is_gone = |(id, follower): (&BrokerId, &FollowerProgress)| {
             self.ahead.contains_key(id) && !isr.contains(id) && follower.is_silent(now, lag_max)
         };
-        self.followers.iter().any(gone)
+        self.followers.iter().any(is_gone)
     }
 }
 

@@ -72,14 +72,14 @@ pub(crate) struct PendingIo {
 
 impl PendingIo {
     /// Submits an operation.
-    pub(crate) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoPurpose, op: IoOp) {
+    pub(crate) fn submit(&mut self, turn: &mut Turn<'_>, purpose: IoPurpose, op: IoOp) {
         self.under_way
-            .insert(turn.fx.submit(StorageUser::Replicas, op), io_for);
+            .insert(turn.fx.submit(StorageUser::Replicas, op), purpose);
     }
 
     /// Submits the operations that a partition's log has queued.
     pub(crate) fn submit_log(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        let io_for = IoPurpose::Log {
+        let purpose = IoPurpose::Log {
             log: partition.id,
             incarnation: partition.incarnation,
         };
@@ -87,13 +87,13 @@ impl PendingIo {
             if self.journal_claims_reserve && is_journal(partition) {
                 op.claim_reserve();
             }
-            self.submit(turn, io_for, op);
+            self.submit(turn, purpose, op);
         }
     }
 
     /// As `submit_log`, but appends may use the storage's reserve.
     pub(crate) fn submit_tail(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        let io_for = IoPurpose::Log {
+        let purpose = IoPurpose::Log {
             log: partition.id,
             incarnation: partition.incarnation,
         };
@@ -101,7 +101,7 @@ impl PendingIo {
             if matches!(op, IoOp::Append { .. }) {
                 op.claim_reserve();
             }
-            self.submit(turn, io_for, op);
+            self.submit(turn, purpose, op);
         }
     }
 
@@ -112,12 +112,12 @@ impl PendingIo {
         log: &mut PartitionLog,
         incarnation: u64,
     ) {
-        let io_for = IoPurpose::Log {
+        let purpose = IoPurpose::Log {
             log: log.id(),
             incarnation,
         };
         for op in log.take_io() {
-            self.submit(turn, io_for, op);
+            self.submit(turn, purpose, op);
         }
     }
 
@@ -158,7 +158,7 @@ pub(crate) struct Replicas {
     /// The bytes that followers have put into the reserve since the storage became full: see
     /// `follower::tail`.
     pub(crate) tail_bytes: usize,
-    /// The message with which a full storage refuses records.
+    /// The error message for records that are refused because the storage is full.
     pub(crate) storage_full_message: Option<String>,
     /// Set when other brokers must take over this broker's leaderships.
     pub(crate) steps_aside: bool,
@@ -251,11 +251,13 @@ impl Replicas {
         {
             self.isr_changes.withdraw(id);
         }
+
         let transition = partition.apply(turn.now, self.node_id, spec);
         partition.reconsider_cleaning(turn.fx);
         if transition.changed {
             turn.fx.event(partition.role_event());
         }
+
         if is_internal(&spec.tp.topic) {
             let tp = || spec.tp.clone();
             self.role_changes.extend(
@@ -285,9 +287,8 @@ impl Replicas {
         Some(partition)
     }
 
-    /// Raises a partition's high watermark, and emits an event with the replica's offsets. Returns
-    /// the partition if its high watermark has moved.
-    /// The offset is its previous high watermark.
+    /// Raises a partition's high watermark, and emits an event with the replica's offsets. If the
+    /// high watermark has moved, returns the partition and the previous high watermark.
     pub(crate) fn advance(
         &mut self,
         turn: &mut Turn<'_>,
@@ -302,6 +303,7 @@ impl Replicas {
             );
             self.to_check.insert(log);
         }
+
         let directory = &self.directory;
         let lag_max = self.config.replica_lag_time_max();
         let eligible = |id, epoch| directory.is_eligible(id, epoch);
