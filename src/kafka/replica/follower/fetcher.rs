@@ -32,7 +32,7 @@ use tabmq_protocol::messages::fetch_request::{
 };
 use tabmq_protocol::messages::{self, FetchRequest};
 
-/// Maximum number of requests in flight to one leader. `FETCHES_UNTIL_BELIEVED` in `leader` depends
+/// Maximum number of requests in flight to one leader. `FETCHES_UNTIL_TRUSTED` in `leader` depends
 /// on it.
 const IN_FLIGHT_MAX: usize = 2;
 /// The pause after the first error; each further error doubles it.
