@@ -1,4 +1,4 @@
-// tabmq/devtools: a panel that shows an app's cluster. Importing this file does nothing else.
+// tabmq/devtools: a panel that shows an app's cluster. Importing this file has no side effects.
 import { QUEUE_LINK, TabmqOptionError, by, check, flag, flattened, oneOf, recordTraffic, text } from './base/index.js'
 import { CORE_PARTS, PageFrame, checkCluster, createDock, pageUrl } from './embed/index.js'
 
@@ -17,7 +17,7 @@ export function mountDevtools(given, options = {}) {
   const url = pageUrl(target ?? document.documentElement, { lang })
   url.hash = `#/${view ?? ''}`
 
-  const place = target ?? document
+  const mountKey = target ?? document
   const element = document.createElement('tabmq-devtools')
   const root = element.attachShadow({ mode: 'open' })
   /** @type {PageFrame | undefined} */
@@ -40,12 +40,12 @@ export function mountDevtools(given, options = {}) {
     bodyObserver.disconnect()
     endRecording()
     cluster.closed.removeEventListener('abort', unmount)
-    if (mounted.get(place) === unmount) mounted.delete(place)
+    if (mounted.get(mountKey) === unmount) mounted.delete(mountKey)
     frame?.clear()
     element.remove()
   }
-  mounted.get(place)?.()
-  mounted.set(place, unmount)
+  mounted.get(mountKey)?.()
+  mounted.set(mountKey, unmount)
   cluster.closed.addEventListener('abort', unmount)
 
   if (target) {

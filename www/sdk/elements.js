@@ -5,7 +5,7 @@
 import { ALL_PARTS, PageFrame, pageUrl } from './embed/index.js'
 
 /** @param {(element: HTMLElement) => string} viewOf the address behind `#/` */
-const embedding = (viewOf) =>
+const elementClass = (viewOf) =>
   class extends HTMLElement {
     static observedAttributes = ['src', 'lang', 'lesson', 'step', 'view']
     #box = document.createElement('div')
@@ -20,7 +20,7 @@ const embedding = (viewOf) =>
     /** The address that the frame was last given. */
     #href = ''
     #isSeen = false
-    #sight = new IntersectionObserver((entries) => {
+    #visibilityObserver = new IntersectionObserver((entries) => {
       this.#isSeen ||= entries.some(({ isIntersecting }) => isIntersecting)
       this.attributeChangedCallback()
     })
@@ -48,11 +48,11 @@ const embedding = (viewOf) =>
     }
 
     connectedCallback() {
-      this.#sight.observe(this.#box)
+      this.#visibilityObserver.observe(this.#box)
     }
 
     disconnectedCallback() {
-      this.#sight.disconnect()
+      this.#visibilityObserver.disconnect()
       this.#clear()
     }
 
@@ -66,6 +66,7 @@ const embedding = (viewOf) =>
         return this.#fail(
           "cluster is a property, not an attribute. Import 'tabmq/elements' before rendering the element.",
         )
+
       const address = pageUrl(this, { src })
       address.hash ||= `#/${viewOf(this)}`
       if (address.href === this.#href) return
@@ -101,4 +102,4 @@ const VIEWS = {
 // A server that renders a page has no custom elements.
 if (globalThis.customElements)
   for (const [tag, viewOf] of Object.entries(VIEWS))
-    if (!customElements.get(tag)) customElements.define(tag, embedding(viewOf))
+    if (!customElements.get(tag)) customElements.define(tag, elementClass(viewOf))

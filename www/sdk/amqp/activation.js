@@ -1,10 +1,14 @@
-// Activates a server that has loaded a journal which other processes may use too. It has fenced its predecessor by
-// then, so nothing here ends it: the definitions were checked before the fence, and a refusal now is only a warning.
+// Activates a server that has loaded a journal which other processes may use too. By then it has fenced its
+// predecessor, so a failure here must not end it, or no server would be left. The definitions were checked before the
+// fence, and a refusal now is only a warning.
 import { TabmqOptionError, TabmqStartError } from '../base/index.js'
 import { importing, reasonOf } from './protocol.js'
 import { warnOnce } from './warnings.js'
 
-/** Definitions may bind a topic that the new server has not listed yet. The pauses before further attempts, in ms. */
+/**
+ * The pauses before further attempts to import the definitions, in ms. They may bind a topic that the new server has
+ * not listed yet.
+ */
 const PAUSES_MS = [200, 800, 2000]
 
 /**

@@ -1,7 +1,7 @@
 // Logs to the console when the queue server blocks publishers, with the reason, and when it unblocks them.
 
 /**
- * By the `reason` of the state.
+ * The explanation for each `reason` of the state `blocked`.
  * @type {Record<string, string>}
  */
 const REASONS = {

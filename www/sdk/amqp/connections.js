@@ -9,8 +9,8 @@ export class Connections {
   /** A new connection. Like a socket, it keeps Node's process alive until one of its ends closes it. */
   open() {
     const { port1: client, port2: server } = new MessageChannel()
-    const done = stayAlive()
-    const forget = () => this.#ports.delete(client) && done()
+    const letProcessEnd = stayAlive()
+    const forget = () => this.#ports.delete(client) && letProcessEnd()
     this.#ports.add(client)
     const close = client.close.bind(client)
     client.close = () => {

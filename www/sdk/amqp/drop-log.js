@@ -2,7 +2,7 @@
 // off.
 
 /**
- * By the `reason` of the event.
+ * The explanation for each `reason` of a `dropped` event that is a fault.
  * @type {Record<string, string>}
  */
 const FAULTS = {
@@ -17,7 +17,7 @@ const QUIET_MS = 1000
 /** Picks the dropped messages out of the server's events, and logs them. */
 export class DropLog {
   /**
-   * By queue and cause.
+   * The number of drops since the last warning, by queue and cause.
    * @type {Map<string, number>}
    */
   #counts = new Map()

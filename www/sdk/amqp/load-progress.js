@@ -4,7 +4,8 @@
 const STEP_MIB = 8
 const PREFIX = 'its journal is being loaded, and '
 /**
- * A server that gives up after its fence leaves no server running, so from then on it gets at least this time, in ms.
+ * The minimum timeout once a server may have fenced its predecessor, in ms. If it gave up then, no server would be left
+ * running.
  */
 const TAKING_MS_MIN = 60000
 
@@ -12,7 +13,7 @@ const TAKING_MS_MIN = 60000
 export const TAKING = 'it is taking the journal'
 
 /**
- * The reason of the state `loading` after so many bytes from the brokers; none before the first step.
+ * The reason of the state `loading` after this many bytes from the brokers; none before the first step.
  * @param {number} bytes
  */
 export function progressOf(bytes) {

@@ -32,7 +32,7 @@ export async function openOnCluster(cluster, given = {}) {
 
 /**
  * @param {unknown} given
- * @param {Link['restored']} restored that of 'tabmq'
+ * @param {Link['restored']} restored rebuilds an error with the classes that 'tabmq' exports
  */
 export async function openOnJournal(given, restored) {
   let checked
@@ -41,7 +41,7 @@ export async function openOnJournal(given, restored) {
   } catch (error) {
     throw restored(flattened(error))
   }
-  return Queues.open(soleLink(checked, restored), checked.options)
+  return Queues.open(standaloneLink(checked, restored), checked.options)
 }
 
 /**
@@ -50,7 +50,7 @@ export async function openOnJournal(given, restored) {
  * @param {Link['restored']} restored
  * @returns {Link}
  */
-function soleLink({ journal, isStandby, sessionTimeout, rabbitmqVersion, host, options }, restored) {
+function standaloneLink({ journal, isStandby, sessionTimeout, rabbitmqVersion, host, options }, restored) {
   const sharing = { isStandby, hasStarted: false, host }
   const tab = '/process'
   /** @type {Link} */

@@ -18,7 +18,7 @@ import {
 } from '../base/index.js'
 import { credentialsOf } from '../sasl/index.js'
 
-/** The most characters of a request's body, and of definitions. */
+/** The maximum length of a request's body, and of definitions, in characters. */
 const BODY_LENGTH_MAX = 32 << 20
 const CACHE_BYTES = 16 << 20
 
@@ -46,7 +46,7 @@ const ssl = {
 
 export const stompDialect = oneOf('activemq', 'rabbitmq')
 
-const COMMON = {
+const COMMON_RULES = {
   definitions,
   stompDialect,
   cacheBytes: by(whole(1 << 20, 1 << 30), CACHE_BYTES),
@@ -62,7 +62,7 @@ const COMMON = {
  */
 /** @param {unknown} given */
 export function checkOptions(given) {
-  const options = check(given, COMMON)
+  const options = check(given, COMMON_RULES)
   return {
     ...options,
     definitions: options.definitions === undefined ? undefined : jsonOf(options.definitions, 'definitions'),
@@ -82,7 +82,13 @@ export function lateOptions(first, later) {
 
 /** @param {unknown} given */
 export function checkJournalOptions(given) {
-  const own = { journal, ssl, sasl: anything, standby: by(flag, false), sessionTimeout: by(whole(500, 1800000), 6000) }
+  const journalRules = {
+    journal,
+    ssl,
+    sasl: anything,
+    standby: by(flag, false),
+    sessionTimeout: by(whole(500, 1800000), 6000),
+  }
   const {
     journal: addresses,
     ssl: tls,
@@ -91,15 +97,15 @@ export function checkJournalOptions(given) {
     sessionTimeout,
     rabbitmqVersion: version,
     ...rest
-  } = check(given, { ...own, rabbitmqVersion, ...COMMON })
-  // The worker would find a wrong option too late.
+  } = check(given, { ...journalRules, rabbitmqVersion, ...COMMON_RULES })
+  // `sasl` is checked here, because the worker would find a mistake in it too late.
   if (sasl) credentialsOf(sasl)
   /** @type {import('./messages.js').Journal} */
-  const place = unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } })
+  const journalAccess = unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } })
   /** @type {import('./messages.js').JournalHost | undefined} */
   const host = Object(given)[JOURNAL_HOST]
   return {
-    journal: place,
+    journal: journalAccess,
     isStandby: standby,
     sessionTimeout,
     rabbitmqVersion: version,
@@ -125,7 +131,7 @@ export function checkRequest(given) {
 }
 
 /**
- * A text counts as JSON already.
+ * Converts a value to JSON. A string counts as JSON already.
  * @param {unknown} value
  * @param {string} option
  */

@@ -16,7 +16,7 @@ export class ServerFiles {
    * The worker of the server that a reset has ended.
    * @type {BrokerWorker | undefined}
    */
-  #kept
+  #idleWorker
 
   #isClosed = false
 
@@ -36,8 +36,8 @@ export class ServerFiles {
 
   /** A worker for a new server. */
   async take() {
-    const kept = this.#kept
-    this.#kept = undefined
+    const kept = this.#idleWorker
+    this.#idleWorker = undefined
     return kept ?? this.pool.take('tabmq queues')
   }
 
@@ -47,13 +47,13 @@ export class ServerFiles {
    * @param {number} memoryBytes
    */
   keep(worker, memoryBytes) {
-    if (this.#isClosed || this.#kept || memoryBytes > KEPT_BYTES_MAX) this.pool.release(worker)
-    else this.#kept = worker
+    if (this.#isClosed || this.#idleWorker || memoryBytes > KEPT_BYTES_MAX) this.pool.release(worker)
+    else this.#idleWorker = worker
   }
 
   close() {
     this.#isClosed = true
-    this.#kept?.terminate()
+    this.#idleWorker?.terminate()
     this.pool.close()
   }
 }

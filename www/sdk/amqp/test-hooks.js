@@ -5,6 +5,7 @@ import { FaultSlots, PostedFaults, QUEUES_KEY } from '../broker/index.js'
 /** @import { QueueServer } from '../queues.js' */
 /** @import { FromWorker, ToWorker } from './messages.js' */
 
+/** The number of hits that stands for `count: 'always'`. */
 const ALWAYS = 2 ** 32 - 1
 /** Kafka's id for no broker. */
 const NO_BROKER = -1
@@ -66,8 +67,8 @@ export class TestHooks {
    * @param {string} [exchange]
    */
   hit(id, clientId, queue, exchange) {
-    const found = this.#pending.find(({ rule }) => rule.id === id)
-    if (found) this.#faults.claim(found, { broker: NO_BROKER, clientId, queue, exchange })
+    const fault = this.#pending.find(({ rule }) => rule.id === id)
+    if (fault) this.#faults.claim(fault, { broker: NO_BROKER, clientId, queue, exchange })
   }
 
   afterTurn() {

@@ -11,12 +11,12 @@ const DELETE_WAIT_MS = 10000
 /** The time in which the browser must answer each request, in ms. */
 const ANSWER_WAIT_MS = 30000
 /**
- * How often a write that the quota refuses makes the browser free space. Not a time, since a busy machine needs as many
- * steps.
+ * How often a write that the quota refuses makes the browser free space. It is a count and not a timeout, because a
+ * busy machine needs just as many steps, only more slowly.
  */
 const RECLAIMS_MAX = 100
 const RECLAIM_PAUSE_MS = 50
-/** Version 1 has no settings. */
+/** The version of the catalog's format. Version 1 has no settings. */
 const VERSION = 2
 
 /**
@@ -29,7 +29,7 @@ const VERSION = 2
  * @property {number} created the number of brokers when the cluster was created
  * @property {number} next the lowest id that no broker has ever had
  * @property {number[]} gone brokers that have left, whose databases are still to be deleted
- * @property {Settings | null} settings null if no program has opened the cluster since they are stored
+ * @property {Settings | null} settings null until a program has opened the cluster and stored some
  * @property {Record<string, string>} [fromFiles] the configs among them that `--config-file` has set
  * @property {import('../events/losses.js').StoredLoss[]} [losses]
  */
@@ -45,7 +45,7 @@ export class Catalog {
   #folder
   /** @type {StoredCatalog} */
   #stored
-  /** The last write. Losses are found at any time, also during another change. */
+  /** The last write. Writes are queued, because a loss may be found while another change is being stored. */
   #saving = Promise.resolve()
 
   /**
@@ -62,20 +62,22 @@ export class Catalog {
 
   /**
    * Reads the catalog. A new cluster gets the requested number of brokers.
-   * @param {number | undefined} asked
+   * @param {number | undefined} requested
    * @param {(brokers: number) => void} check may throw before anything is stored
    * @param {string} [clusterId] of a new cluster
    */
-  async open(asked, check, clusterId) {
+  async open(requested, check, clusterId) {
     const catalog =
       this.#epoch === null
-        ? current(this.#name, this.#folder?.catalog)
-        : ((await read(this.#name)) ?? (await this.#rebuild()))
-    check(catalog?.brokers.length ?? asked ?? 1)
-    const brokers = Array.from({ length: asked ?? 1 }, (_, index) => index + 1)
+        ? parseCatalog(this.#name, this.#folder?.catalog)
+        : ((await loadCatalog(this.#name)) ?? (await this.#rebuild()))
+
+    check(catalog?.brokers.length ?? requested ?? 1)
+    const brokers = Array.from({ length: requested ?? 1 }, (_, index) => index + 1)
     this.isNew = !catalog
     if (!catalog) return this.#save(newCluster(brokers, clusterId))
-    checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
+
+    checkBrokers(this.#name, requested, catalog.brokers.length, catalog.created)
     if (clusterId && clusterId !== catalog.clusterId)
       console.warn(`tabmq: the stored cluster keeps its id ${catalog.clusterId}. Only a new one gets ${clusterId}`)
     this.#stored = catalog
@@ -84,9 +86,12 @@ export class Catalog {
     await this.deleteGone().catch(() => {})
   }
 
-  /** Without the lost settings, the default retention would delete records that were meant to stay. */
+  /**
+   * Rebuilds a lost catalog from the brokers' databases. It turns retention off, because the settings are lost too, and
+   * the default retention would delete records that were meant to stay.
+   */
   async #rebuild() {
-    const catalog = await rebuilt(this.#name)
+    const catalog = await catalogFromDatabases(this.#name)
     if (!catalog) return null
     console.warn(
       `tabmq: cluster '${this.#name}' has lost its catalog with its settings. It opens with the brokers that are left, and with log.retention.ms=-1 unless you set it.`,
@@ -96,7 +101,8 @@ export class Catalog {
   }
 
   /**
-   * Voters that have all lost their storage would begin a new cluster, and the other brokers would delete their logs.
+   * Refuses to start if all voters have lost their storage but other brokers have not. Those voters would begin a new
+   * cluster, and the other brokers would delete their logs.
    */
   async #checkVoters() {
     const name = this.#name
@@ -199,7 +205,7 @@ export class Catalog {
   async deleteGone() {
     if (this.#stored.gone.length === 0) return
     for (const id of this.#stored.gone)
-      if (this.#epoch !== null) await deleted(databaseOf(this.#name, id), `broker ${id}, which has left,`)
+      if (this.#epoch !== null) await deleteInTime(databaseOf(this.#name, id), `broker ${id}, which has left,`)
       else this.#folder?.deleteBroker(id)
     await this.#save({ gone: [] })
   }
@@ -231,7 +237,7 @@ export class Catalog {
  */
 export async function nextEpoch(name) {
   warnOfWipe(name)
-  await read(name)
+  await loadCatalog(name)
   return withRoom(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
 }
 
@@ -240,8 +246,8 @@ export async function nextEpoch(name) {
  * @param {string} name
  * @returns {Promise<StoredCatalog | null>}
  */
-async function read(name) {
-  return current(name, await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
+async function loadCatalog(name) {
+  return parseCatalog(name, await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
 }
 
 /**
@@ -249,23 +255,24 @@ async function read(name) {
  * @param {string | null | undefined} text as stored
  * @returns {StoredCatalog | null}
  */
-function current(name, text) {
+function parseCatalog(name, text) {
   if (text === null || text === undefined) return null
-  const { checksum, ...catalog } = parsed(text) ?? {}
-  if (catalog.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
+  const { checksum, ...catalog } = parseJson(text) ?? {}
+  if (catalog.version > VERSION) throw newerVersionError(`its catalog has version ${catalog.version}, not ${VERSION}`)
   if (!isPlausible(catalog) || (checksum !== undefined && checksum !== checksumOf(catalog)))
     throw new TabmqStartError(
       coded('listDamaged', "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.", {
         name,
       }),
     )
+
   const { brokers } = catalog
-  const added = { created: brokers.length, next: Math.max(...brokers) + 1, gone: [], settings: null }
-  return { ...added, ...catalog, version: VERSION }
+  const defaults = { created: brokers.length, next: Math.max(...brokers) + 1, gone: [], settings: null }
+  return { ...defaults, ...catalog, version: VERSION }
 }
 
 /**
- * FNV-1a. A changed digit in a setting could make retention delete records.
+ * The catalog's FNV-1a checksum. Without it, a changed digit in a setting could make retention delete records.
  * @param {StoredCatalog} catalog
  */
 function checksumOf(catalog) {
@@ -274,7 +281,7 @@ function checksumOf(catalog) {
 }
 
 /**
- * The catalogs of earlier releases have no checksum.
+ * Checks a catalog's structure, because the catalogs of earlier releases have no checksum.
  * @param {StoredCatalog} catalog as parsed
  */
 function isPlausible({ version, clusterId, brokers, voters, gone = [], next = Infinity, settings }) {
@@ -294,7 +301,7 @@ function isPlausible({ version, clusterId, brokers, voters, gone = [], next = In
 }
 
 /**
- * True also if the browser does not tell.
+ * True if the database exists, and also if the browser can't list its databases.
  * @param {string} database
  */
 async function exists(database) {
@@ -303,11 +310,12 @@ async function exists(database) {
 }
 
 /**
- * A catalog for brokers whose databases have outlived theirs; null if there are none. A new cluster with other brokers
+ * A catalog for brokers whose databases have outlived their catalog; null if there are none. A new cluster with other
+ * brokers
  * would find their data, and could not form a quorum.
  * @param {string} name
  */
-async function rebuilt(name) {
+async function catalogFromDatabases(name) {
   const brokers = await storedBrokers(name)
   return brokers.length > 0 ? newCluster(brokers) : null
 }
@@ -333,10 +341,11 @@ async function storedBrokers(name) {
  */
 async function withRoom(name, work) {
   const seconds = ANSWER_WAIT_MS / 1000
-  const late = () => new TabmqStartError(coded('notReady', 'Storage has not answered within {seconds} s', { seconds }))
+  const timeoutError = () =>
+    new TabmqStartError(coded('notReady', 'Storage has not answered within {seconds} s', { seconds }))
   for (let reclaims = 0; ; reclaims++) {
     try {
-      return await within(ANSWER_WAIT_MS, withReserve(name, work), late)
+      return await within(ANSWER_WAIT_MS, withReserve(name, work), timeoutError)
     } catch (error) {
       const brokers = error?.name === 'QuotaExceededError' ? await storedBrokers(name) : []
       if (brokers.length === 0 || reclaims === RECLAIMS_MAX) throw error
@@ -349,7 +358,7 @@ async function withRoom(name, work) {
 }
 
 /** @param {string} text */
-function parsed(text) {
+function parseJson(text) {
   try {
     return JSON.parse(text)
   } catch {
@@ -361,7 +370,7 @@ function parsed(text) {
  * @param {string} detail
  * @param {unknown} [cause]
  */
-function newer(detail, cause) {
+function newerVersionError(detail, cause) {
   return new TabmqStartError(
     coded(
       'newer',
@@ -393,16 +402,16 @@ function newCluster(brokers, clusterId = randomClusterId()) {
  * Checks the option `brokers` for an existing cluster. It may be the cluster's current number of brokers, or the number
  * at its creation.
  * @param {string} name
- * @param {number | undefined} asked
+ * @param {number | undefined} requested
  * @param {number} count
  * @param {number} created
  */
-export function checkBrokers(name, asked, count, created) {
-  if (asked === undefined || asked === count || asked === created) return
-  const first = created === count ? '' : ` and was created with ${created}`
+export function checkBrokers(name, requested, count, created) {
+  if (requested === undefined || requested === count || requested === created) return
+  const createdWith = created === count ? '' : ` and was created with ${created}`
   throw new TabmqOptionError(
     'brokers',
-    `cluster '${name}' has ${count}${first}; leave it out, or destroy the cluster first`,
+    `cluster '${name}' has ${count}${createdWith}; leave it out, or destroy the cluster first`,
   )
 }
 
@@ -411,9 +420,10 @@ export function checkBrokers(name, asked, count, created) {
  * @param {string} name
  */
 export async function deleteData(name) {
-  const { brokers = [], gone = [] } = (await read(name)) ?? (await rebuilt(name)) ?? {}
+  const { brokers = [], gone = [] } = (await loadCatalog(name)) ?? (await catalogFromDatabases(name)) ?? {}
   const databases = [...brokers, ...gone].map((id) => databaseOf(name, id))
-  for (const database of [...databases, jobFilesDatabase(name), `tabmq/${name}`]) await deleted(database, `'${name}'`)
+  for (const database of [...databases, jobFilesDatabase(name), `tabmq/${name}`])
+    await deleteInTime(database, `'${name}'`)
   await released(name)
 }
 
@@ -422,7 +432,7 @@ export async function deleteData(name) {
  * @param {string} database
  * @param {string} whose
  */
-function deleted(database, whose) {
+function deleteInTime(database, whose) {
   return within(
     DELETE_WAIT_MS,
     deleteDatabase(database),
@@ -443,7 +453,7 @@ function deleted(database, whose) {
  */
 function storageRefused(error) {
   if (error instanceof TabmqStartError) throw error
-  if (/written by a newer version/.test(error?.message)) throw newer(error.message, error)
+  if (/written by a newer version/.test(error?.message)) throw newerVersionError(error.message, error)
   throw new TabmqStartError(
     coded('storageRefused', 'The browser refuses storage (private mode, or no space left): {cause}', { cause: error }),
     { cause: error },

@@ -19,7 +19,7 @@ export class DeferredWorker {
   #worker
 
   /**
-   * Null once the script runs.
+   * The messages that were posted before the script ran. Null once it runs.
    * @type {[unknown, Transferable[]][] | null}
    */
   #queue = []
@@ -73,7 +73,7 @@ export class DeferredWorker {
   }
 
   /**
-   * Resolves with the first message, which the build adds to each script.
+   * Starts a worker, and resolves with it on its first message. The build makes each script post one when it starts.
    * @param {() => Worker} create
    * @returns {Promise<Worker>}
    */

@@ -10,26 +10,26 @@ const RESPONSE_BYTES = 8
 
 /**
  * Cuts a stream of bytes into frames, of which it keeps only the first bytes.
- * @param {number} kept
+ * @param {number} headerBytes
  */
-function headers(kept) {
+function frameHeaderReader(headerBytes) {
   /** @type {number[]} */
   let head = []
   let left = 0
   /**
    * @param {ArrayBuffer | Uint8Array} data
-   * @param {(head: Uint8Array, size: number) => void} found
+   * @param {(head: Uint8Array, size: number) => void} onHeader
    */
-  return (data, found) => {
+  return (data, onHeader) => {
     const bytes = new Uint8Array(data)
     for (let at = 0; at < bytes.length;) {
-      if (head.length < kept) {
+      if (head.length < headerBytes) {
         head.push(bytes[at++])
-        if (head.length < kept) continue
+        if (head.length < headerBytes) continue
         const header = new Uint8Array(head)
         const size = new DataView(header.buffer).getInt32(0)
-        left = 4 + size - kept
-        found(header, size)
+        left = 4 + size - headerBytes
+        onHeader(header, size)
       }
       const skipped = Math.min(left, bytes.length - at)
       at += skipped
@@ -53,9 +53,9 @@ export const logging = (connect, log) => (host, port) => {
    * Requests without a response, by correlation id.
    * @type {Map<number, string>}
    */
-  const asked = new Map()
-  const requests = headers(REQUEST_BYTES)
-  const responses = headers(RESPONSE_BYTES)
+  const pendingRequests = new Map()
+  const requests = frameHeaderReader(REQUEST_BYTES)
+  const responses = frameHeaderReader(RESPONSE_BYTES)
   /**
    * @param {any} data
    * @param {MessagePort} to
@@ -65,19 +65,19 @@ export const logging = (connect, log) => (host, port) => {
     if (data instanceof ArrayBuffer)
       requests(data, (header, size) => {
         const [correlationId, name] = requestHead(header) ?? []
-        asked.set(correlationId, name)
+        pendingRequests.set(correlationId, name)
         log.debug(`Request ${name}`, { broker, correlationId, size })
       })
     pass(data, inner)
-    // Only now: the broker must get the null, or it would keep its end open.
+    // The port is closed only after that: the broker must get the null, or it would keep its end open.
     if (data === null) inner.close()
   }
   inner.onmessage = ({ data }) => {
     if (data instanceof ArrayBuffer)
       responses(data, (header, size) => {
         const correlationId = Number(responseId(header))
-        log.debug(`Response ${asked.get(correlationId)}`, { broker, correlationId, size })
-        asked.delete(correlationId)
+        log.debug(`Response ${pendingRequests.get(correlationId)}`, { broker, correlationId, size })
+        pendingRequests.delete(correlationId)
       })
     pass(data, tap)
   }

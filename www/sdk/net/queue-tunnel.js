@@ -6,7 +6,7 @@
 import { relay } from './tunnel.js'
 
 /**
- * What the ports need of a queue server.
+ * A request to the management API.
  * @typedef {object} ApiRequest
  * @property {string} method
  * @property {string} path
@@ -28,16 +28,16 @@ import { relay } from './tunnel.js'
 export function queuesOver(tunnel) {
   return {
     connect(name, protocol) {
-      const { id, line } = tunnel.open()
+      const { id, line: connection } = tunnel.open()
       tunnel.say({ type: 'amqp', id, name, protocol })
-      return line
+      return connection
     },
     async request(request) {
       const bytes = encoded(request)
-      const { id, line } = tunnel.open()
+      const { id, line: connection } = tunnel.open()
       tunnel.say({ type: 'request', id, length: bytes.byteLength })
-      line.postMessage(bytes)
-      return JSON.parse(await textOf(line))
+      connection.postMessage(bytes)
+      return JSON.parse(await textOf(connection))
     },
   }
 }
@@ -50,14 +50,14 @@ export function queuesOver(tunnel) {
  */
 export function serveAttached(tunnel, queues) {
   return async ({ type, id, name, protocol, length }) => {
-    const line = tunnel.line(id)
+    const connection = tunnel.line(id)
     try {
-      if (type === 'amqp') return relay(line, /** @type {MessagePort} */ (queues.connect(name, protocol)))
-      line.postMessage(encoded(await queues.request(JSON.parse(await textOf(line, length)))))
+      if (type === 'amqp') return relay(connection, /** @type {MessagePort} */ (queues.connect(name, protocol)))
+      connection.postMessage(encoded(await queues.request(JSON.parse(await textOf(connection, length)))))
     } catch {
       // The queue server has just ended. The command tells its client.
     }
-    line.close()
+    connection.close()
   }
 }
 
@@ -66,14 +66,14 @@ const encoded = (value) => new TextEncoder().encode(JSON.stringify(value)).buffe
 
 /**
  * The text of a connection, up to its end or to `length` bytes. Rejects if it ends without a byte.
- * @param {import('./tunnel.js').TunnelConnection} line
+ * @param {import('./tunnel.js').TunnelConnection} connection
  * @returns {Promise<string>}
  */
-function textOf(line, length = Infinity) {
+function textOf(connection, length = Infinity) {
   const decoder = new TextDecoder()
   let text = ''
   return new Promise((resolve, reject) => {
-    line.onmessage = ({ data }) => {
+    connection.onmessage = ({ data }) => {
       if (data === null) return text ? resolve(text) : reject(new Error('The page or its queue server has ended.'))
       text += decoder.decode(data, { stream: true })
       if ((length -= data.byteLength) <= 0) resolve(text)

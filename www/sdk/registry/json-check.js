@@ -1,5 +1,5 @@
 // Checks a value against the common keywords of a JSON Schema. The result is only a warning, so it names the keywords
-// that it has passed over instead of guessing.
+// that it has skipped instead of guessing.
 
 const NOT_CHECKED =
   /^(pattern|patternProperties|format|multipleOf|uniqueItems|prefixItems|contains|propertyNames|not|if|(dependen|unevaluated).*|\$(dynamic|recursive)Ref)$/
@@ -45,7 +45,7 @@ export function checkJson(root, json) {
   // Up to draft 7, a reference replaces the keywords beside it.
   const isOldDraft = /draft-0\d/.test(Object(root).$schema)
   /** @param {string} keyword */
-  const pass = (keyword) => void unchecked.add(keyword)
+  const markUnchecked = (keyword) => void unchecked.add(keyword)
 
   /**
    * @param {Node} node
@@ -56,14 +56,16 @@ export function checkJson(root, json) {
    */
   function check(node, value, path, depth) {
     if (typeof node === 'boolean') return node ? undefined : `${path} is not allowed`
-    if (depth > DEPTH_MAX || ++steps > STEPS_MAX) return pass('…')
-    const inner = (/** @type {Node} */ other, part = value, step = '') => check(other, part, path + step, depth + 1)
-    for (const keyword of Object.keys(node)) if (NOT_CHECKED.test(keyword)) pass(keyword)
+    if (depth > DEPTH_MAX || ++steps > STEPS_MAX) return markUnchecked('…')
+    const checkNested = (/** @type {Node} */ other, part = value, step = '') =>
+      check(other, part, path + step, depth + 1)
+    for (const keyword of Object.keys(node)) if (NOT_CHECKED.test(keyword)) markUnchecked(keyword)
     if (node.$ref !== undefined) {
       const [start, ...names] = node.$ref.split('/')
       const target = start === '#' ? names.reduce((outer, name) => Object(outer)[name], root) : undefined
-      const problem = target === undefined || target === null ? pass('$ref') : inner(target)
-      if (isOldDraft) for (const keyword of Object.keys(node)) if (CHECKED.test(keyword)) pass(`${keyword} beside $ref`)
+      const problem = target === undefined || target === null ? markUnchecked('$ref') : checkNested(target)
+      if (isOldDraft)
+        for (const keyword of Object.keys(node)) if (CHECKED.test(keyword)) markUnchecked(`${keyword} beside $ref`)
       if (problem || isOldDraft) return problem
     }
 
@@ -72,32 +74,33 @@ export function checkJson(root, json) {
     if (types.length > 0 && !types.includes(type) && !(types.includes('integer') && Number.isInteger(value)))
       return `${path} must be of the type ${types.join(' or ')}`
     for (const allowed of [node.enum, node.const !== undefined && [node.const]])
-      if (allowed && (type === 'object' || type === 'array')) pass('enum')
+      if (allowed && (type === 'object' || type === 'array')) markUnchecked('enum')
       else if (allowed && !allowed.includes(value)) return `${path} is none of the allowed values`
     for (const [keyword, size] of Object.entries(sizesOf(value))) {
       const limit = Reflect.get(node, keyword)
-      if (limit === true) pass(keyword)
+      if (limit === true) markUnchecked(keyword)
       if (typeof limit !== 'number') continue
-      const room = /min/i.test(keyword) ? size - limit : limit - size
-      if (room < 0 || (room === 0 && keyword.startsWith('exclusive'))) return `${path} breaks ${keyword} ${limit}`
+      const margin = /min/i.test(keyword) ? size - limit : limit - size
+      if (margin < 0 || (margin === 0 && keyword.startsWith('exclusive'))) return `${path} breaks ${keyword} ${limit}`
     }
 
     for (const branches of [node.anyOf, node.oneOf]) {
-      const fitting = branches?.filter((branch) => !inner(branch)).length
-      if (fitting === 0) return `${path} fits none of the alternatives`
-      if (fitting && fitting > 1 && branches === node.oneOf) pass('oneOf')
+      const matchCount = branches?.filter((branch) => !checkNested(branch)).length
+      if (matchCount === 0) return `${path} fits none of the alternatives`
+      if (matchCount && matchCount > 1 && branches === node.oneOf) markUnchecked('oneOf')
     }
-    const problems = (node.allOf ?? []).map((part) => inner(part))
+    const problems = (node.allOf ?? []).map((part) => checkNested(part))
     const { items = true, required = [], properties = {}, additionalProperties = true } = node
     if (Array.isArray(value)) {
-      if (Array.isArray(items)) pass('items')
-      else if (!node.prefixItems) problems.push(value.map((item, at) => inner(items, item, `[${at}]`)).find(Boolean))
+      if (Array.isArray(items)) markUnchecked('items')
+      else if (!node.prefixItems)
+        problems.push(value.map((item, at) => checkNested(items, item, `[${at}]`)).find(Boolean))
     } else if (value && typeof value === 'object') {
       const missing = required.find((name) => !Object.hasOwn(value, name))
       if (missing !== undefined) return `${path}.${missing} is missing`
       const others = Boolean(node.patternProperties) || additionalProperties
       for (const [name, member] of Object.entries(value))
-        problems.push(inner(Object.hasOwn(properties, name) ? properties[name] : others, member, `.${name}`))
+        problems.push(checkNested(Object.hasOwn(properties, name) ? properties[name] : others, member, `.${name}`))
     }
     return problems.find(Boolean)
   }

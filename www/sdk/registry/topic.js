@@ -8,7 +8,8 @@ const CONFIGS = [{ name: 'cleanup.policy', value: 'compact' }]
 /**
  * The topic's id, which is null if there is no topic, and its leader.
  * @param {Admin} admin
- * @param {boolean} isExpected the admin waits half a second for a missing topic that it is asked for by name
+ * @param {boolean} isExpected true if the topic should exist. Only then is it requested by name, because the admin
+ *   waits half a second for a named topic that is missing
  */
 export async function findTopic(admin, isExpected) {
   try {

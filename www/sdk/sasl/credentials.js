@@ -22,12 +22,13 @@ const SALTS_MAX = 64
  */
 export function credentialsOf(given) {
   if (typeof given !== 'object') throw new TabmqOptionError('sasl', 'must be { mechanism, username, password }')
-  const table = { mechanism: anything, username: anything, password: anything, authorizationIdentity: anything }
+  const rules = { mechanism: anything, username: anything, password: anything, authorizationIdentity: anything }
   const { mechanism, username, password, authorizationIdentity } = check(given, {
-    ...table,
+    ...rules,
     // kafkajs adds it to the object that it is given.
     authenticationProvider: anything,
   })
+
   const name = String(mechanism).toUpperCase()
   if (!/^(PLAIN|SCRAM-SHA-(256|512))$/.test(name))
     throw new TabmqOptionError('sasl.mechanism', "must be 'plain', 'scram-sha-256' or 'scram-sha-512'")
@@ -43,7 +44,7 @@ export function credentialsOf(given) {
     mechanism: name,
     begin: (Login, seed) =>
       new Login(name, username, name === 'PLAIN' ? password : '', authorizationIdentity || '', seed),
-    saltedPassword: salting(name.slice('SCRAM-'.length), password),
+    saltedPassword: passwordSalter(name.slice('SCRAM-'.length), password),
   }
 }
 
@@ -54,9 +55,9 @@ export function credentialsOf(given) {
  * @param {string} password
  * @returns {Credentials['saltedPassword']}
  */
-function salting(hash, password) {
+function passwordSalter(hash, password) {
   /**
-   * By iterations and salt.
+   * The salted passwords, by iterations and salt.
    * @type {Map<string, Promise<Uint8Array>>}
    */
   const cache = new Map()

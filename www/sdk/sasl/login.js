@@ -1,5 +1,5 @@
-// Moves the bytes of a connection through its login, which is src/kafka/sasl/client/. When a login has succeeded and
-// the session has no limit, the bytes bypass the wasm.
+// Moves the bytes of a connection through its SASL login, which src/kafka/sasl/client/ implements. When a login has
+// succeeded and the session has no time limit, the bytes bypass the wasm.
 import { KafkaJSSASLAuthenticationError } from '../base/index.js'
 import { clientPort } from '../net/index.js'
 
@@ -35,20 +35,21 @@ export function loggingIn(Login, broker, credentials, refused, finished) {
     sendToBroker()
   })
   client.close = () => broker.close()
-  const hear = (/** @type {unknown} */ data) => client.onmessage?.(/** @type {MessageEvent} */ ({ data }))
+  const deliverToClient = (/** @type {unknown} */ data) => client.onmessage?.(/** @type {MessageEvent} */ ({ data }))
 
   broker.onmessage = ({ data }) => {
     if (isClosed) return
     if (data === null) end()
     if (typeof data === 'number') {
-      const own = Math.min(data, unreported)
-      unreported -= own
-      return hear(data - own)
+      const loginBytes = Math.min(data, unreported)
+      unreported -= loginBytes
+      return deliverToClient(data - loginBytes)
     }
-    if (!login) return hear(data)
+
+    if (!login) return deliverToClient(data)
     login.received(performance.now(), new Uint8Array(data))
     sendToBroker()
-    for (let bytes; (bytes = login?.popForClient());) hear(bytes.buffer)
+    for (let bytes; (bytes = login?.popForClient());) deliverToClient(bytes.buffer)
     const event = login?.takeEvent()
     if (event) handle(event)
     else if (login?.isFinished()) {
@@ -90,7 +91,7 @@ export function loggingIn(Login, broker, credentials, refused, finished) {
     if (isClosed) return
     end()
     broker.postMessage(null)
-    hear(null)
+    deliverToClient(null)
   }
 
   function end() {

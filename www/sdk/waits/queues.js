@@ -101,7 +101,7 @@ export function checkQueueWithoutConsumer(poll, queue) {
  * @param {LastReader} lastReader
  */
 function patienceFor({ ready, unacked, published }, lastReader) {
-  // Most calls of `get` are a test's own.
+  // A reader that polls with `get` is usually the test itself.
   if (lastReader.isPolling) return PATIENCE_MS.short
   if (unacked > 0) return PATIENCE_MS.shutdown
 
@@ -164,11 +164,11 @@ function checkAcks({ findings, options }, queue) {
   // Direct reply-to has only automatic acks, and the caller waits for its reply anyway.
   if (queue.isForReplies || isCeleryControlQueue(queue.name)) return
   const name = queueName(queue)
-  const matters = (/** @type {{ client: Client }} */ { client }) =>
+  const isRelevant = (/** @type {{ client: Client }} */ { client }) =>
     !client.isShovel && !isSelected(options.except, subjectOf(queue, client))
 
   const readers = queue.lastReader?.isOpen ? [...queue.consumers, queue.lastReader] : queue.consumers
-  for (const { client, hasAutoAcked } of readers.filter(matters)) {
+  for (const { client, hasAutoAcked } of readers.filter(isRelevant)) {
     if (!hasAutoAcked) continue
     const message =
       `drained can't see when ${clientName(client)} has finished a message of ${name}, because it uses automatic acks. ` +
@@ -176,7 +176,7 @@ function checkAcks({ findings, options }, queue) {
     findings.addBlindSpot({ kind: 'autoAck', message, ...subjectOf(queue, client) })
   }
 
-  for (const consumer of queue.consumers.filter(matters)) {
+  for (const consumer of queue.consumers.filter(isRelevant)) {
     const library = earlyAckOf(consumer)
     const subject = subjectOf(queue, consumer.client)
     if (!library || consumer.hasAutoAcked || isSelected(options.trust, subject)) continue

@@ -3,13 +3,16 @@
 import { breaks } from '../base/index.js'
 import { ZipError, contentsOf, entriesOf, zip, zipSize } from './format.js'
 
-/** Of a .zip, and of what it unpacks to. All is held in memory, and browsers give one buffer less than 2 GiB. */
+/**
+ * The maximum size of a .zip, and of what it unpacks to. All of it is held in memory, and browsers limit a buffer to
+ * less than 2 GiB.
+ */
 const BYTES_MAX = 2e9
 const FILES_MAX = 500_000
-/** Of a .zip of which only the directory is held in memory. */
+/** The maximum number of files in a .zip of which only the directory is held in memory. */
 const ENTRIES_MAX = 2_000_000
 /** Folders, and the files that macOS and Windows add to them. */
-const NO_CONTENTS = /\/$|(^|\/)(__MACOSX\/(.*\/)?\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/
+const IGNORED_PATHS = /\/$|(^|\/)(__MACOSX\/(.*\/)?\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/
 
 /**
  * @param {string} name the .zip's, for the message
@@ -65,7 +68,7 @@ export async function unpackInSteps(name, bytes, signal) {
  * @param {string} name
  * @param {Uint8Array} bytes
  */
-export const pathsIn = (name, bytes) => [...inZip(name, () => listed(name, bytes)).keys()]
+export const pathsIn = (name, bytes) => [...inZip(name, () => listEntries(name, bytes)).keys()]
 
 /**
  * @param {string} name
@@ -73,7 +76,7 @@ export const pathsIn = (name, bytes) => [...inZip(name, () => listed(name, bytes
  * @returns {Generator<[string, Uint8Array]>}
  */
 function* filesOf(name, bytes) {
-  for (const [path, entry] of inZip(name, () => listed(name, bytes)))
+  for (const [path, entry] of inZip(name, () => listEntries(name, bytes)))
     yield [path, inZip(name, () => contentsOf(bytes, entry))]
 }
 
@@ -83,7 +86,7 @@ function* filesOf(name, bytes) {
  * @param {string} name
  * @param {import('./format.js').Readable} bytes
  */
-export const entriesIn = (name, bytes) => inZip(name, () => listed(name, bytes, checkCount))
+export const entriesIn = (name, bytes) => inZip(name, () => listEntries(name, bytes, checkCount))
 
 /** @type {typeof checkSize} */
 export function checkCount(name, _bytes, files = 0) {
@@ -94,7 +97,7 @@ export function checkCount(name, _bytes, files = 0) {
  * @param {string} name
  * @param {import('./format.js').Readable} bytes
  */
-function listed(name, bytes, check = checkSize) {
+function listEntries(name, bytes, check = checkSize) {
   check(name, bytes.length)
   /** @type {Map<string, import('./format.js').Entry>} */
   const files = new Map()
@@ -104,7 +107,7 @@ function listed(name, bytes, check = checkSize) {
     check(name, 0, ++count)
     // Windows PowerShell writes backslashes.
     const path = entry.name.replaceAll('\\', '/').replace(/^\.\//, '')
-    if (path === '' || NO_CONTENTS.test(path)) continue
+    if (path === '' || IGNORED_PATHS.test(path)) continue
     if (files.has(path)) throw new ZipError(entry.at, `${path} is there twice`)
     check(`${name}, unpacked`, (size += entry.size))
     files.set(path, entry)
@@ -113,7 +116,7 @@ function listed(name, bytes, check = checkSize) {
 }
 
 /**
- * Adds the place to an error of the format.
+ * Runs `read`, and adds the archive's name and the byte position to a ZipError.
  * @template T
  * @param {string} name
  * @param {() => T} read

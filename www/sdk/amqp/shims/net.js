@@ -10,16 +10,19 @@ import { PortStream } from '../port-stream.js'
  * @typedef {(error?: Error | null) => void} Done
  */
 
-/** On the global object, since Vite's dev server gives amqplib and the app a copy of this file each. */
-const USED = Symbol.for('tabmq.amqp.queues')
+/**
+ * The key under which `useQueues` stores the queues. They are on the global object, because Vite's dev server gives
+ * amqplib and the app a copy of this file each.
+ */
+const QUEUES_KEY = Symbol.for('tabmq.amqp.queues')
 
 /** @type {typeof import('../../amqp-shims.js').useQueues} */
 export function useQueues(queues) {
   if (typeof queues?.connect !== 'function') throw new TypeError('useQueues takes the result of `await openQueues(…)`')
   // Each call has its own object, so that a late clean-up does not undo a later call with the same queues.
   const used = { connect: () => queues.connect() }
-  Reflect.set(globalThis, USED, used)
-  return () => void (Reflect.get(globalThis, USED) === used && Reflect.deleteProperty(globalThis, USED))
+  Reflect.set(globalThis, QUEUES_KEY, used)
+  return () => void (Reflect.get(globalThis, QUEUES_KEY) === used && Reflect.deleteProperty(globalThis, QUEUES_KEY))
 }
 
 export const net = {
@@ -36,17 +39,17 @@ export const net = {
 class Socket extends Duplex {
   /** @type {PortStream | undefined} */
   #stream
-  /** Received while the reader had enough. The server is told when it reads again. */
+  /** The bytes received while the reader's buffer was full. They are reported to the server when it reads again. */
   #unreadBytes = 0
   /** @type {Done | undefined} */
-  #written
+  #pendingWriteCallback
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer
 
   /** @param {Queues | undefined} queues */
   constructor(queues) {
     super({ allowHalfOpen: false })
-    inNextTask(() => this.destroyed || this.#connect(queues ?? Reflect.get(globalThis, USED)))
+    inNextTask(() => this.destroyed || this.#connect(queues ?? Reflect.get(globalThis, QUEUES_KEY)))
   }
 
   /** @param {Queues | undefined} queues */
@@ -72,8 +75,8 @@ class Socket extends Duplex {
   }
 
   #endWrite() {
-    const done = this.#written
-    this.#written = undefined
+    const done = this.#pendingWriteCallback
+    this.#pendingWriteCallback = undefined
     done?.()
   }
 
@@ -89,7 +92,7 @@ class Socket extends Duplex {
    */
   _write(bytes, _encoding, done) {
     this.#stream?.write(bytes)
-    if (this.#stream?.isFull) this.#written = done
+    if (this.#stream?.isFull) this.#pendingWriteCallback = done
     else done()
   }
 
@@ -110,7 +113,7 @@ class Socket extends Duplex {
   }
 
   /**
-   * amqplib limits only its handshake with this.
+   * A plain timer, not an idle timeout, because amqplib uses it only to limit its handshake.
    * @param {number} ms 0: no limit
    * @param {() => void} [timedOut]
    */

@@ -18,13 +18,13 @@ export function shimPlugins({ name, files, shimsUrl, modules, globals }) {
 
   /** @type {Api['withShims']} */
   function withShims(source, { shims = fileURLToPath(shimsUrl) } = {}) {
-    const free = globals.filter(
+    const undeclared = globals.filter(
       (global) => source.includes(global) && !new RegExp(`\\b(const|let|var) +(\\{ *)?${global}\\b`).test(source),
     )
     const body = source.replace(requires, '(tabmqShims.modules.$2)')
-    if (free.length === 0 && body === source) return source
-    // All in the first line, so that the numbers of lines stay.
-    return `var tabmqShims = require(${JSON.stringify(shims)}), { ${free.join(', ')} } = tabmqShims.globals; ${body}`
+    if (undeclared.length === 0 && body === source) return source
+    // The declarations go into the first line, so that line numbers stay the same.
+    return `var tabmqShims = require(${JSON.stringify(shims)}), { ${undeclared.join(', ')} } = tabmqShims.globals; ${body}`
   }
 
   /** @type {Api['amqplibForEsbuild']} */

@@ -5,7 +5,7 @@ import { TabmqOptionError, isDenial } from '../../base/index.js'
 const TOPIC = 2
 
 /** What brokers answer while one of them knows less than the controller. */
-const BEHIND = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_PARTITIONS']
+const STALE_METADATA_ERRORS = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_PARTITIONS']
 /** The pause before the next poll, in ms. */
 const PAUSE_MS = 10
 
@@ -22,27 +22,28 @@ const PAUSE_MS = 10
  *   are behind the controller, in ms
  */
 export async function ensureTopics(admin, { topics, timeout, signal }) {
-  // Other tabs may do the same at this moment, so it is not asked first which topics exist.
+  // Other tabs may do the same at this moment, so the topics are created without asking first which exist.
   if (await create(admin, topics, signal)) return
+
   const deadline = performance.now() + timeout
   let areConfigured = false
   for (;;) {
     try {
-      const grown = await growing(admin, topics)
+      const toGrow = await topicsToGrow(admin, topics)
       signal?.throwIfAborted()
       if (!areConfigured) await configure(admin, topics)
       areConfigured = true
-      if (grown.length === 0) return
-      await admin.createPartitions({ topicPartitions: grown })
+      if (toGrow.length === 0) return
+      await admin.createPartitions({ topicPartitions: toGrow })
     } catch (error) {
-      if (!BEHIND.includes(error.type) || performance.now() > deadline) throw error
+      if (!STALE_METADATA_ERRORS.includes(error.type) || performance.now() > deadline) throw error
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
     }
   }
 }
 
 /**
- * As `createTopics`, but a topic that exists needs no permission to create it.
+ * Like `createTopics`, but a topic that exists needs no permission to create it.
  * @param {Admin} admin
  * @param {TopicSpec[]} topics
  * @param {AbortSignal | undefined} signal
@@ -52,8 +53,8 @@ async function create(admin, topics, signal) {
     return await admin.createTopics({ topics, signal })
   } catch (error) {
     if (!error.errors?.some(isDenial)) throw error
-    const known = new Set(await admin.listTopics())
-    if (error.errors.every((/** @type {{ topic: string }} */ { topic }) => known.has(topic))) return false
+    const existing = new Set(await admin.listTopics())
+    if (error.errors.every((/** @type {{ topic: string }} */ { topic }) => existing.has(topic))) return false
     throw error
   }
 }
@@ -63,14 +64,14 @@ async function create(admin, topics, signal) {
  * @param {Admin} admin
  * @param {TopicSpec[]} topics
  */
-async function growing(admin, topics) {
-  const known = (await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })).topics
-  const grown = topics.filter((spec) => {
-    const partitions = known.find(({ name }) => name === spec.topic)?.partitions ?? []
+async function topicsToGrow(admin, topics) {
+  const existing = (await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })).topics
+  const toGrow = topics.filter((spec) => {
+    const partitions = existing.find(({ name }) => name === spec.topic)?.partitions ?? []
     checkReplicas(spec, partitions)
     return mustGrow(spec, partitions.length)
   })
-  return grown.map(({ topic, numPartitions = 0 }) => ({ topic, count: numPartitions }))
+  return toGrow.map(({ topic, numPartitions = 0 }) => ({ topic, count: numPartitions }))
 }
 
 /**

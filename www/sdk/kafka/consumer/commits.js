@@ -22,7 +22,7 @@ export class Commits {
   #inFlight
 
   /** The number of records that were resolved since the last commit. */
-  #resolved = 0
+  #resolvedCount = 0
   #committedAt = performance.now()
 
   /**
@@ -43,7 +43,7 @@ export class Commits {
    * @param {number} [now] by `performance.now()`, if the caller has just read it
    */
   resolve(batch, offset, now) {
-    this.#resolved += batch.resolve(offset)
+    this.#resolvedCount += batch.resolve(offset)
     batch.tell(false, now)
   }
 
@@ -60,7 +60,7 @@ export class Commits {
    * @param {{ topics: TopicOffsets[] }} [offsets]
    */
   async commitIfNecessary(offsets) {
-    if (offsets) return this.commit(flattened(offsets.topics))
+    if (offsets) return this.commit(toOffsetRows(offsets.topics))
 
     const { autoCommitInterval = Infinity } = this.#parts.options
     if (this.#isAtThreshold || performance.now() >= this.#committedAt + autoCommitInterval) await this.#commitResolved()
@@ -75,7 +75,7 @@ export class Commits {
 
   /** Notes that a commit was made, by whatever cause. */
   committed() {
-    this.#resolved = 0
+    this.#resolvedCount = 0
     this.#committedAt = performance.now()
   }
 
@@ -89,7 +89,7 @@ export class Commits {
   }
 
   get #isAtThreshold() {
-    return this.#resolved >= (this.#parts.options.autoCommitThreshold ?? Infinity)
+    return this.#resolvedCount >= (this.#parts.options.autoCommitThreshold ?? Infinity)
   }
 
   async #commitResolved() {
@@ -112,7 +112,7 @@ export class Commits {
  * @param {TopicOffsets[]} topics
  * @returns {Offset[]}
  */
-function flattened(topics) {
+function toOffsetRows(topics) {
   return listOf(topics, 'topics').flatMap(({ topic, partitions }) =>
     listOf(partitions, 'partitions').map(
       ({ partition, offset, metadata }) =>

@@ -11,7 +11,7 @@ export const KEEP = [
 
 /** Room for the headers that a letter adds to its record, in bytes. */
 const HEADERS_BYTES = 64 * 1024
-const BATCH_BYTES = 'max.message.bytes'
+const BATCH_BYTES_CONFIG = 'max.message.bytes'
 
 /**
  * The topic for the dead letters of a topic, unless the program names one.
@@ -51,8 +51,8 @@ export class DeadLetters {
   }
 
   /**
-   * Creates a topic that takes the dead letters of a source. The configs of one that exists are the program's own
-   * decision.
+   * Creates a topic that takes the dead letters of a source. If the topic exists, its configs are left as the program
+   * has set them.
    * @param {string} topic
    * @param {string} source
    */
@@ -61,9 +61,9 @@ export class DeadLetters {
     const create = (/** @type {typeof KEEP} */ more) =>
       this.#admin.createTopics({ topics: [{ topic, configEntries: [...KEEP, ...more] }] })
     try {
-      const resource = { type: ConfigResourceTypes.TOPIC, name: source, configNames: [BATCH_BYTES] }
+      const resource = { type: ConfigResourceTypes.TOPIC, name: source, configNames: [BATCH_BYTES_CONFIG] }
       const [{ configEntries }] = (await this.#admin.describeConfigs({ resources: [resource] })).resources
-      await create([{ name: BATCH_BYTES, value: String(Number(configEntries[0].configValue) + HEADERS_BYTES) }])
+      await create([{ name: BATCH_BYTES_CONFIG, value: String(Number(configEntries[0].configValue) + HEADERS_BYTES) }])
     } catch (error) {
       // A real Kafka may not allow this client to read the config, to raise it, or to create a topic that exists.
       if (error.code === undefined || error.retriable) throw error
@@ -80,7 +80,7 @@ export class DeadLetters {
    */
   async write(letterTopic, { key, value, headers, offset, timestamp }, { topic, partition, group, tries, error }) {
     await this.#prepare(letterTopic, topic)
-    const why = {
+    const details = {
       topic,
       partition: String(partition),
       offset,
@@ -88,12 +88,14 @@ export class DeadLetters {
       'delivery.count': String(tries),
       message: messageOf(error),
     }
-    const reasons = Object.fromEntries(Object.entries(why).map(([name, text]) => [`__dlq.errors.${name}`, text]))
-    const message = { key, value, timestamp, headers: { ...headers, ...reasons } }
+    const errorHeaders = Object.fromEntries(
+      Object.entries(details).map(([name, text]) => [`__dlq.errors.${name}`, text]),
+    )
+    const message = { key, value, timestamp, headers: { ...headers, ...errorHeaders } }
     await this.#producer.send({ topic: letterTopic, messages: [message] })
   }
 
-  /** A letter that is being written may be stored or not. */
+  /** Disconnects at once. A dead letter that is being written may or may not be stored. */
   async close() {
     await Promise.allSettled([this.#admin.disconnect(), this.#producer.disconnect({ force: true })])
   }

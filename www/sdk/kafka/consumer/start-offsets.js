@@ -2,7 +2,7 @@
 import { TabmqOptionError, isDate, offsetOf, partitionOf } from '../../base/index.js'
 import { Admin } from '../admin/index.js'
 
-/** `beginning` and `end` are other names for the first two. */
+/** The words that `from` may be. `beginning` and `end` are aliases of `earliest` and `latest`. */
 const WORDS = ['earliest', 'latest', 'beginning', 'end']
 
 /** @typedef {import('../../index.js').ConsumerOptions['from']} From */
@@ -46,10 +46,10 @@ export async function beginnings(shared, topic, from, signal) {
   if (from === undefined || WORDS.includes(/** @type {string} */ (from))) return []
   const admin = new Admin(shared, { signal })
   try {
-    const found = isDate(from)
+    const offsets = isDate(from)
       ? await admin.fetchTopicOffsetsByTimestamp(topic, from.getTime())
-      : named(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
-    return found.map(({ partition, offset }) => /** @type {StartOffset} */ ([topic, partition, offsetOf(offset)]))
+      : explicitOffsets(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
+    return offsets.map(({ partition, offset }) => /** @type {StartOffset} */ ([topic, partition, offsetOf(offset)]))
   } catch (error) {
     if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return []
     throw error
@@ -63,7 +63,7 @@ export async function beginnings(shared, topic, from, signal) {
  * @param {Exclude<From, Date | undefined>} from
  * @param {{ partition: number, high: string }[]} partitions
  */
-function named(from, partitions) {
+function explicitOffsets(from, partitions) {
   return partitions.flatMap(({ partition, high }) => {
     const offset = Array.isArray(from) ? from.find((one) => one.partition === partition)?.offset : from
     return offset === undefined ? [] : [{ partition, offset: Math.min(offsetOf(offset), Number(high)) }]

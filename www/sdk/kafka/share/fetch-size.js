@@ -1,14 +1,14 @@
-// How many records a share consumer reserves: as many as its program handles in a moment. A fast program needs many in
+// How many records a share consumer reserves: as many as its program handles in 50 ms. A fast program needs many in
 // each fetch. A slow one must not reserve more than it works on: other members could have done these records, and each
 // stop would count as one of their few deliveries. Only the program's own time counts, not that of the fetches.
 
-const MOMENT_MS = 50
+const WINDOW_MS = 50
 /** Kafka's default of `share.partition.max.record.locks`: a partition gives no more at once. */
 const RECORDS_MAX = 2000
 
 /** Measures how fast the program handles records, and derives the size of the next fetch from that. */
 export class Pace {
-  /** The records that were handled in the program's last moment, and their time. */
+  /** The records that were handled in the last `WINDOW_MS` of the program's time, and how long they took. */
   #records = 0
   #ms = 0
   #fetched = 0
@@ -18,10 +18,10 @@ export class Pace {
    * @param {number} ms how long that took
    */
   handled(ms, records = 1) {
-    const room = Math.max(0, MOMENT_MS - ms)
-    const kept = this.#ms > room ? room / this.#ms : 1
-    this.#records = (room > 0 ? this.#records * kept : 0) + records
-    this.#ms = this.#ms * kept + ms
+    const room = Math.max(0, WINDOW_MS - ms)
+    const keptShare = this.#ms > room ? room / this.#ms : 1
+    this.#records = (room > 0 ? this.#records * keptShare : 0) + records
+    this.#ms = this.#ms * keptShare + ms
   }
 
   /**
@@ -34,8 +34,8 @@ export class Pace {
 
   /** @param {number} concurrency how many records the program handles at the same time */
   records(concurrency) {
-    const inMoment = this.#records && Math.floor((concurrency * MOMENT_MS * this.#records) / this.#ms)
+    const perWindow = this.#records && Math.floor((concurrency * WINDOW_MS * this.#records) / this.#ms)
     // A few fast records prove little, so the first fetches grow in steps: 1, 3, 27.
-    return Math.min(inMoment, 3 * this.#fetched ** 2, RECORDS_MAX)
+    return Math.min(perWindow, 3 * this.#fetched ** 2, RECORDS_MAX)
   }
 }
