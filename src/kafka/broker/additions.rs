@@ -25,9 +25,10 @@ impl Additions {
     }
 }
 
-/// Only brokers fill `transactions`.
+/// True for a leader's request to add partitions to a transaction that is still ending. Only
+/// brokers fill `transactions`, so a client's request never waits.
 fn must_wait(coordinator: &TransactionCoordinator, request: &AddPartitionsToTxnRequest) -> bool {
-    matches!(&request.transactions[..], [one] if !one.verify_only && coordinator.is_ending(&one.transactional_id))
+    matches!(&request.transactions[..], [txn] if !txn.verify_only && coordinator.is_ending(&txn.transactional_id))
 }
 
 impl Broker {

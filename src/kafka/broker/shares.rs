@@ -32,6 +32,7 @@ impl Broker {
             missing_topics: Vec::new(),
         };
         call(&mut self.shares, &mut cx);
+
         let replies = cx.turn.fx.replies.len();
         for MissingTopic {
             name,
@@ -39,14 +40,15 @@ impl Broker {
             replies_before,
         } in cx.missing_topics
         {
-            // On the active controller a creation answers fetches of the metadata. Replies keep the
-            // order of their causes.
-            let later = self
+            // On the active controller, creating a topic answers waiting fetches of the metadata
+            // log. The replies that came after the topic was found missing are set aside meanwhile,
+            // so that all replies keep the order of their causes.
+            let later_replies = self
                 .fx
                 .replies
                 .split_off(self.fx.replies.len() - (replies - replies_before));
             self.create_topic(now, None, &name, creation);
-            self.fx.replies.extend(later);
+            self.fx.replies.extend(later_replies);
         }
     }
 

@@ -2,8 +2,8 @@
 //! ShareFetch is answered when it has records for the member or when its time is over, and not
 //! before its acknowledgements are written.
 //!
-//! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records
-//!   (KIP-1206).
+//! From version 2 on, members may renew their locks (KIP-1222), and may ask for an exact number of
+//! records (KIP-1206).
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -42,7 +42,7 @@ fn refused<T>(error: ErrorCode, message: &str) -> Result<T, Refusal> {
     Err((error, message.to_owned()))
 }
 
-fn told(message: &'static str) -> Option<StrBytes> {
+fn message_if_any(message: &'static str) -> Option<StrBytes> {
     (!message.is_empty()).then(|| StrBytes::from_static_str(message))
 }
 
@@ -81,9 +81,10 @@ fn forgotten_by(request: &ShareFetchRequest) -> impl Iterator<Item = LogId> {
     })
 }
 
-/// Checks that do not need the partition.
+/// True if the acknowledgements are in order and have valid types. These checks do not need the
+/// partition's state.
 fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
-    let newest = if version >= RENEW_VERSION {
+    let highest_type = if version >= RENEW_VERSION {
         RENEW
     } else {
         RENEW - 1
@@ -97,11 +98,11 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
             1 => true,
             count => ack.last.checked_sub(ack.first) == Some(count as i64 - 1),
         };
-        let known = ack
+        let has_known_types = ack
             .types
             .iter()
-            .all(|kind| (0..=newest).contains(kind) && (*kind != RENEW || renews));
-        in_order && one_or_each && known
+            .all(|kind| (0..=highest_type).contains(kind) && (*kind != RENEW || renews));
+        in_order && one_or_each && has_known_types
     })
 }
 
@@ -183,7 +184,8 @@ impl Shares {
         self.waiting.insert(token, waiting);
     }
 
-    /// The member's session. Its group has the newest configs from now on.
+    /// Checks a request's group and member, and returns the key of their session. It also applies
+    /// the group's newest configs.
     fn share_session(
         &mut self,
         cx: &Context<'_>,
@@ -245,15 +247,15 @@ impl Shares {
         acks: Vec<Acks>,
         renews: bool,
     ) -> Vec<(LogId, AckResult)> {
-        let each = acks.into_iter().map(|one| {
-            let result = match is_valid(&one.1, requester.version, renews) {
-                true if one.1.is_empty() => AckResult::Done,
-                true => self.acknowledge_shared(cx, session, &one),
+        let results = acks.into_iter().map(|partition_acks| {
+            let result = match is_valid(&partition_acks.1, requester.version, renews) {
+                true if partition_acks.1.is_empty() => AckResult::Done,
+                true => self.acknowledge_shared(cx, session, &partition_acks),
                 false => AckResult::Failed(ErrorCode::InvalidRequest, ""),
             };
-            (one.0, result)
+            (partition_acks.0, result)
         });
-        each.collect()
+        results.collect()
     }
 
     fn accept_share_fetch(
@@ -265,6 +267,7 @@ impl Shares {
     ) -> Result<PendingRequest, Refusal> {
         let session =
             self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
+
         let limits = [
             ("maxBytes", request.max_bytes),
             ("minBytes", request.min_bytes),
@@ -281,6 +284,7 @@ impl Shares {
                 &format!("{wrong}if isRenewAck is true."),
             );
         }
+
         let named = acks!(request.topics);
         let epoch = request.share_session_epoch;
         let acks: Vec<Acks> = named
@@ -291,20 +295,22 @@ impl Shares {
         if epoch == OPENS && !acks.is_empty() {
             return refused(ErrorCode::InvalidRequest, "");
         }
+
         let forgotten: Vec<LogId> = forgotten_by(request).collect();
         let conn = requester.conn;
-        let first = if epoch == CLOSES {
+        let first_partition = if epoch == CLOSES {
             self.sessions.acknowledge(&session, epoch).map(|()| None)
         } else {
             let added = named.into_iter().map(|(log, _)| log).collect();
             self.sessions
                 .fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
         };
-        let first = first.map_err(|error| (error, String::new()))?;
+        let first_partition = first_partition.map_err(|error| (error, String::new()))?;
+
         let results = self.acknowledge_all(cx, requester, &session, acks, request.is_renew_ack);
         let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
         let fetch = Fetch {
-            first,
+            first: first_partition,
             deadline: cx.turn.now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             // No response has more than `max_bytes`.
             bytes_min: (request.min_bytes.max(0) as usize).min(bytes_max),
@@ -364,6 +370,7 @@ impl Shares {
         for (log, _) in &waiting.acks {
             self.schedule.unwatch(&waiting.session.0, *log, token);
         }
+
         let mut candidates = Vec::new();
         if let Some(session) = self.sessions.get_mut(&waiting.session) {
             session.waiting.retain(|other| *other != token);
@@ -375,15 +382,19 @@ impl Shares {
                 candidates.extend(&session.candidates);
             }
         }
-        let lock = cx
+
+        let lock_ms = cx
             .share_config(&waiting.session.0)
             .lock_duration
             .as_millis() as i32;
         let response: Response = match waiting.fetch {
-            Some(fetch) => cx.fetched(fetch, &candidates, &waiting.acks, lock).into(),
-            None => cx.acknowledged(&waiting.acks, lock).into(),
+            Some(fetch) => cx
+                .fetched(fetch, &candidates, &waiting.acks, lock_ms)
+                .into(),
+            None => cx.acknowledged(&waiting.acks, lock_ms).into(),
         };
         cx.turn.fx.reply(token, response);
+
         if waiting.closes && self.sessions.close(&mut self.schedule, &waiting.session) {
             self.gone.push(waiting.session);
         }
@@ -396,7 +407,7 @@ impl Context<'_> {
         fetch: Fetch,
         candidates: &[LogId],
         acks: &[(LogId, AckResult)],
-        lock: i32,
+        lock_ms: i32,
     ) -> ShareFetchResponse {
         let mut partitions: SortedMap<LogId, PartitionData> = SortedMap::new();
         let empty = |log: &LogId| PartitionData::default().with_partition_index(log.partition.0);
@@ -414,25 +425,28 @@ impl Context<'_> {
                 partitions.insert(*log, data);
             }
         }
+
         for found in fetch.found {
-            let acquired = found.acquired.iter().map(|one| {
+            let acquired = found.acquired.iter().map(|range| {
                 AcquiredRecords::default()
-                    .with_first_offset(one.first)
-                    .with_last_offset(one.last)
-                    .with_delivery_count(one.deliveries)
+                    .with_first_offset(range.first)
+                    .with_last_offset(range.last)
+                    .with_delivery_count(range.deliveries)
             });
             let data = empty(&found.log)
                 .with_records(found.records)
                 .with_acquired_records(acquired.collect());
             partitions.insert(found.log, data);
         }
+
         for (log, result) in acks {
             let data = partitions.entry(*log).or_insert_with(|| empty(log));
             if let AckResult::Failed(error, message) = result {
                 data.acknowledge_error_code = error.code();
-                data.acknowledge_error_message = told(message);
+                data.acknowledge_error_message = message_if_any(message);
             }
         }
+
         let mut topics: Vec<ShareFetchableTopicResponse> = Vec::new();
         for (log, data) in partitions {
             match topics
@@ -447,6 +461,7 @@ impl Context<'_> {
                 ),
             }
         }
+
         let nodes = self
             .endpoints(&leaders)
             .into_iter()
@@ -457,12 +472,12 @@ impl Context<'_> {
                     .with_port(port)
             });
         ShareFetchResponse::default()
-            .with_acquisition_lock_timeout_ms(lock)
+            .with_acquisition_lock_timeout_ms(lock_ms)
             .with_responses(topics)
             .with_node_endpoints(nodes.collect())
     }
 
-    fn acknowledged(&self, acks: &[(LogId, AckResult)], lock: i32) -> ShareAcknowledgeResponse {
+    fn acknowledged(&self, acks: &[(LogId, AckResult)], lock_ms: i32) -> ShareAcknowledgeResponse {
         let mut topics: Vec<ShareAcknowledgeTopicResponse> = Vec::new();
         let mut leaders = Vec::new();
         for (log, result) in acks {
@@ -470,7 +485,7 @@ impl Context<'_> {
                 acknowledged::PartitionData::default().with_partition_index(log.partition.0);
             if let AckResult::Failed(error, message) = result {
                 data.error_code = error.code();
-                data.error_message = told(message);
+                data.error_message = message_if_any(message);
                 if *error == ErrorCode::NotLeaderOrFollower {
                     let (id, epoch) = self.leader_of(*log);
                     leaders.push(id);
@@ -491,6 +506,7 @@ impl Context<'_> {
                 ),
             }
         }
+
         let nodes = self
             .endpoints(&leaders)
             .into_iter()
@@ -501,7 +517,7 @@ impl Context<'_> {
                     .with_port(port)
             });
         ShareAcknowledgeResponse::default()
-            .with_acquisition_lock_timeout_ms(lock)
+            .with_acquisition_lock_timeout_ms(lock_ms)
             .with_responses(topics)
             .with_node_endpoints(nodes.collect())
     }

@@ -85,7 +85,7 @@ impl Net {
         self.first_requests.has_new_topic && !self.first_requests.is_failing && !self.closed
     }
 
-    /// Notes a failure. Until the next good response, first requests back off like the others.
+    /// Records a failure. Until the next good response, first requests back off like the others.
     pub(super) fn slow_down_first_requests(&mut self, now: Instant) {
         self.first_requests.is_failing = true;
         if std::mem::take(&mut self.first_requests.last_was_first) {
@@ -103,7 +103,7 @@ impl Net {
         at.filter(|_| self.refreshing.is_none())
     }
 
-    /// Notes that a call waits for a topic that does not exist. The next request for metadata may
+    /// Records that a call waits for a topic that does not exist. The next request for metadata may
     /// create it.
     pub fn is_missing(&mut self, topic: &TopicName) {
         if !self.missing.contains(topic) {
@@ -247,9 +247,9 @@ impl Net {
         meta.and_then(|meta| meta.leader_epoch).unwrap_or(-1)
     }
 
-    /// Notes that records up to leader epoch `epoch` were read. Older leaders may lack these
-    /// records (KIP-320), so the partition has no leader until the metadata names one that is at
-    /// least as new.
+    /// Records that the client has read records up to leader epoch `epoch`. Older leaders may lack
+    /// these records (KIP-320), so the partition has no leader until the metadata names one that is
+    /// at least as new.
     pub fn leader_epoch_is(&mut self, now: Instant, tp: &TopicPartition, epoch: i32) {
         let (_, newest) = self.newest_epochs.entry(tp.clone()).or_default();
         *newest = epoch.max(*newest);

@@ -84,7 +84,7 @@ pub(super) struct Batch {
     pub attempts: u32,
     /// True if the batch may already be in a log: the result of an attempt is unknown.
     pub unknown: bool,
-    /// True if it was split from such a batch: see `splitting`.
+    /// True if it was split from a batch that may already be in a log: see `splitting`.
     pub split_from_unknown: bool,
     /// True if brokers no longer accept its sequence number.
     pub refused: bool,

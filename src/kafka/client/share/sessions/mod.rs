@@ -58,7 +58,8 @@ pub(super) struct Sessions {
     decoded: Decoded,
     next_delivery: u64,
     lock_time: Duration,
-    /// False after a broker that has no renewals: they came later than share groups (KIP-1222).
+    /// False once a broker has turned out not to support lock renewals, which came later than share
+    /// groups (KIP-1222).
     renews: bool,
     /// Why no fetch will work. The consumer takes it, and stops.
     pub failure: Option<ClientError>,
@@ -91,15 +92,18 @@ impl Sessions {
     fn plan(&mut self, now: Instant, net: &mut Net, assigned: &Assignment) {
         self.paused.retain(|_, until| *until > now);
         let version = net.metadata_version();
-        let mut is_whole = self.paused.is_empty();
-        if is_whole
+        let mut is_complete = self.paused.is_empty();
+        if is_complete
             && self
                 .planned
                 .as_ref()
-                .is_some_and(|(of, planned)| *of == version && planned == assigned)
+                .is_some_and(|(planned_version, planned)| {
+                    *planned_version == version && planned == assigned
+                })
         {
             return;
         }
+
         let mut wanted: SortedMap<BrokerId, SortedSet<Partition>> = SortedMap::new();
         for (topic, partitions) in assigned {
             let Some(id) = net.topic(topic).map(|meta| meta.id) else {
@@ -114,33 +118,35 @@ impl Sessions {
                     }
                     None => {
                         net.refresh_soon(now);
-                        is_whole = false;
+                        is_complete = false;
                     }
                 }
             }
         }
+
         self.wanted = wanted
             .into_iter()
             .map(|(leader, partitions)| (leader, partitions.into()))
             .collect();
-        self.planned = is_whole.then(|| (version, assigned.clone()));
+        self.planned = is_complete.then(|| (version, assigned.clone()));
     }
 
-    /// Sends what is due to each broker. `fetches`: the host needs records.
-    pub fn act(&mut self, now: Instant, net: &mut Net, assigned: &Assignment, fetches: bool) {
+    /// Sends what is due to each broker. `needs_records` is true if the host needs records.
+    pub fn act(&mut self, now: Instant, net: &mut Net, assigned: &Assignment, needs_records: bool) {
         self.plan(now, net, assigned);
         for leader in self.wanted.keys() {
             self.sessions.entry(*leader).or_default();
         }
+
         let options = &self.options;
         let renews = self.renews;
-        let every = self.lock_time / 2;
-        let none = WantedPartitions::default();
+        let renewal_interval = self.lock_time / 2;
+        let no_partitions = WantedPartitions::default();
         self.sessions.retain(|broker, session| {
             if renews {
-                session.renew_due(now, every, options.extends_locks);
+                session.renew_due(now, renewal_interval, options.extends_locks);
             }
-            let wanted = self.wanted.get(broker).unwrap_or(&none);
+            let wanted = self.wanted.get(broker).unwrap_or(&no_partitions);
             session.act(
                 &mut SessionTurn {
                     now,
@@ -149,7 +155,7 @@ impl Sessions {
                     broker: *broker,
                 },
                 wanted,
-                fetches,
+                needs_records,
             )
         });
     }
@@ -160,8 +166,8 @@ impl Sessions {
             .find_map(|session| session.locks.get(delivery))
     }
 
-    /// The host has finished a record. Nothing happens if its lock was lost, which the host knows
-    /// already.
+    /// Acknowledges a record that the host has finished. Nothing happens if its lock was lost,
+    /// which the host knows already.
     pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) {
         let _ = self
             .sessions
@@ -204,7 +210,8 @@ impl Sessions {
         self.sessions.is_empty()
     }
 
-    /// Releases the records that wait for the host; `all`: also those that it has.
+    /// Releases the records that wait for the host. With `all`, it also releases those that the
+    /// host has.
     pub fn release(&mut self, now: Instant, all: bool) {
         self.waiting.clear();
         for session in self.sessions.values_mut() {
@@ -240,19 +247,23 @@ impl Sessions {
         result: Result<Response, NetError>,
         out: &mut Out,
     ) {
-        let mine = |session: &Session| {
+        let has_sent_request = |session: &Session| {
             session
                 .in_flight
                 .as_ref()
                 .is_some_and(|flight| flight.tag == tag)
         };
-        let Some((broker, session)) = self.sessions.iter_mut().find(|(_, session)| mine(session))
+        let Some((broker, session)) = self
+            .sessions
+            .iter_mut()
+            .find(|(_, session)| has_sent_request(session))
         else {
             return;
         };
         let (broker, Some(mut flight)) = (*broker, session.in_flight.take()) else {
             return;
         };
+
         let failure = |code, message: Option<&str>| {
             ErrorCode::try_from_code(code)
                 .map(|error| ClientError::protocol(error, message).to(tag.api))
@@ -313,9 +324,12 @@ impl Sessions {
             Err(error) => (Some(net.failure(&error)), 0, Vec::new()),
             Ok(_) => return,
         };
+
         if lock_ms > 0 {
             self.lock_time = Duration::from_millis(lock_ms as u64);
         }
+
+        // A top-level error ends the session, with all its locks and acknowledgements.
         if let Some(error) = error {
             let error = error.about(Resource::Group(self.options.group_id.clone()));
             flight.acks.retain(|_, ack| *ack != RENEW);
@@ -334,20 +348,21 @@ impl Sessions {
             }
             return;
         }
+
         if flight.closes {
             session.lose();
         } else {
             session.epoch = next_epoch(session.epoch);
         }
         for answer in answers {
-            self.on_answer(now, net, broker, &mut flight, answer, out);
+            self.on_partition_response(now, net, broker, &mut flight, answer, out);
         }
         for (call, _) in flight.calls {
             out.reply(call, Ok(ShareReply::Done));
         }
     }
 
-    fn on_answer(
+    fn on_partition_response(
         &mut self,
         now: Instant,
         net: &mut Net,
@@ -366,12 +381,13 @@ impl Sessions {
                 }
                 !fails
             });
-            // A lock that was not extended has probably expired. To try again could fail the
-            // renewals of other records.
+            // A lock that was not extended has probably expired. It is not renewed again, because
+            // that could make the renewals of other records fail.
             if let Some(session) = self.sessions.get_mut(&broker) {
                 let is_lost = |key: &RecordKey| failed.get(key) == Some(&RENEW);
                 session.locks.retain(&mut |lock| !is_lost(&lock.key));
-                // Of records that were not decoded the host has never heard.
+                // The host has never seen the records that were not decoded, so they are not
+                // reported.
                 let (lost, kept): (VecDeque<Unread>, _) =
                     session.unread.drain(..).partition(|unread| {
                         unread.offsets().next().is_some_and(|first| {
@@ -393,6 +409,7 @@ impl Sessions {
             });
             self.not_acknowledged(failed, &error, out);
         }
+
         self.end_earlier_deliveries(broker, &answer, out);
         match answer.error {
             None if answer.acquired.is_empty() => {}
@@ -426,8 +443,9 @@ impl Sessions {
             .push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
     }
 
-    /// A record that comes again had lost its lock. The broker knows records only by their offsets,
-    /// and would take an acknowledgement of the earlier delivery for one of the new delivery.
+    /// Drops the earlier deliveries of records that are delivered again, since they have lost their
+    /// locks. The broker knows records only by their offsets, and would take an acknowledgement of
+    /// the earlier delivery for one of the new delivery.
     fn end_earlier_deliveries(
         &mut self,
         broker: BrokerId,
@@ -441,17 +459,19 @@ impl Sessions {
         else {
             return;
         };
-        let comes_again = |RecordKey { partition, offset }: &RecordKey| {
+
+        let is_redelivered = |RecordKey { partition, offset }: &RecordKey| {
             let has =
                 |range: &AcquiredRecords| (range.first_offset..=range.last_offset).contains(offset);
             *partition == answer.partition && answer.acquired.iter().any(has)
         };
-        let lost = session.forget(&comes_again);
+        let lost = session.forget(&is_redelivered);
         if lost.is_empty() {
             return;
         }
+
         let error = ClientError::protocol(ErrorCode::InvalidRecordState, None);
-        for (call, _) in session.calls.extract_if(.., |(_, key)| comes_again(key)) {
+        for (call, _) in session.calls.extract_if(.., |(_, key)| is_redelivered(key)) {
             out.reply(call, Err(error.clone()));
         }
         self.not_acknowledged(lost, &error, out);
@@ -475,7 +495,7 @@ impl Sessions {
     /// them.
     fn not_acknowledged(&self, lost: Acks, error: &ClientError, out: &mut Out) {
         let mut partitions: SortedMap<Partition, Vec<i64>> = SortedMap::new();
-        // A record that was to be released is free again, as is one without a content.
+        // Releases and gaps are not reported: such a record becomes free again anyway.
         for (RecordKey { partition, offset }, _) in lost
             .into_iter()
             .filter(|(_, ack)| ![GAP, Outcome::Release as i8].contains(ack))
