@@ -1,4 +1,5 @@
-// Decides who may use each port. The readers of a file only report what it asks for, and the ports only obey.
+// Decides who may use each port. The modules that read a Compose or config file only report what it asks for, and the
+// ports only apply the decision.
 import { replacesGuest } from './config/services/rabbitmq-definitions.js'
 import { EVERYWHERE, isLoopback } from './ports/hosts.js'
 
@@ -33,8 +34,10 @@ const NEEDS = { login: 'a login', tls: 'TLS', separation: 'separate queues' }
  */
 
 /**
- * @param {PortRequirements} asked
- * @param {Exposure} reach
+ * Decides whether a port opens, and on which host. One with an unmet requirement stays closed, unless
+ * `--insecure-ports` opens it for this machine only.
+ * @param {PortRequirements} requirements
+ * @param {Exposure} exposure
  * @returns {Access}
  */
 export function accessTo({ name, login = false, tls = false, addresses = [''], unmet = [] }, { host, insecure }) {
@@ -49,6 +52,7 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
     const warning = `${name} is open without ${missing}, for this machine only, because ${causes}`
     return { isOpen: true, host: local, login: login && !lacks('login'), tls: tls && !lacks('tls'), warning }
   }
+
   const flags = [...new Set(unmet.map(({ flag }) => flag))]
   const advice = flags.every(Boolean) ? `Use ${flags.join(' and ')}, or` : 'Use'
   const warning = `${name} stays closed, because ${causes}. ${advice} --insecure-ports to open it without ${missing}, for this machine only`
@@ -56,15 +60,16 @@ export function accessTo({ name, login = false, tls = false, addresses = [''], u
 }
 
 /**
- * The missing files that close a service's ports. Any of them may hold a login, so only a service that shows no login
- * or TLS can do without them, and only for this machine.
+ * Returns those of a service's missing files ("gaps") that keep its ports closed. Any of them may hold a login, so only
+ * a service that shows no login or TLS can do without them, and only for this machine.
  * @param {string[]} gaps a clause for each missing file
  * @param {{ isSecured: boolean, isExposed?: boolean }} service
  */
 export const closingGaps = (gaps, { isSecured, isExposed }) => (isSecured || isExposed ? gaps : [])
 
 /**
- * True if guest must come through loopback. RabbitMQ would have none, but released programs rely on it.
+ * True if guest must come through loopback. With these definitions RabbitMQ would have no guest, but programs written
+ * for earlier releases of tabmq rely on it.
  * @param {{ text: string }[]} definitions of the flag or the option
  * @param {Flags} flags
  */
@@ -76,10 +81,10 @@ export const keepsGuestLocal = (definitions, { host, users }) =>
 /** @typedef {import('./ports/queues/queue-ports.js').Service} Ports */
 /** @typedef {Exposure & Pick<Ports, 'users' | 'tls'>} Flags */
 /**
- * Those who may reach some data.
+ * The users who may reach one service's data.
  * @typedef {Object} Realm
  * @property {string} name
- * @property {Record<string, string>} [users] as at the start. Without them: RabbitMQ's administrators
+ * @property {Record<string, string>} [users] as at the start. If they are absent, RabbitMQ's administrators are meant
  * @property {import('./cli/control/logins.js').Check} [check] takes the place of `users`, if they can change
  */
 
@@ -96,29 +101,29 @@ export function separatesKafka(plan, { users }, hasListeners) {
 }
 
 /**
- * If a Kafka listener of the file needs a certificate, the flag is meant for that one.
+ * True if `--tls-cert` applies to all ports. If a Kafka listener of the file has SSL, the flag is meant for that one.
  * @param {Plan | undefined} plan
  */
 const isAllTls = (plan) => !plan?.brokers.some(({ protocols }) => protocols.join().includes('SSL'))
 
 /**
  * All queue services are one server, so one of them guards it: the first with a login. The ports of flags get that
- * login too, and the services with another login, or none, stay closed. But beside RabbitMQ, ActiveMQ without a login
- * gets a virtual host of its own.
+ * login too, and the services with another login, or none, stay closed. The exception is an ActiveMQ without a login,
+ * which gets a virtual host of its own.
  * @param {Plan | undefined} plan
  * @param {Flags & Pick<Ports, 'stompDialect'>} flags
  * @param {boolean} [isJmsShared] the stored data does not allow that virtual host
  */
 export function queueAccess(plan, flags, isJmsShared = false) {
   const services = plan?.queueServices ?? []
-  const guard =
+  const guardService =
     services.find(({ login, doubts }) => login && doubts.length === 0) ?? services.find(({ login }) => login)
-  const ofJms = services.filter(({ isJms }) => isJms)
+  const jmsServices = services.filter(({ isJms }) => isJms)
   // The flags have their own rules. `--stomp-dialect` would let one service's port speak for the other.
   const hasOpenJms =
-    guard?.doubts.length === 0 &&
-    ofJms.length > 0 &&
-    ofJms.every(({ login }) => !login) &&
+    guardService?.doubts.length === 0 &&
+    jmsServices.length > 0 &&
+    jmsServices.every(({ login }) => !login) &&
     !(flags.users || flags.insecure || flags.stompDialect)
 
   /**
@@ -127,10 +132,10 @@ export function queueAccess(plan, flags, isJmsShared = false) {
    */
   function unmetOf({ isJms, login, doubts }) {
     if (isJms && hasOpenJms && !isJmsShared) return []
-    const stored = isJms && hasOpenJms ? ', and the stored data does not keep theirs apart' : ''
-    const cause = `it would share the queues of ${guard?.name}, whose logins differ${stored}`
+    const storedDataClause = isJms && hasOpenJms ? ', and the stored data does not keep theirs apart' : ''
+    const cause = `it would share the queues of ${guardService?.name}, whose logins differ${storedDataClause}`
     if (doubts.length > 0) return [{ need: 'login', cause: doubts[0], flag: '--user' }]
-    return guard && login !== guard.login ? [{ need: 'separation', cause, flag: '--user' }] : []
+    return guardService && login !== guardService.login ? [{ need: 'separation', cause, flag: '--user' }] : []
   }
 
   const hasUnmet = services.some((service) => unmetOf(service).length > 0)
@@ -139,10 +144,10 @@ export function queueAccess(plan, flags, isJmsShared = false) {
   const isWeakened = hasUnmet && !users && Boolean(flags.insecure)
   return {
     hasOpenJms,
-    /** The others must not add their users to the server. */
+    /** The services that start. The others must not add their users to the server. */
     started: services.filter((service) => users || isWeakened || unmetOf(service).length === 0),
     /** @type {Realm | undefined} */
-    realm: guard && !isWeakened ? { name: guard.name, users: guard.users } : undefined,
+    realm: guardService && !isWeakened ? { name: guardService.name, users: guardService.users } : undefined,
 
     /**
      * @param {QueueService | undefined} service undefined for a port that only a flag asks for
@@ -150,23 +155,25 @@ export function queueAccess(plan, flags, isJmsShared = false) {
      * @param {import('./ports/queues/queue-ports.js').PortName} kind
      */
     port(service, ports, kind) {
-      const owner = service ?? (flags.users ? undefined : guard)
-      const needs = (ports.unmet ?? []).filter(({ flag }) => !flag || !flags.tls)
-      const unmet = [...(owner && !users ? unmetOf(owner) : []), ...needs]
+      const owner = service ?? (flags.users ? undefined : guardService)
+      const portUnmet = (ports.unmet ?? []).filter(({ flag }) => !flag || !flags.tls)
+      const unmet = [...(owner && !users ? unmetOf(owner) : []), ...portUnmet]
       const takesTls = flags.tls && (!service || isAllTls(plan) || ports.unmet?.length)
       const tls = takesTls ? { ...ports.tls, ...flags.tls } : ports.tls
+
       const addresses = isWeakened || kind === 'management' ? [] : ports.addresses?.[kind]
-      const which = needs.length > 0 ? `TLS port for ${kind}` : `${kind} port`
-      const name = needs.length > 0 || !service ? `the ${which} of ${owner?.name}` : service.name
+      const which = portUnmet.length > 0 ? `TLS port for ${kind}` : `${kind} port`
+      const name = portUnmet.length > 0 || !service ? `the ${which} of ${owner?.name}` : service.name
       const access = accessTo({ name, login: Boolean(owner?.login), tls: Boolean(tls?.cert), addresses, unmet }, flags)
+
       const hasPermissions = kind.startsWith('stomp') ? ports.stompDialect === 'rabbitmq' : !JMS_PORTS.includes(kind)
-      const anybody = isWeakened && hasPermissions ? { guest: 'guest' } : undefined
-      const given = service ? users : flags.users
+      const guestLogin = isWeakened && hasPermissions ? { guest: 'guest' } : undefined
+      const flagUsers = service ? users : flags.users
       return {
         ...access,
         hasPermissions,
         tls: access.tls ? /** @type {Ports['tls']} */ (tls) : undefined,
-        users: given ?? (access.login ? owner?.users : anybody),
+        users: flagUsers ?? (access.login ? owner?.users : guestLogin),
         refusesGuest: access.login && !(hasPermissions && service?.admitsGuest),
       }
     },
@@ -184,10 +191,11 @@ export function registryAccess(plan, flags, kafka) {
   const service = plan?.registry
   const isPublished = service?.port !== undefined
   const usesKafkaUsers = service?.usesKafkaUsers || (!isPublished && kafka.isGuarded)
-  const asked = [...(service?.unmet ?? [])]
+  // The requirements that the file alone can't meet. A flag may still meet them.
+  const requirements = [...(service?.unmet ?? [])]
   if (usesKafkaUsers && !kafka.check)
-    asked.push({ need: 'login', cause: 'it needs a Kafka login, and tabmq finds no users', flag: '--user' })
-  const lacks = (/** @type {UnmetRequirement['need']} */ what) => asked.some(({ need }) => need === what)
+    requirements.push({ need: 'login', cause: 'it needs a Kafka login, and tabmq finds no users', flag: '--user' })
+  const lacks = (/** @type {UnmetRequirement['need']} */ what) => requirements.some(({ need }) => need === what)
   const users = !isPublished || plan?.queuesTakeUsers || usesKafkaUsers || lacks('login') ? flags.users : undefined
   const tls = !isPublished || isAllTls(plan) || service?.tls || lacks('tls') ? (flags.tls ?? service?.tls) : undefined
   /** @type {Omit<Realm, 'name'> | undefined} */
@@ -197,7 +205,7 @@ export function registryAccess(plan, flags, kafka) {
       name: service?.label ?? 'the schema registry',
       login: Boolean(realm),
       addresses: isPublished ? service.addresses : plan?.kafkaHasLogin && !users ? [] : undefined,
-      unmet: asked.filter(({ need }) => !(need === 'tls' ? tls : users)),
+      unmet: requirements.filter(({ need }) => !(need === 'tls' ? tls : users)),
     },
     flags,
   )
@@ -206,24 +214,25 @@ export function registryAccess(plan, flags, kafka) {
 
 /**
  * The control port reaches all data, so a login there must be one of every service that asks for any.
- * @param {Realm[]} ofFile
+ * @param {Realm[]} fileRealms
  * @param {Flags} flags
  * @returns {{ realms: Realm[], openRoutes: string[], advice: string, warning?: string }}
  */
-export function controlAccess(ofFile, { users, insecure }) {
+export function controlAccess(fileRealms, { users, insecure }) {
   if (users) {
     const advice = 'Log in as one of the users of --user, with basic authentication.'
     return { realms: [{ name: '--user', users }], openRoutes: [], advice }
   }
-  const who = ofFile.map((realm) => `${realm.users ? 'a user' : 'an administrator'} of ${realm.name}`).join(' and ')
-  const isHard = ofFile.length > 1 || ofFile.some((realm) => realm.users && Object.keys(realm.users).length === 0)
+  const who = fileRealms.map((realm) => `${realm.users ? 'a user' : 'an administrator'} of ${realm.name}`).join(' and ')
+  const mayLockEveryoneOut =
+    fileRealms.length > 1 || fileRealms.some((realm) => realm.users && Object.keys(realm.users).length === 0)
   const help =
     "Use --user to replace the file's logins on all ports, or --insecure-ports to open this one without a login"
   const state = insecure ? 'is open without a login' : `admits only a login that is ${who}. ${help}`
   return {
-    realms: isHard && insecure ? [] : ofFile,
+    realms: mayLockEveryoneOut && insecure ? [] : fileRealms,
     openRoutes: ['GET /ready', 'GET /health'],
-    advice: `Log in as ${who}, with basic authentication.${isHard ? ` ${help}.` : ''}`,
-    warning: isHard ? `the control port reaches the data of all services, and ${state}` : undefined,
+    advice: `Log in as ${who}, with basic authentication.${mayLockEveryoneOut ? ` ${help}.` : ''}`,
+    warning: mayLockEveryoneOut ? `the control port reaches the data of all services, and ${state}` : undefined,
   }
 }

@@ -70,7 +70,7 @@ export async function startWorker(_given, name) {
   thread.on('message', (data) => worker.onmessage?.call(/** @type {any} */ (worker), /** @type {any} */ ({ data })))
   thread.on('error', (error) => failed(error.message))
   thread.on('exit', (code) => failed(`its thread has ended (exit code ${code})`))
-  // After the listeners, which would keep the process alive.
+  // This must come after the listeners are added, because adding one makes the thread keep the process alive.
   thread.unref()
   return worker
 }
@@ -101,6 +101,7 @@ let holds = 0
 /** @type {NodeJS.Timeout | undefined} */
 let timer
 
+/** Keeps the process alive until the returned function is called. */
 export function stayAlive() {
   timer ??= setInterval(() => {}, 2 ** 30)
   if (holds++ === 0) timer.ref()
@@ -119,7 +120,7 @@ export const onFreeze = () => () => {}
 /** @type {typeof import('../platform/browser.js').onPageCache} */
 export const onPageCache = () => () => {}
 
-/** Node takes more than ten listeners for a leak. */
+/** Returns an AbortController for any number of listeners. By default Node warns of a leak above ten. */
 export function closingForMany() {
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)

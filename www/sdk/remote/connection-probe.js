@@ -25,20 +25,20 @@ export class ConnectionProbe {
   }
 
   /**
-   * Returns a port to use in the place of this one.
+   * Observes a connection. Returns a port to use in place of the given one.
    * @param {MessagePort} port
-   * @param {() => void} hungUp is called if a broker answers, and then closes the connection
-   * @param {() => void} wantsTls is called if the server answers with a TLS alert
+   * @param {() => void} onHangUp is called if a broker answers, and then closes the connection
+   * @param {() => void} onTlsAlert is called if the server answers with a TLS alert
    */
-  watch(port, hungUp, wantsTls) {
+  watch(port, onHangUp, onTlsAlert) {
     const watched = clientPort((data) => port.postMessage(data))
     watched.close = () => port.close()
     let isFirst = true
     port.onmessage = (event) => {
       if (event.data === null) this.#wasClosed = true
       else if (isFirst) this.#firstByte = new Uint8Array(event.data)[0]
-      if (event.data === null && !isFirst && this.#firstByte === 0) hungUp()
-      if (event.data !== null && isFirst && this.#firstByte === TLS_ALERT) wantsTls()
+      if (event.data === null && !isFirst && this.#firstByte === 0) onHangUp()
+      if (event.data !== null && isFirst && this.#firstByte === TLS_ALERT) onTlsAlert()
       isFirst = false
       watched.onmessage?.(event)
     }
@@ -62,12 +62,12 @@ export class ConnectionProbe {
 }
 
 /**
- * Asks a broker for a mechanism that does not exist. One that wants a login then names its own. Returns a function that
- * closes the connection.
+ * Asks a broker for a mechanism that does not exist. A broker that wants a login then names its own mechanisms. Returns
+ * a function that closes the connection.
  * @param {MessagePort} port
- * @param {(mechanisms: string[]) => void} offers
+ * @param {(mechanisms: string[]) => void} onMechanisms
  */
-export function askMechanisms(port, offers) {
-  const asking = loggingIn(SaslLoginHost, port, null, (_, offered) => offered && offers(offered))
+export function askMechanisms(port, onMechanisms) {
+  const asking = loggingIn(SaslLoginHost, port, null, (_, offered) => offered && onMechanisms(offered))
   return () => asking.postMessage(null)
 }

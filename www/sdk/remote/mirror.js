@@ -29,25 +29,36 @@ export async function mirror(given) {
   const { from, to, topics, follow, onProgress, signal } = check(given ?? {}, OPTIONS)
   if (!Array.isArray(topics) || topics.length === 0) throw new TabmqOptionError('topics', 'must be a list of topics')
   const names = [...new Set(topics.map((topic) => topicOf(topic, 'topics')))]
-  const ends = { source: kafkaOf(from, 'from'), target: kafkaOf(to, 'to') }
+  const clusters = { source: kafkaOf(from, 'from'), target: kafkaOf(to, 'to') }
   if (names.includes(JOURNAL_TOPIC))
-    ends.source
+    clusters.source
       .logger()
       .namespace('Mirror')
       .warn(
         `In a copy of ${JOURNAL_TOPIC}, queues with x-kafka-topic repeat their messages. Use migrate to move queues`,
       )
+
   return asking(async () => {
-    const [sourceId, targetId] = await Promise.all([ends.source, ends.target].map((kafka) => clusterId(kafka, signal)))
+    const [sourceId, targetId] = await Promise.all(
+      [clusters.source, clusters.target].map((kafka) => clusterId(kafka, signal)),
+    )
     if (sourceId === targetId) throw new TabmqOptionError('to', 'must be another cluster')
-    // The first failure ends all.
+
+    // The first failure ends the copies of all topics.
     const ending = closingForMany()
     const end = () => ending.abort(signal?.reason)
     signal?.addEventListener('abort', end)
     try {
       const copies = names.map(async (topic) => {
-        const parts = { ...ends, topic, id: `mirror.${sourceId}.${topic}`, follow, onProgress, signal: ending.signal }
-        return new MirroredTopic(parts).run().catch((error) => {
+        const options = {
+          ...clusters,
+          topic,
+          id: `mirror.${sourceId}.${topic}`,
+          follow,
+          onProgress,
+          signal: ending.signal,
+        }
+        return new MirroredTopic(options).run().catch((error) => {
           ending.abort(error)
           throw error
         })

@@ -3,7 +3,7 @@
 import { ConfigResourceTypes, ConfigSource, KafkaJSNonRetriableError } from '../base/index.js'
 import { REFUSALS, acceptedForm, topicSpecOf } from './topic-policy.js'
 
-/** With another value of these, the copy would lose records or timestamps that the source keeps. */
+/** If one of these configs differed, the copy would lose records or timestamps that the source keeps. */
 export const ESSENTIAL = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'message.timestamp.type']
 /** Copied even if nobody has set them. The others are tuning, whose names differ between Kafka's releases. */
 const ALWAYS_COPIED = [
@@ -61,36 +61,38 @@ const FOR_OLD_RECORDS = {
 export async function effectiveConfigs(admin, name) {
   const { resources } = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name }] })
   /** @type {EffectiveConfigs} */
-  const found = { all: {}, copied: {}, set: [], own: [] }
+  const configs = { all: {}, copied: {}, set: [], own: [] }
   for (const { configName, configValue, configSource } of resources[0].configEntries) {
     if (configValue === null) continue
-    found.all[configName] = configValue
+    configs.all[configName] = configValue
     const isSet = configSource !== ConfigSource.DEFAULT_CONFIG
-    if (isSet) found.set.push(configName)
-    if (configSource === ConfigSource.TOPIC_CONFIG) found.own.push(configName)
+    if (isSet) configs.set.push(configName)
+    if (configSource === ConfigSource.TOPIC_CONFIG) configs.own.push(configName)
     const isWanted = isSet || ALWAYS_COPIED.includes(configName)
-    if (isWanted && !NEVER_COPIED.includes(configName)) found.copied[configName] = configValue
+    if (isWanted && !NEVER_COPIED.includes(configName)) configs.copied[configName] = configValue
   }
-  return found
+  return configs
 }
 
 /**
- * Resolves with false if the target has the topic. Its configs then stay as they are.
+ * Creates the topic on the target. Resolves with false if it exists there, and then leaves its configs as they are.
  * @param {Copy} copy
  */
 export async function createCopy(copy) {
   const { source, target, topic, numPartitions } = copy
   const configs = { ...(await effectiveConfigs(source, topic)).copied, ...FOR_OLD_RECORDS }
   const wanted = { topic, numPartitions, replicationFactor: -1, configs }
-  // Using a topic needs no permission to create it.
-  const unlessItExists = async (/** @type {{ retriable?: boolean }} */ error) => {
+
+  // A refusal is ignored if the topic exists, because using a topic needs no permission to create it.
+  const falseIfExists = async (/** @type {{ retriable?: boolean }} */ error) => {
     if (!error.retriable && (await target.describeTopics({ topics: [topic] }).catch(() => false))) return false
     throw error
   }
+
   // Creating comes first, because a broker may still list a topic that the controller has deleted.
   const isNew = await target.createTopics({ topics: [topicSpecOf(wanted)] }).catch((error) => {
-    if (!REFUSALS.includes(error.type)) return unlessItExists(error)
-    return acceptedForm(target, wanted).then((accepted) => createAccepted(copy, accepted), unlessItExists)
+    if (!REFUSALS.includes(error.type)) return falseIfExists(error)
+    return acceptedForm(target, wanted).then((accepted) => createAccepted(copy, accepted), falseIfExists)
   })
   if (!isNew) await warnOfDifferences(copy, configs)
   return isNew

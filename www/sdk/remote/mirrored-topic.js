@@ -1,6 +1,6 @@
 // Copies one topic to another cluster, each record once, also if the copy is interrupted and begun again.
 //
-// Records are written in transactions. Each one also commits the offsets of the source at which the copy goes on, to a
+// Records are written in transactions. Each one also commits the offsets of the source at which the copy resumes, to a
 // group on the target. So the target has a record and the offset after it, or neither. Only the newest copy of a topic
 // can write, because all have the same transactional id: a new one waits until the last transaction of the one before
 // has ended, and looks up the offsets after that.
@@ -57,7 +57,7 @@ const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
 
 /** One topic of a `mirror`, and its copy. */
 export class MirroredTopic {
-  #parts
+  #options
   #source
   #target
   #reader
@@ -71,7 +71,7 @@ export class MirroredTopic {
    * The next offset to copy, by partition.
    * @type {number[]}
    */
-  #next = []
+  #nextOffsets = []
 
   /**
    * The offset to reach, by partition.
@@ -80,16 +80,16 @@ export class MirroredTopic {
   #ends = []
 
   /** The partition that is read first for the next transaction, so that none has to wait for ever. */
-  #first = 0
+  #firstPartition = 0
   #records = 0
   #renewedAt = -Infinity
-  /** The last transaction. */
+  /** Settles when the latest transaction has ended. */
   #committing = Promise.resolve()
 
-  /** @param {MirroredTopicOptions} parts */
-  constructor(parts) {
-    const { source, target, id, signal } = parts
-    this.#parts = parts
+  /** @param {MirroredTopicOptions} options */
+  constructor(options) {
+    const { source, target, id, signal } = options
+    this.#options = options
     this.#source = source.admin({ signal })
     this.#target = target.admin({ signal })
     this.#reader = Kafka.openCopier(source, STALL_TIMEOUT_MS)
@@ -98,12 +98,12 @@ export class MirroredTopic {
   }
 
   get #group() {
-    return `${this.#parts.id}.${this.#topicIds.source}`
+    return `${this.#options.id}.${this.#topicIds.source}`
   }
 
   /** Resolves with the number of copied records. */
   async run() {
-    const { topic, signal } = this.#parts
+    const { topic, signal } = this.#options
     try {
       await asking(() => this.#begin(), signal)
       await asking(() => this.#copy(), signal)
@@ -112,7 +112,7 @@ export class MirroredTopic {
       if (!FENCED.includes(error?.type)) throw error
       throw new KafkaJSNonRetriableError(`A newer copy of topic '${topic}' has taken over`, { cause: error })
     } finally {
-      await inTime(this.#committing)
+      await settleBriefly(this.#committing)
       await Promise.allSettled([
         this.#reader.close(),
         this.#writer.close(),
@@ -122,12 +122,13 @@ export class MirroredTopic {
     }
   }
 
-  /** Creates the topic if it is missing, and finds out where to go on. */
+  /** Creates the topic if it is missing, and finds the offsets at which to resume. */
   async #begin() {
-    const { topic } = this.#parts
+    const { topic } = this.#options
     this.#topicIds.source = await topicIdOf(this.#source, topic)
-    // Before the topic is changed, and before a running copy is fenced.
-    await this.#committed()
+    // This rejects offsets of a newer tabmq. It comes before the topic is changed, and before a running copy is fenced.
+    await this.#committedOffsets()
+
     const partitions = (await partitionsOf(this.#source, topic)).length
     const isNew = await createCopy({
       source: this.#source,
@@ -150,39 +151,43 @@ export class MirroredTopic {
     // From here on, an older copy can't write.
     await this.#writer.copier.init(TRANSACTION_MS)
     this.#topicIds.target = await topicIdOf(this.#target, topic)
-    const committed = await this.#committed()
+
+    const committed = await this.#committedOffsets()
     const filled = await this.#filledPartitions()
     for (const { partition, low, high } of await this.#source.fetchTopicOffsets(topic)) {
-      const known = Number(committed.find((one) => one.partition === partition)?.offset ?? -1)
+      const committedOffset = Number(committed.find((one) => one.partition === partition)?.offset ?? -1)
       const place = `partition ${partition} of topic '${topic}'`
-      if (known > Number(high))
+      if (committedOffset > Number(high))
         throw new KafkaJSNonRetriableError(
           `The source has fewer records in ${place} than were copied. Delete the topic on the target to copy it anew.`,
         )
-      if (known < 0 && filled.includes(partition))
+      if (committedOffset < 0 && filled.includes(partition))
         throw new KafkaJSNonRetriableError(
           `The target has records in ${place}, but no offset of group '${this.#group}' says how many were copied. ` +
             'They may be from an earlier topic of this name. ' +
             "Delete the topic there to copy all, or set the group's offsets to where the copy begins.",
         )
-      this.#next[partition] = known < 0 ? Number(low) : known
+      this.#nextOffsets[partition] = committedOffset < 0 ? Number(low) : committedOffset
       this.#ends[partition] = Number(high)
     }
-    // From now on the target may also get records of others.
+    // Committing the start offsets lets a later copy resume even if other producers write to the target meanwhile.
     await (this.#committing = this.#commit([]))
   }
 
-  /** The offsets at which the copy goes on. Rejects if a newer tabmq has stored them. */
-  async #committed() {
-    const found = await this.#target.fetchOffsets({ groupId: this.#group })
-    const partitions = found.find(({ topic }) => topic === this.#parts.topic)?.partitions ?? []
+  /** Reads the offsets at which the copy resumes. Rejects if a newer tabmq has stored them. */
+  async #committedOffsets() {
+    const groupOffsets = await this.#target.fetchOffsets({ groupId: this.#group })
+    const partitions = groupOffsets.find(({ topic }) => topic === this.#options.topic)?.partitions ?? []
     for (const { metadata } of partitions) fieldsOf(metadata, VERSION, this.#group)
     return partitions
   }
 
-  /** The target's partitions with records. Even a new one may have a marker, of a transaction in a deleted topic. */
+  /**
+   * Lists the target's partitions that have records. Offsets alone don't tell: even a new partition may have the marker
+   * of a transaction in a deleted topic.
+   */
   async #filledPartitions() {
-    const { topic } = this.#parts
+    const { topic } = this.#options
     const offsets = await this.#target.fetchTopicOffsets(topic)
     const stable = await offsetsOf(this.#writer.copier, topic, [...offsets.keys()], 'lastStable')
     const filled = []
@@ -197,11 +202,12 @@ export class MirroredTopic {
   }
 
   async #copy() {
-    const { topic, follow, onProgress, signal } = this.#parts
+    const { topic, follow, onProgress, signal } = this.#options
     for (;;) {
-      const left = this.#ends.reduce((sum, end, partition) => sum + Math.max(0, end - this.#next[partition]), 0)
+      const left = this.#ends.reduce((sum, end, partition) => sum + Math.max(0, end - this.#nextOffsets[partition]), 0)
       onProgress?.({ topic, records: this.#records, left })
       if (left === 0 && !follow) return
+
       const reads = await this.#read().catch(async (error) => {
         await this.#checkTopic('source').catch((reason) => {
           if (!reason.retriable) throw reason
@@ -211,10 +217,11 @@ export class MirroredTopic {
         return []
       })
       signal.throwIfAborted()
+
       const isEmpty = reads.every(({ chunk }) => chunk.records === 0)
       if (!isEmpty || this.#mustRenew) await (this.#committing = this.#commit(reads))
       for (const { partition, chunk } of reads) {
-        this.#next[partition] = chunk.next
+        this.#nextOffsets[partition] = chunk.next
         this.#records += chunk.records
       }
     }
@@ -226,26 +233,28 @@ export class MirroredTopic {
 
   /** Waits for records, and reads a chunk of some partitions. Resolves with none if the offsets must be renewed. */
   async #read() {
-    const { topic, follow, signal } = this.#parts
+    const { topic, follow, signal } = this.#options
     for (let warnAt = follow ? Infinity : performance.now() + WARN_MS; !this.#mustRenew;) {
       signal.throwIfAborted()
       const stable = await offsetsOf(this.#reader.copier, topic, await partitionsOf(this.#source, topic), 'lastStable')
-      if (stable.slice(this.#next.length).some((end) => end > 0))
+      if (stable.slice(this.#nextOffsets.length).some((end) => end > 0))
         throw new KafkaJSError(`Topic '${topic}' has more partitions now: begin again to copy them, too`, {
           retriable: false,
         })
-      if (this.#next.some((next, partition) => !(next <= stable[partition]))) await this.#checkTopic('source')
+      if (this.#nextOffsets.some((next, partition) => !(next <= stable[partition]))) await this.#checkTopic('source')
       if (follow) this.#ends = this.#ends.map((end, partition) => Math.max(end, stable[partition]))
-      const behind = this.#next
-        .map((_, at) => (this.#first + at) % this.#next.length)
-        .filter((partition) => this.#next[partition] < Math.min(stable[partition], this.#ends[partition]))
+
+      const behind = this.#nextOffsets
+        .map((_, at) => (this.#firstPartition + at) % this.#nextOffsets.length)
+        .filter((partition) => this.#nextOffsets[partition] < Math.min(stable[partition], this.#ends[partition]))
         .slice(0, CHUNKS_MAX)
       if (behind.length > 0) {
-        this.#first = behind[behind.length - 1] + 1
+        this.#firstPartition = behind[behind.length - 1] + 1
         return Promise.all(behind.map((partition) => this.#readChunk(partition, stable[partition])))
       }
+
       if (performance.now() >= warnAt) {
-        const open = this.#ends.findIndex((end, partition) => this.#next[partition] < end)
+        const open = this.#ends.findIndex((end, partition) => this.#nextOffsets[partition] < end)
         warnOfOpenTransaction(this.#log, topic, open, stable[open])
         warnAt = Infinity
       }
@@ -260,8 +269,8 @@ export class MirroredTopic {
    * @returns {Promise<PartitionChunk>}
    */
   async #readChunk(partition, end) {
-    const place = { topic: this.#parts.topic, partition }
-    const start = { source: this.#next[partition], target: 0 }
+    const place = { topic: this.#options.topic, partition }
+    const start = { source: this.#nextOffsets[partition], target: 0 }
     return { partition, chunk: await readChunk(this.#reader.copier, place, start, end, this.#packing) }
   }
 
@@ -270,37 +279,38 @@ export class MirroredTopic {
    * @param {PartitionChunk[]} reads
    */
   async #commit(reads) {
-    const { topic } = this.#parts
+    const { topic } = this.#options
     const { copier } = this.#writer
-    const next = new Map(this.#mustRenew ? this.#next.entries() : [])
+    const next = new Map(this.#mustRenew ? this.#nextOffsets.entries() : [])
     if (this.#mustRenew) this.#renewedAt = Date.now()
     for (const { partition, chunk } of reads) next.set(partition, chunk.next)
+
     await Promise.all([this.#checkTopic('source'), this.#checkTopic('target')])
     try {
-      // An append that is under way during the abort would begin another transaction.
+      // All appends must settle first, because one that is under way during the abort would begin another transaction.
       const appends = reads.map(({ partition, chunk }) => appendChunk(copier, { topic, partition }, chunk))
       await Promise.allSettled(appends)
       await Promise.all(appends)
-      // In a new topic, the offsets would say that it has the earlier records, too.
+      // If the target's topic was created again meanwhile, the offsets would claim that it has the earlier records too.
       await this.#checkTopic('target')
       await copier.commit(this.#group, topic, Int32Array.from(next.keys()), Float64Array.from(next.values()))
     } catch (error) {
-      await inTime(copier.endTransaction(topic, 0, false))
+      await settleBriefly(copier.endTransaction(topic, 0, false))
       throw error
     }
   }
 
   /**
    * Rejects if the topic is not the one with which the copy began.
-   * @param {'source' | 'target'} end
+   * @param {'source' | 'target'} side
    */
-  async #checkTopic(end) {
-    const { topic } = this.#parts
-    const id = await topicIdOf(end === 'source' ? this.#source : this.#target, topic).catch((error) => {
+  async #checkTopic(side) {
+    const { topic } = this.#options
+    const id = await topicIdOf(side === 'source' ? this.#source : this.#target, topic).catch((error) => {
       if (error?.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
     })
-    if (id !== this.#topicIds[end])
-      throw new KafkaJSNonRetriableError(`Topic '${topic}' was deleted on the ${end} during the copy`)
+    if (id !== this.#topicIds[side])
+      throw new KafkaJSNonRetriableError(`Topic '${topic}' was deleted on the ${side} during the copy`)
   }
 }
 
@@ -308,4 +318,5 @@ export class MirroredTopic {
  * Resolves when the work has ended or failed, or takes too long.
  * @param {Promise<void>} work
  */
-const inTime = (work) => within(LEAVE_MS, work, () => new KafkaJSTimeout('The target does not answer')).catch(() => {})
+const settleBriefly = (work) =>
+  within(LEAVE_MS, work, () => new KafkaJSTimeout('The target does not answer')).catch(() => {})

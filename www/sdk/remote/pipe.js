@@ -20,10 +20,10 @@ export class Pipe {
   #dialed = null
 
   /**
-   * By connection.
+   * The callback that learns whether the broker was reached, by the connection's id.
    * @type {Map<number, (reason: string | null) => void>}
    */
-  #told = new Map()
+  #reportersById = new Map()
 
   #isClosed = false
 
@@ -51,10 +51,12 @@ export class Pipe {
       'pipe',
       this.#url,
       ({ id, reason, isLoginRefused }) =>
-        isLoginRefused ? this.#login.refused(new KafkaJSSASLAuthenticationError(reason)) : this.#told.get(id)?.(reason),
+        isLoginRefused
+          ? this.#login.refused(new KafkaJSSASLAuthenticationError(reason))
+          : this.#reportersById.get(id)?.(reason),
       () => {
         this.#dialed = null
-        this.#told.clear()
+        this.#reportersById.clear()
       },
     ))
     dialed.catch(() =>
@@ -66,58 +68,61 @@ export class Pipe {
   }
 
   /** @type {import('./remote-kafka.js').Route['connect']} */
-  connect(host, port, told) {
+  connect(host, port, report) {
     /**
      * Bytes for the broker.
      * @type {Uint8Array[]}
      */
-    const waiting = []
-    /** How many of them the command takes now. */
-    let room = 0
+    const unsent = []
+    /** How many more bytes the command accepts now. */
+    let windowBytes = 0
     /** @type {ReturnType<import('../net/tunnel.js').Tunnel['open']> | null} */
     let opened = null
     let isClosed = false
+
     const send = () => {
-      while (opened && room > 0 && waiting.length > 0) {
-        const bytes = waiting[0].subarray(0, room)
-        room -= bytes.length
+      while (opened && windowBytes > 0 && unsent.length > 0) {
+        const bytes = unsent[0].subarray(0, windowBytes)
+        windowBytes -= bytes.length
         opened.line.postMessage(bytes)
-        if (bytes.length === waiting[0].length) waiting.shift()
-        else waiting[0] = waiting[0].subarray(bytes.length)
+        if (bytes.length === unsent[0].length) unsent.shift()
+        else unsent[0] = unsent[0].subarray(bytes.length)
       }
     }
+
     const client = clientPort((data) => {
       if (data === null) {
         isClosed = true
         if (!opened) return
-        this.#told.delete(opened.id)
+        this.#reportersById.delete(opened.id)
         opened.line.close()
       } else if (typeof data === 'number') opened?.line.postMessage(data)
       else {
-        waiting.push(new Uint8Array(data))
+        unsent.push(new Uint8Array(data))
         send()
       }
     })
-    const hear = (/** @type {any} */ data) => client.onmessage?.(/** @type {any} */ ({ data }))
+
+    const deliver = (/** @type {any} */ data) => client.onmessage?.(/** @type {any} */ ({ data }))
     const open = async () => {
       const { tunnel } = await this.#dial()
       if (isClosed) return
       opened = tunnel.open()
       const { id, line } = opened
-      this.#told.set(id, told)
+      this.#reportersById.set(id, report)
       line.onmessage = ({ data }) => {
         if (typeof data === 'number') {
-          room += data
+          windowBytes += data
           return send()
         }
-        if (data === null) this.#told.delete(id)
-        hear(data)
+        if (data === null) this.#reportersById.delete(id)
+        deliver(data)
       }
       tunnel.say({ type: 'connect', id, host, port, hasLogin: this.#login.isOwn })
     }
     open().catch((error) => {
-      told(error.message)
-      hear(null)
+      report(error.message)
+      deliver(null)
     })
     return client
   }

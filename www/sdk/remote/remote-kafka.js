@@ -22,10 +22,10 @@ import { Pipe } from './pipe.js'
 const ANSWER_WAIT_MS = 10000
 
 /**
- * A way to the brokers. `connect` returns a client's port, and calls `told` with null when the broker is connected, and
- * with the reason when it can't be.
+ * A way to the brokers. `connect` returns a client's port, and calls `report` with null when the broker is connected,
+ * and with the reason when it can't be.
  * @typedef {object} Route
- * @property {(host: string, port: number, told: (reason: string | null) => void) => MessagePort} connect
+ * @property {(host: string, port: number, report: (reason: string | null) => void) => MessagePort} connect
  * @property {() => void} close
  *
  * @typedef {import('../kafka/kafka.js').ClusterEnd} ClusterEnd
@@ -36,25 +36,27 @@ const ANSWER_WAIT_MS = 10000
  *   brokers of its Lab. They may all be down, so none has to answer.
  */
 export async function connectKafka(given) {
-  const { brokers, url, ssl = false, sasl, wasmUrl, signal, route: own, ...options } = given ?? {}
+  const { brokers, url, ssl = false, sasl, wasmUrl, signal, route: givenRoute, ...options } = given ?? {}
   signal?.throwIfAborted()
   if (url !== undefined) {
     if (brokers !== undefined) throw new TabmqOptionError('brokers', 'is of no use with url: npx tabmq pipe knows them')
     if (ssl) throw new TabmqOptionError('ssl', 'is of no use with url: start npx tabmq pipe with --tls')
   } else if (brokers !== undefined) checkBrokers(brokers)
   const credentials = sasl ? credentialsOf(sasl) : undefined
+
   const closing = closingForMany()
   /**
-   * Another attempt would be refused, too, so all clients end with this error.
+   * Handles a refusal. Another attempt would be refused too, so all clients end with this error.
    * @param {Error} error
    */
-  const refused = (error) => {
+  const onRefused = (error) => {
     closing.abort(error)
     route.close()
   }
   /** @type {Route} */
   const route =
-    own ?? (url === undefined ? tcp(brokers, ssl) : new Pipe(String(url), { isOwn: Boolean(sasl), refused }))
+    givenRoute ??
+    (url === undefined ? tcp(brokers, ssl) : new Pipe(String(url), { isOwn: Boolean(sasl), refused: onRefused }))
   const close = () =>
     Handlers.close(closing.signal, () => {
       closing.abort(new KafkaJSNonRetriableError('The connection to the cluster was closed'))
@@ -64,10 +66,10 @@ export async function connectKafka(given) {
     return await asking(async () => {
       const servers = brokers ? [...brokers] : await /** @type {Pipe} */ (route).servers()
       const module = await openModule(wasmUrl)
-      const { kafka, end } = await reach(route, servers, closing.signal, options, {
-        mustAnswer: !own,
+      const { kafka, end } = await reachCluster(route, servers, closing.signal, options, {
+        mustAnswer: !givenRoute,
         usesTls: Boolean(ssl),
-        logIn: credentials && ((port) => loggingIn(SaslLoginHost, port, credentials, refused)),
+        logIn: credentials && ((port) => loggingIn(SaslLoginHost, port, credentials, onRefused)),
       })
       return Object.assign(kafka, clusterCalls(end, module, options), {
         close,
@@ -82,8 +84,8 @@ export async function connectKafka(given) {
 
 /** @param {any} brokers */
 function checkBrokers(brokers) {
-  const wrong = Array.isArray(brokers) ? brokers.find((broker) => !placeAt(broker)) : brokers
-  if (wrong === undefined && brokers.length > 0) return
+  const invalid = Array.isArray(brokers) ? brokers.find((broker) => !placeAt(broker)) : brokers
+  if (invalid === undefined && brokers.length > 0) return
   throw new TabmqOptionError('brokers', "must be a list of addresses with ports, such as ['localhost:9092']")
 }
 
@@ -95,24 +97,26 @@ function checkBrokers(brokers) {
  * @param {any} options
  * @param {{ mustAnswer: boolean, usesTls: boolean, logIn?: (port: MessagePort) => MessagePort }} how
  */
-async function reach(route, servers, closed, options, { mustAnswer, usesTls, logIn }) {
+async function reachCluster(route, servers, closed, options, { mustAnswer, usesTls, logIn }) {
   /**
    * Why addresses can't be reached, as logged.
    * @type {Map<string, string>}
    */
-  const troubles = new Map()
+  const failures = new Map()
   let isReached = false
   const givingUp = new AbortController()
-  const trouble = () => [...troubles].map(([address, reason]) => `${address}: ${reason}`).join('; ')
+  const describeFailures = () => [...failures].map(([address, reason]) => `${address}: ${reason}`).join('; ')
   /** @type {ClusterEnd['connect']} */
   const connect = (host, port) =>
     route.connect(host, port, (reason) => {
       const address = addressOf(host, port)
-      if (reason === null) return void troubles.delete(address)
-      if (isReached && !troubles.has(address)) kafka.logger().warn(`${address} can't be reached: ${reason}`)
-      troubles.set(address, reason)
-      if (servers.every((server) => troubles.has(server))) givingUp.abort(new KafkaJSConnectionError(trouble()))
+      if (reason === null) return void failures.delete(address)
+      if (isReached && !failures.has(address)) kafka.logger().warn(`${address} can't be reached: ${reason}`)
+      failures.set(address, reason)
+      if (servers.every((server) => failures.has(server)))
+        givingUp.abort(new KafkaJSConnectionError(describeFailures()))
     })
+
   const loggedIn = logIn ?? ((port) => port)
   /** @type {ClusterEnd} */
   const end = {
@@ -124,13 +128,14 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
   }
   const kafka = new Kafka(end, options)
   if (!mustAnswer) return { kafka, end }
-  const contact = new ConnectionProbe()
+
+  const probe = new ConnectionProbe()
   /** @type {(() => void) | undefined} */
   let stopAsking
   /** @type {string[] | undefined} */
   let mechanisms
   /**
-   * A broker that wants a login hangs up on a client without one.
+   * Asks a broker that has hung up for its SASL mechanisms, because that is how it treats a client without a login.
    * @param {[string, number]} place
    */
   const askForLogin = (...place) => {
@@ -143,49 +148,54 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls, log
   /** @type {Set<string>} */
   const withTls = new Set()
   /**
-   * Another attempt would get the same answer.
+   * Gives up once all bootstrap servers want TLS, because another attempt would get the same answer.
    * @param {[string, number]} place
    */
   const wantsTls = (...place) => {
     withTls.add(addressOf(...place))
     if (servers.every((server) => withTls.has(server))) givingUp.abort(new KafkaJSConnectionError('TLS is required'))
   }
+
   /** @type {ClusterEnd} */
   const watched = {
     ...end,
     connect: (...place) =>
       loggedIn(
-        contact.watch(
+        probe.watch(
           connect(...place),
           () => askForLogin(...place),
           () => wantsTls(...place),
         ),
       ),
   }
+
   const firstWait = Math.max(ANSWER_WAIT_MS, options.requestTimeout ?? 0)
   const admin = new Kafka(watched, options).admin({ timeout: Math.min(3 * firstWait, DAY_MS), signal: givingUp.signal })
-  const late = new KafkaJSRequestTimeoutError(coded('unanswered', 'No answer within {ms} ms', { ms: firstWait }))
-  const timer = setTimeout(() => contact.isPromising || givingUp.abort(late), firstWait)
+  const timeoutError = new KafkaJSRequestTimeoutError(
+    coded('unanswered', 'No answer within {ms} ms', { ms: firstWait }),
+  )
+  const timer = setTimeout(() => probe.isPromising || givingUp.abort(timeoutError), firstWait)
   try {
     await admin.describeCluster()
   } catch (error) {
     if (!(error instanceof KafkaJSRequestTimeoutError || error instanceof KafkaJSConnectionError)) throw error
     const why = mechanisms
       ? `${error.message}: ${USE_SASL}`
-      : trouble() || contact.reason(servers.join(', '), usesTls, Boolean(logIn))
-    const said = coded('clusterAway', "The cluster can't be reached: {cause}", { cause: why })
+      : describeFailures() || probe.reason(servers.join(', '), usesTls, Boolean(logIn))
+    const message = coded('clusterAway', "The cluster can't be reached: {cause}", { cause: why })
     throw Object.assign(
-      new KafkaJSConnectionError(said, { cause: error, retriable: !mechanisms }),
+      new KafkaJSConnectionError(message, { cause: error, retriable: !mechanisms }),
       mechanisms && { mechanisms },
     )
   } finally {
     stopAsking?.()
-    // The admin's connections may still be hung up on.
+    // A broker may still hang up on the admin's connections. This keeps `askForLogin` from asking then.
     stopAsking = () => {}
     clearTimeout(timer)
     admin.disconnect().catch(() => {})
   }
-  troubles.clear()
+
+  failures.clear()
   isReached = true
   return { kafka, end }
 }

@@ -92,7 +92,7 @@ export function read(config, fail = wrong) {
     warnOfRepeats(config)
     return parsed
   } catch (error) {
-    // It may be a password.
+    // The error's own message would quote the argument, which may be a password.
     if (error.code === 'ERR_PARSE_ARGS_UNEXPECTED_POSITIONAL' && /--[\w-]*(user|config)\b/.test(process.argv.join(' ')))
       return fail('An argument has no flag before it')
     return fail(error.message.split(/\.\s/)[0])
@@ -100,7 +100,7 @@ export function read(config, fail = wrong) {
 }
 
 /**
- * It quotes no value, because that may be a password.
+ * Warns of each flag that is given with different values. It quotes no value, because that may be a password.
  * @param {import('node:util').ParseArgsConfig} config
  */
 function warnOfRepeats(config) {

@@ -1,5 +1,5 @@
 // `npx tabmq attach`: Kafka clients outside the browser reach a cluster that runs in a page. This process has the TCP
-// ports, and a page has the brokers. It says which ports to open (cluster/attach.js), and gets the bytes of their
+// ports, and a page has the brokers. The page says which ports to open (cluster/attach.js), and gets the bytes of their
 // connections. So this process knows nothing of Kafka but the lengths of frames.
 //
 // The ports for queues are open from the start, and lead to the queue server of whichever page is attached.
@@ -34,11 +34,13 @@ export async function run(args) {
     refuse("--registry-port: can't be used with attach. Run npx tabmq --registry-port 8081 --ui instead", 2)
   const { values } = read({ args, options: ATTACH.flags })
   if (values.help) return void process.stdout.write(helpOf(ATTACH))
+
   const { host = '127.0.0.1', origin: origins = [] } = values
   const port = portOf(values.port ?? '9092', 'port')
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port')
   const queuePorts = queuePortsOf(values)
   endWhenAsked()
+
   /** @type {Queues} */
   const queues = { urls: null, server: null }
   /**
@@ -52,7 +54,7 @@ export async function run(args) {
     origins,
     onRefused: (sentence) => console.error(`tabmq: a page was refused: ${sentence}`),
     onPage(socket) {
-      // One page has the address, and another one can't use it.
+      // The address works only once, so that no second page can use it.
       endpoint.renew()
       attached = socket
       serve(socket, host, port, queues)
@@ -60,12 +62,12 @@ export async function run(args) {
         if (attached !== socket) return
         attached = null
         console.log(`the page is gone: ${whyClosed(code, String(reason))}. Its clients are disconnected.`)
-        invite(endpoint.url)
+        printInvitation(endpoint.url)
       })
     },
   })
   try {
-    // Finds out now whether the port is free, although it opens with the page.
+    // The port opens only when a page joins, but a port in use should fail the command at once.
     const probe = new BrokerPort(host, () => {
       throw new Error('no page yet')
     })
@@ -76,12 +78,13 @@ export async function run(args) {
   } catch (error) {
     refuse(`${error.message} (${flagOf(error.option)})`, 1)
   }
+
   await endpoint.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
   if (!isLoopback(host))
     console.error(
       `tabmq: warning: with --host ${host}, whoever reaches this machine can read and change the cluster in the page`,
     )
-  invite(endpoint.url)
+  printInvitation(endpoint.url)
 }
 
 /**
@@ -97,7 +100,7 @@ function whileAttached(queues) {
 }
 
 /** @param {string} url */
-function invite(url) {
+function printInvitation(url) {
   console.log(`
 waiting for a page. In the page with the cluster, choose "Connect Kafka clients" and enter this address:
 
@@ -111,12 +114,12 @@ The address works once. Ctrl-C ends the command.`)
  * Opens the ports that the page wants, and passes their connections to it.
  * @param {import('ws').WebSocket} socket
  * @param {string} host
- * @param {number} first the port of broker 1; 0 for free ports
+ * @param {number} firstPort the port of broker 1; 0 for free ports
  * @param {Queues} queues
  */
-function serve(socket, host, first, queues) {
+function serve(socket, host, firstPort, queues) {
   /**
-   * By broker.
+   * The ports by broker id.
    * @type {Map<number, BrokerPort>}
    */
   const brokerPorts = new Map()
@@ -126,11 +129,12 @@ function serve(socket, host, first, queues) {
    * @type {Queues['server']}
    */
   let server = null
+
   const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
     if (message.type === 'open') open(message)
     else if (message.type === 'shut') brokerPorts.get(message.broker)?.shut()
-    else if (message.type === 'queues') offered(message.call)
-    else if (message.type === 'ready') ready()
+    else if (message.type === 'queues') onQueuesOffered(message.call)
+    else if (message.type === 'ready') onReady()
   })
 
   /** Throws if no further connection may be opened. */
@@ -142,10 +146,10 @@ function serve(socket, host, first, queues) {
   }
 
   /**
-   * The page's queue server runs.
+   * Routes the queue ports to the page, whose queue server is running.
    * @param {number} call
    */
-  function offered(call) {
+  function onQueuesOffered(call) {
     const { connect, request } = queuesOver(tunnel)
     queues.server = server = {
       connect(...client) {
@@ -188,7 +192,7 @@ function serve(socket, host, first, queues) {
     return brokerPort
   }
 
-  function ready() {
+  function onReady() {
     console.log('\na page has joined')
     const addresses = [...brokerPorts].map(([broker, { port }]) => ({ broker, address: addressOf(host, port) }))
     for (const { broker, address } of addresses) console.log(`broker ${broker} is at ${address}`)
@@ -205,5 +209,5 @@ ${queues.urls && server ? queueHint(queues.urls) : ''}${roundTripHint(addresses[
     tunnel.ended()
     for (const brokerPort of brokerPorts.values()) brokerPort.shut()
   })
-  tunnel.say({ type: 'hello', version: VERSION, host, port: first, ...(queues.urls && { queues: queues.urls }) })
+  tunnel.say({ type: 'hello', version: VERSION, host, port: firstPort, ...(queues.urls && { queues: queues.urls }) })
 }

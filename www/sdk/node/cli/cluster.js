@@ -63,11 +63,13 @@ if (version) {
   console.log(JSON.parse(readFileSync(new URL('./package.json', import.meta.url), 'utf8')).version)
   process.exit()
 }
-const needless = journal === undefined ? undefined : FOR_BROKERS.find((option) => option in values)
-if (needless) refuse(`--${needless}: can't be used with --journal, which starts no brokers`, 2)
+
+const misplacedFlag = journal === undefined ? undefined : FOR_BROKERS.find((option) => option in values)
+if (misplacedFlag) refuse(`--${misplacedFlag}: can't be used with --journal, which starts no brokers`, 2)
 if (values['config-file']) holdWarnings()
 else if (values['insecure-ports'] && !values.config && !values['data-dir'])
   console.warn('tabmq: --insecure-ports has no effect without --config-file')
+
 const configFlags = configFlagsOf(values)
 const security = securityOf(values)
 const listeners = listenersOf(values)
@@ -77,13 +79,15 @@ const binding = { freePorts: port !== undefined && number(port) === 0, host }
  * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {import('../ports/queues/queue-ports.js').PortName[]} kinds
  */
-const describes = (plan, ...kinds) =>
+const planHasPorts = (plan, ...kinds) =>
   plan?.queueServices.some(({ ports }) => ports.some((some) => hasPorts(some, kinds)))
-const queuePorts = queuePortsOf(values, describes(wholePlan, 'stomp', 'stompWs'))
+
+const queuePorts = queuePortsOf(values, planHasPorts(wholePlan, 'stomp', 'stompWs'))
 const controlPort = 'control-port' in values ? portOf(String(values['control-port']), 'control-port') : null
 const registryPort = 'registry-port' in values ? portOf(String(values['registry-port']), 'registry-port') : undefined
+
 const toStart = await withoutRunningServices(wholePlan, queuePorts, binding)
-if ((values.definitions !== undefined || journal !== undefined) && !describes(toStart, 'amqp')) {
+if ((values.definitions !== undefined || journal !== undefined) && !planHasPorts(toStart, 'amqp')) {
   if (binding.freePorts && queuePorts.amqpPort === undefined)
     console.warn(
       `tabmq: --definitions opens port ${AMQP_PORT} in spite of --port 0. For a free port, add --amqp-port 0`,
@@ -102,20 +106,22 @@ const rabbitmqVersion = chooseRabbitmqVersion(
   access.started.flatMap(({ namedVersion = [] }) => namedVersion),
 )
 const isSeparate = separatesKafka(wholePlan, flags, listeners !== undefined)
-const ofFlag = values.definitions === undefined ? [] : [readDefinitions(values.definitions)]
+
+const flagDefinitions = values.definitions === undefined ? [] : [readDefinitions(values.definitions)]
 const definitions = [
   ...access.started.flatMap((service) => service.definitions.map((file) => ({ flag: '--config-file', ...file }))),
-  ...ofFlag,
+  ...flagDefinitions,
 ]
-const hasLocalGuest = keepsGuestLocal(ofFlag, flags)
+const hasLocalGuest = keepsGuestLocal(flagDefinitions, flags)
 if (
   values.origin &&
   (queuePorts.stompWsPort ?? registryPort ?? plan?.registry?.port) === undefined &&
-  !describes(plan, 'stompWs')
+  !planHasPorts(plan, 'stompWs')
 )
   console.warn('tabmq: --origin has no effect without --stomp-ws-port or --registry-port')
+
 const groups = portGroupsOf(plan, queuePorts, { ...binding, movesKafka: port !== undefined || listeners !== undefined })
-let decided = decidedPorts(groups, access, hasLocalGuest)
+let portDecisions = decidedPorts(groups, access, hasLocalGuest)
 
 /**
  * Closes the queue server's connections with a reason, and commits their acks.
@@ -128,10 +134,10 @@ try {
   await (journal === undefined ? runCluster() : runOnJournal(journal))
 } catch (error) {
   if (error instanceof CommandError) throw error
-  const [, stored] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
-  if (stored)
+  const [, storedBrokers] = /^brokers: cluster '.*' has (\d+)/.exec(error.message) ?? []
+  if (storedBrokers)
     refuse(
-      `--brokers: the data folder ${values['data-dir']} has ${stored}. Leave the flag out, or use another folder`,
+      `--brokers: the data folder ${values['data-dir']} has ${storedBrokers}. Leave the flag out, or use another folder`,
       2,
     )
   if (error.name === 'TabmqOptionError' && error.message.startsWith('users') && !security.users)
@@ -140,20 +146,20 @@ try {
     wrong(error.message.replace(/^\w+/, (/** @type {string} */ name) => FLAGS[name] ?? flagOf(name)).replace(/\.$/, ''))
   if (error instanceof TabmqSnapshotError || error instanceof TabmqFileError)
     refuse(`--load: ${load}: ${error.message}`, 2)
-  // A broker's own words about its configs.
+  // A broker has refused a config, so its message is passed on.
   const [, config] = /(?:^|: )(Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
   if (config) refuse(`--config: ${config}`, 2)
   refuse(error.name === 'TabmqListenError' ? `${error.message} (${originOf(error)})` : error.message, 1)
 }
 
 /**
- * What has asked for a port that can't be opened.
+ * Names the flag, and perhaps the Compose service, that asked for a port that can't be opened.
  * @param {{ option?: string, service?: number, port: number }} error
  */
-function originOf({ option, service, port: failed }) {
+function originOf({ option, service, port: failedPort }) {
   const flag = listeners && !option ? '--listener' : flagOf(option)
-  const broker = plan?.brokers.find(({ published }) => [...(published?.values() ?? [])].includes(failed))
-  const name = service === undefined ? !option && broker?.name : decided[service].group.of?.name
+  const broker = plan?.brokers.find(({ published }) => [...(published?.values() ?? [])].includes(failedPort))
+  const name = service === undefined ? !option && broker?.name : portDecisions[service].group.of?.name
   return name && !(flag.slice(2) in values)
     ? `${flag}; it is a port of ${printable(name)}, whose container may still run`
     : flag
@@ -166,9 +172,10 @@ function originOf({ option, service, port: failed }) {
  */
 async function listen(cluster, callbacks) {
   // `--port 0` only asks for free ports. Setups without a login have always got a Kafka port with it.
-  const asking = ['brokers', 'listener', 'advertise', 'topic', ...(isSeparate && binding.freePorts ? [] : ['port'])]
-  const isAskedFor = asking.some((option) => option in values)
+  const kafkaFlags = ['brokers', 'listener', 'advertise', 'topic', ...(isSeparate && binding.freePorts ? [] : ['port'])]
+  const isAskedFor = kafkaFlags.some((option) => option in values)
   if (plan?.brokers.length === 0 && !isAskedFor) return undefined
+
   const advertise = values.advertise?.flatMap((list) => list.split(','))
   const addresses = await cluster.listen({
     port: port === undefined ? undefined : number(port),
@@ -187,27 +194,31 @@ async function listen(cluster, callbacks) {
       },
     },
   })
+
   warnOfSpareAddresses(advertise, cluster.brokers())
   const { protocols = {} } = addresses
-  const open = Object.keys(protocols).filter((name) => !protocols[name].startsWith('SASL'))
-  if (security.users && !listeners && open.length > 0)
-    console.warn(`tabmq: as the configs say, these listeners ask for no login in spite of --user: ${open.join(', ')}`)
+  const withoutLogin = Object.keys(protocols).filter((name) => !protocols[name].startsWith('SASL'))
+  if (security.users && !listeners && withoutLogin.length > 0)
+    console.warn(
+      `tabmq: as the configs say, these listeners ask for no login in spite of --user: ${withoutLogin.join(', ')}`,
+    )
   return addresses
 }
 
 async function runCluster() {
-  const needless = Object.keys(values).find((option) => option.startsWith('journal-') || option === 'standby')
-  if (needless) refuse(`--${needless}: needs --journal`, 2)
-  const ofFiles =
+  const misplacedFlag = Object.keys(values).find((option) => option.startsWith('journal-') || option === 'standby')
+  if (misplacedFlag) refuse(`--${misplacedFlag}: needs --journal`, 2)
+
+  const fileConfigs =
     kafkaSeriesOf(kafkaVersion.version) === '3.9' ? withTimestampLimits(plan?.configs ?? []) : plan?.configs
-  const configs = Object.fromEntries([...(ofFiles ?? []), ...configFlags])
+  const configs = Object.fromEntries([...(fileConfigs ?? []), ...configFlags])
   const cluster = await createCluster({
     brokers: brokers === undefined ? plan?.count : number(brokers),
     profile: /** @type {any} */ (profile),
     kafkaVersion: kafkaVersion.version,
     rabbitmqVersion: rabbitmqVersion.version,
     config: configs,
-    ...{ [NAMES_IN_FILES]: plan && ofFiles?.map(([name]) => configNamed(name)) },
+    ...{ [NAMES_IN_FILES]: plan && fileConfigs?.map(([name]) => configNamed(name)) },
     topics: [...(plan?.topics ?? []), ...(values.topic ?? [])],
     clusterId: values['cluster-id'] ?? plan?.clusterId,
     dataDir: values['data-dir'],
@@ -218,72 +229,84 @@ async function runCluster() {
   const topics = topicsOf(plan?.topics, values.topic)
   // A topic that can't be described yet must not stop the start.
   if (values['data-dir']) await warnOfKeptTopics(cluster, topics).catch(() => {})
+
   const loadedTopics = new Set()
   const loaded =
     snapshot &&
-    (await snapshot.restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
+    (await snapshot
+      .restore(cluster, { onProgress: ({ topic }) => loadedTopics.add(topic) })
+      .catch(ignoreIfAlreadyLoaded))
+
   /** @type {import('../../amqp/messages.js').Link} */
   const link = Object(cluster)[QUEUE_LINK]
   link.isSeparate = isSeparate
   link.hasOpenJms = access.hasOpenJms
   link.limits = Object.assign({}, ...access.started.map(({ limits }) => limits).reverse())
   if (isSeparate || hasLocalGuest) link.hideTopics?.([])
-  const hasQueues = decided.some(({ isOpen }) => isOpen) || (decided.length > 0 && (await hasJournal(cluster)))
-  // Before Kafka's ports open, because the queue server names further topics to hide.
+
+  const hasQueues =
+    portDecisions.some(({ isOpen }) => isOpen) || (portDecisions.length > 0 && (await hasJournal(cluster)))
+  // The queues start before Kafka's ports open, because the queue server names further topics to hide.
   const { queues, afterReset } = hasQueues
     ? await startQueues(cluster, definitions, { services: access.started, folder: values['data-dir'] })
     : { queues: undefined, afterReset: async () => {} }
   if (queues && access.hasOpenJms && !(await isJmsSeparate(queues))) {
     access = queueAccess(plan, flags, true)
-    decided = decidedPorts(groups, access, hasLocalGuest)
+    portDecisions = decidedPorts(groups, access, hasLocalGuest)
   }
+
   /** @type {import('./summary.js').Row[]} */
   const rows = []
-  let ofKafka = { users: {} }
+  let kafkaAuth = { users: {} }
   const addresses = await listen(cluster, {
     report: (row) => rows.push({ ...row, name: `Kafka ${row.name}`, login: row.login && 'SASL' }),
-    opened: (door, users) => (ofKafka = kafkaLogins(door, users)),
+    opened: (backend, users) => (kafkaAuth = kafkaLogins(backend, users)),
   })
   warnOfConflicts(values, configFlags, addresses)
-  decided = leavingToKafka(decided, queuePorts, rows)
+  portDecisions = leavingToKafka(portDecisions, queuePorts, rows)
+
   const guardsKafka = plan?.kafkaHasLogin && rows.every((row) => !row.isOpen || row.login || row.clientCertificate)
   // The inspector shows Kafka's topics to RabbitMQ's administrators.
   const { urls, services: opened } = queues
     ? await serveQueues(queues, isSeparate && guardsKafka ? undefined : inspectorLinkOf(cluster))
     : { urls: {}, services: [] }
-  rows.push(...decided.map((one, at) => queueRow(one, Object.values(opened[at] ?? {})[0])))
-  const ofServices = groups.flatMap((group) => {
-    const own = opened.filter((_, at) => decided[at].group === group && decided[at].isOpen)
-    return group.of && own.length > 0 ? { name: group.of.name, urls: Object.assign({}, ...own) } : []
+  rows.push(...portDecisions.map((one, at) => queueRow(one, Object.values(opened[at] ?? {})[0])))
+  const serviceUrls = groups.flatMap((group) => {
+    const openUrls = opened.filter((_, at) => portDecisions[at].group === group && portDecisions[at].isOpen)
+    return group.of && openUrls.length > 0 ? { name: group.of.name, urls: Object.assign({}, ...openUrls) } : []
   })
   warnOfQueuePorts()
   if (!rows.some(({ isOpen }) => isOpen)) refuse('no port is open for clients', 2)
+
   const needsFreePort = binding.freePorts || plan?.registry?.port === controlPort
   const registry = await startRegistry(
     cluster,
     plan,
     { ...flags, port: registryPort, origins: values.origin, needsFreePort },
-    { ...ofKafka, isGuarded: Boolean(guardsKafka) },
+    { ...kafkaAuth, isGuarded: Boolean(guardsKafka) },
   )
-  const ofRegistry = { registryUrl: registry.url }
-  if (registry.url && plan?.registry) ofServices.push({ name: plan.registry.name, urls: ofRegistry })
-  const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', ...ofKafka } : []
+  const registryUrls = { registryUrl: registry.url }
+  if (registry.url && plan?.registry) serviceUrls.push({ name: plan.registry.name, urls: registryUrls })
+
+  const kafkaRealm = guardsKafka ? { name: plan.brokers[0].name ?? 'Kafka', ...kafkaAuth } : []
   const control = controlAccess([kafkaRealm, access.realm ?? []].flat(), flags)
   if (controlPort !== null && control.warning) console.warn(`tabmq: ${printable(control.warning)}`)
+
   cluster.on('event', (event) => {
     if (event.type === 'workerState' && event.facts.coded?.code === 'storedDeleted') process.exitCode = 1
     // The package itself warns of storage.
     if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
       console.error(`tabmq: broker ${event.broker} has crashed: ${event.facts.reason}`)
   })
+
   const controlUrl =
     controlPort === null
       ? null
       : await openControlPort(
           controlRoutes(cluster, {
             addresses,
-            urls: { ...urls, ...ofRegistry },
-            services: ofServices,
+            urls: { ...urls, ...registryUrls },
+            services: serviceUrls,
             snapshot,
             queues,
             afterReset,
@@ -294,6 +317,7 @@ async function runCluster() {
             admit: controlLogins(control, queues),
           },
         ).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))
+
   addresses?.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
   for (const line of addresses ? listenerLines(addresses) : []) console.log(line)
   printQueueUrls(urls)
@@ -305,6 +329,7 @@ async function runCluster() {
     console.log(
       `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
     )
+
   const page = {
     host: '127.0.0.1',
     port: 0,
@@ -313,32 +338,37 @@ async function runCluster() {
   }
   const pageUrl = ui && (await serveUi(Object(cluster)[QUEUE_LINK].admitPage, cluster.closed, page))
   if (pageUrl) console.log(`the page is at ${pageUrl}`)
+
   const tryKafka = kafkaHint(addresses, cluster.settings?.config ?? {}, topics)
-  const open = rows.filter(({ isOpen }) => isOpen).map((row) => ({ ...row, users: row.login && row.login !== 'guest' }))
+  const openRows = rows
+    .filter(({ isOpen }) => isOpen)
+    .map((row) => ({ ...row, users: row.login && row.login !== 'guest' }))
   if (registry.row) rows.push(registry.row)
   if (controlUrl) rows.push(rowAt('control', controlUrl, control.realms.length > 0 && 'password'))
   if (pageUrl) rows.push(rowAt('page', pageUrl, 'token in its address'))
-  for (const line of plan ? serviceLines(plan, ofServices, rows, registry.line) : []) console.log(line)
+  for (const line of plan ? serviceLines(plan, serviceUrls, rows, registry.line) : []) console.log(line)
   for (const { line } of [kafkaVersion, rabbitmqVersion]) if (line) console.log(line)
-  if (plan || securityHint(open) || !isLoopback(host)) console.log(tableLines(rows).join('\n'))
+  if (plan || securityHint(openRows) || !isLoopback(host)) console.log(tableLines(rows).join('\n'))
+
   printWarnings()
   if ('rabbitmq-version' in values && !queues && !ui)
     console.warn('tabmq: --rabbitmq-version has no effect without a port for the queues, such as --amqp-port')
-  if (security.users && !open.some(({ users }) => users))
+  if (security.users && !openRows.some(({ users }) => users))
     console.warn('tabmq: clients need no login in spite of --user, because no listener has SASL')
-  if (security.tls && !open.some(({ tls }) => tls))
+  if (security.tls && !openRows.some(({ tls }) => tls))
     console.warn('tabmq: clients need no TLS in spite of --tls-cert, because no listener has SSL')
-  // Their commands log in as guest, without TLS.
-  const toTry = decided.some(({ options }) => options.users || options.refusesGuest || options.tls)
+
+  // The hint's commands log in as guest without TLS, so it is left out where they would fail.
+  const tryQueues = portDecisions.some(({ options }) => options.users || options.refusesGuest || options.tls)
     ? ''
     : queueHint(urls)
-  console.log(`ready\n\n${toTry}${tryKafka}${securityHint(open)}Ctrl-C ends the cluster.`)
+  console.log(`ready\n\n${tryQueues}${tryKafka}${securityHint(openRows)}Ctrl-C ends the cluster.`)
 }
 
 function warnOfQueuePorts() {
-  for (const warning of new Set(decided.flatMap((one) => one.warning ?? [])))
+  for (const warning of new Set(portDecisions.flatMap((one) => one.warning ?? [])))
     console.warn(`tabmq: ${printable(warning)}`)
-  for (const { kind, isOpen, options } of decided)
+  for (const { kind, isOpen, options } of portDecisions)
     if (isOpen && options.refusesGuest && !options.users && access.realm && hasPorts(queuePorts, [kind]))
       console.warn(
         `tabmq: ${flagOf(`${kind}Port`)} refuses guest, because it serves the queues of ${printable(access.realm.name)}. Log in as one of its users`,
@@ -353,10 +383,10 @@ function warnOfQueuePorts() {
 }
 
 /**
- * A data folder has the snapshot's topics from its first start.
+ * Only warns if the snapshot's topics exist in a data folder, because its first start has loaded them.
  * @param {unknown} error
  */
-function unlessLoaded(error) {
+function ignoreIfAlreadyLoaded(error) {
   if (!values['data-dir'] || !(error instanceof TabmqSnapshotError) || error.why !== 'topicsExist') throw error
   console.warn(
     `tabmq: ${load} is not loaded, because the data folder already has these topics: ${error.names.join(', ')}`,
@@ -375,10 +405,12 @@ async function runOnJournal(journal) {
   ].find((option) => option in values)
   if (withoutLogin && !security.users && !isLoopback(host))
     refuse(`--${withoutLogin}: asks for no password, so with --journal it can't be opened on ${host}`, 2)
+
   const timeout = values['journal-session-timeout']
   const sessionTimeout = timeout === undefined ? undefined : number(timeout)
   if (sessionTimeout !== undefined && !(sessionTimeout >= 500 && sessionTimeout <= 1800000))
     wrong('--journal-session-timeout: must be a whole number from 500 to 1800000')
+
   const command = new JournalCommand({
     journal,
     access: {
@@ -406,7 +438,7 @@ async function runOnJournal(journal) {
 async function serveQueues(queues, inspector) {
   const ports = await openQueuePorts(
     queues,
-    { host, origins: values.origin, services: decided.map(({ options }) => options) },
+    { host, origins: values.origin, services: portDecisions.map(({ options }) => options) },
     inspector,
   )
   closeQueues = () => queues.close().finally(ports.close)

@@ -18,7 +18,7 @@ const WARNING_LENGTH_MAX = 500
 /** @typedef {import('../config/plan.js').Plan} Plan */
 
 /**
- * Prints the plan's warnings.
+ * Reads the files, makes the plan, and prints its warnings.
  * @param {{ 'config-file'?: string[], 'compose-profile'?: string[], brokers?: string, 'data-dir'?: string, topic?:
  *   string[], user?: string[], 'tls-cert'?: string, host?: string, 'insecure-ports'?: boolean }} flags
  * @param {[name: string, value: string | null][]} overrides
@@ -37,25 +37,27 @@ export function readPlan(flags, overrides) {
     .map((path) => ({ path, text: textOf(contentsOf('--config-file', path)) }))
     // An override file with only comments is no server.properties, which would add a Kafka broker.
     .filter(({ path, text }, at) => at === 0 || !/\.ya?ml$/.test(path) || /^[ \t-]*[^\s#-]/m.test(text))
-  const stored = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined
+  const storedCount = flags['data-dir'] ? storedBrokers(flags['data-dir']) : undefined
   // The brokers' own checks tell which configs they would refuse.
   initSync({ module: readFileSync(new URL(WASM_NAME, import.meta.url)) })
+
   /** @type {Set<string>} */
   const warned = new Set()
-  const warn = (/** @type {string} */ whole) => {
-    const sentence = withShortList(whole)
+  const warn = (/** @type {string} */ fullSentence) => {
+    const sentence = withShortList(fullSentence)
     const short = sentence.length > WARNING_LENGTH_MAX ? `${sentence.slice(0, WARNING_LENGTH_MAX)}…` : sentence
     if (warned.size < warned.add(short).size) console.warn(`tabmq: ${printable(short)}`)
   }
   for (const path of flags['config-file'].flatMap((one) => orRefuse(() => companionsOf(one, process.env))))
     if (!paths.some((other) => resolve(other) === resolve(path)))
       warn(`${path} is not read. To read it, name its folder in --config-file`)
-  const given = {
+
+  const options = {
     env: projects[0].env,
     refusalOf: configRefusal,
     profiles: flags['compose-profile'],
-    brokers: stored ?? (number(flags.brokers ?? '') || undefined),
-    isStored: stored !== undefined,
+    brokers: storedCount ?? (number(flags.brokers ?? '') || undefined),
+    isStored: storedCount !== undefined,
     isExposed: !isLoopback(flags.host ?? '127.0.0.1'),
     overrides,
     topics: flags.topic?.map((topic) => topic.split(':')[0]),
@@ -63,9 +65,9 @@ export function readPlan(flags, overrides) {
     insecure: flags['insecure-ports'],
     hasTls: flags['tls-cert'] !== undefined,
   }
-  const plan = orRefuse(() => planOf(files, given, warn))
-  if (stored && plan.described > 0 && plan.described !== stored && !flags.brokers)
-    warn(`the data folder keeps its number of brokers, ${stored}. The file has ${plan.described}`)
+  const plan = orRefuse(() => planOf(files, options, warn))
+  if (storedCount && plan.described > 0 && plan.described !== storedCount && !flags.brokers)
+    warn(`the data folder keeps its number of brokers, ${storedCount}. The file has ${plan.described}`)
   return { ...plan, configs: plan.configs.filter((config) => !isHarmless(...config)) }
 }
 
@@ -83,7 +85,7 @@ function orRefuse(read) {
 }
 
 /**
- * Undefined for a new folder. `createCluster` reports a damaged one.
+ * Returns the number of brokers in a data folder, or undefined for a new folder. `createCluster` reports a damaged one.
  * @param {string} folder
  */
 function storedBrokers(folder) {

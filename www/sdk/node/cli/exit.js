@@ -70,7 +70,7 @@ export function interruptWithStdin() {
 const CLOSE_WAIT_MS = 5000
 
 /**
- * For servers, whose usual end is an interruption.
+ * Closes and exits on a signal, without the signal's exit code, because an interruption is a server's usual end.
  * @param {() => Promise<unknown> | undefined} [close] runs first
  */
 export function endWhenAsked(close) {

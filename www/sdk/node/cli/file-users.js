@@ -15,7 +15,7 @@ import { printable } from './arguments.js'
 /** @typedef {import('../config/services/queue-service.js').FileUser} FileUser */
 
 /**
- * Call it before the import. It resolves with what to call afterwards.
+ * Saves the users' state before the definitions are imported. Resolves with a function that restores it afterwards.
  * @param {import('../../amqp.js').Queues} queues
  * @param {FileUser[]} users
  * @param {string | undefined} folder
@@ -24,10 +24,10 @@ import { printable } from './arguments.js'
 export async function keepChangedUsers(queues, users, folder, isNew) {
   if (users.length === 0) return async () => {}
   const file = folder && join(folder, USERS_FILE)
-  const [salt = randomUUID(), ...created] = (!isNew && file && readText(file)?.split('\n')) || []
+  const [salt = randomUUID(), ...storedHashes] = (!isNew && file && readText(file)?.split('\n')) || []
   const hashes = users.map((user) => scryptSync(JSON.stringify(user), salt, 16, { N: 1024 }).toString('hex'))
   const paths = users
-    .filter((_, at) => created.includes(hashes[at]))
+    .filter((_, at) => storedHashes.includes(hashes[at]))
     .flatMap(({ name, vhost }) => [['users', name], ...(vhost ? [['permissions', vhost, name]] : [])])
     .map((parts) => `/api/${parts.map(encodeURIComponent).join('/')}`)
 
@@ -42,9 +42,9 @@ export async function keepChangedUsers(queues, users, folder, isNew) {
     return response.status === 404 ? undefined : response.body
   }
 
-  // A snapshot and a folder of 0.4.0 have no such file. A new salt for the same password would look like a change to
-  // `migrate`.
-  for (const { name, password } of isNew || created.length > 0 ? [] : users) {
+  // A snapshot and a folder of 0.4.0 have no such file, so their users are compared by password. One that matches is
+  // restored too, because a new salt for the same password would look like a change to `migrate`.
+  for (const { name, password } of isNew || storedHashes.length > 0 ? [] : users) {
     const path = `/api/users/${encodeURIComponent(name)}`
     const stored = await call('GET', path)
     if (!stored) console.warn(`tabmq: the compose file adds the user ${printable(name)}, which the stored data lacks`)
@@ -52,10 +52,11 @@ export async function keepChangedUsers(queues, users, folder, isNew) {
       console.warn(`tabmq: the compose file's password replaces the stored one of the user ${printable(name)}`)
     else if (file) paths.push(path)
   }
-  const before = await Promise.all(paths.map((path) => call('GET', path)))
+
+  const bodiesBefore = await Promise.all(paths.map((path) => call('GET', path)))
   return async () => {
-    for (const [at, path] of paths.entries()) await call(before[at] ? 'PUT' : 'DELETE', path, before[at])
-    if (!file || hashes.join() === created.join()) return
+    for (const [at, path] of paths.entries()) await call(bodiesBefore[at] ? 'PUT' : 'DELETE', path, bodiesBefore[at])
+    if (!file || hashes.join() === storedHashes.join()) return
     writeFileSync(`${file}.new`, [salt, ...hashes].join('\n'), { mode: 0o600, flush: true })
     rename(`${file}.new`, file)
   }

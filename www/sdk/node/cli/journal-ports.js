@@ -31,37 +31,37 @@ const NO_SERVER = {
 export class JournalPorts {
   #options
   /** @type {import('../ports/queues/queue-ports.js').QueuePorts | undefined} */
-  #open
+  #openPorts
 
   /**
    * Lets the clients in that have waited for the server.
    * @type {(server: QueueServer) => void}
    */
-  #serve = () => {}
+  #resolveServer = () => {}
 
   /**
    * The last call. The next one waits for it.
    * @type {Promise<unknown>}
    */
-  #changing = Promise.resolve()
+  #lastChange = Promise.resolve()
 
   /** @param {Options} options */
   constructor(options) {
     this.#options = options
   }
 
-  /** Those of the open ports. */
+  /** The URLs of the open ports. */
   get urls() {
-    return this.#open?.urls ?? {}
+    return this.#openPorts?.urls ?? {}
   }
 
   /**
    * Opens the ports for a moment, and rejects if one can't be opened.
    * @param {(port: number) => boolean} mayBeBusy
-   * @returns {Promise<number[]>} the ports that are in use, and may be
+   * @returns {Promise<number[]>} the ports that are in use and that `mayBeBusy` allows
    */
   check(mayBeBusy) {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       const options = { ...this.#options }
       /** @type {number[]} */
       const busy = []
@@ -81,27 +81,27 @@ export class JournalPorts {
 
   /** Opens the ports, unless they are open. Clients wait until `serve`. Resolves with a label that `portsIn` reads. */
   open() {
-    return this.#inTurn(async () => {
-      if (!this.#open) {
+    return this.#serialized(async () => {
+      if (!this.#openPorts) {
         /** @type {Promise<QueueServer>} */
-        const served = new Promise((resolve) => (this.#serve = resolve))
-        this.#open = await openWhenFree(whenServed(served), this.#options, () => false)
+        const served = new Promise((resolve) => (this.#resolveServer = resolve))
+        this.#openPorts = await openWhenFree(deferredServer(served), this.#options, () => false)
       }
-      const ports = Object.values(this.#open.urls).map((url) => /:(\d+)(\/ws)?$/.exec(url)?.[1])
+      const ports = Object.values(this.#openPorts.urls).map((url) => /:(\d+)(\/ws)?$/.exec(url)?.[1])
       return `${hostname()} (${ports.length > 1 ? 'ports' : 'port'} ${ports.join(', ')})`
     })
   }
 
   /** @param {QueueServer} server */
   serve(server) {
-    this.#serve(server)
+    this.#resolveServer(server)
   }
 
   close() {
-    return this.#inTurn(async () => {
-      const open = this.#open
-      this.#open = undefined
-      this.#serve(NO_SERVER)
+    return this.#serialized(async () => {
+      const open = this.#openPorts
+      this.#openPorts = undefined
+      this.#resolveServer(NO_SERVER)
       await open?.close()
     })
   }
@@ -110,15 +110,15 @@ export class JournalPorts {
    * @template T
    * @param {() => Promise<T>} change
    */
-  #inTurn(change) {
-    const result = this.#changing.then(change)
-    this.#changing = result.catch(() => {})
+  #serialized(change) {
+    const result = this.#lastChange.then(change)
+    this.#lastChange = result.catch(() => {})
     return result
   }
 }
 
 /**
- * The ports in a text with the label of `open`.
+ * Finds the label that `open` returns in a text, and returns its ports.
  * @param {string} text
  */
 export const portsIn = (text) => /\(ports? ([\d, ]+)\)/.exec(text)?.[1].split(', ').map(Number)
@@ -126,7 +126,7 @@ export const portsIn = (text) => /\(ports? ([\d, ]+)\)/.exec(text)?.[1].split(',
 /**
  * @param {QueueServer} server
  * @param {Options} options
- * @param {(port: number) => boolean} mayBeBusy it is not tried again
+ * @param {(port: number) => boolean} mayBeBusy true for a port that is not worth retrying
  */
 async function openWhenFree(server, options, mayBeBusy) {
   for (let waited = 0; ; waited += RETRY_MS) {
@@ -140,40 +140,42 @@ async function openWhenFree(server, options, mayBeBusy) {
 }
 
 /**
- * A server whose clients wait for another.
+ * Returns a stand-in whose connections and requests wait until the real server is there.
  * @param {Promise<QueueServer>} served
  * @returns {QueueServer}
  */
-function whenServed(served) {
+function deferredServer(served) {
   /** @type {QueueServer | undefined} */
   let ready
   served.then((server) => (ready = server))
   return {
     connect: (name, protocol) =>
-      ready?.connect(name, protocol) ?? laterPort(served.then((server) => server.connect(name, protocol))),
+      ready?.connect(name, protocol) ?? deferredPort(served.then((server) => server.connect(name, protocol))),
     request: async (request) => (await served).request(request),
   }
 }
 
 /**
- * Keeps its messages until the port is there. A socket is paused after a window of bytes.
- * @param {Promise<PortLike>} later
+ * Returns a stand-in that buffers messages until the real port is there. The buffer is bounded, because a socket is
+ * paused after a window of bytes.
+ * @param {Promise<PortLike>} pendingPort
  */
-function laterPort(later) {
+function deferredPort(pendingPort) {
   /** @type {PortLike | undefined} */
-  let real
+  let connectedPort
   /** @type {((port: PortLike) => void)[]} */
   const calls = []
-  const call = (/** @type {(typeof calls)[number]} */ work) => void (real ? work(real) : calls.push(work))
+  const call = (/** @type {(typeof calls)[number]} */ work) =>
+    void (connectedPort ? work(connectedPort) : calls.push(work))
   /** @type {PortLike} */
   const port = {
     onmessage: null,
     postMessage: (data, transfer) => call((to) => to.postMessage(data, transfer)),
     close: () => call((to) => to.close()),
   }
-  later.then(
+  pendingPort.then(
     (connected) => {
-      real = connected
+      connectedPort = connected
       connected.onmessage = (event) => port.onmessage?.(event)
       for (const work of calls.splice(0)) work(connected)
     },

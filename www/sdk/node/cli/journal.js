@@ -13,7 +13,7 @@ const LOAD_WAIT_MS = 600000
 /** After this time the command says what it waits for, in ms. */
 const NOTICE_MS = 3000
 /** A standby's reason while it knows of an active server. */
-const FOLLOWS = /^(another|the) queue server .*is active$/s
+const FOLLOWING_REASON = /^(another|the) queue server .*is active$/s
 
 /** @typedef {import('../../amqp.js').Queues<import('../../amqp.js').StandbyState>} Queues */
 /**
@@ -25,8 +25,8 @@ const FOLLOWS = /^(another|the) queue server .*is active$/s
  * @property {string | undefined} rabbitmqVersion
  * @property {import('./queues.js').Definitions | undefined} definitions
  * @property {import('./journal-ports.js').Options} ports
- * @property {boolean} refusesGuest true if other machines could log in as guest. Beside the open ports of a tabmq
- *   cluster that would add nothing, but the Kafka cluster may be closed to them.
+ * @property {boolean} refusesGuest true if other machines could log in as guest. A tabmq cluster's own ports are
+ *   open to them anyway, but this Kafka cluster may not be.
  * @property {(urls: JournalPorts['urls']) => string} hint what to try, as whole lines
  */
 
@@ -42,7 +42,7 @@ export class JournalCommand {
    * The ports that were in use at the start, until the active server's are known.
    * @type {number[]}
    */
-  #busy = []
+  #busyPorts = []
 
   #hasFollowed = false
   #isServing = false
@@ -59,13 +59,14 @@ export class JournalCommand {
   /** Resolves when the server runs or waits. Rejects if it can't start, and ends the process if it fails later. */
   async start() {
     const { journal, access, standby, sessionTimeout, rabbitmqVersion, definitions, refusesGuest } = this.#settings
-    this.#busy = await this.#ports.check(() => standby)
+    this.#busyPorts = await this.#ports.check(() => standby)
     const brokers = journal.split(',').map((address) => address.trim())
-    // The queue server would go on trying a wrong address, and say less about it.
+    // The connection is tested first, because the queue server would keep retrying a wrong address and report less.
     await connectKafka({ clientId: 'tabmq-journal', brokers, ...access }).then(
       (kafka) => kafka.close(),
       (error) => refuse(`${connectionFailure(error, 'journal-', 'set NODE_EXTRA_CA_CERTS')} (--journal)`, 1),
     )
+
     /** @type {import('../../amqp/messages.js').JournalHost} */
     const host = {
       refusesGuest,
@@ -74,6 +75,7 @@ export class JournalCommand {
       serve: (queues) => this.#serve(queues),
       warn: (text) => console.error(`tabmq: warning: ${definitions?.path}: ${text}`),
     }
+
     const { openQueues } = await importAmqp()
     const notice = setTimeout(() => console.error(`tabmq: loading the journal from ${journal}`), NOTICE_MS)
     // A standby has no open port that would keep the process alive.
@@ -90,8 +92,8 @@ export class JournalCommand {
     this.#opening = openQueues({ journal: brokers, ...access, ...options, ...{ [JOURNAL_HOST]: host } })
     try {
       const queues = await this.#opening.finally(() => clearTimeout(notice))
-      queues.on('state', (change) => this.#changed(change))
-      this.#changed(queues)
+      queues.on('state', (change) => this.#onStateChange(change))
+      this.#onStateChange(queues)
     } catch (error) {
       if (signal.aborted) return
       if (error.option === 'guest') refuse(this.#guestRefusal, 2)
@@ -119,20 +121,24 @@ export class JournalCommand {
   }
 
   /** @param {import('../../amqp/messages.js').StateChange} change */
-  #changed({ state, reason = '' }) {
+  #onStateChange({ state, reason = '' }) {
     if (state === 'failed') exitWith(`the queue server has failed: ${reason}`, 1)
-    // Else a server whose journal was deleted would come back empty without a word.
+    // Without this message, a server whose journal was deleted would come back empty and give no reason.
     if (state === 'loading' && this.#wasActive && reason)
       console.error(`tabmq: the queue server starts again, because ${printable(reason)}`)
     this.#wasActive = state === 'running' || state === 'blocked'
+
     if (state !== 'standby') return
-    this.#hasFollowed ||= FOLLOWS.test(reason)
-    const shared = portsIn(reason)
+    this.#hasFollowed ||= FOLLOWING_REASON.test(reason)
+    const activeServerPorts = portsIn(reason)
     const line = `standby: ${printable(reason)}`
     const print = () => line === this.#lastLine || console.log((this.#lastLine = line))
-    if (!shared || this.#busy.splice(0).every((port) => shared.includes(port))) return void print()
-    // The active server would not free this port.
-    this.#ports.check((port) => shared.includes(port)).then(print, (error) => this.#fail(portFailure(error), 1))
+    if (!activeServerPorts || this.#busyPorts.splice(0).every((port) => activeServerPorts.includes(port)))
+      return void print()
+    // A busy port that is not the active server's would still be in use at a takeover, so it is checked again.
+    this.#ports
+      .check((port) => activeServerPorts.includes(port))
+      .then(print, (error) => this.#fail(portFailure(error), 1))
   }
 
   async #admit() {
@@ -163,9 +169,10 @@ export class JournalCommand {
       // Any other refusal concerns the user's tags, not the password.
       if (Object(body).reason !== 'Not_Authorized') return void this.#fail(this.#guestRefusal, 2)
     }
+
     this.#isServing = this.#hasFollowed = true
     this.#lastLine = undefined
-    this.#busy = []
+    this.#busyPorts = []
     this.#ports.serve(queues)
     printQueueUrls(this.#ports.urls)
     console.log(`the journal is the topic __queues at ${journal}

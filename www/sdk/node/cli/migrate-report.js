@@ -25,17 +25,17 @@ const SIDES = { source: 'the source', kafka: 'Kafka', rabbitmq: 'RabbitMQ' }
  */
 
 /**
- * Also replaces the marks that reverse the direction of a line.
+ * Like `printable`, but also replaces Unicode's line separators and the marks that reverse a line's direction.
  * @param {string} text
  */
 export const shown = (text) => printable(text).replace(/[\u202a-\u202e\u2066-\u2069\u2028\u2029]/g, '\ufffd')
 
-const digits = (/** @type {number} */ count) => count.toLocaleString('en-US')
+const formatCount = (/** @type {number} */ count) => count.toLocaleString('en-US')
 /**
  * @param {number} count
  * @param {string} plural
  */
-const counted = (count, plural) => `${digits(count)} ${count === 1 ? plural.replace(/s$/, '') : plural}`
+const counted = (count, plural) => `${formatCount(count)} ${count === 1 ? plural.replace(/s$/, '') : plural}`
 /**
  * @param {string} title
  * @param {string[]} lines
@@ -45,7 +45,7 @@ const section = (title, lines) => (lines.length > 0 ? ['', `${title}:`, ...lines
 const textOf = (lines) => lines.map(shown).join('\n')
 
 /**
- * Without the login.
+ * Returns the URL without its login.
  * @param {string} url
  */
 function placeOf(url) {
@@ -94,7 +94,7 @@ function table(items) {
     totals.set(kind, total)
     const bound = (/** @type {string} */ unit) =>
       kind === 'topic' && unit === 'records' && counts[unit] ? 'up to ' : ''
-    // What is left to copy would read as the size.
+    // An item that is up to date shows no zero counts: they say what is left to copy, but would read as its size.
     const sizes = Object.entries(counts).filter(([, count]) => action !== 'none' || count > 0)
     const amounts = sizes.map(([unit, count]) => bound(unit) + counted(count, unit))
     return total > ROWS_MAX ? [] : [[ACTIONS[action], kind, name, amounts.join(', ')]]
@@ -109,7 +109,7 @@ function table(items) {
         .trimEnd(),
     ),
     ...[...totals].flatMap(([kind, total]) =>
-      total > ROWS_MAX ? [`and ${digits(total - ROWS_MAX)} more of kind ${kind} (--json lists all)`] : [],
+      total > ROWS_MAX ? [`and ${formatCount(total - ROWS_MAX)} more of kind ${kind} (--json lists all)`] : [],
     ),
   ]
 }
@@ -117,14 +117,14 @@ function table(items) {
 /** @param {{ kind: string, name: string, text: string }[]} findings */
 function findingLines(findings) {
   /** @type {Map<string, { kind: string, text: string, names: string[] }>} */
-  const alike = new Map()
+  const byText = new Map()
   for (const { kind, name, text } of findings) {
-    const line = alike.get(`${kind} ${text}`) ?? { kind, text, names: [] }
-    alike.set(`${kind} ${text}`, line)
+    const line = byText.get(`${kind} ${text}`) ?? { kind, text, names: [] }
+    byText.set(`${kind} ${text}`, line)
     if (name) line.names.push(`'${name}'`)
   }
-  return [...alike.values()].map(({ kind, text, names }) => {
-    const more = names.length > NAMES_MAX ? ` and ${digits(names.length - NAMES_MAX)} more` : ''
+  return [...byText.values()].map(({ kind, text, names }) => {
+    const more = names.length > NAMES_MAX ? ` and ${formatCount(names.length - NAMES_MAX)} more` : ''
     return names.length > 0
       ? `${kind}${names.length > 1 && !kind.endsWith('s') ? 's' : ''} ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${text}`
       : text
@@ -220,10 +220,10 @@ export class ProgressLine {
     if (phase !== 'opening' && of === 0) return
     const { isTTY, columns } = this.#stream
     const activity = `${phase} ${step}`
-    const total = UNITS[step] ? counted(of, UNITS[step]) : digits(of)
-    const share = `${Math.floor((100 * done) / of)}%`
+    const total = UNITS[step] ? counted(of, UNITS[step]) : formatCount(of)
+    const percent = `${Math.floor((100 * done) / of)}%`
     // The journal is counted in its entries, which are neither queues nor messages.
-    const amount = name === JOURNAL_TOPIC ? share : `${digits(done)} of ${total} (${share})`
+    const amount = name === JOURNAL_TOPIC ? percent : `${formatCount(done)} of ${total} (${percent})`
     const text = shown(phase === 'opening' ? (name ?? activity) : `${activity}: ${amount}`)
     const isComplete = of > 0 && done >= of
     const isDue = performance.now() - this.#last.at >= (isTTY ? TERMINAL_MS : LOG_MS)

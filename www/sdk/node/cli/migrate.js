@@ -20,19 +20,20 @@ const END_WAIT_MS = 10000
 /** @param {string[]} args */
 export async function run(args) {
   /** @type {Error | undefined} */
-  let unprinted
+  let outputError
   // A reader such as `head` must not end the migration, and is no failure.
-  process.stdout.on('error', (error) => (unprinted ??= error.code === 'EPIPE' ? undefined : error))
+  process.stdout.on('error', (error) => (outputError ??= error.code === 'EPIPE' ? undefined : error))
   process.stderr.on('error', () => {})
   const status = await new Command(flagsOf(args)).run()
   await flushed(process.stdout)
-  if (unprinted) console.error(`tabmq: The output can't be written: ${unprinted.message}`)
+  if (outputError) console.error(`tabmq: The output can't be written: ${outputError.message}`)
   await flushed(process.stderr)
-  process.exit(status || (unprinted ? FAILED : 0))
+  process.exit(status || (outputError ? FAILED : 0))
 }
 
 /**
- * A pipe may not have taken a long plan yet, and errors follow the callback.
+ * Waits until a stream is flushed: a pipe may not have taken a long plan yet. It waits one more turn, because an error
+ * is emitted after the write's callback.
  * @param {NodeJS.WriteStream} stream
  */
 const flushed = (stream) => new Promise((done) => stream.write('', () => setImmediate(done)))
@@ -47,7 +48,7 @@ class Command {
    * The exit status, after a signal.
    * @type {number | undefined}
    */
-  #interruption
+  #interruptStatus
 
   /** @type {import('../../index.js').MigrationPlan | undefined} */
   #plan
@@ -90,7 +91,7 @@ class Command {
       signal: this.#ending.signal,
       onProgress: (progress) => this.#progress.show(progress),
       onWarning: (text) => {
-        if (!this.#warned.has(text)) this.#say(`warning: ${text}`)
+        if (!this.#warned.has(text)) this.#printError(`warning: ${text}`)
         this.#warned.add(text)
       },
       onPlan: (plan) => {
@@ -113,7 +114,7 @@ class Command {
       clientId: 'tabmq-migrate',
       signal: this.#ending.signal,
       logLevel: logLevel.WARN,
-      logCreator: () => (entry) => this.#say(`warning: ${entry.log.message}`),
+      logCreator: () => (entry) => this.#printError(`warning: ${entry.log.message}`),
     }).catch((error) => {
       if (error.mechanisms)
         throw new Error(`${argument}: the cluster wants a login (${error.mechanisms.join(', ')}). Add --${prefix}user`)
@@ -136,8 +137,9 @@ class Command {
     else if (report.canRun && options.dryRun)
       console.log('The plan can run. Nothing was written, because this is a dry run.')
     else if (report.canRun) console.log(reportText(report, this.#warned, this.#flags))
-    if (!report.canRun) this.#say("The plan can't run, and nothing was written. Resolve what it lists, and try again.")
-    else if (isJson && report.needsAnotherRun && !options.dryRun) this.#say(ANOTHER_RUN)
+    if (!report.canRun)
+      this.#printError("The plan can't run, and nothing was written. Resolve what it lists, and try again.")
+    else if (isJson && report.needsAnotherRun && !options.dryRun) this.#printError(ANOTHER_RUN)
     return report.canRun ? 0 : BLOCKED
   }
 
@@ -145,37 +147,37 @@ class Command {
   #fail(error) {
     const hasBegun = this.#plan?.canRun && !this.#flags.options.dryRun
     const resume = 'What was copied stays on the target. Run the same command again to resume.'
-    if (this.#interruption) {
-      this.#say(`Interrupted. ${hasBegun ? resume : 'Nothing was written.'}`)
-      return this.#interruption
+    if (this.#interruptStatus) {
+      this.#printError(`Interrupted. ${hasBegun ? resume : 'Nothing was written.'}`)
+      return this.#interruptStatus
     }
     const { option } = error
     if (option && !hasBegun) {
-      this.#say((FLAGS[option] ?? flagOf(option)) + error.message.slice(option.length))
+      this.#printError((FLAGS[option] ?? flagOf(option)) + error.message.slice(option.length))
       return WRONG_ARGUMENTS
     }
-    this.#say(messageOf(error))
-    if (hasBegun) this.#say(`The migration is not complete. Fix the cause. ${resume}`)
+    this.#printError(messageOf(error))
+    if (hasBegun) this.#printError(`The migration is not complete. Fix the cause. ${resume}`)
     return FAILED
   }
 
   /** @param {number} status */
   #interrupt(status) {
-    this.#interruption = status
+    this.#interruptStatus = status
     const reason = new Error('Interrupted')
     this.#ending.abort(reason)
     setTimeout(() => process.exit(this.#fail(reason)), END_WAIT_MS)
   }
 
   /** @param {string} sentence */
-  #say(sentence) {
+  #printError(sentence) {
     this.#progress.clear()
     console.error(`tabmq: ${shown(sentence)}`)
   }
 }
 
 /**
- * JSON allows characters that a terminal would obey.
+ * Escapes a character for JSON, which would otherwise pass control characters to the terminal.
  * @param {string} character
  */
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`

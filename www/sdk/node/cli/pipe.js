@@ -20,8 +20,8 @@ import { portOver, socketTo } from '../ports/tcp.js'
  * The most connections of all pages at the same time. Each may have a quarter of a megabyte waiting in each direction.
  */
 const CONNECTIONS_MAX = 1000
-/** The time between two questions about the cluster's brokers, in ms, however many unknown addresses pages want. */
-const ANSWER_MS = 1000
+/** The least time between two requests for the cluster's brokers, in ms, however many unknown addresses pages want. */
+const DESCRIBE_INTERVAL_MS = 1000
 
 /** @param {string[]} args */
 export async function run(args) {
@@ -33,16 +33,18 @@ export async function run(args) {
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port')
   const sasl = saslOf(values.user, values.mechanism)
   endWhenAsked()
-  const reach = new AllowedAddresses(servers)
-  await reach.open(tls, sasl).catch((error) => {
+
+  const allowed = new AllowedAddresses(servers)
+  await allowed.open(tls, sasl).catch((error) => {
     if (!error.mechanisms) refuse(`${error.message} (${isLoginRefusal(error) ? '--user' : '--to'})`, 1)
     const wants = `the cluster wants a login (${error.mechanisms.join(', ')})`
     if (values.ui) refuse(`--ui: ${wants}. Add --user`, 1)
     console.error(`tabmq: warning: ${wants}. Without --user, each page must pass sasl to connectKafka`)
   })
-  // This bundle has its own copy of the glue code.
-  if (sasl || !reach.canAsk) await openModule()
-  const pipes = new Pipes(reach, { servers, tls }, sasl && credentialsOf(sasl))
+  // This bundle has its own copy of the wasm's glue code, which must be initialized before a login or a watch.
+  if (sasl || !allowed.canAsk) await openModule()
+
+  const pipes = new Pipes(allowed, { servers, tls }, sasl && credentialsOf(sasl))
   const endpoint = new PageEndpoint({
     command: 'pipe',
     host,
@@ -52,12 +54,13 @@ export async function run(args) {
     ...(values.ui && { answer: site }),
   })
   await endpoint.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
+
   if (!isLoopback(host))
     console.error(
       `tabmq: warning: with --host ${host}, whoever gets the address below can read and change the Kafka cluster`,
     )
   if (values.ui) console.log(`the page is at ${endpoint.pageUrl('pipe')}`)
-  if (reach.canAsk) console.log(`the cluster has these brokers: ${reach.named.join(', ')}`)
+  if (allowed.canAsk) console.log(`the cluster has these brokers: ${allowed.named.join(', ')}`)
   console.log(`ready. Pages reach it with this address:
 
     ${endpoint.url}
@@ -67,7 +70,7 @@ Ctrl-C ends the command.`)
 }
 
 /**
- * By name, because this bundle has its own copy of the class.
+ * Compares the error's name, because this bundle has its own copy of the class.
  * @param {Error} error
  */
 const isLoginRefusal = (error) => error.name === 'KafkaJSSASLAuthenticationError'
@@ -117,7 +120,7 @@ class AllowedAddresses {
   async has(address) {
     const isKnown = () => this.#servers.includes(address) || this.named.includes(address)
     if (isKnown() || !this.canAsk) return isKnown()
-    this.#asking ??= this.#ask().finally(() => setTimeout(() => (this.#asking = null), ANSWER_MS))
+    this.#asking ??= this.#ask().finally(() => setTimeout(() => (this.#asking = null), DESCRIBE_INTERVAL_MS))
     await this.#asking
     return isKnown()
   }
@@ -125,48 +128,48 @@ class AllowedAddresses {
 
 /** The connections of all pages. */
 class Pipes {
-  #reach
+  #allowed
   #cluster
   #credentials
-  #count = 0
+  #connectionCount = 0
 
   /**
    * Addresses that can't be reached, and were reported.
    * @type {Set<string>}
    */
-  #troubles = new Set()
+  #unreachable = new Set()
 
   /**
-   * @param {AllowedAddresses} reach
+   * @param {AllowedAddresses} allowed
    * @param {{ servers: string[], tls: boolean }} cluster
    * @param {import('../../sasl/credentials.js').Credentials | undefined} credentials of the command's login
    */
-  constructor(reach, cluster, credentials) {
+  constructor(allowed, cluster, credentials) {
     this.#credentials = credentials
-    this.#reach = reach
+    this.#allowed = allowed
     this.#cluster = cluster
   }
 
   /** @param {import('ws').WebSocket} socket of a page */
   serve(socket) {
-    let last = 0
+    let lastId = 0
     const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
       const { type, id, host, port, hasLogin } = message
-      const isPlace = typeof host === 'string' && Number.isInteger(port) && port > 0 && port <= PORT_MAX
-      const isRight = type === 'connect' && Number.isInteger(id) && id > last && isPlace
-      if (!isRight) throw new Error(type)
-      last = id
+      const isAddress = typeof host === 'string' && Number.isInteger(port) && port > 0 && port <= PORT_MAX
+      const isValid = type === 'connect' && Number.isInteger(id) && id > lastId && isAddress
+      if (!isValid) throw new Error(type)
+      lastId = id
       const line = tunnel.line(id)
       this.#connect(line, { host, port, hasLogin }, (reason, isLoginRefused) =>
         tunnel.say({ type: 'told', id, reason, isLoginRefused }),
       )
     })
     socket.on('close', () => tunnel.ended())
-    // The brokers of --to may be down by now.
+    // The page also gets the brokers that the cluster has named, because those of --to may be down by now.
     tunnel.say({
       type: 'hello',
       version: VERSION,
-      brokers: [...new Set([...this.#cluster.servers, ...this.#reach.named])],
+      brokers: [...new Set([...this.#cluster.servers, ...this.#allowed.named])],
     })
   }
 
@@ -174,55 +177,59 @@ class Pipes {
    * Connects a page's client to a broker.
    * @param {import('../../net/tunnel.js').TunnelConnection} line
    * @param {{ host: string, port: number, hasLogin?: boolean }} wanted hasLogin: the page logs in by itself
-   * @param {(reason: string | null, isLoginRefused?: true) => void} tell the page, as in `Route`
+   * @param {(reason: string | null, isLoginRefused?: true) => void} reportToPage as in `Route`
    */
-  async #connect(line, { host, port, hasLogin }, tell) {
+  async #connect(line, { host, port, hasLogin }, reportToPage) {
     const address = addressOf(host, port)
     let isClosed = false
     line.onmessage = ({ data }) => (isClosed ||= data === null)
-    this.#count++
+    this.#connectionCount++
     try {
-      if (this.#count > CONNECTIONS_MAX) throw new Error(`npx tabmq pipe has ${CONNECTIONS_MAX} connections already`)
-      if (!(await this.#reach.has(address))) throw new Error('it is no broker of the cluster')
+      if (this.#connectionCount > CONNECTIONS_MAX)
+        throw new Error(`npx tabmq pipe has ${CONNECTIONS_MAX} connections already`)
+      if (!(await this.#allowed.has(address))) throw new Error('it is no broker of the cluster')
     } catch (error) {
-      this.#count--
+      this.#connectionCount--
       this.#report(address, error.message)
-      tell(error.message)
+      reportToPage(error.message)
       return line.close()
     }
-    if (isClosed) return void this.#count--
+    if (isClosed) return void this.#connectionCount--
+
     const socket = socketTo(host, port, this.#cluster, (reason) => {
       this.#report(address, reason)
-      tell(reason)
+      reportToPage(reason)
     })
-    socket.on('close', () => this.#count--)
+    socket.on('close', () => this.#connectionCount--)
     let broker = portOver(socket, { reports: true })
     if (this.#credentials && !hasLogin)
       broker = loggingIn(SaslLoginHost, broker, this.#credentials, ({ message }) => {
         this.#report(address, message)
-        tell(message, true)
+        reportToPage(message, true)
       })
-    let watch = this.#reach.canAsk ? null : new BrokerWatchHost()
+
+    let watch = this.#allowed.canAsk ? null : new BrokerWatchHost()
     const endWatch = () => {
       watch?.free()
       watch = null
     }
     socket.on('close', endWatch)
+
     /** The page's bytes that the broker has not taken yet. */
-    let ahead = 0
+    let unsentBytes = 0
     broker.onmessage = ({ data }) => {
-      if (typeof data === 'number') ahead -= data
+      if (typeof data === 'number') unsentBytes -= data
       else if (data) {
         const named = watch?.received(new Uint8Array(data))
-        if (named) this.#reach.named = named.map((place) => addressOf(...place))
+        if (named) this.#allowed.named = named.map((place) => addressOf(...place))
       }
       line.postMessage(data)
     }
     line.onmessage = ({ data }) => {
       if (data?.byteLength) {
-        ahead += data.byteLength
-        // Pages of tabmq never send so much before the broker has taken it.
-        if (ahead > AHEAD_BYTES) return void socket.destroy()
+        unsentBytes += data.byteLength
+        // tabmq's own pages respect this window, so a page that exceeds it is disconnected.
+        if (unsentBytes > AHEAD_BYTES) return void socket.destroy()
         if (watch && !watch.sent(new Uint8Array(data))) endWatch()
       }
       broker.postMessage(data)
@@ -235,8 +242,8 @@ class Pipes {
    * @param {string | null} reason
    */
   #report(address, reason) {
-    if (reason === null) return this.#troubles.delete(address)
-    if (!this.#troubles.has(address)) console.error(`tabmq: ${address} can't be reached: ${reason}`)
-    this.#troubles.add(address)
+    if (reason === null) return this.#unreachable.delete(address)
+    if (!this.#unreachable.has(address)) console.error(`tabmq: ${address} can't be reached: ${reason}`)
+    this.#unreachable.add(address)
   }
 }

@@ -13,7 +13,10 @@ import { PORT_NAMES } from '../ports/queues/queue-ports.js'
  *   for
  */
 
-/** A file's port for ActiveMQ's AMQP 1.0 is optional: the others neither wait for it nor take its rules. */
+/**
+ * A file's port for ActiveMQ's AMQP 1.0 is optional: a service starts even if it is in use, and no port of a flag takes
+ * its rules.
+ */
 const REQUIRED = PORT_NAMES.filter((kind) => kind !== 'activemqAmqp')
 const NOT_FREE = 'it is not free; --activemq-amqp-port opens another one for AMQP 1.0'
 
@@ -28,19 +31,23 @@ const NOT_FREE = 'it is not free; --activemq-amqp-port opens another one for AMQ
 export function portGroupsOf(plan, flags, { freePorts, movesKafka }) {
   const { stompDialect, ...numbers } = flags
   /** @type {Group} */
-  const own = { stompDialect }
+  const flagGroup = { stompDialect }
   const services = (plan?.queueServices ?? []).flatMap((of) => of.ports.map((some) => ({ ...some, of })))
-  const ofKafka = (movesKafka ? [] : (plan?.brokers ?? [])).flatMap(({ published }) => [...(published?.values() ?? [])])
-  const taken = new Set([...Object.values(numbers), ...ofKafka])
+  const kafkaPorts = (movesKafka ? [] : (plan?.brokers ?? [])).flatMap(({ published }) => [
+    ...(published?.values() ?? []),
+  ])
+  const taken = new Set([...Object.values(numbers), ...kafkaPorts])
+
   for (const kind of PORT_NAMES) {
     const option = /** @type {const} */ (`${kind}Port`)
-    const having = services.filter((service) => service[option] !== undefined)
+    const groupsWithPort = services.filter((service) => service[option] !== undefined)
     const couldHave = (/** @type {Group} */ group) =>
       hasPorts(group, REQUIRED) &&
       (kind.startsWith('stomp') || (group.stompDialect === 'rabbitmq') !== JMS_PORTS.includes(kind))
-    const flagged = numbers[option] === undefined ? undefined : (having[0] ?? services.find(couldHave) ?? own)
+    const flagged =
+      numbers[option] === undefined ? undefined : (groupsWithPort[0] ?? services.find(couldHave) ?? flagGroup)
     if (flagged) flagged[option] = numbers[option]
-    for (const service of having.filter((one) => one !== flagged)) {
+    for (const service of groupsWithPort.filter((one) => one !== flagged)) {
       const port = Number(service[option])
       if (port && !freePorts && taken.has(port))
         console.warn(`tabmq: ${printable(service.of.name)} gets a free port, because ${port} is given twice`)
@@ -48,7 +55,8 @@ export function portGroupsOf(plan, flags, { freePorts, movesKafka }) {
       taken.add(port)
     }
   }
-  return [own, ...services.map((service) => ({ ...service, ...(stompDialect && { stompDialect }) }))]
+
+  return [flagGroup, ...services.map((service) => ({ ...service, ...(stompDialect && { stompDialect }) }))]
 }
 
 /**
@@ -99,7 +107,7 @@ export async function withoutRunningServices(plan, flags, { freePorts, host }) {
 export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPorts }) {
   if (!plan || freePorts) return plan
   const groups = plan.queueServices.flatMap(({ ports }) => ports)
-  const moved = hasPorts(flags, ['activemqAmqp']) && groups.find((some) => hasPorts(some, ['activemqAmqp']))
+  const movedByFlag = hasPorts(flags, ['activemqAmqp']) && groups.find((some) => hasPorts(some, ['activemqAmqp']))
   const taken = new Set([
     ...otherPorts,
     ...Object.values(flags),
@@ -111,7 +119,7 @@ export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPor
   for (const service of plan.queueServices) {
     const ports = service.ports.map((some) => ({ ...some }))
     const skippedPorts = [...service.skippedPorts]
-    for (const some of ports.filter((_, at) => service.ports[at] !== moved)) {
+    for (const some of ports.filter((_, at) => service.ports[at] !== movedByFlag)) {
       const port = some.activemqAmqpPort
       if (port && (taken.has(port) || (await bindError('activemqAmqp', port, some, host)))) {
         delete some.activemqAmqpPort
@@ -125,13 +133,14 @@ export async function withFreeAmqpPorts(plan, flags, { freePorts, host, otherPor
 }
 
 /**
- * Also skips those that Kafka has taken. Its ports follow from many settings, so they are known only when it listens.
+ * Skips each port for ActiveMQ's AMQP 1.0 that Kafka has taken. Kafka's ports follow from many settings, so they are
+ * known only when it listens.
  * @param {ReturnType<typeof decidedPorts>} decided
  * @param {Ports} flags
- * @param {import('./summary.js').Row[]} ofKafka
+ * @param {import('./summary.js').Row[]} kafkaRows
  */
-export function leavingToKafka(decided, flags, ofKafka) {
-  const taken = ofKafka.flatMap(({ isOpen, ports }) => (isOpen ? ports : []))
+export function leavingToKafka(decided, flags, kafkaRows) {
+  const taken = kafkaRows.flatMap(({ isOpen, ports }) => (isOpen ? ports : []))
   return decided.filter(({ group, options: { activemqAmqpPort: port } }) => {
     if (!port || port === flags.activemqAmqpPort || !taken.includes(port)) return true
     group.of?.skippedPorts.push([port, NOT_FREE])
@@ -154,7 +163,7 @@ async function portInUse(ports, kinds, host) {
 }
 
 /**
- * Tries a port out.
+ * Opens and closes a port. Resolves with the error if it can't be opened, or else with null.
  * @param {(typeof PORT_NAMES)[number]} kind
  * @param {number} port
  * @param {FilePorts} ports
@@ -163,9 +172,9 @@ async function portInUse(ports, kinds, host) {
  */
 async function bindError(kind, port, { addresses }, host) {
   const servers = new Servers(() => createServer((socket) => socket.destroy()))
-  const at =
+  const bindHost =
     kind === 'management' ? MANAGEMENT_HOST : accessTo({ name: kind, addresses: addresses?.[kind] }, { host }).host
-  const error = await servers.open(at, port).then(
+  const error = await servers.open(bindHost, port).then(
     () => null,
     (error) => error,
   )

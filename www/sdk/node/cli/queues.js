@@ -39,10 +39,11 @@ export async function startQueues(cluster, definitions, { services, folder }) {
   const isNew = services.length > 0 && !(await hasJournal(cluster))
   const queues = await (await importAmqp()).openQueues(cluster)
   queues.on('state', ({ state, reason }) => {
-    // A cluster goes on for Kafka's clients.
+    // The process does not exit, because the cluster still serves Kafka's clients.
     if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
   })
-  const putBack = await keepChangedUsers(
+
+  const restoreUsers = await keepChangedUsers(
     queues,
     services.flatMap(({ created = [] }) => created),
     folder,
@@ -51,8 +52,9 @@ export async function startQueues(cluster, definitions, { services, folder }) {
   try {
     for (const file of definitions) await load(queues, file)
   } finally {
-    await putBack()
+    await restoreUsers()
   }
+
   const afterReset = async () => omitsGuest(services, definitions) && queues.api('DELETE', '/api/users/guest')
   if (isNew) await afterReset()
   await warnOfGuest(queues, services)
@@ -60,7 +62,7 @@ export async function startQueues(cluster, definitions, { services, folder }) {
 }
 
 /**
- * Stored data may lack guest on purpose, so it is not added.
+ * Warns that a service keeps guest, or that the stored data lacks guest. That may be on purpose, so guest is not added.
  * @param {Queues} queues
  * @param {import('../access.js').QueueService[]} services
  */

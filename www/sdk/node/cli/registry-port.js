@@ -14,7 +14,8 @@ import { rowAt } from './summary.js'
 const warn = (sentence) => console.warn(`tabmq: ${printable(sentence)}`)
 
 /**
- * Resolves with what the summary says of it. A file's registry never stops the start, since it may run in Docker.
+ * Starts the registry, and resolves with what the summary says of it. A file's registry never stops the start, since it
+ * may run in Docker.
  * @param {Cluster} cluster
  * @param {import('../config/plan.js').Plan | undefined} plan
  * @param {import('../access.js').Flags & { port?: number, origins?: string[], needsFreePort: boolean }} flags
@@ -37,7 +38,7 @@ export async function startRegistry(cluster, plan, flags, kafka) {
     realm &&
     ((login) => (realm.check ? verdictOf(realm.check, login) : isAmong(Object.entries(realm.users ?? {}), login)))
   try {
-    // A file's certificate has been checked, and may be a weak one.
+    // A file's certificate is not checked again, because this check would refuse a weak one that the first accepted.
     const checked = tls === service?.tls ? service?.tls : checkSecurity({ tls }).tls
     const place = { host, port, origins: flags.origins, tls: checked }
     const { url } = await openRegistryPort(registry._request.bind(registry), place, admits)

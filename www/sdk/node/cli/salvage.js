@@ -22,10 +22,12 @@ export async function run(args) {
     process.stdout.write(helpOf(SALVAGE))
     process.exit()
   }
+
   const [dataDir, out] = pathsOf(positionals)
   const report = await save(dataDir, out).catch((error) =>
     refuse(WRITES.includes(error.syscall) ? `${out} can't be written: ${reasonOf(error)}` : error.message, 1),
   )
+
   console.log(`saved ${out} (topics: ${report.topics}, records: ${report.records}, groups: ${report.groups})`)
   if (report.hasQueues) console.log('saved the durable queues and their persistent messages')
   for (const { topic, partition, from, to } of report.missing) {
@@ -34,6 +36,7 @@ export async function run(args) {
   }
   for (const { text } of report.warnings) console.log(`warning: ${text}`)
   console.log(report.complete ? 'Nothing is missing.' : 'The snapshot may be incomplete. Keep the data folder.')
+
   // With fewer brokers, the topics would get fewer replicas.
   const brokers = brokerCount(dataDir)
   console.log(
@@ -43,7 +46,7 @@ export async function run(args) {
 }
 
 /**
- * Either a broker's folder or the catalog may be lost.
+ * Takes the number of brokers from the catalog, or else from their folders, because either may be lost.
  * @param {string} dataDir
  */
 function brokerCount(dataDir) {
@@ -87,13 +90,13 @@ function checkFolder(path, subject) {
 }
 
 /**
- * Such as "permission denied".
+ * Returns the system's text for an error, such as "permission denied".
  * @param {NodeJS.ErrnoException} error
  */
 const reasonOf = (error) => getSystemErrorMap().get(Number(error.errno))?.[1] ?? error.message
 
 /**
- * The file gets its name only when it is whole.
+ * Writes the snapshot under a temporary name, and renames it when it is complete.
  * @param {string} dataDir
  * @param {string} out
  */
@@ -103,12 +106,14 @@ async function save(dataDir, out) {
   const file = fs.openSync(partial, 'wx')
   process.on('exit', () => removeFile(partial))
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => exitWith('Interrupted. Nothing was saved.', 1))
+
   let hasQueues = false
   const report = await salvage({
     dataDir,
     write: (bytes) => fs.writeFileSync(file, bytes),
     onProgress: ({ topic }) => (hasQueues ||= topic === JOURNAL_TOPIC),
   })
+
   fs.fsyncSync(file)
   fs.closeSync(file)
   rename(partial, out)

@@ -41,7 +41,7 @@ export function configFlagsOf({ config: pairs = [], 'unset-config': unset = [] }
 }
 
 /**
- * The option `listeners`.
+ * Converts `--listener` to the option `listeners`.
  * @param {{ listener?: string[], port?: string, advertise?: string[] }} flags
  */
 export function listenersOf({ listener, port, advertise }) {
@@ -51,10 +51,10 @@ export function listenersOf({ listener, port, advertise }) {
       2,
     )
   return listener?.map((text) => {
-    const [, name, protocol, first, address] = /^(?:([^=]+)=)?(\w+):(\d+)(?:@(.+))?$/.exec(text) ?? []
+    const [, name, protocol, firstPort, address] = /^(?:([^=]+)=)?(\w+):(\d+)(?:@(.+))?$/.exec(text) ?? []
     if (!protocol) refuse('--listener: must be [NAME=]PROTOCOL:PORT[@HOST[:PORT]], such as PLAINTEXT:9092', 2)
     const known = /** @type {import('../ports/kafka/protocols.js').Protocol} */ (protocol.toUpperCase())
-    return { name, protocol: known, port: Number(first), advertise: address }
+    return { name, protocol: known, port: Number(firstPort), advertise: address }
   })
 }
 
@@ -79,12 +79,12 @@ export function warnOfKeptSettings({ settings }, configs, profile) {
 
 /**
  * The topics of a file and of `--topic`, whose values `createCluster` has checked.
- * @param {TopicSpec[]} ofFiles
+ * @param {TopicSpec[]} fileTopics
  * @param {string[]} flags
  * @returns {TopicSpec[]}
  */
-export const topicsOf = (ofFiles = [], flags = []) => [
-  ...ofFiles,
+export const topicsOf = (fileTopics = [], flags = []) => [
+  ...fileTopics,
   ...flags.map((text) => {
     const [topic, ...parts] = text.split(':')
     const [numPartitions, replicationFactor] = parts.map(Number).filter(Boolean)
@@ -107,18 +107,20 @@ export async function warnOfKeptTopics(cluster, topics) {
     includeSynonyms: false,
   })
   await admin.disconnect()
+
   const partitionsOf = new Map(metadata.topics.map(({ name, partitions }) => [name, partitions]))
   const configsOf = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
   /**
-   * The brokers write lists, numbers and booleans in their own way.
+   * Makes values comparable, because the brokers write lists, numbers and booleans in their own way.
    * @param {unknown} value
    */
-  const plain = (value) =>
+  const normalized = (value) =>
     String(Number(value) || value)
       .toLowerCase()
       .split(/\s*,\s*/)
       .sort()
       .join()
+
   for (const { topic, numPartitions = -1, replicationFactor = -1, configEntries = [] } of topics) {
     const partitions = partitionsOf.get(topic) ?? []
     const replicas = partitions[0]?.replicas.length
@@ -127,7 +129,7 @@ export async function warnOfKeptTopics(cluster, topics) {
       replicationFactor > 0 && replicationFactor !== replicas && `replicas=${replicas}`,
       ...configEntries.map(({ name, value }) => {
         const stored = configsOf.get(topic)?.find(({ configName }) => configName === name)
-        return stored && plain(stored.configValue) !== plain(value) && `${name}=${stored.configValue}`
+        return stored && normalized(stored.configValue) !== normalized(value) && `${name}=${stored.configValue}`
       }),
     ].filter(Boolean)
     if (kept.length > 0)
@@ -136,7 +138,8 @@ export async function warnOfKeptTopics(cluster, topics) {
 }
 
 /**
- * Kafka, too, would start and then fail its clients.
+ * Warns if a replication factor exceeds the number of brokers. It is no error, because Kafka too would start, and then
+ * fail its clients.
  * @param {import('../../index.js').Cluster} cluster
  */
 export function warnOfFewBrokers(cluster) {
@@ -145,14 +148,14 @@ export function warnOfFewBrokers(cluster) {
   )
   if (factors.length === 0) return
   const names = factors.map(([name]) => name)
-  const most = Math.max(...factors.map(([, value]) => Number(value)))
+  const largestFactor = Math.max(...factors.map(([, value]) => Number(value)))
   console.warn(
-    `tabmq: clients will fail, because there are too few brokers for ${names.join(', ')}. Use --brokers ${most}`,
+    `tabmq: clients will fail, because there are too few brokers for ${names.join(', ')}. Use --brokers ${largestFactor}`,
   )
 }
 
 /**
- * The options `users` and `tls`.
+ * Converts `--user`, `--tls-cert` and `--tls-key` to the options `users` and `tls`.
  * @param {{ user?: string[], 'tls-cert'?: string, 'tls-key'?: string }} flags
  */
 export function securityOf({ user, 'tls-cert': cert, 'tls-key': key }) {

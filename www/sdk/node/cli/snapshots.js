@@ -21,7 +21,8 @@ export async function snapshotToLoad(path, isStored) {
   try {
     const stats = fs.statSync(path)
     if (stats.isCharacterDevice()) throw new Error(`${path} is no file`)
-    // A .zip is read from its end, so a pipe needs a copy. That of a small file lets tests replace it between resets.
+    // A .zip is read from its end, so a pipe needs a copy. A small file is copied too, so that tests can replace it
+    // between resets.
     const isCopied = !stats.isFile() || stats.size <= MEMORY_BYTES
     const copy = isCopied ? await received(path, fs.createReadStream(path), isStored) : undefined
     const file = new SnapshotFile(path, copy)
@@ -33,7 +34,7 @@ export async function snapshotToLoad(path, isStored) {
 }
 
 /**
- * Copies a .zip into a temporary file, and stops as soon as it shows to be wrong or too large.
+ * Copies a .zip into a temporary file, and stops as soon as it turns out to be wrong or too large.
  * @param {string} name
  * @param {AsyncIterable<Uint8Array>} stream
  * @param {boolean} isStored
@@ -89,14 +90,14 @@ function checkFits(name, bytes, isStored) {
   }
 }
 
-/** The last warning, which each reset would repeat. */
-let warned = ''
+/** The topics in the last warning, so that a reset does not repeat it. */
+let lastWarnedNames = ''
 
 /** @param {string[]} topics */
 function warnOfRetention(topics) {
   const names = topics.slice(0, NAMES_MAX).join(', ') + (topics.length > NAMES_MAX ? ', …' : '')
-  if (names !== warned)
+  if (names !== lastWarnedNames)
     console.warn(
-      `tabmq: these topics keep their records until you set retention.ms, because the snapshot lacks their retention or is older than it: ${(warned = names)}`,
+      `tabmq: these topics keep their records until you set retention.ms, because the snapshot lacks their retention or is older than it: ${(lastWarnedNames = names)}`,
     )
 }

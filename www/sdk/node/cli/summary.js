@@ -2,7 +2,7 @@
 import { addressOf } from '../../base/index.js'
 import { printable } from './arguments.js'
 
-/** More names than these are only counted. */
+/** The most names in one list. Further ones are only counted. */
 const NAMES_MAX = 20
 const LABELS = {
   amqp: 'AMQP',
@@ -41,12 +41,12 @@ export function rowAt(name, url, login, host = '127.0.0.1') {
  * @param {string} [url]
  */
 export function queueRow({ group, kind, hasPermissions, options }, url) {
-  const open = hasPermissions && 'guest'
-  const login = (options.users ? options.users.guest !== 'guest' || !open : options.refusesGuest)
+  const loginIfOpen = hasPermissions && 'guest'
+  const login = (options.users ? options.users.guest !== 'guest' || !loginIfOpen : options.refusesGuest)
     ? 'password'
     : options.hasLocalGuest
-      ? `password, or ${open || 'none'} on loopback`
-      : open
+      ? `password, or ${loginIfOpen || 'none'} on loopback`
+      : loginIfOpen
   const row = rowAt(`${group.of?.name ?? ''} ${LABELS[kind]}`.trim(), url, login, options.host)
   return { ...row, clientCertificate: Boolean(options.tls?.ca) }
 }
@@ -82,20 +82,20 @@ export function listenerLines({ listeners = {}, protocols = {} }) {
  * @param {string} [registryLine]
  */
 export function serviceLines({ brokers, topics, queueServices, registry, skipped }, queuePorts, rows, registryLine) {
-  const kafka = brokers.flatMap(({ name, nodeId }, at) => {
+  const kafkaLines = brokers.flatMap(({ name, nodeId }, at) => {
     const renumbered = nodeId !== undefined && nodeId !== at + 1 ? ` (node id ${nodeId} in the file)` : ''
     return name ? `started ${name} as broker ${at + 1}${renumbered}` : []
   })
-  const queues = queueServices.flatMap(({ name }) => {
-    const urls = queuePorts.flatMap((ports) => (ports.name === name ? Object.values(ports.urls) : []))
+  const queueLines = queueServices.flatMap(({ name }) => {
+    const urls = queuePorts.flatMap((portLines) => (portLines.name === name ? Object.values(portLines.urls) : []))
     return urls.length > 0 ? `started ${name} at ${urls.join(', ')}` : []
   })
-  const open = rows.flatMap(({ isOpen, ports }) => (isOpen ? ports : []))
-  const ports = [
+  const openPorts = rows.flatMap(({ isOpen, ports: portLines }) => (isOpen ? portLines : []))
+  const portLines = [
     ...brokers.map(({ name, otherPorts }) => ({
       name,
       skippedPorts: otherPorts
-        .filter((port) => port !== registry?.port && !open.includes(port))
+        .filter((port) => port !== registry?.port && !openPorts.includes(port))
         .map((port) => pair(port, 'not a listener for clients')),
     })),
     ...queueServices,
@@ -105,14 +105,14 @@ export function serviceLines({ brokers, topics, queueServices, registry, skipped
     ),
   )
   return [
-    ...kafka,
-    ...queues,
+    ...kafkaLines,
+    ...queueLines,
     ...(registryLine ? [registryLine] : []),
     ...(topics.length > 0 ? [`topics from the file: ${listed(topics.map(({ topic }) => topic))}`] : []),
     ...grouped(skipped.map(({ name, why }) => pair(name, why))).map(
       ([why, names]) => `skipped ${names.join(', ')}: ${why}`,
     ),
-    ...ports,
+    ...portLines,
   ].map(printable)
 }
 

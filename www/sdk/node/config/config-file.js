@@ -29,6 +29,7 @@ export function parseConfigFile(text, env, warn) {
   const documents = yamlOf(text, warn)
   const [root = {}, ...later] = documents.map(mappingOf)
   if ([root, ...later].some(servicesIn)) return { root, later }
+
   const variables = documents.flatMap((one) => Object.entries(variablesOf(mappingOf(one).environment ?? one)))
   const lookup = {
     get: (/** @type {string} */ name) => env[name],
@@ -51,7 +52,7 @@ export function parseProperties(text) {
   // A Windows path such as C:\users is no escape. Java refuses it, but the folders of Kafka mean nothing here.
   const plain = text.replace(/^[ \t]*export +/gm, '').replace(/\\\\|\\(?=u(?![\da-f]{4}))/gi, '\\\\')
   return new Properties(plain).getProperties().map(({ key, value, separatorChar, startingLineNumber }) => {
-    // A word alone, or one with a colon or a space after it, is rather a part of a value that has lost its backslash.
+    // A word alone, or one with a colon or a space after it, is probably a part of a value that has lost its backslash.
     if (!NAME.test(key) || !(separatorChar === '=' || key.includes('.')))
       throw new Error(`line ${startingLineNumber} is not NAME=VALUE`)
     return [key, VARIABLE.test(key) ? unquoted(value) : value.trim()]

@@ -27,8 +27,8 @@ export const isForImage = (name) => FOR_IMAGE.some((pattern) => pattern.test(nam
  */
 export const isIdle = (name) => isForImage(name) || isIdleConfig(configNamed(name))
 
-/** The configs without an effect whose lack a client can notice. */
-const NOTICED =
+/** The configs that have no effect here, although a client can notice the difference. */
+const VISIBLE_TO_CLIENTS =
   /(^|\.)(sasl|ssl|tls)\.|^(authorizer|super|principal|delegation|config\.providers|(node|broker)\.id$|max\.connection|connections|replica\.selector|log\.message\.timestamp|transaction\.two)|policy\.class|system\.enable/
 
 /**
@@ -39,7 +39,7 @@ const NOTICED =
 export function isHarmless(name, value) {
   const config = configNamed(name)
   const keepsData = /^log\.dirs?$/.test(config) && !value.startsWith('/tmp/')
-  return isIdle(name) && !NOTICED.test(config) && !keepsData
+  return isIdle(name) && !VISIBLE_TO_CLIENTS.test(config) && !keepsData
 }
 
 /**

@@ -47,55 +47,68 @@ const BROKERS_MAX = 9
 /** @typedef {ReturnType<typeof planOf>} Plan */
 
 /**
- * Throws an error that begins with a file's path.
+ * Decides which brokers, topics, users and queue services to start. The message of an error begins with a file's path.
  * @param {{ path: string, text: string }[]} files a later one overrides the earlier ones
- * @param {PlanOptions} given
+ * @param {PlanOptions} options
  * @param {Warn} warn may be called with the same sentence several times
  */
-export function planOf(files, given, warn) {
+export function planOf(files, options, warn) {
   const parsed = files.map(({ path, text }) => ({
     path,
-    ...within(path, () => parseConfigFile(text, given.env, warn)),
+    ...within(path, () => parseConfigFile(text, options.env, warn)),
   }))
   const composeFiles = parsed.filter((file) => 'root' in file)
   const paths = (composeFiles.length > 0 ? composeFiles : parsed).map(({ path }) => path)
 
   return within(paths.join(', '), () => {
-    const { roles, skipped } = servicesOf(composeFiles, given, warn)
+    const { roles, skipped } = servicesOf(composeFiles, options, warn)
     const commands = [...roles.keys()].flatMap((service) => service.commands)
     const kafka = [...roles.keys()].filter((service) => roles.get(service) === 'kafka')
     const active = [...roles.keys()]
-    const { kept: all, others } = oneCluster(brokersOf(kafka, active, parsed, given, warn), active, given, warn)
-    const count = given.brokers ?? Math.max(1, Math.min(all.length, BROKERS_MAX))
-    const brokers = all.slice(0, count)
+
+    const { kept: allBrokers, others: otherClusters } = oneCluster(
+      brokersOf(kafka, active, parsed, options, warn),
+      active,
+      options,
+      warn,
+    )
+    const count = options.brokers ?? Math.max(1, Math.min(allBrokers.length, BROKERS_MAX))
+    const brokers = allBrokers.slice(0, count)
     for (const service of kafka.filter((one) => !brokers.some((broker) => broker.service === one)))
       skipped.set(service, `the cluster has only ${count} broker${count === 1 ? '' : 's'}`)
-    for (const { service } of others)
-      if (service) skipped.set(service, `its logins or TLS differ from ${all[0].name}'s`)
+    for (const { service } of otherClusters)
+      if (service) skipped.set(service, `its logins or TLS differ from ${allBrokers[0].name}'s`)
     for (const service of active) if (!skipped.has(service)) warnAbout(service, warn)
+
     const demands = brokers.flatMap(demandsIn)
     const users = demands.flatMap(({ users = [] }) => users)
 
-    const { refusalOf, overrides = [], topics: taken = [], hasUsers = false } = given
+    const { refusalOf, overrides = [], topics: flagTopics = [], hasUsers = false } = options
     const overridden = overrides.map(([name]) => configNamed(name))
-    const countIs = `the number of brokers ${given.isStored ? 'in the data folder' : '(--brokers)'}`
+    const countIs = `the number of brokers ${options.isStored ? 'in the data folder' : '(--brokers)'}`
     const limits = { count, countIs, refusalOf }
     const setup = new SetupCommands()
-    const ofVariables = all.flatMap(({ env }) => topicsOfVariables(env))
+    const variableTopics = allBrokers.flatMap(({ env }) => topicsOfVariables(env))
     const listening = brokers.map((broker) => ({ name: broker.name, nodeId: nodeIdOf(broker), ...broker.listening }))
     warnOfSharedPorts(listening, warn)
-    // If a Kafka listener of the file needs users, the flag is meant for that one. But other machines never get around
-    // it.
+
+    // If a Kafka listener of the file needs users, the flag is meant for that one. But if other machines reach the
+    // ports, it guards the queues too.
     const hasSasl = listening.some(({ protocols }) => protocols.some((protocol) => protocol.startsWith('SASL')))
-    const queuesTakeUsers = hasUsers && (!hasSasl || Boolean(given.isExposed))
+    const queuesTakeUsers = hasUsers && (!hasSasl || Boolean(options.isExposed))
+
     const plan = {
       /** The number of brokers in the compose file, of which `count` start. */
-      described: kafka.length > 0 ? all.length : 0,
+      described: kafka.length > 0 ? allBrokers.length : 0,
       count,
       brokers: listening,
       kafkaImages: brokers.flatMap(({ service }) => (service?.baseImage ? kafkaVersionIn(service.baseImage) : [])),
       configs: sharedConfigs(brokers, { ...limits, overridden }, warn),
-      topics: usableTopics(withCommands(ofVariables, all.length > 0 ? active : []), { ...limits, taken, setup }, warn),
+      topics: usableTopics(
+        withCommands(variableTopics, allBrokers.length > 0 ? active : []),
+        { ...limits, taken: flagTopics, setup },
+        warn,
+      ),
       clusterId: clusterIdIn(brokers, warn),
       /** One password of each user. */
       users: users.length > 0 ? Object.fromEntries(users.map(([name, password]) => [name, password])) : undefined,
@@ -104,24 +117,27 @@ export function planOf(files, given, warn) {
       /** True if `--user` applies to the queue server's ports. */
       queuesTakeUsers,
       registry: registryOf(active, brokers, skipped, {
-        isExposed: given.isExposed,
-        hasOtherCluster: others.length > 0,
+        isExposed: options.isExposed,
+        hasOtherCluster: otherClusters.length > 0,
       }),
-      queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, isExposed: given.isExposed, warn }),
+      queueServices: queueServicesOf(roles, { setup, hasUsers: queuesTakeUsers, isExposed: options.isExposed, warn }),
     }
     for (const words of commands)
       if (usersOfCommands([words]).some(([name]) => Object.hasOwn(plan.users ?? {}, name))) setup.mark(words)
 
-    const setups = new Set(active.filter((service) => roles.get(service) === 'other' && setup.summaryOf(service)))
+    const setupServices = new Set(
+      active.filter((service) => roles.get(service) === 'other' && setup.summaryOf(service)),
+    )
     for (const service of active) {
-      const own = setups.has(service) ? [...service.warnings, ...service.errors] : []
-      for (const sentence of [...own, setup.warningFor(service)]) if (sentence) warn(sentence)
+      const messages = setupServices.has(service) ? [...service.warnings, ...service.errors] : []
+      for (const sentence of [...messages, setup.warningFor(service)]) if (sentence) warn(sentence)
     }
+
     const reasons = [...skipped].map(([service, reason]) => ({
       name: service.name,
-      // The queue server can still refuse what a command declares.
+      // This is a getter, because the queue server can still refuse what a command declares.
       get why() {
-        return (setups.has(service) && setup.summaryOf(service)) || reason
+        return (setupServices.has(service) && setup.summaryOf(service)) || reason
       },
     }))
     return { ...plan, skipped: reasons }
@@ -173,7 +189,7 @@ function servicesOf(files, { env, profiles }, warn) {
 }
 
 /**
- * In the order of their node ids. The files that have only configs count for each of them.
+ * Lists the brokers in the order of their node ids. A file that has only configs applies to each broker.
  * @param {Service[]} services
  * @param {Service[]} senders of commands
  * @param {{ path: string, configs?: Config[] }[]} files
@@ -189,12 +205,12 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
   const variablesIn = (/** @type {Config[]} */ configs) => configs.filter(([name]) => VARIABLE.test(name))
 
   /**
-   * @param {Config[]} own
+   * @param {Config[]} serviceConfigs
    * @param {Map<string, string>} env
    */
-  function described(own, env) {
-    const configs = [...below, ...own, ...above]
-    const config = usableConfig([...configs, ...overrides.map(([name, value]) => pair(name, value ?? ''))], warn)
+  function withFileConfigs(serviceConfigs, env) {
+    const configs = [...below, ...serviceConfigs, ...above]
+    const config = usableConfig([...configs, ...overrides.map(([name, value]) => configPair(name, value ?? ''))], warn)
     return { configs, config, env: new Map([...variablesIn(below), ...env, ...variablesIn(above)]) }
   }
 
@@ -202,26 +218,37 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
     const plain = files.findLast((file) => file.configs)
     const read = (/** @type {string} */ path) => readText(resolve(dirname(plain?.path ?? ''), path))
     const bytes = (/** @type {string} */ path) => readBytes(resolve(dirname(plain?.path ?? ''), path))
-    return plain ? [{ ...described([], new Map()), images: [], commands: [], read, bytes }] : []
+    return plain ? [{ ...withFileConfigs([], new Map()), images: [], commands: [], read, bytes }] : []
   }
+
   const brokers = services.flatMap((service) => {
     const { name, images, commands, files: mounted, replicas } = service
     if (replicas > BROKERS_MAX)
       warn(`${name} has ${replicas} replicas, but a cluster has at most ${BROKERS_MAX} brokers`)
     const read = (/** @type {string} */ path) => mounted.read(path)
     const bytes = (/** @type {string} */ path) => mounted.bytes(path)
-    const { configs, ...unknown } = startsRedpanda({ ...service, commands: service.startCommands })
+    const { configs, ...redpandaFields } = startsRedpanda({ ...service, commands: service.startCommands })
       ? readRedpanda(
           service,
           senders.filter((one) => !services.includes(one)),
         )
       : { configs: kafkaConfigs(service) }
-    const common = { ...described(configs, service.env), service, name, images, commands, read, bytes, ...unknown }
+    const common = {
+      ...withFileConfigs(configs, service.env),
+      service,
+      name,
+      images,
+      commands,
+      read,
+      bytes,
+      ...redpandaFields,
+    }
     return Array.from({ length: Math.min(replicas, BROKERS_MAX) }, (_, at) => ({
       ...common,
       published: service.published(at),
     }))
   })
+
   const hasIds = brokers.every((broker) => nodeIdOf(broker) !== undefined)
   return hasIds ? brokers.sort((a, b) => Number(nodeIdOf(a)) - Number(nodeIdOf(b))) : brokers
 }
@@ -231,4 +258,4 @@ function brokersOf(services, senders, files, { overrides = [] }, warn) {
  * @param {string} value
  * @returns {Config}
  */
-const pair = (name, value) => [name, value]
+const configPair = (name, value) => [name, value]

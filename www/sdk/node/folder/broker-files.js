@@ -8,7 +8,7 @@ import { removeFile } from './remove.js'
 import { rename } from './rename.js'
 import { syncFolder } from './sync.js'
 
-/** The names of the first files. Those with chunks are named by their number. */
+/** The names of the files 0, 1 and 2. The others hold records, and are named by their number. */
 const NAMES = ['index', 'index.next', 'reserve']
 /** After a lack of descriptors, fewer files stay open for this many ms. */
 const SHORTAGE_MS = 60000
@@ -16,7 +16,7 @@ const SHORTAGE_MS = 60000
 /** @param {number} file */
 export const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')}.log`
 /**
- * -1 for a file that is not the storage's.
+ * Returns the number of the file with this name, or -1 if it is not one of the storage's.
  * @param {string} name
  */
 export const fileOf = (name) => (/^\d{10}\.log$/.test(name) ? Number.parseInt(name) : NAMES.indexOf(name))
@@ -29,7 +29,7 @@ export class BrokerFiles {
    * The descriptors of open files, the least recently used first.
    * @type {Map<number, number>}
    */
-  #open = new Map()
+  #descriptors = new Map()
 
   #areNamesSynced = false
   #openMax
@@ -61,10 +61,10 @@ export class BrokerFiles {
    */
   read(file, at, into) {
     this.#call('read', () => {
-      if (!this.#open.has(file) && !fs.existsSync(this.#path(file))) return
+      if (!this.#descriptors.has(file) && !fs.existsSync(this.#path(file))) return
       const descriptor = this.#descriptor(file)
-      for (let done = 0, last = 1; done < into.length && last > 0; done += last)
-        last = fs.readSync(descriptor, into, done, into.length - done, at + done)
+      for (let bytesDone = 0, bytesRead = 1; bytesDone < into.length && bytesRead > 0; bytesDone += bytesRead)
+        bytesRead = fs.readSync(descriptor, into, bytesDone, into.length - bytesDone, at + bytesDone)
     })
   }
 
@@ -77,8 +77,8 @@ export class BrokerFiles {
     this.#call('write', () => {
       if (at === 0) this.#areNamesSynced = false
       const descriptor = this.#descriptor(file)
-      for (let done = 0; done < bytes.length;)
-        done += fs.writeSync(descriptor, bytes, done, bytes.length - done, at + done)
+      for (let bytesDone = 0; bytesDone < bytes.length;)
+        bytesDone += fs.writeSync(descriptor, bytes, bytesDone, bytes.length - bytesDone, at + bytesDone)
       if (this.#isDeleted(file, descriptor)) throw Object.assign(new Error('the file was deleted'), { code: 'DELETED' })
       Atomics.add(this.#lease.writes, 0, 1)
     })
@@ -136,7 +136,7 @@ export class BrokerFiles {
       const { bavail, bsize, blocks } = this.#call('statfs', () => fs.statfsSync(this.#lease.path))
       return blocks > 0 ? bavail * bsize : Infinity
     } catch {
-      // Only a write can tell.
+      // The free space is unknown, so only a failed write will show that the disk is full.
       return Infinity
     }
   }
@@ -159,25 +159,25 @@ export class BrokerFiles {
       if (error.errno === -constants.errno.EDQUOT) error.code = 'ENOSPC'
       if (error.code === 'ENOENT' && !fs.existsSync(this.#lease.path)) error.code = 'DELETED'
       if (error.code !== 'EMFILE' && error.code !== 'ENFILE') throw error
-      if (this.#open.size === 0) {
+      if (this.#descriptors.size === 0) {
         error.message += '. Raise the limit of open files (ulimit -n), or close files and connections.'
         throw error
       }
     }
-    // Half of them, so that sockets get descriptors too.
-    this.#keepOpen(this.#open.size >> 1)
-    this.#shortage = { openMax: Math.max(1, this.#open.size), until: performance.now() + SHORTAGE_MS }
+    // The process is out of descriptors. Half of the files are closed, so that sockets get some too.
+    this.#keepOpen(this.#descriptors.size >> 1)
+    this.#shortage = { openMax: Math.max(1, this.#descriptors.size), until: performance.now() + SHORTAGE_MS }
     return this.#call(name, work)
   }
 
   /**
-   * A descriptor takes writes even after its file was deleted or replaced.
+   * True if the file was deleted or replaced. A write would not show that, because the descriptor still accepts it.
    * @param {number} file
    * @param {number} descriptor
    */
   #isDeleted(file, descriptor) {
-    const named = fs.statSync(this.#path(file), { throwIfNoEntry: false })
-    return named?.ino !== fs.fstatSync(descriptor).ino
+    const statsAtPath = fs.statSync(this.#path(file), { throwIfNoEntry: false })
+    return statsAtPath?.ino !== fs.fstatSync(descriptor).ino
   }
 
   /**
@@ -185,8 +185,8 @@ export class BrokerFiles {
    * @param {number} count
    */
   #keepOpen(count) {
-    for (const file of this.#open.keys()) {
-      if (this.#open.size <= count) break
+    for (const file of this.#descriptors.keys()) {
+      if (this.#descriptors.size <= count) break
       this.#close(file)
     }
   }
@@ -198,18 +198,19 @@ export class BrokerFiles {
 
   /** @param {number} file */
   #descriptor(file) {
-    if (!this.#open.has(file))
+    if (!this.#descriptors.has(file))
       this.#keepOpen((performance.now() < this.#shortage.until ? this.#shortage.openMax : this.#openMax) - 1)
-    const descriptor = this.#open.get(file) ?? fs.openSync(this.#path(file), fs.constants.O_RDWR | fs.constants.O_CREAT)
-    this.#open.delete(file)
-    this.#open.set(file, descriptor)
+    const descriptor =
+      this.#descriptors.get(file) ?? fs.openSync(this.#path(file), fs.constants.O_RDWR | fs.constants.O_CREAT)
+    this.#descriptors.delete(file)
+    this.#descriptors.set(file, descriptor)
     return descriptor
   }
 
   /** @param {number} file */
   #close(file) {
-    const descriptor = this.#open.get(file)
-    this.#open.delete(file)
+    const descriptor = this.#descriptors.get(file)
+    this.#descriptors.delete(file)
     if (descriptor !== undefined) fs.closeSync(descriptor)
   }
 }

@@ -13,15 +13,15 @@ import { rename } from './rename.js'
 import { StallDetector } from './stalls.js'
 import { syncFolder } from './sync.js'
 
-/** It guards all formats in the folder. */
+/** The folder's version, which covers every format in it. */
 export const VERSION = 4
-/** See cli/file-users.js. Its name has its version. */
+/** The file of cli/file-users.js. The number in its name is its format's version. */
 export const USERS_FILE = 'file-users-1.txt'
 export const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 export const BROKER_NAME = /^broker-\d+$/
-/** What an empty folder may have. */
-const HARMLESS = [
+/** A folder that has only these entries counts as empty. */
+const IGNORED_NAMES = [
   NEXT_FILE,
   'lost+found',
   '.DS_Store',
@@ -37,7 +37,7 @@ const LOCK_PAUSE_MS = 60
 /** How often the brokers that have written get a new generation. */
 const GENERATION_MS = 5000
 const WATCH_MS = 1000
-const GONE = 'the data folder was deleted while it was in use'
+const DELETED_MESSAGE = 'the data folder was deleted while it was in use'
 
 /** @typedef {import('./generations.js').StoredManifest} StoredManifest */
 /**
@@ -49,18 +49,20 @@ const GONE = 'the data folder was deleted while it was in use'
 
 /**
  * Locks a data folder until `closed` is aborted, and creates it if needed.
- * @param {string} given its path
+ * @param {string} givenPath its path
  * @param {AbortSignal} closed
  * @param {boolean} waits for a holder, however long
  */
-export async function openFolder(given, closed, waits) {
-  const path = resolve(given)
+export async function openFolder(givenPath, closed, waits) {
+  const path = resolve(givenPath)
   try {
     fs.mkdirSync(dirname(path), { recursive: true })
-    // It holds messages and password hashes. A folder that exists keeps its mode.
+    // Only its owner may open the folder, since it holds messages and password hashes. A folder that exists keeps its
+    // mode.
     fs.mkdirSync(path, { recursive: true, mode: 0o700 })
-    // Before the lock, so that a folder that is refused stays untouched.
+    // The folder is validated before it is locked, so that one that is refused stays untouched.
     readStored(path)
+
     const release = await lock(path, closed, waits)
     try {
       closed.throwIfAborted()
@@ -88,7 +90,7 @@ export class DataFolder {
    * The count of each lease's writes at its last generation.
    * @type {WeakMap<object, number>}
    */
-  #counted = new WeakMap()
+  #writesAtGeneration = new WeakMap()
 
   /** @type {StoredManifest | null} */
   #stored
@@ -97,7 +99,7 @@ export class DataFolder {
    * Set once the cluster has opened.
    * @type {NodeJS.Timeout | undefined}
    */
-  #timer
+  #generationTimer
 
   /**
    * @param {string} path
@@ -110,7 +112,8 @@ export class DataFolder {
     this.#original = original
     this.#closed = closed
     this.#stored = readStored(path)
-    // Under the lock, because a running cluster changes the generations.
+
+    // This check needs the lock, because a running cluster changes the generations.
     const newer = brokersIn(path).find(
       (broker) => this.#generations.mismatch(Number(broker.split('-').pop())) === 'newer',
     )
@@ -118,12 +121,13 @@ export class DataFolder {
       throw new TabmqStartError(
         `The data folder ${original?.path ?? path} is an inconsistent copy: ${FILE} is older than ${basename(newer)}. It stays as it is. Put the current ${FILE} back, or delete the files broker-*/generation to accept its older settings and list of brokers, and any broker's folder that is as old.`,
       )
+
     /** The catalog at the opening, as JSON; null for a new cluster. */
     this.catalog = this.#stored && JSON.stringify(this.#stored.catalog)
     closed.addEventListener('abort', () => {
       this.#leases.forEach(revoke)
-      clearInterval(this.#timer)
-      this.#advance()
+      clearInterval(this.#generationTimer)
+      this.#advanceGenerations()
       release()
     })
   }
@@ -133,7 +137,7 @@ export class DataFolder {
   }
 
   /** True if the folder was deleted, or has become another cluster's, since it was opened. */
-  get #isGone() {
+  get #isDeleted() {
     if (!this.#stored) return false
     try {
       return readStored(this.#path)?.catalog?.clusterId !== this.#stored.catalog?.clusterId
@@ -148,27 +152,28 @@ export class DataFolder {
    */
   save(catalog) {
     this.#closed.throwIfAborted()
-    // Two generations, because a file that is only one behind passes for the result of a crash.
-    this.#counted = new WeakMap()
+    // The generations advance twice, because an old copy of tabmq.json that is only one behind would pass for the
+    // result of a crash.
+    this.#writesAtGeneration = new WeakMap()
     this.#write(catalog, this.#writers())
-    this.#advance()
+    this.#advanceGenerations()
   }
 
   /** The brokers that have written since their last generation. The folders of the others stay untouched. */
   #writers() {
     return [...this.#leases].flatMap(([id, lease]) => {
       const writes = Atomics.load(lease.writes, 0)
-      return writes === (this.#counted.get(lease) ?? 0) ? [] : { id, lease, writes }
+      return writes === (this.#writesAtGeneration.get(lease) ?? 0) ? [] : { id, lease, writes }
     })
   }
 
-  /** Makes all earlier copies of the writers' folders recognizable. */
-  #advance() {
+  /** Gives each broker that has written a new generation, so that earlier copies of its folder can be recognized. */
+  #advanceGenerations() {
     const writers = this.#writers()
-    if (!this.#timer || writers.length === 0) return
+    if (!this.#generationTimer || writers.length === 0) return
     try {
       this.#write(this.#stored?.catalog, writers)
-      for (const { lease, writes } of writers) this.#counted.set(lease, writes)
+      for (const { lease, writes } of writers) this.#writesAtGeneration.set(lease, writes)
     } catch {
       // A full folder must keep working, and brokers notice a deleted one. The next call tries again.
     }
@@ -179,19 +184,20 @@ export class DataFolder {
    * @param {{ id: number }[]} writers
    */
   #write(catalog, writers) {
-    if (this.#isGone) throw unusable(this.#path, new Error(GONE))
+    if (this.#isDeleted) throw unusable(this.#path, new Error(DELETED_MESSAGE))
     const generations = this.#generations.advance(writers.map(({ id }) => id))
     const stored = { format: 'tabmq', version: VERSION, checksum: checksumOf(catalog), generations, catalog }
-    const next = join(this.#path, NEXT_FILE)
+
+    const nextPath = join(this.#path, NEXT_FILE)
     try {
-      const file = fs.openSync(next, 'w')
+      const file = fs.openSync(nextPath, 'w')
       try {
         fs.writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
         fs.fsyncSync(file)
       } finally {
         fs.closeSync(file)
       }
-      rename(next, join(this.#path, FILE))
+      rename(nextPath, join(this.#path, FILE))
       syncFolder(this.#path)
       this.#stored = stored
     } catch (error) {
@@ -205,12 +211,15 @@ export class DataFolder {
    */
   upgrade() {
     if (this.#closed.aborted) return
-    this.#timer ??= setInterval(() => this.#stalls.isDiskSlow || this.#advance(), GENERATION_MS).unref()
-    this.beforeExit(() => this.#advance())
+    this.#generationTimer ??= setInterval(
+      () => this.#stalls.isDiskSlow || this.#advanceGenerations(),
+      GENERATION_MS,
+    ).unref()
+    this.beforeExit(() => this.#advanceGenerations())
     const { version, catalog } = this.#stored ?? {}
     try {
       if (catalog && version !== VERSION) this.save(catalog)
-      else this.#advance()
+      else this.#advanceGenerations()
     } catch (error) {
       // A full folder must open, so that topics can be deleted.
       console.warn(`tabmq: ${error.message}. Don't open it with an older version of tabmq.`)
@@ -218,18 +227,18 @@ export class DataFolder {
   }
 
   /**
-   * Calls `end` for each broker whose folder is deleted. One that is idle would not notice.
-   * @param {(id: number) => void} end
+   * Calls `stopBroker` for each broker whose folder is deleted. An idle broker would not notice that itself.
+   * @param {(id: number) => void} stopBroker
    * @param {(event: object) => void} emit gets the events of calls that stall
    */
-  watch(end, emit) {
+  watch(stopBroker, emit) {
     if (this.#closed.aborted) return
     const timer = setInterval(() => {
       this.#stalls.poll(this.#leases, emit)
       if (this.#stalls.isDiskSlow) return
-      const isGone = this.#isGone
-      if (isGone) this.warnOfDeletion()
-      for (const id of this.#leases.keys()) if (isGone || !fs.existsSync(this.#pathOf(id))) end(id)
+      const isDeleted = this.#isDeleted
+      if (isDeleted) this.warnOfDeletion()
+      for (const id of this.#leases.keys()) if (isDeleted || !fs.existsSync(this.#pathOf(id))) stopBroker(id)
     }, WATCH_MS).unref()
     this.#closed.addEventListener('abort', () => clearInterval(timer))
   }
@@ -263,7 +272,7 @@ export class DataFolder {
   }
 
   /**
-   * Takes a broker's folder from its last thread, for the next.
+   * Revokes the lease of a broker's previous thread on its folder, and returns a new lease for the next thread.
    * @param {number} id
    */
   lease(id) {
@@ -273,7 +282,7 @@ export class DataFolder {
       this.#generations.mismatch(id) === 'older'
         ? `its folder is an older copy than the rest of the data folder. Put the current one back, or delete broker-${id}/generation to accept the loss of its later writes`
         : undefined
-    const lease = newLease(this.#pathOf(id), this.#isGone ? GONE : refusal, this.#original?.baseOf(id))
+    const lease = newLease(this.#pathOf(id), this.#isDeleted ? DELETED_MESSAGE : refusal, this.#original?.baseOf(id))
     if (this.#closed.aborted) revoke(lease)
     this.#leases.set(id, lease)
     return lease
@@ -286,7 +295,10 @@ export class DataFolder {
     removeTree(this.#pathOf(id))
   }
 
-  /** As `navigator.storage.estimate`: the bytes of the brokers' files, and those with what the disk has free. */
+  /**
+   * As `navigator.storage.estimate`: `usage` is the bytes of the brokers' files, and `quota` adds the disk's free
+   * space.
+   */
   async estimate() {
     let usage = 0
     for (const broker of brokersIn(this.#path))
@@ -301,7 +313,7 @@ export class DataFolder {
     if (!fs.existsSync(this.#path)) return
     const release = await lock(this.#path, undefined, false)
     try {
-      // The catalog is the last, so that a folder that is half deleted is still a cluster's.
+      // The catalog is deleted last, so that a folder that is half deleted is still a cluster's.
       for (const path of [...brokersIn(this.#path), join(this.#path, NEXT_FILE), join(this.#path, FILE)])
         removeTree(path)
     } finally {
@@ -351,7 +363,7 @@ async function lock(path, closed, waits) {
 }
 
 /**
- * Null for an empty folder. Throws unless this version can use it.
+ * Reads and validates tabmq.json. Returns null for an empty folder, and throws unless this version can use the folder.
  * @param {string} path
  * @returns {StoredManifest | null}
  */
@@ -360,11 +372,12 @@ export function readStored(path) {
   /** @param {string} why */
   const refused = (why) => new TabmqStartError(`The data folder ${path} ${why}. It stays as it is.`)
   if (!names.includes(FILE)) {
-    const other = names.find((name) => !HARMLESS.includes(name) && !LOCK_NAME.test(name))
+    const other = names.find((name) => !IGNORED_NAMES.includes(name) && !LOCK_NAME.test(name))
     if (other) throw refused(`is neither empty nor a cluster's: it has ${other}, but no ${FILE}`)
     return null
   }
-  const stored = parsed(fs.readFileSync(join(path, FILE)))
+
+  const stored = parseOrError(fs.readFileSync(join(path, FILE)))
   if (stored instanceof Error) throw refused(`has a ${FILE} that is damaged: ${stored.message}`)
   if (stored?.format === 'tabmq' && stored.version > VERSION)
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
@@ -377,10 +390,10 @@ export function readStored(path) {
 }
 
 /**
- * Returns the error if they are not JSON.
+ * Parses JSON, and returns the error instead of throwing it.
  * @param {Uint8Array} bytes
  */
-function parsed(bytes) {
+function parseOrError(bytes) {
   try {
     return JSON.parse(jsonText(bytes))
   } catch (error) {
@@ -394,7 +407,7 @@ function parsed(bytes) {
  */
 function inUse(path, holder) {
   const message = `The data folder ${path} is in use by ${holder}. Close its cluster, or choose another folder.`
-  // The class's own sentence speaks of tabs.
+  // The class's default message is about browser tabs, so it is replaced.
   const error = new TabmqClusterInUseError(path)
   return Object.assign(error, { message, coded: undefined, stack: error.stack?.replace(error.message, () => message) })
 }

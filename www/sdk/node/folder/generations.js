@@ -1,12 +1,12 @@
 // Detects a data folder whose parts were copied at different times. Each broker has a generation, a counter that is
-// stored first in its folder and then in tabmq.json. Wherever that is interrupted, the broker's is the same or one
-// ahead.
+// stored first in its folder and then in tabmq.json. After a crash, the broker's counter therefore equals the one in
+// tabmq.json, or is one higher.
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import { join } from 'node:path'
 
 export const FILE = 'generation'
-/** The file is overwritten in place with so many bytes, which fit into one sector. */
+/** The file's fixed size. It fits in one sector, and is overwritten in place. */
 const FILE_BYTES = 128
 
 /**
@@ -21,10 +21,11 @@ export const checksumOf = (value) => createHash('sha256').update(JSON.stringify(
 const lineOf = (words) => [checksumOf(words.map(String)), ...words].join(' ')
 
 /**
- * None if the line is damaged, which says nothing about the age of the data.
+ * Returns the line's fields, or [] if its checksum fails. Damage says nothing about the data's age, so it is no
+ * mismatch.
  * @param {string} line
  */
-function wordsOf(line) {
+function fieldsOf(line) {
   const [checksum, ...words] = line.trim().split(' ')
   return checksum === checksumOf(words) ? words : []
 }
@@ -32,8 +33,8 @@ function wordsOf(line) {
 /** The generations that a tabmq.json expects of its brokers. */
 export class Generations {
   #path
-  #cluster
-  /** For a broker that is not listed. */
+  #clusterId
+  /** The generation expected of a broker that tabmq.json doesn't list. If undefined, any is accepted. */
   #unlisted
   /** @type {Map<number, number>} */
   #listed = new Map()
@@ -44,9 +45,10 @@ export class Generations {
    */
   constructor(path, stored) {
     this.#path = path
-    this.#cluster = stored?.catalog?.clusterId
+    this.#clusterId = stored?.catalog?.clusterId
+    // Version 1 had no generations, so its brokers start at 0.
     this.#unlisted = stored?.version === 1 ? 0 : undefined
-    for (const word of wordsOf(String(stored?.generations))) {
+    for (const word of fieldsOf(String(stored?.generations))) {
       const [id, generation] = word.split(':').map(Number)
       this.#listed.set(id, generation)
     }
@@ -57,12 +59,12 @@ export class Generations {
    * @param {number} id
    */
   mismatch(id) {
-    const found = this.#read(id)
-    if (!found) return undefined
-    if (found.id !== id || (this.#cluster && found.cluster !== this.#cluster)) return 'foreign'
-    const expected = this.#listed.get(id) ?? this.#unlisted ?? found.generation
-    if (found.generation < expected) return 'older'
-    return found.generation > expected + 1 ? 'newer' : undefined
+    const onDisk = this.#read(id)
+    if (!onDisk) return undefined
+    if (onDisk.id !== id || (this.#clusterId && onDisk.cluster !== this.#clusterId)) return 'foreign'
+    const expected = this.#listed.get(id) ?? this.#unlisted ?? onDisk.generation
+    if (onDisk.generation < expected) return 'older'
+    return onDisk.generation > expected + 1 ? 'newer' : undefined
   }
 
   /**
@@ -90,7 +92,7 @@ export class Generations {
   #write(id, generation) {
     const file = fs.openSync(join(this.#path, `broker-${id}`, FILE), fs.constants.O_WRONLY | fs.constants.O_CREAT)
     try {
-      fs.writeFileSync(file, `${lineOf([this.#cluster, id, generation]).padEnd(FILE_BYTES - 1)}\n`)
+      fs.writeFileSync(file, `${lineOf([this.#clusterId, id, generation]).padEnd(FILE_BYTES - 1)}\n`)
       fs.ftruncateSync(file, FILE_BYTES)
       fs.fdatasyncSync(file)
     } finally {
@@ -101,7 +103,7 @@ export class Generations {
   /** @param {number} id */
   #read(id) {
     try {
-      const [cluster, owner, generation] = wordsOf(fs.readFileSync(join(this.#path, `broker-${id}`, FILE), 'utf8'))
+      const [cluster, owner, generation] = fieldsOf(fs.readFileSync(join(this.#path, `broker-${id}`, FILE), 'utf8'))
       return cluster ? { cluster, id: Number(owner), generation: Number(generation) } : undefined
     } catch {
       return undefined

@@ -1,5 +1,5 @@
 // A broker's thread may use its files until the cluster revokes its lease. A thread ends some time after `terminate`,
-// and must not write into a folder that somebody else has opened meanwhile. Both sides share its state.
+// and must not write into a folder that somebody else has opened meanwhile. Both threads share the lease's state.
 
 const IDLE = 0
 const IN_USE = 1
@@ -38,7 +38,7 @@ export const newLease = (path, refusal, base) => ({
 })
 
 /**
- * Returns when the thread's last call has ended.
+ * Revokes the lease, and blocks until the thread's current call has ended, for at most REVOKE_WAIT_MS.
  * @param {Lease} lease
  */
 export function revoke({ state }) {
@@ -55,7 +55,7 @@ export function pendingCall({ state, call }) {
 }
 
 /**
- * In the broker's thread.
+ * Runs a file system call in the broker's thread. Throws if the lease is revoked.
  * @template T
  * @param {Lease} lease
  * @param {Call} name
@@ -69,6 +69,7 @@ export function underLease({ state, call }, name, work) {
     return work()
   } finally {
     if (Atomics.compareExchange(state, 0, IN_USE, IDLE) === REVOKED) {
+      // The state changes first, so that a `revoke` that has not begun to wait yet does not miss the notification.
       Atomics.add(state, 0, 1)
       Atomics.notify(state, 0)
     }

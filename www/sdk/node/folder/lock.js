@@ -30,20 +30,20 @@ const PATH_BYTES_MAX = 80
  * The locks of this process, which are released when it exits.
  * @type {Set<() => void>}
  */
-const held = new Set()
+const releases = new Set()
 /**
- * The last writes under these locks.
+ * The writes to make at exit, before the locks are released.
  * @type {Set<() => void>}
  */
 export const lastWrites = new Set()
-const releaseAll = () => [...lastWrites, ...held].forEach((step) => step())
+const releaseAll = () => [...lastWrites, ...releases].forEach((step) => step())
 
 /**
  * @param {string} folder
  * @returns {Promise<Attempt>}
  */
 export async function tryLock(folder) {
-  const name = nameOf(folder)
+  const name = externalLockName(folder)
   if (process.platform === 'win32') return lockByPipe(`\\\\.\\pipe\\${name}`)
   try {
     return await lockIn(folder)
@@ -60,22 +60,23 @@ export async function tryLock(folder) {
  * @param {string} folder
  */
 export async function holderOf(folder) {
-  const name = nameOf(folder)
+  const name = externalLockName(folder)
   if (process.platform === 'win32') return (await isAlive(`\\\\.\\pipe\\${name}`)) ? 'another cluster' : undefined
   for (const place of [folder, join(tmpdir(), name)].filter(existsSync))
     for (const lock of readdirSync(place).filter((name) => LOCK_NAME.test(name))) {
       const id = Number(LOCK_NAME.exec(lock)?.[1])
       // The socket in a folder that was made read-only accepts no connection.
-      if (await withShortPath(place, (short) => isAlive(join(short, lock), () => isRunning(id)))) return `process ${id}`
+      if (await withShortPath(place, (shortPath) => isAlive(join(shortPath, lock), () => isRunning(id))))
+        return `process ${id}`
     }
   return undefined
 }
 
 /**
- * For a lock outside the folder.
+ * Names the lock for cases in which it can't be in the folder: a pipe on Windows, or a temporary folder.
  * @param {string} folder
  */
-const nameOf = (folder) =>
+const externalLockName = (folder) =>
   `tabmq-${createHash('sha256').update(realpathSync.native(folder)).digest('hex').slice(0, 16)}`
 
 /**
@@ -84,7 +85,7 @@ const nameOf = (folder) =>
  */
 async function lockByPipe(pipe) {
   try {
-    const server = await listening(pipe)
+    const server = await listenAt(pipe)
     return { release: () => void server.close() }
   } catch (error) {
     if (error.code === 'EADDRINUSE') return { holder: 'another cluster' }
@@ -97,18 +98,18 @@ async function lockByPipe(pipe) {
  * @returns {Promise<Attempt>}
  */
 async function lockIn(folder) {
-  const own = `lock-${process.pid}-${randomBytes(4).toString('hex')}`
-  return withShortPath(folder, async (short) => {
-    const server = await listening(join(short, own))
+  const ownName = `lock-${process.pid}-${randomBytes(4).toString('hex')}`
+  return withShortPath(folder, async (shortPath) => {
+    const server = await listenAt(join(shortPath, ownName))
     const release = () => {
-      held.delete(release)
-      if (held.size === 0) process.off('exit', releaseAll)
+      releases.delete(release)
+      if (releases.size === 0) process.off('exit', releaseAll)
       server.close()
-      removeFile(join(folder, own))
+      removeFile(join(folder, ownName))
     }
-    if (held.add(release).size === 1) process.on('exit', releaseAll)
+    if (releases.add(release).size === 1) process.on('exit', releaseAll)
     try {
-      const holder = await otherHolder(short, own)
+      const holder = await otherHolder(shortPath, ownName)
       if (!holder) return { release }
       release()
       return { holder }
@@ -120,22 +121,22 @@ async function lockIn(folder) {
 }
 
 /**
- * Removes the locks of ended processes.
+ * Returns who else holds the lock, if anyone does. It also removes the locks of processes that have ended.
  * @param {string} folder
- * @param {string} own
+ * @param {string} ownName
  */
-async function otherHolder(folder, own) {
+async function otherHolder(folder, ownName) {
   const names = readdirSync(folder).filter((name) => LOCK_NAME.test(name))
-  for (const name of names.filter((name) => name !== own)) {
+  for (const name of names.filter((name) => name !== ownName)) {
     if (await isAlive(join(folder, name))) return `process ${LOCK_NAME.exec(name)?.[1]}`
     removeFile(join(folder, name))
   }
-  // A contender has found this lock just before it listened, and has removed it.
-  return names.includes(own) ? undefined : 'another process'
+  // If this process's own socket is missing, a contender took it for stale just before it listened, and removed it.
+  return names.includes(ownName) ? undefined : 'another process'
 }
 
 /** @param {string} path */
-async function listening(path) {
+async function listenAt(path) {
   const server = createServer((socket) => socket.destroy()).unref()
   await once(server.listen({ path, exclusive: true, writableAll: true }), 'listening')
   return server
@@ -154,7 +155,7 @@ export function isRunning(id) {
 }
 
 /**
- * Also true if the holder is frozen, or if that can't be told.
+ * True if a process listens on the socket, even a frozen one. Also true if that can't be told.
  * @param {string} path
  */
 async function isAlive(path, ifDenied = () => true) {
@@ -171,6 +172,7 @@ async function isAlive(path, ifDenied = () => true) {
 }
 
 /**
+ * Calls `work` with a path to the folder that is short enough for a socket's address: a symbolic link, if needed.
  * @template T
  * @param {string} folder
  * @param {(short: string) => Promise<T>} work

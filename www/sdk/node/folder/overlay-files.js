@@ -44,7 +44,7 @@ export function baseAt(path) {
 export class OverlayFiles extends BrokerFiles {
   #base
   /** The index of each file in the base's lists. */
-  #places
+  #indexByFile
 
   /**
    * @param {import('./lease.js').Lease} lease
@@ -53,13 +53,13 @@ export class OverlayFiles extends BrokerFiles {
   constructor(lease, openMax) {
     super(lease, openMax)
     this.#base = /** @type {Base} */ (lease.base)
-    this.#places = new Map(this.#base.files.map((file, at) => [file, at]))
+    this.#indexByFile = new Map(this.#base.files.map((file, at) => [file, at]))
   }
 
   list() {
     const sizes = new Map(super.list().map(([file, size]) => [file, size]))
     for (const file of this.#base.files)
-      if (this.#length(file) !== REMOVED) sizes.set(file, Math.max(this.#length(file), sizes.get(file) ?? 0))
+      if (this.#baseLength(file) !== REMOVED) sizes.set(file, Math.max(this.#baseLength(file), sizes.get(file) ?? 0))
     return [...sizes]
   }
 
@@ -69,7 +69,7 @@ export class OverlayFiles extends BrokerFiles {
    * @param {Uint8Array} into
    */
   read(file, at, into) {
-    const length = Math.max(0, Math.min(into.length, this.#length(file) - at))
+    const length = Math.max(0, Math.min(into.length, this.#baseLength(file) - at))
     if (length > 0) this.#readBase(file, at, into.subarray(0, length))
     if (length < into.length) super.read(file, at + length, into.subarray(length))
   }
@@ -90,17 +90,17 @@ export class OverlayFiles extends BrokerFiles {
    */
   truncate(file, size) {
     super.truncate(file, size)
-    this.#shorten(file, size)
+    this.#shortenBase(file, size)
   }
 
   /** @param {number} file */
   remove(file) {
     super.remove(file)
-    this.#shorten(file, REMOVED)
+    this.#shortenBase(file, REMOVED)
   }
 
   /**
-   * The base keeps the file.
+   * Only removes the file from the overlay, because the base keeps it anyway.
    * @param {number} file
    */
   setAside(file) {
@@ -114,25 +114,25 @@ export class OverlayFiles extends BrokerFiles {
   rename(from, to) {
     this.#copyUp(from, 0)
     super.rename(from, to)
-    this.#shorten(from, REMOVED)
-    this.#shorten(to, REMOVED)
+    this.#shortenBase(from, REMOVED)
+    this.#shortenBase(to, REMOVED)
   }
 
   /** A temporary folder need not survive a power cut. */
   sync() {}
 
   /** @param {number} file */
-  #length(file) {
-    const place = this.#places.get(file)
-    return place === undefined ? REMOVED : this.#base.lengths[place]
+  #baseLength(file) {
+    const index = this.#indexByFile.get(file)
+    return index === undefined ? REMOVED : this.#base.lengths[index]
   }
 
   /**
    * @param {number} file
    * @param {number} length
    */
-  #shorten(file, length) {
-    if (length < this.#length(file)) this.#base.lengths[Number(this.#places.get(file))] = length
+  #shortenBase(file, length) {
+    if (length < this.#baseLength(file)) this.#base.lengths[Number(this.#indexByFile.get(file))] = length
   }
 
   /**
@@ -141,11 +141,11 @@ export class OverlayFiles extends BrokerFiles {
    * @param {number} at
    */
   #copyUp(file, at) {
-    if (at >= this.#length(file)) return
-    const bytes = new Uint8Array(this.#length(file) - at)
+    if (at >= this.#baseLength(file)) return
+    const bytes = new Uint8Array(this.#baseLength(file) - at)
     this.#readBase(file, at, bytes)
     super.write(file, at, bytes)
-    this.#shorten(file, at)
+    this.#shortenBase(file, at)
   }
 
   /**

@@ -22,11 +22,11 @@ const MISMATCHES = {
 }
 
 /**
- * @param {string} given its path
+ * @param {string} givenPath its path
  * @param {(stored: StoredManifest) => Promise<import('../../index.js').SalvageReport>} work
  */
-export async function readFolder(given, work) {
-  const path = resolve(given)
+export async function readFolder(givenPath, work) {
+  const path = resolve(givenPath)
   const refused = (/** @type {string} */ why) => new KafkaJSNonRetriableError(`The data folder ${path} ${why}.`)
   const names = await fs.promises
     .readdir(path)
@@ -38,21 +38,23 @@ export async function readFolder(given, work) {
     if (holder) throw refused(`is in use by ${holder}. Take a snapshot of its cluster, or close it`)
   }
   await checkClosed()
+
   const reader = new FolderReader()
-  // No refusal: the number may be what is damaged, and each batch has a checksum.
+  // A newer version is no reason to refuse the folder: the number itself may be damaged, and each batch has a checksum.
   const stored = storedIn(path)
   const version = Number(stored?.version)
   if (version > VERSION) reader.failures.set('tabmq.json', `it has version ${version}, so a newer tabmq may save more`)
   for (const id of ids) reader.addBroker(Number(id), join(path, `broker-${id}`))
   const result = await work(Object.assign(reader, { catalog: JSON.stringify(stored?.catalog) }))
   await checkClosed()
+
   // A damaged cluster id would make every broker look foreign.
-  const isWhole = stored?.catalog && stored.checksum === checksumOf(stored.catalog)
-  const generations = new Generations(path, { ...stored, catalog: isWhole ? stored.catalog : undefined })
+  const isCatalogIntact = stored?.catalog && stored.checksum === checksumOf(stored.catalog)
+  const generations = new Generations(path, { ...stored, catalog: isCatalogIntact ? stored.catalog : undefined })
   for (const broker of ids) {
     const why = generations.mismatch(Number(broker))
     if (!why) continue
-    // Not with `coded`, whose codes the page translates: it has no folders.
+    // This does not use `coded`, whose codes the page must translate, because the page has no data folders.
     result.warnings.push({ code: 'folderMixed', values: { broker, why }, text: `broker-${broker} ${MISMATCHES[why]}` })
     result.complete = false
   }
@@ -79,7 +81,7 @@ class FolderReader {
   failures = new Map()
   /** @type {{ path: string, size: number }[]} */
   #blobs = []
-  /** For all reads, because the garbage collector frees large buffers late. */
+  /** All reads share this buffer, because the garbage collector frees large buffers late. */
   #buffer = new Uint8Array()
 
   /**
@@ -90,10 +92,10 @@ class FolderReader {
     /** @type {number | undefined} */
     let index
     const files = []
-    for (const name of this.#try(folder, () => fs.readdirSync(folder).sort()) ?? []) {
+    for (const name of this.#orRecordFailure(folder, () => fs.readdirSync(folder).sort()) ?? []) {
       const [, number, aside] = /^([0-3]\d{9})\.log(\.\d+\.aside)?$/.exec(name) ?? []
       const path = join(folder, name)
-      const stat = number || name === 'index' ? this.#try(path, () => fs.statSync(path)) : undefined
+      const stat = number || name === 'index' ? this.#orRecordFailure(path, () => fs.statSync(path)) : undefined
       if (!stat?.isFile()) continue
       const size = Math.min(stat.size, FILE_BYTES_MAX)
       if (size < stat.size) this.failures.set(path, `only its first ${FILE_BYTES_MAX >> 20} MiB were searched`)
@@ -105,21 +107,21 @@ class FolderReader {
   }
 
   /**
-   * Unreadable bytes are zeros.
+   * Reads a range of a file. Bytes that can't be read are returned as zeros.
    * @param {number} blob
    * @param {number} from
    * @param {number} to
    */
   read(blob, from, to) {
     const { path, size } = this.#blobs[blob]
-    const file = this.#try(path, () => fs.openSync(path, 'r'))
+    const file = this.#orRecordFailure(path, () => fs.openSync(path, 'r'))
     if (file === undefined) return new Uint8Array()
     const length = Math.max(0, Math.min(to, size) - from)
     if (length > this.#buffer.length) this.#buffer = new Uint8Array(2 * length)
     const bytes = this.#buffer.subarray(0, length).fill(0)
     for (let at = 0; at < length;)
       at +=
-        this.#try(path, () => fs.readSync(file, bytes, at, length - at, from + at)) ||
+        this.#orRecordFailure(path, () => fs.readSync(file, bytes, at, length - at, from + at)) ||
         BLOCK_BYTES - ((from + at) % BLOCK_BYTES)
     fs.closeSync(file)
     return bytes
@@ -130,7 +132,7 @@ class FolderReader {
    * @param {string} path
    * @param {() => T} call
    */
-  #try(path, call) {
+  #orRecordFailure(path, call) {
     try {
       return call()
     } catch (error) {

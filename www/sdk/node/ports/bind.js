@@ -9,7 +9,10 @@ import { isLoopback } from './hosts.js'
  * Connections that may wait to be accepted. With Node's 511, a burst of clients would wait a second for TCP's retry.
  */
 const BACKLOG = 4096
-/** In ms. Windows takes seconds to refuse a connection, while a local server accepts one at once. */
+/**
+ * How long `checkUnused` waits for a connection, in ms. Windows takes seconds to refuse a connection, while a local
+ * server accepts one at once.
+ */
 const PROBE_MS = 200
 
 /**
@@ -35,24 +38,24 @@ export async function checkUnused(host, port, platform = process.platform) {
  * @param {Server} first listens already
  * @param {Server} second
  * @param {string} host that `first` was given
- * @param {number} asked the port that `first` was given
+ * @param {number} requestedPort the port that `first` was given
  */
-export async function listenBeside(first, second, host, asked) {
+export async function listenBeside(first, second, host, requestedPort) {
   const { address, port } = /** @type {AddressInfo} */ (first.address())
   if (host !== 'localhost' && address !== '127.0.0.1' && address !== '0.0.0.0') return
   const other = address === '::1' ? '127.0.0.1' : '::1'
   /** @type {NodeJS.ErrnoException | undefined} */
-  let error = await checkUnused(other, asked).catch((error) => error)
+  let error = await checkUnused(other, requestedPort).catch((error) => error)
   if (!first.listening) return
-  // Not `once`: a server that is closed first emits neither `listening` nor `error`.
+  // `once` would not do, because a server that is closed first emits neither `listening` nor `error`.
   error ??= await new Promise((resolve) => {
     second.on('error', resolve).on('close', resolve).on('listening', resolve)
     second.listen({ host: other, port, backlog: BACKLOG })
   })
   if (!first.listening) second.close()
-  else if (asked !== 0 && error?.code === 'EADDRINUSE') {
-    const own = other === '::1' ? '127.0.0.1' : '[::1]'
-    console.warn(`tabmq: another program has port ${port} at ${other}, so use ${own} in place of localhost`)
+  else if (requestedPort !== 0 && error?.code === 'EADDRINUSE') {
+    const workingAddress = other === '::1' ? '127.0.0.1' : '[::1]'
+    console.warn(`tabmq: another program has port ${port} at ${other}, so use ${workingAddress} in place of localhost`)
   }
 }
 
@@ -72,7 +75,7 @@ export class Servers {
    */
   async open(host, port) {
     const [first, second] = this.#all
-    // Failures to accept a connection, for want of file handles. The client tries again.
+    // Accepting fails when file descriptors run out. That is ignored, because the client tries again.
     first.on('error', () => {})
     try {
       await checkUnused(host, port)
@@ -93,5 +96,5 @@ export class Servers {
   }
 }
 
-/** A port for both kinds of addresses reports those of IPv4 as `::ffff:127.0.0.1`. */
+/** Removes the prefix with which a dual-stack socket reports an IPv4 address, as in `::ffff:127.0.0.1`. */
 export const plain = (address = '') => address.replace(/^::ffff:/, '')

@@ -31,15 +31,15 @@ export function nameIn(host) {
 }
 
 /**
- * True if a request with this Host header is meant for a server that listens on `own`.
+ * True if a request with this Host header is meant for a server that listens on `boundHost`.
  * @param {string} header
- * @param {string} own
+ * @param {string} boundHost
  * @param {string[]} origins the sites that were named
  */
-export function admitsHost(header, own, origins) {
+export function admitsHost(header, boundHost, origins) {
   const name = nameIn(header)
-  const names = [inUrl(own), ...origins.map((origin) => (URL.canParse(origin) ? new URL(origin).host : ''))]
-  if (EVERYWHERE.includes(own)) {
+  const names = [inUrl(boundHost), ...origins.map((origin) => (URL.canParse(origin) ? new URL(origin).host : ''))]
+  if (EVERYWHERE.includes(boundHost)) {
     // No site can make an IP address point elsewhere.
     if (isIP(name.replace(/^\[|]$/g, ''))) return true
     names.push(hostname(), `${hostname()}.local`)
@@ -63,15 +63,16 @@ export const admitsOrigin = (origin, origins) =>
   origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))
 
 /**
- * Why a port that listens on `own` refuses a request, if it does.
+ * Why a port that listens on `boundHost` refuses a request, if it does.
  * @param {{ host?: string, origin?: string }} headers
- * @param {string} own
+ * @param {string} boundHost
  * @param {string[]} origins
  */
-export function objectionTo({ host = '', origin }, own, origins) {
+export function objectionTo({ host = '', origin }, boundHost, origins) {
   const how = 'with --origin or in the option origins'
-  if (!admitsHost(host, own, origins)) return `this host name is not admitted. Name it, in the form http://NAME, ${how}`
-  // Programs that are no browsers have no origin.
+  if (!admitsHost(host, boundHost, origins))
+    return `this host name is not admitted. Name it, in the form http://NAME, ${how}`
+  // Programs other than browsers send no origin.
   if (origin === undefined || admitsOrigin(origin, origins)) return undefined
   return `name this page's origin, in the form https://example.com, ${how}`
 }

@@ -50,7 +50,7 @@ export const digest = (/** @type {string} */ text) => createHash('sha256').updat
  * @param {Login} login
  */
 export const isAmong = (users, { user, password }) =>
-  users.some(([name, own]) => name === user && timingSafeEqual(digest(own), digest(password)))
+  users.some(([name, expected]) => name === user && timingSafeEqual(digest(expected), digest(password)))
 
 /**
  * Rejects as soon as the body is too large. Its rest is read and dropped, so that the client gets the answer.

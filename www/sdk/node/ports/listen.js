@@ -45,12 +45,12 @@ const OPTIONS = {
 
 /**
  * Opens all ports, or none.
- * @param {import('../../net/listeners.js').ListenerBackend} door
- * @param {any} given
+ * @param {import('../../net/listeners.js').ListenerBackend} backend
+ * @param {any} givenOptions
  */
-export async function listen(door, given) {
-  const { port, host, advertise, listeners, origins, stompDialect, users, tls, registryPort, ...forQueues } = check(
-    given,
+export async function listen(backend, givenOptions) {
+  const { port, host, advertise, listeners, origins, stompDialect, users, tls, registryPort, ...queueOptions } = check(
+    givenOptions,
     OPTIONS,
   )
   const secured = checkSecurity({ users, tls })
@@ -59,18 +59,19 @@ export async function listen(door, given) {
       port === undefined ? 'advertise' : 'port',
       "can't be used with listeners: set it for each listener",
     )
-  const command = given[FROM_COMMAND]
-  const ids = door.brokers().map(({ id }) => id)
-  const setting = { host, ids, ...secured, command }
+
+  const command = givenOptions[FROM_COMMAND]
+  const ids = backend.brokers().map(({ id }) => id)
+  const context = { host, ids, ...secured, command }
   const planned = listeners
-    ? { listeners: givenListeners(listeners, setting).map((one) => withinFile(one, setting)), warnings: [] }
-    : configuredListeners(door.config(), { ...setting, port, advertise })
+    ? { listeners: givenListeners(listeners, context).map((one) => withinFile(one, context)), warnings: [] }
+    : configuredListeners(backend.config(), { ...context, port, advertise })
   const open = planned.listeners.filter(({ isOpen = true }) => isOpen)
 
-  const hasQueues = Object.values(forQueues).some((option) => option !== undefined)
-  if (origins.length > 0 && (forQueues.stompWsPort ?? registryPort) === undefined)
+  const hasQueues = Object.values(queueOptions).some((option) => option !== undefined)
+  if (origins.length > 0 && (queueOptions.stompWsPort ?? registryPort) === undefined)
     warn('origins has no effect without stompWsPort or registryPort')
-  if (stompDialect && forQueues.stompPort === undefined && forQueues.stompWsPort === undefined)
+  if (stompDialect && queueOptions.stompPort === undefined && queueOptions.stompWsPort === undefined)
     warn('stompDialect has no effect without stompPort or stompWsPort')
   // The command opens further ports itself.
   if (!hasQueues && registryPort === undefined && !command) {
@@ -79,36 +80,43 @@ export async function listen(door, given) {
     if (tls && !protocols.some(hasTls)) warn('tls has no effect without a listener that has SSL')
   }
 
-  // Its thread starts while the queue server does.
-  const listening = new Listeners(door, open, setting)
+  // This comes first, so that the thread of Kafka's ports starts while the queue server does.
+  const listening = new Listeners(backend, open, context)
   let queuePorts
   let registry
   try {
-    // The checked texts, since a user's object may be one that can't be sent to a thread.
+    // The validated copies are passed on, because the caller's object may be one that can't be sent to a thread.
     const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }
-    const options = { host, origins: [...origins], stompDialect, ...security, ...forQueues }
-    if (hasQueues) queuePorts = await listenForQueues(door, options)
+    const options = { host, origins: [...origins], stompDialect, ...security, ...queueOptions }
+    if (hasQueues) queuePorts = await listenForQueues(backend, options)
     if (registryPort !== undefined)
-      registry = await openRegistryPortInThread(door, { host, port: registryPort, origins: [...origins], ...secured })
+      registry = await openRegistryPortInThread(backend, {
+        host,
+        port: registryPort,
+        origins: [...origins],
+        ...secured,
+      })
     const admitted = command?.usersAreFromFiles ? usersOfFiles(open, warn) : secured.users
     await listening.open(admitted)
-    command?.opened?.(door, admitted ?? [])
-    door.closed.throwIfAborted()
+    command?.opened?.(backend, admitted ?? [])
+    backend.closed.throwIfAborted()
   } catch (error) {
     listening.end()
     registry?.close()
     await queuePorts?.close()
     throw error
   }
-  door.closed.addEventListener('abort', () => listening.end())
+
+  backend.closed.addEventListener('abort', () => listening.end())
   if (queuePorts) {
     listening.urls = queuePorts.urls
-    door.closed.addEventListener('abort', queuePorts.close)
+    backend.closed.addEventListener('abort', queuePorts.close)
   }
   if (registry) {
     listening.urls = { ...listening.urls, registryUrl: registry.url }
-    door.closed.addEventListener('abort', registry.close)
+    backend.closed.addEventListener('abort', registry.close)
   }
+
   for (const listener of planned.listeners) {
     if (listener.warning) warn(listener.warning)
     command?.report?.(rowOf(listener, listening.portsOf(listener)))
@@ -123,15 +131,15 @@ const warn = (warning) => console.warn(`tabmq: ${warning.replace(/\p{Cc}/gu, '\u
 /** @typedef {Parameters<typeof import('./queues/queue-ports.js').openQueuePorts>[1]} QueuePortOptions */
 
 /**
- * @param {import('../../net/listeners.js').ListenerBackend} door
+ * @param {import('../../net/listeners.js').ListenerBackend} backend
  * @param {QueuePortOptions & { definitions: unknown }} options
  */
-async function listenForQueues(door, options) {
-  const { module, tab } = await door.loadQueues()
+async function listenForQueues(backend, options) {
+  const { module, tab } = await backend.loadQueues()
   const { openQueuePortsInThread } = /** @type {typeof import('../amqp.js')} */ (/** @type {unknown} */ (module))
 
   const starting = startQueues({ module, tab }, options)
-  return openQueuePortsInThread(tab, door, starting).catch(async (error) => {
+  return openQueuePortsInThread(tab, backend, starting).catch(async (error) => {
     await starting
     // tabmq/amqp has copies of the error classes. A program checks for the classes of this bundle.
     throw restored(flattened(error))

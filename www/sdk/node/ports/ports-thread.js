@@ -19,7 +19,7 @@ export async function readSockets() {
 }
 
 /**
- * Like a `net.Server`, it keeps the process alive until `end`.
+ * The owner's handle of such a thread. Like a `net.Server`, it keeps the process alive until `end`.
  * @template {import('./ports-calls.js').Calls} Calls
  */
 export class PortsThread {
@@ -35,11 +35,11 @@ export class PortsThread {
    * @param {string} [file] its script, if the bundle doesn't have it
    */
   constructor(name, workerData, file) {
-    // Without a listener for `error`: a fault in the thread is an uncaught exception of the program.
+    // There is no listener for `error`, so that a fault in the thread is an uncaught exception of the program.
     this.#thread = new Worker(file ?? portsText, { eval: !file, name, workerData, execArgv: [] })
-    this.#thread.on('message', (/** @type {import('./ports-calls.js').CallResult} */ answer) => {
-      this.#pending.get(answer.id)?.(answer)
-      this.#pending.delete(answer.id)
+    this.#thread.on('message', (/** @type {import('./ports-calls.js').CallResult} */ result) => {
+      this.#pending.get(result.id)?.(result)
+      this.#pending.delete(result.id)
     })
     this.#thread.on('exit', () => this.end())
     running.add(this)
@@ -65,7 +65,7 @@ export class PortsThread {
   }
 
   /**
-   * Returns when the thread has run the function.
+   * Calls a function of the thread, and blocks until it has run, for at most BLOCK_MS_MAX.
    * @template {keyof Calls & string} Name
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args

@@ -21,27 +21,29 @@ import { AHEAD_BYTES } from '../../net/index.js'
  */
 export function splice(socket, port, { reports, accepts = () => true }) {
   /** Bytes that the port's user has still to read. */
-  let ahead = 0
+  let unreadBytes = 0
+
   port.onmessage = ({ data }) => {
     if (data === null) {
       if (socket.connecting) socket.destroy()
       else socket.destroySoon()
     } else if (typeof data === 'number') {
-      ahead -= data
-      if (ahead <= AHEAD_BYTES) socket.resume()
+      unreadBytes -= data
+      if (unreadBytes <= AHEAD_BYTES) socket.resume()
     } else socket.write(new Uint8Array(data), reports ? () => port.postMessage(data.byteLength) : undefined)
   }
+
   // The first number tells the broker that this client reports the bytes that it has taken.
   if (reports) port.postMessage(0)
   socket.on('data', (chunk) => {
     if (!accepts(chunk)) return socket.destroy()
-    // A copy, because the chunk is a part of a larger buffer.
+    // The bytes are copied, because the chunk is a part of a larger buffer.
     const { buffer } = new Uint8Array(chunk)
-    ahead += chunk.length
-    if (ahead > AHEAD_BYTES) socket.pause()
+    unreadBytes += chunk.length
+    if (unreadBytes > AHEAD_BYTES) socket.pause()
     port.postMessage(buffer, [buffer])
   })
-  // `close` follows.
+  // An error needs no handling, because a `close` event follows it.
   socket.on('error', () => {})
   socket.on('close', () => {
     port.postMessage(null)

@@ -14,14 +14,14 @@ import { splice } from './splice.js'
 const HUNG_UP = ['ECONNRESET', 'EPIPE']
 
 /**
- * Opens a socket. `told` gets null when it is connected, and the reason when it can't be or breaks off. It hears
- * nothing of a broker that hangs up: that one has been reached.
+ * Opens a socket. `report` gets null when it is connected, and the reason when it can't be or breaks off. It is
+ * not called for a broker that hangs up, because that broker has been reached.
  * @param {string} host
  * @param {number} port
  * @param {{ servers: string[], tls: Tls }} cluster servers: the addresses that a person has entered
- * @param {(reason: string | null) => void} told
+ * @param {(reason: string | null) => void} report
  */
-export function socketTo(host, port, { servers, tls }, told) {
+export function socketTo(host, port, { servers, tls }, report) {
   const address = { host, port, noDelay: true }
   const socket = tls
     ? connectTls({ ...address, ...(isIP(host) ? {} : { servername: host }), ...(tls === true ? {} : tls) })
@@ -29,15 +29,15 @@ export function socketTo(host, port, { servers, tls }, told) {
   let isConnected = false
   socket.on(tls ? 'secureConnect' : 'connect', () => {
     isConnected = true
-    told(null)
+    report(null)
   })
   socket.on('error', (/** @type {NodeJS.ErrnoException} */ error) => {
     if (isConnected && HUNG_UP.includes(String(error.code))) return
-    // A cluster in a container often names itself as nobody outside of it does.
-    const named = servers.includes(addressOf(host, port))
+    // A cluster in a container often advertises a name that can't be reached from outside.
+    const hint = servers.includes(addressOf(host, port))
       ? ''
       : " (the address comes from the cluster's advertised.listeners)"
-    told(reasonOf(error) + named)
+    report(reasonOf(error) + hint)
   })
   return socket
 }
@@ -71,8 +71,8 @@ export function portOver(socket, how) {
 export function tcp(servers, tls) {
   if (!servers) throw new TabmqOptionError('brokers', "is required, such as ['localhost:9092']")
   return {
-    connect(host, port, told) {
-      const socket = socketTo(host, port, { servers, tls }, told)
+    connect(host, port, report) {
+      const socket = socketTo(host, port, { servers, tls }, report)
       // Clients keep the process alive while they wait: see stayAlive in platform.js.
       socket.unref()
       return portOver(socket, { reports: false })

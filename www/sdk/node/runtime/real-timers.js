@@ -12,7 +12,7 @@ import { areTimersFake } from '../../clocks/index.js'
  */
 
 /**
- * Node's class of timers. A socket's timeout is one, which no fake reaches.
+ * Node's class of timers. It is taken from a socket's timeout, which fake timers don't replace.
  * @returns {TimeoutClass | undefined}
  */
 function timeoutClass() {
@@ -37,12 +37,12 @@ export function realTimers(timers) {
       // `refresh` puts it into Node's lists.
       new Timeout(run, ms, args, repeats, true).refresh()
   const clear = (/** @type {NodeJS.Timeout | undefined} */ timer) => void timer?.close?.()
-  const made = {
+  const replacements = {
     setTimeout: starter(false),
     setInterval: starter(true),
     clearTimeout: clear,
     clearInterval: clear,
     setImmediate: (/** @type {Function} */ run, /** @type {unknown[]} */ ...args) => starter(false)(run, 1, ...args),
   }
-  return /** @type {Timers} */ (/** @type {unknown} */ (made))
+  return /** @type {Timers} */ (/** @type {unknown} */ (replacements))
 }

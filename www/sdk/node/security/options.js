@@ -10,7 +10,7 @@ const NAME_BYTES_MAX = 255
 const PASSWORD_BYTES_MAX = 1024
 
 /**
- * Can be sent to another thread.
+ * The checked options, in a form that can be sent to another thread.
  * @typedef {object} SecurityOptions
  * @property {[name: string, password: string][]} [users]
  * @property {Tls} [tls]
@@ -25,7 +25,7 @@ const PASSWORD_BYTES_MAX = 1024
  */
 
 /**
- * The tag, because a test runner's objects have other prototypes.
+ * True for a plain object. It compares the tag, because a test runner's objects have other prototypes.
  * @param {unknown} value
  */
 const isObject = (value) => Object.prototype.toString.call(value) === '[object Object]'
@@ -82,7 +82,7 @@ function checkUsers(users) {
  */
 function checkPair(cert, key) {
   const certificate = parsed(() => new X509Certificate(cert), 'the certificate must be PEM: "BEGIN CERTIFICATE"')
-  // With a passphrase, OpenSSL does not ask for one on the terminal.
+  // The empty passphrase keeps OpenSSL from asking for one on the terminal.
   const privateKey = parsed(
     () => createPrivateKey({ key, passphrase: '' }),
     'the key must be a private key in PEM, without a passphrase',

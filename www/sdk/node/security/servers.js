@@ -59,7 +59,7 @@ const trustAnchors = (pem) =>
 function endingHandshakes(server) {
   /** @type {Map<string, import('node:net').Socket>} */
   const pending = new Map()
-  // The socket of TLS is another object than that of TCP. Only their addresses are the same.
+  // The TLS socket and its TCP socket are different objects, so they are matched by their addresses.
   const keyOf = (/** @type {import('node:net').Socket} */ socket) =>
     `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`
   server.on('connection', (/** @type {import('node:net').Socket} */ socket) => {
@@ -68,7 +68,7 @@ function endingHandshakes(server) {
     socket.on('close', () => pending.get(key) === socket && pending.delete(key))
   })
   server.on('secureConnection', (socket) => pending.delete(keyOf(socket)))
-  // Node only reports a handshake that takes too long.
+  // Node reports a handshake that takes too long, but does not close its socket.
   server.on('tlsClientError', (_, socket) => socket.destroy())
   const close = server.close.bind(server)
   server.close = (done) => {

@@ -47,12 +47,12 @@ export class Checkpoints {
   }
 
   /**
-   * Rejects if a newer tabmq has stored them.
+   * Reads the checkpoints. Rejects if a newer tabmq has stored them.
    * @returns {Promise<Map<number, Checkpoint>>} by partition
    */
   async read() {
     const [{ partitions }] = await this.#admin.fetchOffsets({ groupId: this.#groupId, topics: [this.#topic] })
-    const found = new Map()
+    const checkpoints = new Map()
     for (const { partition, offset, metadata } of partitions) {
       const { topics, start, source, producer, pending = [] } = fieldsOf(metadata, VERSION, this.#groupId)
       if (String(topics) !== String(this.#topicIds) || !Array.isArray(pending)) continue
@@ -62,9 +62,9 @@ export class Checkpoints {
         const last = positions[positions.length - 1]
         positions.push({ source: last.source + pending[at], target: last.target + pending[at + 1] })
       }
-      found.set(partition, { start, position: positions[0], producer, pending: positions.slice(1) })
+      checkpoints.set(partition, { start, position: positions[0], producer, pending: positions.slice(1) })
     }
-    return found
+    return checkpoints
   }
 
   /** @param {[partition: number, Checkpoint][]} checkpoints */

@@ -7,7 +7,9 @@ import { STALL_TIMEOUT_MS } from './chunks.js'
 
 /** The most partitions that are read at the same time. Each holds a few chunks in memory. */
 const PARTITIONS_MAX = 6
-/** A partition counts once for each this many bytes that its batches may have. */
+/**
+ * Large batches need more memory, so a partition takes one share of PARTITIONS_MAX per this many bytes of batch size.
+ */
 const BYTES_PER_SHARE = 2 << 20
 
 /**
@@ -21,7 +23,7 @@ const BYTES_PER_SHARE = 2 << 20
 
 /** The Kafka clients of one copier, for the source and the target. */
 export class Clients {
-  #parts
+  #options
   #closing = closingForMany()
   /** @type {(() => Promise<void>)[]} */
   #closers = []
@@ -31,17 +33,17 @@ export class Clients {
   /** @type {{ shares: number, begin: () => void }[]} */
   #waiting = []
 
-  /** @param {CopierOptions} parts */
-  constructor(parts) {
-    this.#parts = parts
+  /** @param {CopierOptions} options */
+  constructor(options) {
+    this.#options = options
     /** The group of the checkpoints, and the transactional id. */
-    this.id = `tabmq-migrate.${parts.sourceId}`
-    this.log = parts.log
+    this.id = `tabmq-migrate.${options.sourceId}`
+    this.log = options.log
     this.signal = this.#closing.signal
-    this.source = { admin: parts.source.admin({ signal: this.signal }), batches: this.#open(parts.source) }
-    this.target = { admin: parts.target.admin({ signal: this.signal }), batches: this.#open(parts.target, this.id) }
-    parts.signal?.addEventListener('abort', this.#onAbort)
-    if (parts.signal?.aborted) this.#onAbort()
+    this.source = { admin: options.source.admin({ signal: this.signal }), batches: this.#open(options.source) }
+    this.target = { admin: options.target.admin({ signal: this.signal }), batches: this.#open(options.target, this.id) }
+    options.signal?.addEventListener('abort', this.#onAbort)
+    if (options.signal?.aborted) this.#onAbort()
   }
 
   #onAbort = () => void this.close()
@@ -59,7 +61,7 @@ export class Clients {
   /** Opens a producer on the target. Once it has written to a partition, the producers of earlier runs can't. */
   async openFencingProducer() {
     this.signal.throwIfAborted()
-    const producer = this.#open(this.#parts.target, this.id)
+    const producer = this.#open(this.#options.target, this.id)
     try {
       await asking(() => initOwnEpoch(producer))
       return producer
@@ -69,7 +71,7 @@ export class Clients {
       this.log.warn(
         `Without the permission to Write on TransactionalId '${this.id}', a suspended earlier run can still write to the target. Make sure that none is left`,
       )
-      return this.#open(this.#parts.target)
+      return this.#open(this.#options.target)
     }
   }
 
@@ -98,7 +100,7 @@ export class Clients {
    * @param {() => Promise<T>} work
    */
   call(work) {
-    return asking(work, this.#parts.signal)
+    return asking(work, this.#options.signal)
   }
 
   /**
@@ -119,7 +121,7 @@ export class Clients {
       for (const [at, item] of entries) {
         await new Promise((resolve) => {
           this.#waiting.push({ shares, begin: () => resolve(undefined) })
-          this.#admit()
+          this.#startWaitingWork()
         })
         try {
           if (failing.signal.aborted) return
@@ -128,7 +130,7 @@ export class Clients {
           return failing.abort(error)
         } finally {
           this.#freeShares += shares
-          this.#admit()
+          this.#startWaitingWork()
         }
       }
     }
@@ -137,7 +139,7 @@ export class Clients {
     return results
   }
 
-  #admit() {
+  #startWaitingWork() {
     while (this.#waiting.length > 0 && this.#waiting[0].shares <= this.#freeShares) {
       const [{ shares, begin }] = this.#waiting.splice(0, 1)
       this.#freeShares -= shares
@@ -146,8 +148,8 @@ export class Clients {
   }
 
   async close() {
-    this.#parts.signal?.removeEventListener('abort', this.#onAbort)
-    this.#closing.abort(this.#parts.signal?.reason)
+    this.#options.signal?.removeEventListener('abort', this.#onAbort)
+    this.#closing.abort(this.#options.signal?.reason)
     const closed = this.#closers.splice(0).map((close) => close())
     await Promise.allSettled([...closed, this.source.admin.disconnect(), this.target.admin.disconnect()])
   }

@@ -12,11 +12,11 @@ const EMPTY = { low: 0, stable: 0, high: 0 }
  */
 const PAUSE_MS = 50
 const PAUSE_MAX_MS = 1000
-/** For this long a broker may not know a new topic, in ms. After that the topic has been deleted. */
+/** How long a broker may take to learn of a new topic, in ms. If it is still unknown, it counts as deleted. */
 const UNKNOWN_MS = 10_000
 /** A transaction that stays open for this long is worth a warning, in ms. */
 const WARN_MS = 500
-/** So is a partition whose copy has stood still for this long, in ms. */
+/** A partition whose copy has stood still for this long is worth a warning, in ms. */
 const STALL_MS = 20_000
 
 /**
@@ -34,7 +34,7 @@ export class TopicCopy {
   #partitions = []
 
   /**
-   * Undefined while the target lacks the topic.
+   * The stored positions of the copy. Undefined while the target lacks the topic.
    * @type {import('./checkpoints.js').Checkpoints | undefined}
    */
   #checkpoints
@@ -71,7 +71,7 @@ export class TopicCopy {
     return this.left > 0 ? 'resumable' : 'complete'
   }
 
-  /** At most one for each partition. */
+  /** The reasons why the copy can't continue, at most one for each partition. */
   get conflicts() {
     return this.#partitions.flatMap(({ conflict }) => conflict ?? [])
   }
@@ -123,7 +123,8 @@ export class TopicCopy {
       this.#checkpoints && configsOf(target.admin, topic),
     ])
     this.#configs = { source: configs[0], target: configs[1] ?? {} }
-    const { count, locate } = await this.#survey()
+
+    const { count, locate } = await this.#readOffsetsAndCheckpoints()
     for (let partition = this.#partitions.length; partition < count; partition++)
       this.#partitions.push(new PartitionCopy(this.#clients, { topic, partition }))
     await this.#forEach(this.#partitions, locate)
@@ -133,7 +134,7 @@ export class TopicCopy {
    * Reads what `PartitionCopy.locate` needs.
    * @param {number[]} [partitions] all by default
    */
-  async #survey(partitions) {
+  async #readOffsetsAndCheckpoints(partitions) {
     const stored = await this.#checkpoints?.read()
     const target = this.#checkpoints ? await this.#offsets(this.#clients.target, partitions) : []
     const source = await this.#offsets(this.#clients.source, partitions)
@@ -151,7 +152,8 @@ export class TopicCopy {
     partitions ??= await partitionsOf(admin, this.#topic)
     const low = await offsetsOf(batches, this.#topic, partitions, 'logStart')
     const high = await offsetsOf(batches, this.#topic, partitions, 'highWatermark')
-    // Read last, so that only an open transaction makes it smaller than `high`, and no append in between.
+    // The last stable offset is read last. Otherwise an append between the two reads would look like an open
+    // transaction.
     const stable = await offsetsOf(batches, this.#topic, partitions, 'lastStable')
     return low.map((_, at) => ({ low: low[at], stable: Math.min(stable[at], high[at]), high: high[at] }))
   }
@@ -167,37 +169,44 @@ export class TopicCopy {
       const checkpoints = this.#checkpoints
       if (!checkpoints) throw new KafkaJSNonRetriableError(`The target has no topic '${this.#topic}'`)
       if (this.conflicts.length > 0) throw new KafkaJSNonRetriableError(this.conflicts[0])
-      const done = { records: 0, bytes: 0 }
+
+      const totals = { records: 0, bytes: 0 }
       const onWritten = (/** @type {import('./chunks.js').Chunk} */ { records, bytes }) => {
-        done.records += records
-        done.bytes += bytes.length
-        onProgress?.({ ...done, left: this.left })
+        totals.records += records
+        totals.bytes += bytes.length
+        onProgress?.({ ...totals, left: this.left })
       }
+
       const packing = packingOf(this.#configs.target)
       const behind = this.#partitions.filter(({ left }) => left > 0)
       const starts = behind.map(({ position }) => position)
       await this.#forEach(behind, (copy, failed) => {
-        const stall = this.#watchForStall(copy)
+        const stallTimer = this.#watchForStall(copy)
         const end = ends[copy.partition] ?? 0
-        return this.#write(copy, { end, packing, checkpoints, failed, onWritten }).finally(() => clearInterval(stall))
+        return this.#write(copy, { end, packing, checkpoints, failed, onWritten }).finally(() =>
+          clearInterval(stallTimer),
+        )
       })
+
       await this.#warnOfDeleted(behind, starts, ends)
-      // Also those without new records: a broker forgets offsets that are not committed again.
+      // Partitions without new records get a checkpoint too, because a broker forgets offsets that are not committed
+      // again.
       await checkpoints.write(this.#partitions.map(({ partition, checkpoint }) => [partition, checkpoint]))
       this.#hasBegun = true
-      onProgress?.({ ...done, left: 0 })
-      return done
+      onProgress?.({ ...totals, left: 0 })
+      return totals
     })
   }
 
   /**
-   * Requests are repeated in silence until STALL_TIMEOUT_MS has passed.
+   * Warns if a copy makes no progress, because failed requests are retried silently until STALL_TIMEOUT_MS has passed.
+   * Returns the timer.
    * @param {PartitionCopy} copy
    */
   #watchForStall(copy) {
-    let reached = copy.position.target
+    let lastOffset = copy.position.target
     const timer = setInterval(() => {
-      if (copy.position.target > reached) return void (reached = copy.position.target)
+      if (copy.position.target > lastOffset) return void (lastOffset = copy.position.target)
       clearInterval(timer)
       this.#clients.log.warn(
         `The copy of ${copy.name} is stalled. It fails after ${STALL_TIMEOUT_MS / 1000} seconds without progress`,
@@ -207,19 +216,20 @@ export class TopicCopy {
   }
 
   /**
-   * Reading skips what the source has deleted. Transactions and compaction leave gaps, too, so a loss is not certain.
+   * Warns if the source may have deleted records before they were copied. Reading skips them, but transactions and
+   * compaction leave gaps too, so a loss is not certain.
    * @param {PartitionCopy[]} copies
    * @param {import('./chunks.js').Position[]} starts for each copy, before this run
    * @param {number[]} ends by partition
    */
   async #warnOfDeleted(copies, starts, ends) {
     const { source, log } = this.#clients
-    const gapped = copies.flatMap(({ partition, position }, at) =>
+    const withGaps = copies.flatMap(({ partition, position }, at) =>
       ends[partition] - starts[at].source > position.target - starts[at].target ? { partition, ...starts[at] } : [],
     )
-    const partitions = gapped.map(({ partition }) => partition)
-    const lows = await offsetsOf(source.batches, this.#topic, partitions, 'logStart')
-    if (gapped.some((start) => lows[start.partition] > start.source))
+    const partitions = withGaps.map(({ partition }) => partition)
+    const logStarts = await offsetsOf(source.batches, this.#topic, partitions, 'logStart')
+    if (withGaps.some((start) => logStarts[start.partition] > start.source))
       log.warn(`The source has deleted records of topic '${this.#topic}' that may not have been copied yet`)
   }
 
@@ -238,25 +248,27 @@ export class TopicCopy {
   }
 
   /**
+   * Copies one partition. After a retriable error, it finds its position again and retries, with growing pauses.
    * @param {PartitionCopy} copy
-   * @param {import('./partition-copy.js').WriteOptions} writing
+   * @param {import('./partition-copy.js').WriteOptions} options
    */
-  async #write(copy, writing) {
-    let reached = copy.position.target
-    let reachedAt = performance.now()
+  async #write(copy, options) {
+    let lastOffset = copy.position.target
+    let lastProgressAt = performance.now()
     for (let isFirst = true; ; isFirst = false) {
       /** @type {Error & { type?: string } | undefined} */
       let failure
       try {
         if (!isFirst) await this.#locateAgain(copy)
         if (copy.conflict) throw new KafkaJSNonRetriableError(copy.conflict)
-        if (await copy.write(writing)) return
+        if (await copy.write(options)) return
       } catch (error) {
         if (!error.retriable && error.type !== 'OUT_OF_ORDER_SEQUENCE_NUMBER') throw error
         failure = error
       }
-      if (copy.position.target > reached) [reached, reachedAt] = [copy.position.target, performance.now()]
-      const waitedMs = performance.now() - reachedAt
+
+      if (copy.position.target > lastOffset) [lastOffset, lastProgressAt] = [copy.position.target, performance.now()]
+      const waitedMs = performance.now() - lastProgressAt
       if (waitedMs > UNKNOWN_MS && failure?.type === 'UNKNOWN_TOPIC_OR_PARTITION') {
         failure.message = `Topic '${this.#topic}' has been deleted during the copy: ${failure.message}`
         throw failure
@@ -265,15 +277,16 @@ export class TopicCopy {
         throw (
           failure ?? new KafkaJSNonRetriableError(`The target does not keep the offsets of the records in ${copy.name}`)
         )
+
       await sleep(Math.min(PAUSE_MAX_MS, PAUSE_MS + waitedMs / 2), this.#clients.signal)
       this.#clients.signal.throwIfAborted()
-      writing.failed.throwIfAborted()
+      options.failed.throwIfAborted()
     }
   }
 
   /** @param {PartitionCopy} copy */
   async #locateAgain(copy) {
-    await (await this.#survey([copy.partition])).locate(copy)
+    await (await this.#readOffsetsAndCheckpoints([copy.partition])).locate(copy)
   }
 
   /**
@@ -286,12 +299,13 @@ export class TopicCopy {
     return this.#clients.call(async () => {
       const copy = this.#partitions[partition]
       if (!copy) return offsets.map(() => 0)
-      const others = [...new Set(offsets)].filter((offset) => copy.translateAtOnce(offset) === undefined)
-      others.sort((a, b) => a - b)
-      const [found = []] = await this.#forEach(others.length > 0 ? [copy] : [], () =>
-        copy.translate(others, this.#rules),
+
+      const unresolved = [...new Set(offsets)].filter((offset) => copy.translateAtOnce(offset) === undefined)
+      unresolved.sort((a, b) => a - b)
+      const [translated = []] = await this.#forEach(unresolved.length > 0 ? [copy] : [], () =>
+        copy.translate(unresolved, this.#rules),
       )
-      const byOffset = new Map(others.map((offset, at) => [offset, found[at]]))
+      const byOffset = new Map(unresolved.map((offset, at) => [offset, translated[at]]))
       return offsets.map((offset) => byOffset.get(offset) ?? copy.translateAtOnce(offset) ?? 0)
     })
   }
@@ -305,31 +319,31 @@ export class TopicCopy {
     return this.#clients.call(async () => {
       const { admin, batches } = this.#clients.target
       const ends = await offsetsOf(batches, this.#topic, await partitionsOf(admin, this.#topic), 'highWatermark')
-      const done = { records: 0, gone: 0 }
+      const totals = { records: 0, gone: 0 }
       await this.#forEach(this.#partitions, async (copy, failed) => {
         await this.#verifyEnd(copy, ends[copy.partition] ?? 0)
         let counted = 0
         const count = (/** @type {number} */ records) => {
           failed.throwIfAborted()
-          done.records += records - counted
+          totals.records += records - counted
           counted = records
-          onProgress?.({ records: done.records })
+          onProgress?.({ records: totals.records })
         }
         const { records, gone } = await copy.verify(this.#configs, count)
         count(records)
-        done.gone += gone
+        totals.gone += gone
       })
-      return done
+      return totals
     })
   }
 
-  /** The places on the target below which the source has deleted the records, although they had not expired. */
+  /** Finds the offsets on the target below which the source has deleted the records, although they had not expired. */
   deletions() {
     return this.#clients.call(async () => {
       const copies = this.#partitions.filter(({ position, conflict }) => position.target > 0 && !conflict)
       const partitions = copies.map(({ partition }) => partition)
-      const lows = await offsetsOf(this.#clients.source.batches, this.#topic, partitions, 'logStart')
-      const offsets = await this.#forEach(copies, (copy) => copy.deletedBelow(lows[copy.partition], this.#configs))
+      const logStarts = await offsetsOf(this.#clients.source.batches, this.#topic, partitions, 'logStart')
+      const offsets = await this.#forEach(copies, (copy) => copy.deletedBelow(logStarts[copy.partition], this.#configs))
       return offsets.flatMap((offset, at) => (offset === undefined ? [] : { partition: partitions[at], offset }))
     })
   }

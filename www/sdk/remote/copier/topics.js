@@ -2,7 +2,7 @@
 import { CompressionTypes, ConfigResourceTypes } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
 
-const NAMES = [
+const CONFIG_NAMES = [
   'cleanup.policy',
   'compression.type',
   'max.message.bytes',
@@ -13,7 +13,7 @@ const NAMES = [
 ]
 /** The most requests for a topic's offsets in flight. */
 const REQUESTS_MAX = 32
-/** For a broker that does not tell its limit. */
+/** The batch size for a broker that does not report `max.message.bytes`. */
 const BATCH_BYTES = 1_000_000
 /** How far a broker's clock may be ahead of ours, in ms. */
 const SKEW_MS = 60_000
@@ -42,7 +42,7 @@ export async function partitionsOf(admin, topic) {
 }
 
 /**
- * Resolves with an array that is indexed by partition.
+ * Lists one kind of offset for these partitions. Resolves with an array that is indexed by partition.
  * @param {import('./chunks.js').Client} client
  * @param {string} topic
  * @param {number[]} partitions
@@ -65,7 +65,7 @@ export async function offsetsOf(client, topic, partitions, at) {
  */
 export async function configsOf(admin, name) {
   const { resources } = await admin.describeConfigs({
-    resources: [{ type: ConfigResourceTypes.TOPIC, name, configNames: NAMES }],
+    resources: [{ type: ConfigResourceTypes.TOPIC, name, configNames: CONFIG_NAMES }],
   })
   return Object.fromEntries(resources[0].configEntries.map(({ configName, configValue }) => [configName, configValue]))
 }
@@ -106,7 +106,7 @@ const removableBefore = (configs) =>
   compacts(configs) || retentionOf(configs, 'retention.bytes') < Infinity ? Infinity : expiredBefore(configs)
 
 /**
- * Infinity if the topic has no such limit.
+ * Returns a retention limit of the topic, or Infinity if it has none.
  * @param {Configs} configs
  * @param {'retention.ms' | 'retention.bytes'} name
  */

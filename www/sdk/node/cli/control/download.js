@@ -15,9 +15,9 @@ export class Download {
    * The bytes that are not sent yet.
    * @type {OpenFile | undefined}
    */
-  #held = new OpenFile('the snapshot')
+  #unsent = new OpenFile('the snapshot')
 
-  #patienceMs = PATIENCE_MS
+  #waitLeftMs = PATIENCE_MS
 
   /** @param {import('node:http').ServerResponse} response */
   constructor(response) {
@@ -30,8 +30,8 @@ export class Download {
     try {
       const headers = await take((bytes) => this.#write(bytes))
       if (response.headersSent) response.addTrailers(headers)
-      else response.writeHead(200, { ...headers, 'content-length': Number(this.#held?.size) })
-      await this.#sendHeld()
+      else response.writeHead(200, { ...headers, 'content-length': Number(this.#unsent?.size) })
+      await this.#sendUnsent()
       response.end()
     } catch (error) {
       if (!response.headersSent) throw error
@@ -40,40 +40,40 @@ export class Download {
       if (response.socket && !('encrypted' in response.socket)) response.socket.resetAndDestroy()
       response.destroy()
     } finally {
-      this.#held?.close()
+      this.#unsent?.close()
     }
   }
 
   /** @param {Uint8Array} bytes */
   async #write(bytes) {
-    if (this.#held && !this.#response.headersSent && this.#held.size + bytes.length > MEMORY_BYTES) {
-      this.#response.write(this.#held.part().subarray(0, this.#held.size))
-      this.#held = undefined
+    if (this.#unsent && !this.#response.headersSent && this.#unsent.size + bytes.length > MEMORY_BYTES) {
+      this.#response.write(this.#unsent.part().subarray(0, this.#unsent.size))
+      this.#unsent = undefined
     }
-    if (!this.#held && this.#response.writableLength > MEMORY_BYTES) {
+    if (!this.#unsent && this.#response.writableLength > MEMORY_BYTES) {
       const since = performance.now()
-      if (!(await this.#drained(this.#patienceMs))) this.#held = new OpenFile('the snapshot')
-      this.#patienceMs -= performance.now() - since
+      if (!(await this.#drained(this.#waitLeftMs))) this.#unsent = new OpenFile('the snapshot')
+      this.#waitLeftMs -= performance.now() - since
     }
     try {
-      if (this.#held) return this.#held.append(bytes)
+      if (this.#unsent) return this.#unsent.append(bytes)
     } catch {
-      // A backup matters most when the disk is full, so it goes on at the client's pace.
-      this.#patienceMs = Infinity
-      await this.#sendHeld()
+      // A backup matters most when the disk is full, so it continues at the client's pace.
+      this.#waitLeftMs = Infinity
+      await this.#sendUnsent()
     }
     this.#response.write(bytes)
   }
 
-  async #sendHeld() {
-    for (const piece of this.#held ? piecesIn(this.#held.part()) : [])
+  async #sendUnsent() {
+    for (const piece of this.#unsent ? piecesIn(this.#unsent.part()) : [])
       if (!this.#response.write(piece.slice())) await this.#drained(Infinity)
-    this.#held?.close()
-    this.#held = undefined
+    this.#unsent?.close()
+    this.#unsent = undefined
   }
 
   /**
-   * Resolves with false after the time.
+   * Waits until the client has taken the response's buffered bytes. Resolves with false if that takes more than `ms`.
    * @param {number} ms
    */
   async #drained(ms) {

@@ -9,11 +9,11 @@ import { isAmong } from '../../ports/http.js'
 /** @typedef {import('../../../net/listeners.js').ListenerBackend} ListenerBackend */
 
 /**
- * `readPlan` has loaded the wasm.
- * @param {ListenerBackend} door
+ * Returns the users and a check for their logins. The check needs the wasm, which `readPlan` has loaded.
+ * @param {ListenerBackend} backend
  * @param {Parameters<typeof isAmong>[0]} users that the brokers have started with
  */
-export function kafkaLogins(door, users) {
+export function kafkaLogins(backend, users) {
   // No API changes a PLAIN password.
   const plain = users.filter(([, , mechanism]) => mechanism === 'PLAIN')
 
@@ -21,10 +21,10 @@ export function kafkaLogins(door, users) {
   async function check(login, signal) {
     if (isAmong(plain, login)) return true
     setMaxListeners(0, signal)
-    const running = door.brokers().filter(({ state }) => state === 'running')
+    const running = backend.brokers().filter(({ state }) => state === 'running')
     for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512']) {
       const credentials = credentialsOf({ mechanism, username: login.user, password: login.password })
-      if (await Promise.any(running.map(({ id }) => logsIn(door, id, credentials, signal)))) return true
+      if (await Promise.any(running.map(({ id }) => logsIn(backend, id, credentials, signal)))) return true
     }
     return false
   }
@@ -32,17 +32,18 @@ export function kafkaLogins(door, users) {
 }
 
 /**
- * It goes around the ports, which may ask for a client certificate. `signal` closes the connection.
- * @param {ListenerBackend} door
+ * Tries a login on one broker. It bypasses the ports, which may ask for a client certificate. `signal` closes the
+ * connection.
+ * @param {ListenerBackend} backend
  * @param {number} id
  * @param {ReturnType<typeof credentialsOf>} credentials
  * @param {AbortSignal} signal
  * @returns {Promise<boolean>}
  */
-function logsIn(door, id, credentials, signal) {
+function logsIn(backend, id, credentials, signal) {
   const acceptor = new MessageChannel()
   const { port1, port2: end } = new MessageChannel()
-  door.addAcceptor(id, acceptor.port1)
+  backend.addAcceptor(id, acceptor.port1)
   acceptor.port2.postMessage({ end, host: `/${THIS_MACHINE}`, reached: THIS_MACHINE, mustLogIn: true }, [end])
   acceptor.port2.close()
   return new Promise((resolve, reject) => {

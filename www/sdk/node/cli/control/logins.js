@@ -1,4 +1,4 @@
-// Checks the logins at the control port. access.js decides whose they are.
+// Checks the logins at the control port. access.js decides which users may log in.
 import { once } from 'node:events'
 import { digest, isAmong, loginOf } from '../../ports/http.js'
 import { HttpError } from './port.js'
@@ -27,7 +27,7 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
   }
 
   const checks = realms.map(({ users, check }) =>
-    remembering(check ?? (users ? async (login) => isAmong(Object.entries(users), login) : isAdministrator)),
+    withLastVerdict(check ?? (users ? async (login) => isAmong(Object.entries(users), login) : isAdministrator)),
   )
   return async (authorization, route) => {
     const login = loginOf(authorization)
@@ -37,7 +37,7 @@ export function controlLogins({ realms, openRoutes, advice }, queues) {
 }
 
 /**
- * Undefined if the server can't tell in time.
+ * Checks a login. Resolves with undefined if the server can't tell in time.
  * @param {Check} check
  * @param {Login} login
  */
@@ -51,22 +51,25 @@ export async function verdictOf(check, login) {
 }
 
 /**
- * Who has killed the brokers must be able to start them, so a server's last answer holds while it gives none.
+ * Keeps a server's last verdict on a login while the server gives none, because a user who has killed the brokers must
+ * be able to start them again.
  * @param {Check} check
  * @returns {(login: Login, route: string) => Promise<boolean>}
  */
-function remembering(check) {
+function withLastVerdict(check) {
   /** @type {Map<string, Login>} */
   const admitted = new Map()
   return async (login, route) => {
-    const own = digest(`${login.user}:${login.password}`).toString('hex')
+    const loginKey = digest(`${login.user}:${login.password}`).toString('hex')
     // A POST may kill the brokers, so it is the last chance to learn that another login was revoked.
-    const updates = [...new Map(route.startsWith('POST') ? admitted : []).set(own, login)].map(async ([key, one]) => {
-      const answer = await verdictOf(check, one)
-      if (answer === true) admitted.set(key, one)
-      if (answer === false) admitted.delete(key)
-    })
+    const updates = [...new Map(route.startsWith('POST') ? admitted : []).set(loginKey, login)].map(
+      async ([key, one]) => {
+        const answer = await verdictOf(check, one)
+        if (answer === true) admitted.set(key, one)
+        if (answer === false) admitted.delete(key)
+      },
+    )
     await Promise.all(updates)
-    return admitted.has(own)
+    return admitted.has(loginKey)
   }
 }

@@ -62,10 +62,10 @@ export async function openControlPort(routes, { port, admit, tls }) {
   const security = new Security(checked)
   /** @type {import('node:http').RequestListener} */
   async function respond(request, response) {
-    const gone = new AbortController()
-    response.on('close', () => gone.abort())
+    const clientGone = new AbortController()
+    response.on('close', () => clientGone.abort())
     response.setHeader('cache-control', 'no-store').setHeader('x-content-type-options', 'nosniff')
-    const [status, result] = await answer(routes, request, response, gone.signal, admit).then(
+    const [status, result] = await answer(routes, request, response, clientGone.signal, admit).then(
       (result) => [200, result ?? {}],
       (error) => [error.status ?? STATUS[error.name] ?? 500, { error: error.message }],
     )
@@ -105,6 +105,7 @@ async function answer(routes, request, response, signal, admit) {
   if (origin !== undefined || site !== 'none') throw new HttpError(403, "Web pages can't use this port.")
   const [path, query] = (request.url ?? '').split('?')
   await admit(authorization, `${request.method} ${path}`)
+
   const pattern = path.replace(/\/\d{1,9}(?=\/|$)/g, '/ID')
   const names = Object.keys(routes)
   const name = `${request.method} ${pattern}`
@@ -114,6 +115,7 @@ async function answer(routes, request, response, signal, admit) {
       ? new HttpError(405, `Use ${others.join(' or ')}.`)
       : new HttpError(404, `There are: ${names.join(', ')}.`)
   }
+
   return routes[name]({
     ids: (path.match(/\d+/g) ?? []).map(Number),
     query: new URLSearchParams(query),

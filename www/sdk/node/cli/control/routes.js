@@ -18,19 +18,19 @@ import { checkHealth, problemsOf } from './health.js'
  */
 export function controlRoutes(cluster, { addresses, urls, services, snapshot, queues, afterReset }) {
   /** @type {Promise<unknown>} */
-  let last = Promise.resolve()
+  let lastTask = Promise.resolve()
   /**
-   * A reset within a restore would undo half of it.
+   * Runs resets, restores and snapshots one at a time. A reset during a restore would undo half of it.
    * @template T
    * @param {() => Promise<T>} work
    */
-  function inTurn(work) {
-    const turn = last.then(work)
-    last = turn.catch(() => {})
+  function serialized(work) {
+    const turn = lastTask.then(work)
+    lastTask = turn.catch(() => {})
     return turn
   }
   /** @param {number} id */
-  function known(id) {
+  function checkedBroker(id) {
     if (!cluster.brokers().some((broker) => broker.id === id)) throw new HttpError(404, `There is no broker ${id}.`)
     return id
   }
@@ -38,10 +38,10 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
 
   /** @param {import('./port.js').Call} call */
   async function reset(call) {
-    return inTurn((await keepsDefinitions(call)) ? empty : resetToStart)
+    return serialized((await keepsDefinitions(call)) ? resetData : resetToStart)
   }
 
-  async function empty() {
+  async function resetData() {
     await startBrokers()
     await cluster.reset({ keepDefinitions: true })
   }
@@ -56,7 +56,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   async function startBrokers() {
     cluster.clearFaults()
     const ids = states().map(({ id }) => id)
-    // A broker that starts needs the quorum.
+    // The links are restored first, because a broker that starts needs the quorum.
     for (const from of ids) for (const to of ids) if (from !== to) cluster.setLink(from, to)
     await Promise.allSettled(ids.map((id) => cluster.resume(id)))
     const down = states().filter(({ state }) => state === 'crashed' || state === 'stopped')
@@ -71,7 +71,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     const summary = await (restore ? restore(cluster, { reset: true, onProgress }) : cluster.reset()).catch(
       async (error) => {
         if (error.why !== 'afterReset') throw error
-        // Its own failure must not hide that the data is gone.
+        // A failure of `afterReset` must not hide that the data is gone.
         await afterReset().catch(() => {})
         throw new HttpError(500, error.message)
       },
@@ -86,12 +86,13 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
    * @param {AbortSignal} signal
    */
   async function snapshotNow(write, signal) {
-    // It would wait for its timeout, and a reset behind it.
+    // Without a broker the snapshot would wait for its timeout, and so would any reset that is queued behind it.
     if (!states().some(({ state }) => state === 'running')) throw new HttpError(409, 'No broker is running.')
     /** @type {Record<string, number>} */
     const headers = {}
-    const note = (/** @type {string[]} */ { length }) => length && (headers['tabmq-outlasted-topics'] = length)
-    await cluster.snapshot({ signal, ...{ [WRITE]: write, [OUTLASTED]: note } })
+    const reportOutlasted = (/** @type {string[]} */ { length }) =>
+      length && (headers['tabmq-outlasted-topics'] = length)
+    await cluster.snapshot({ signal, ...{ [WRITE]: write, [OUTLASTED]: reportOutlasted } })
     return headers
   }
 
@@ -102,6 +103,7 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     const unknown = [...query.keys()].find((name) => name !== 'reset')
     if (unknown && resets === 'true') throw new HttpError(400, 'The only parameter is reset.')
     if (unknown) console.warn('tabmq: POST /restore ignores all parameters but reset')
+
     const { persisted } = await cluster.storage()
     const body = request.iterator({ destroyOnReturn: false })
     const size = Number(request.headers['content-length'] ?? 0)
@@ -109,7 +111,8 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
       throw new HttpError(error.why === 'zip' ? 400 : 413, error.message)
     })
     const file = new SnapshotFile('the file', copy)
-    return inTurn(async () => {
+
+    return serialized(async () => {
       const restore = await restorerOf(file, persisted)
       return resets === 'true' ? resetTo(restore) : restore(cluster)
     })
@@ -122,10 +125,10 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
   return {
     'GET /ready': () => ({
       bootstrapServers: addresses?.join(',') ?? '',
-      listeners: Object.entries(addresses?.listeners ?? {}).map(([name, own]) => ({
+      listeners: Object.entries(addresses?.listeners ?? {}).map(([name, listenerAddresses]) => ({
         name,
         protocol: addresses?.protocols?.[name],
-        bootstrapServers: own.join(','),
+        bootstrapServers: listenerAddresses.join(','),
       })),
       brokers: states(),
       problems: problemsOf(cluster, queues),
@@ -137,16 +140,16 @@ export function controlRoutes(cluster, { addresses, urls, services, snapshot, qu
     'POST /drained': async (call) => cluster.drained(await waitOptions(call)).catch(refuseFailedWait),
     'POST /accept-loss': async () => ({ accepted: await cluster.acceptLoss() }),
     'POST /reset': reset,
-    'GET /snapshot': ({ download, signal }) => download((write) => inTurn(() => snapshotNow(write, signal))),
+    'GET /snapshot': ({ download, signal }) => download((write) => serialized(() => snapshotNow(write, signal))),
     'POST /restore': restoreUpload,
-    'POST /brokers/ID/kill': ({ ids }) => cluster.kill(known(ids[0])),
-    'POST /brokers/ID/stop': ({ ids }) => cluster.stop(known(ids[0])),
-    'POST /brokers/ID/start': ({ ids }) => cluster.start(known(ids[0])),
-    'POST /brokers/ID/pause': ({ ids }) => cluster.pause(known(ids[0])),
-    'POST /brokers/ID/resume': ({ ids }) => cluster.resume(known(ids[0])),
+    'POST /brokers/ID/kill': ({ ids }) => cluster.kill(checkedBroker(ids[0])),
+    'POST /brokers/ID/stop': ({ ids }) => cluster.stop(checkedBroker(ids[0])),
+    'POST /brokers/ID/start': ({ ids }) => cluster.start(checkedBroker(ids[0])),
+    'POST /brokers/ID/pause': ({ ids }) => cluster.pause(checkedBroker(ids[0])),
+    'POST /brokers/ID/resume': ({ ids }) => cluster.resume(checkedBroker(ids[0])),
     'PUT /links/ID/ID': async ({ ids: [from, to], json }) => {
       if (from === to) throw new HttpError(400, 'A link is between two brokers.')
-      cluster.setLink(known(from), known(to), await json())
+      cluster.setLink(checkedBroker(from), checkedBroker(to), await json())
     },
     'POST /advance-time': async (call) => {
       const { ms, ...options } = await waitOptions(call)

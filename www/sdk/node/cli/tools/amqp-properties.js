@@ -1,13 +1,13 @@
-// Makes `queues --read --json | queues --send --json` faithful. JSON lacks AMQP's types, so a line has `propertyTypes`
-// beside `properties`, in the same shape. Where JSON can't hold a value, that follows its type: "long
-// 9007199254740993", "double NaN" or "string BASE64". amqplib neither tells these types nor writes them all, so this
-// file uses the bytes.
+// Lets `queues --read --json | queues --send --json` copy a message's properties exactly. JSON lacks AMQP's types, so a
+// line has `propertyTypes` beside `properties`, in the same shape. Where JSON can't hold a value, that follows its
+// type: "long 9007199254740993", "double NaN" or "string BASE64". amqplib neither tells these types nor writes them
+// all, so this file uses the bytes.
 import { isUtf8 } from 'node:buffer'
 import { tried } from './copying.js'
 
 /** @typedef {undefined | string | Types[] | { [name: string]: Types }} Types */
 
-/** In the order of their flags, from the highest bit on. */
+/** AMQP's basic properties with their types, in the order of their flags, from the highest bit on. */
 const PROPERTIES = Object.entries({
   contentType: 'string',
   contentEncoding: 'string',
@@ -24,7 +24,7 @@ const PROPERTIES = Object.entries({
   appId: 'string',
   clusterId: 'string',
 })
-/** `method` ends the names of Buffer's methods. */
+/** The number types of a field table. `method` is the suffix of Buffer's `read…` and `write…` methods. */
 const NUMBERS = [
   { type: 'byte', tag: 'b', size: 1, method: 'Int8' },
   { type: 'unsignedbyte', tag: 'B', size: 1, method: 'UInt8' },
@@ -42,20 +42,20 @@ const NUMBERS = [
 const DEPTH_MAX = 99
 
 /**
- * Undefined if JSON holds all.
+ * Returns the `propertyTypes` of a message, or undefined if JSON alone holds its properties exactly.
  * @param {Buffer} bytes the properties as AMQP sends them
  * @returns {Types}
  */
 export function typesIn(bytes) {
   let at = 2
   const take = (/** @type {number} */ size) => bytes.subarray(at, (at += size))
-  const sized = (/** @type {number} */ width) => take(take(width).readUIntBE(0, width))
-  const ofText = (/** @type {Buffer} */ text) => (isUtf8(text) ? undefined : `string ${text.toString('base64')}`)
+  const takeSized = (/** @type {number} */ width) => take(take(width).readUIntBE(0, width))
+  const typeOfText = (/** @type {Buffer} */ text) => (isUtf8(text) ? undefined : `string ${text.toString('base64')}`)
   /** @param {[string, Types][]} entries */
-  const ofTable = (entries) => (entries.some(([, types]) => types) ? Object.fromEntries(entries) : undefined)
+  const typesOfTable = (entries) => (entries.some(([, types]) => types) ? Object.fromEntries(entries) : undefined)
 
   /** @param {(typeof NUMBERS)[number]} number */
-  function ofNumber({ type, size, method }) {
+  function typeOfNumber({ type, size, method }) {
     const value = Object(take(size))[`read${method}`]()
     if (Object.is(value, -0)) return `${type} -0`
     const isExact = typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Number.isFinite(value)
@@ -66,31 +66,31 @@ export function typesIn(bytes) {
    * @param {string} tag
    * @returns {Types}
    */
-  function ofField(tag = String(take(1))) {
+  function readFieldTypes(tag = String(take(1))) {
     const number = NUMBERS.find((one) => one.tag === tag)
-    if (number) return ofNumber(number)
-    if (tag === 'S') return ofText(sized(4))
-    if (tag === 'x') return void sized(4)
+    if (number) return typeOfNumber(number)
+    if (tag === 'S') return typeOfText(takeSized(4))
+    if (tag === 'x') return void takeSized(4)
     if (tag !== 'A' && tag !== 'F') return void take({ t: 1, D: 5 }[tag] ?? 0)
     /** @type {[string, Types][]} */
     const entries = []
     const end = take(4).readUInt32BE() + at
-    while (at < end) entries.push([tag === 'F' ? String(sized(1)) : '', ofField()])
-    return tag === 'F' ? ofTable(entries) : ofTable(entries) && entries.map(([, types]) => types)
+    while (at < end) entries.push([tag === 'F' ? String(takeSized(1)) : '', readFieldTypes()])
+    return tag === 'F' ? typesOfTable(entries) : typesOfTable(entries) && entries.map(([, types]) => types)
   }
 
   const present = PROPERTIES.filter((_, index) => bytes.readUInt16BE() & (0x8000 >> index))
-  return ofTable(
+  return typesOfTable(
     present.map(([name, type]) => {
       const number = NUMBERS.find((one) => one.type === type)
-      const types = number ? ofNumber(number) : type === 'table' ? ofField('F') : ofText(sized(1))
+      const types = number ? typeOfNumber(number) : type === 'table' ? readFieldTypes('F') : typeOfText(takeSized(1))
       return [name, types === type ? undefined : types]
     }),
   )
 }
 
 /**
- * The properties as AMQP sends them. It leaves out what AMQP can't carry, and calls `ignore` with its name.
+ * Encodes the properties as AMQP sends them. It leaves out what AMQP can't carry, and calls `ignore` with its name.
  * @param {{ headers?: object }} properties
  * @param {Types} types
  * @param {number} bytesMax
@@ -107,14 +107,16 @@ export function bytesOfProperties({ headers = {}, ...properties }, types, bytesM
     if (bytes) parts.set(name, bytes)
     else if (value !== null) ignore(`properties.${name}`)
   }
-  let room = bytesMax - Buffer.concat([...parts.values()]).length - 6
+
+  let bytesLeft = bytesMax - Buffer.concat([...parts.values()]).length - 6
   const entries = Object.entries(headers).flatMap((entry) => {
     const bytes = tried(() => entryOf(entry, Object(types).headers, 1))
-    if (bytes && bytes.length <= room) room -= bytes.length
+    if (bytes && bytes.length <= bytesLeft) bytesLeft -= bytes.length
     else return ignore(`properties.headers.${entry[0]}`) ?? []
     return [bytes]
   })
   parts.set('headers', withSize(4, ...entries))
+
   const flags = PROPERTIES.reduce((sum, [name], index) => (parts.has(name) ? sum | (0x8000 >> index) : sum), 0)
   return Buffer.concat([numberOf('unsignedshort', flags), ...PROPERTIES.flatMap(([name]) => parts.get(name) ?? [])])
 }
@@ -157,6 +159,7 @@ function fieldOf(value, types, depth) {
   // An edited value may no longer fit its type.
   const typed = number && tried(() => numberOf(type, value, exact))
   if (typed) return tagged(number.tag, typed)
+
   if (value === null) return tagged('V')
   if (typeof value === 'boolean') return tagged('t', Buffer.of(Number(value)))
   if (typeof value === 'string') return tagged('S', withSize(4, textOf(value, exact)))
@@ -164,6 +167,7 @@ function fieldOf(value, types, depth) {
   if (typeof value === 'number') return tagged('d', numberOf('double', value))
   if (Array.isArray(value))
     return tagged('A', withSize(4, Buffer.concat(value.map((item, at) => fieldOf(item, Object(types)[at], depth + 1)))))
+
   const { '!': special, value: inner, type: kind, data } = Object(value)
   if (special === 'timestamp') return tagged('T', numberOf('timestamp', inner, exact))
   if (special === 'decimal')
@@ -176,7 +180,7 @@ function fieldOf(value, types, depth) {
 }
 
 /**
- * `exact` counts unless the value was edited.
+ * Encodes a number. `exact` is used instead of `value`, unless the user has edited the value.
  * @param {string} type
  * @param {unknown} value
  * @param {string} [exact]

@@ -13,7 +13,7 @@ import { checked, fileOf, wrong } from './usage.js'
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
 /**
- * The tool must have read its own properties before.
+ * Connects to Kafka. The tool must have read its own properties already, because this warns of the unused ones.
  * @param {{ user?: string, mechanism?: string, tls?: boolean, ca?: string }} values
  * @param {Properties} properties
  */
@@ -30,8 +30,9 @@ export async function connect(values, properties, clientId = 'tabmq-admin') {
     requestTimeout: properties.integer('request.timeout.ms'),
   }
   properties.warnOfUnused()
+
   /**
-   * The tool itself reports a consumer's crash.
+   * Prints the client's log, except for a consumer's crash, which the tool reports itself.
    * @param {import('../../../index.js').LogEntry} entry
    */
   const log = ({ log: { message } }) => void (message.startsWith('Crash:') || warn(message))
@@ -78,7 +79,7 @@ export function tlsOf({ ca }, properties, prefix = 'ssl') {
   function store(name, keyPassword) {
     const bytes = properties.file(`${name}.location`)
     const password = properties.text(`${name}.password`)
-    // The contents tell the type.
+    // The type is only validated, because the contents show it.
     properties.choice(`${name}.type`, ['JKS', 'PKCS12', 'PEM'])
     return bytes && checked(`${name}.location`, () => pemOfStore(bytes, password, keyPassword))
   }
@@ -89,14 +90,15 @@ export function tlsOf({ ca }, properties, prefix = 'ssl') {
       properties.file(`${prefix}.ca.location`))
   const pem = Buffer.isBuffer(trusted) ? textOf(trusted) : trusted
   const source = ca ? '--ca' : `${prefix}.truststore`
+
   const keyPassword = properties.text(`${prefix}.key.password`)
-  const own = store(`${prefix}.keystore`, keyPassword)
+  const keystorePem = store(`${prefix}.keystore`, keyPassword)
   return {
     ...(pem !== undefined && {
       ca: checked(source, () => certificatesIn(pem)).join('') || wrong(`${source}: has no certificate`),
     }),
-    ...(own !== undefined &&
-      (pairIn(own, keyPassword) ?? wrong(`${prefix}.keystore: has no readable key with a certificate`))),
+    ...(keystorePem !== undefined &&
+      (pairIn(keystorePem, keyPassword) ?? wrong(`${prefix}.keystore: has no readable key with a certificate`))),
     ...(properties.text(`${prefix}.endpoint.identification.algorithm`) === '' && {
       checkServerIdentity: () => undefined,
     }),

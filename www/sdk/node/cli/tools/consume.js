@@ -1,4 +1,4 @@
-// `npx tabmq consume`, after Kafka's ConsoleConsumer.
+// `npx tabmq consume`, modelled on Kafka's ConsoleConsumer.
 import { once } from 'node:events'
 import { topicOf } from '../../../base/index.js'
 import { connect } from './connection.js'
@@ -15,7 +15,10 @@ import { integerOf, oneOf, patternOf, wrong } from './usage.js'
 
 /** Lines are collected up to this size, then printed and counted as consumed together. */
 const WRITE_BYTES = 1 << 15
-/** Java's default. It is how long the output's reader may pause before the consumer leaves its group. */
+/**
+ * Java's default for `max.poll.interval.ms`. It is how long the output's reader may pause before the consumer leaves
+ * its group.
+ */
 const POLL_INTERVAL_MS = 300_000
 const PING_MS = 5000
 
@@ -25,15 +28,18 @@ export async function consume(values) {
   const plan = planOf(values, properties)
   const format = await formatterOf(values, properties)
   const kafka = await connect(values, properties, 'console-consumer')
+
   const admin = kafka.admin({ signal: ending.signal })
-  const known = await existingTopics(admin, plan)
-  const topics = plan.topic ? [plan.topic] : known
-  // Whatever a missing topic gets is new.
-  const from = known.length > 0 ? plan.from : 'earliest'
+  const existing = await existingTopics(admin, plan)
+  const topics = plan.topic ? [plan.topic] : existing
+  // A topic that does not exist yet is read from the start, because all its records will be new.
+  const from = existing.length > 0 ? plan.from : 'earliest'
   const consumer = kafka.consumer({ ...plan.options, ...(plan.group ?? { topic: topics[0], from }) })
   await consumer.subscribe({ topics, fromBeginning: from !== 'latest' })
-  // The client does not tell a record's kind of timestamp. A user may be allowed to read a topic but not its configs.
-  const configs = properties.isOn('print.timestamp') ? await configsOf(admin, known).catch(() => null) : null
+
+  // The client does not report a record's timestamp type, so it comes from the topic's configs. That may fail: a user
+  // may be allowed to read a topic but not its configs.
+  const configs = properties.isOn('print.timestamp') ? await configsOf(admin, existing).catch(() => null) : null
   const ping = () => kafka.admin({ timeout: PING_MS }).listTopics()
   await printRecords(consumer, plan, ping, ({ topic, partition }) => {
     const source = { topic, partition, timestampType: configs?.get(topic)?.['message.timestamp.type'] ?? 'CreateTime' }
@@ -60,6 +66,7 @@ function planOf(values, properties) {
       ? 'earliest'
       : (properties.choice('auto.offset.reset', ['earliest', 'latest']) ?? 'latest'))
   if (!/^(earliest|latest|\d{1,15})$/.test(from)) wrong('--offset: must be a number, earliest or latest')
+
   const groupId = values.partition ? undefined : (values.group ?? properties.text('group.id'))
   const max = integerOf('--max-messages', values['max-messages'], -1) ?? -1
   return {
@@ -93,12 +100,12 @@ function planOf(values, properties) {
  */
 async function existingTopics(admin, { topic, pattern, partition }) {
   const { topics } = await admin.describeTopics()
-  const found = topics.filter(({ name, internal }) => name === topic || (!internal && pattern?.test(name)))
-  if (partition !== undefined && partition >= (found[0]?.partitions.length ?? 0))
+  const matching = topics.filter(({ name, internal }) => name === topic || (!internal && pattern?.test(name)))
+  if (partition !== undefined && partition >= (matching[0]?.partitions.length ?? 0))
     throw new Error(`There is no topic '${topic}' with a partition ${partition}.`)
-  if (found.length === 0 && pattern) throw new Error('No topic matches --include.')
-  if (found.length === 0) warn(`topic '${topic}' does not exist yet`)
-  return found.map(({ name }) => name)
+  if (matching.length === 0 && pattern) throw new Error('No topic matches --include.')
+  if (matching.length === 0) warn(`topic '${topic}' does not exist yet`)
+  return matching.map(({ name }) => name)
 }
 
 /**
@@ -114,7 +121,7 @@ async function printRecords(consumer, { partition, max, timeoutMs, autoCommit },
   /** @type {Error | undefined} */
   let failure
   /** @type {NodeJS.Timeout | undefined} */
-  let idle
+  let idleTimer
   /** @param {Error} [error] */
   function end(error) {
     if (!ending.signal.aborted) failure = error
@@ -144,7 +151,7 @@ async function printRecords(consumer, { partition, max, timeoutMs, autoCommit },
       bytes = lines = 0
     }
     isPrinting = false
-    idle?.refresh()
+    idleTimer?.refresh()
     if (count >= max) end()
   }
 
@@ -155,10 +162,11 @@ async function printRecords(consumer, { partition, max, timeoutMs, autoCommit },
     .run({ autoCommit, eachBatchAutoResolve: false, eachBatch: (payload) => eachBatch(payload).catch(end) })
     .then(() => {
       if (max === 0) end()
-      // The silence of a cluster that is down does not mean that all records were read.
+      // The cluster is pinged before the timeout ends the command, because a cluster that is down is silent too.
       const endIfIdle = (before = count) => ping().then(() => isPrinting || count > before || end(), end)
-      if (timeoutMs !== undefined) idle = setTimeout(() => isPrinting || endIfIdle(), timeoutMs)
+      if (timeoutMs !== undefined) idleTimer = setTimeout(() => isPrinting || endIfIdle(), timeoutMs)
     }, end)
+
   await ended
   await consumer.disconnect()
   console.error(`Processed a total of ${count} messages`)

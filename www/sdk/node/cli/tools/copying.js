@@ -1,5 +1,5 @@
-// What makes `consume --json | produce --json` faithful. JSON alone lacks a record's type and schema, and several byte
-// strings can have the same JSON, so the line also says where a decoded key or value came from.
+// Lets `consume --json | produce --json` copy a record exactly. JSON alone lacks a record's type and schema, and
+// several byte strings can have the same JSON, so the line also says where a decoded key or value came from.
 import { createHash } from 'node:crypto'
 import { readNumber, writeNumber } from './numbers.js'
 import { bufferOf, escapedJson } from './output.js'
@@ -18,12 +18,12 @@ const PREFIX_BYTES = 5
 const GUID_PREFIX_BYTES = 17
 
 /** @type {WeakMap<Schema, { hash: string, name?: string, messages: Set<string> }>} */
-const facts = new WeakMap()
+const schemaInfos = new WeakMap()
 
 /** @param {Schema} schema */
-function factsOf(schema) {
+function infoOf(schema) {
   const { type, text, imports } = schema
-  const known = facts.get(schema) ?? {
+  const info = schemaInfos.get(schema) ?? {
     hash: createHash('sha256')
       .update(JSON.stringify([type, text, imports]))
       .digest('hex')
@@ -32,8 +32,8 @@ function factsOf(schema) {
     name: type === 'AVRO' ? JSON.parse(text).name?.toString().replace(/.*\./, '') : undefined,
     messages: new Set(schema.messages()),
   }
-  facts.set(schema, known)
-  return known
+  schemaInfos.set(schema, info)
+  return info
 }
 
 /**
@@ -41,7 +41,7 @@ function factsOf(schema) {
  * @param {Uint8Array} bytes
  * @param {Uint8Array} [header]
  */
-const typeOf = (schema, bytes, header) => schema.messageOf(bytes, { header }) ?? factsOf(schema).name
+const typeOf = (schema, bytes, header) => schema.messageOf(bytes, { header }) ?? infoOf(schema).name
 
 /**
  * @template T
@@ -94,7 +94,7 @@ export function originOf(schema, bytes, header, json) {
   const original = header
     ? bufferOf(bytes)
     : originalOf(bytes, () => schema.encode(escapedJson(json), { message: type }))
-  return { type, schemaHash: factsOf(schema).hash, original }
+  return { type, schemaHash: infoOf(schema).hash, original }
 }
 
 /**
@@ -103,16 +103,16 @@ export function originOf(schema, bytes, header, json) {
  * @param {string} name
  */
 export function messageNamed(schema, name) {
-  const { messages } = factsOf(schema)
-  const found = messages.has(name) ? [name] : [...messages].filter((full) => full.endsWith(`.${name}`))
-  return found.length === 1 ? found[0] : undefined
+  const { messages } = infoOf(schema)
+  const matches = messages.has(name) ? [name] : [...messages].filter((full) => full.endsWith(`.${name}`))
+  return matches.length === 1 ? matches[0] : undefined
 }
 
 /**
  * @param {Schema} schema
  * @param {Origin} origin
  */
-export const isFrom = (schema, { schemaHash }) => schemaHash === factsOf(schema).hash
+export const isFrom = (schema, { schemaHash }) => schemaHash === infoOf(schema).hash
 
 /**
  * Encodes a line's JSON, or throws if that would change its type or a value. If the result is `origin.original`, the
@@ -127,18 +127,19 @@ export function copyOf(schema, json, origin, { header, message }) {
   // The user may have edited the JSON.
   const isIntact =
     original && isFrom(schema, origin) && tried(() => escapedJson(schema.decode(original, { header }))) === json
-  const name = message ?? (type && factsOf(schema).messages.has(type) ? type : undefined)
+  const name = message ?? (type && infoOf(schema).messages.has(type) ? type : undefined)
   const bytes = isIntact ? withId(schema, original, header) : schema.encode(json, { message: name })
-  const written = type && typeOf(schema, bytes, bytes === original ? header : undefined)
-  if (written && written !== type)
-    throw new Error(`its ${type} would become a ${written}. To convert it anyway, remove its type from the line`)
-  if (schemaHash && !isFrom(schema, origin) && !keeps(exactly(schema.decode(bytes)), exactly(json)))
+
+  const writtenType = type && typeOf(schema, bytes, bytes === original ? header : undefined)
+  if (writtenType && writtenType !== type)
+    throw new Error(`its ${type} would become a ${writtenType}. To convert it anyway, remove its type from the line`)
+  if (schemaHash && !isFrom(schema, origin) && !keepsAllValues(parseExactly(schema.decode(bytes)), parseExactly(json)))
     throw new Error(`it was read with another schema, and schema ${schema.id} would change one of its values`)
   return bytes
 }
 
 /**
- * Another registry has another id for the same schema.
+ * Gives the original bytes this registry's id, because another registry has another id for the same schema.
  * @param {Schema} schema
  * @param {Buffer} bytes
  * @param {Uint8Array} [header]
@@ -157,7 +158,7 @@ function withId({ id = 0, guid = '' }, bytes, header) {
  * @param {string} json
  * @returns {unknown}
  */
-const exactly = (json) =>
+const parseExactly = (json) =>
   JSON.parse(
     json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => {
       const [, number, digits] = /^"?(-?((?:0|[1-9]\d*)(?:\.\d+)?)(?:e[+-]?\d+)?)"?$/i.exec(token) ?? []
@@ -171,12 +172,16 @@ const exactly = (json) =>
  * @param {unknown} source
  * @returns {boolean}
  */
-function keeps(copy, source) {
+function keepsAllValues(copy, source) {
   if ((copy ?? null) === source) return true
   const [copied, members] = [copy, source].map((one) => (one && typeof one === 'object' ? Object.entries(one) : null))
   // Protobuf's unknown fields are copied as bytes, and the other schema may know them.
-  if (copied && members?.every(([name, one]) => name === '@unknown' || keeps(Object(copy)[name], one))) return true
+  if (copied && members?.every(([name, one]) => name === '@unknown' || keepsAllValues(Object(copy)[name], one)))
+    return true
   // Only one of two Avro unions may need to name its branch.
   if (copied?.length === 1 && members?.length === 1 && copied[0][0] === members[0][0]) return false
-  return (copied?.length === 1 && keeps(copied[0][1], source)) || (members?.length === 1 && keeps(copy, members[0][1]))
+  return (
+    (copied?.length === 1 && keepsAllValues(copied[0][1], source)) ||
+    (members?.length === 1 && keepsAllValues(copy, members[0][1]))
+  )
 }

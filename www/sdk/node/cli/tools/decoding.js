@@ -88,7 +88,7 @@ async function schemaDecoder(registry, keepsNames) {
 }
 
 /**
- * For a line of text.
+ * Returns the bytes to print in a line of text.
  * @param {Decoded} decoded
  */
 export const shownOf = ({ bytes, json }) =>

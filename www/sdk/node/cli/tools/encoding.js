@@ -16,7 +16,8 @@ import { checked, wrong } from './usage.js'
  */
 
 /**
- * Checks the properties at once. The returned function asks the registry; there is none for text.
+ * Checks the properties at once, and returns a function that gets the encoder, from the registry if needed. Returns
+ * undefined for plain text.
  * @param {'key' | 'value'} part
  * @param {string} topic
  * @param {import('./registry.js').Login & { 'line-reader'?: string }} values
@@ -25,16 +26,19 @@ import { checked, wrong } from './usage.js'
  */
 export function encoderOf(part, topic, values, properties) {
   const serializer = properties.text(`${part}.serializer`)
-  const number = serializer?.replace(/^.*\.|Serializer$/g, '') ?? ''
-  if (isNumberType(number)) return async () => ({ encode: (json, _, origin) => copyOfNumber(number, json, origin) })
+  const numberType = serializer?.replace(/^.*\.|Serializer$/g, '') ?? ''
+  if (isNumberType(numberType))
+    return async () => ({ encode: (json, _, origin) => copyOfNumber(numberType, json, origin) })
   const isPlain = /(String|ByteArray)Serializer$/.test(serializer ?? '')
   if (serializer && !isPlain && !/Kafka(Avro|Protobuf|JsonSchema)Serializer$/.test(serializer))
     wrong(`${part}.serializer: only text, numbers, Avro, Protobuf and JSON Schema can be sent`)
+
   const file = properties.file(`${part}.schema.file`)
   const schema = file ? textOf(file) : properties.text(`${part}.schema`)
   if (!file && /^\S+\.(avsc|proto|json)$/i.test(schema ?? ''))
     wrong(`${part}.schema: must be a schema's text. For a file, set ${part}.schema.file`)
   const id = schema === undefined ? properties.integer(`${part}.schema.id`) : undefined
+
   // Most topics have no subject for their keys.
   const mayUseLatest = !isPlain && (part === 'value' || serializer || properties.isOn('parse.key'))
   const usesLatest = id === undefined && mayUseLatest && properties.isOn('use.latest.version')
@@ -42,18 +46,19 @@ export function encoderOf(part, topic, values, properties) {
     // Plain text would break the topic's consumers.
     const hasRegistry = () =>
       properties.text('schema.registry.url') || /Avro|Protobuf|JsonSchema/.test(values['line-reader'] ?? '')
-    const wantsOne = !isPlain && (serializer || (part === 'value' && hasRegistry()))
-    if (!wantsOne) return undefined
+    const needsSchema = !isPlain && (serializer || (part === 'value' && hasRegistry()))
+    if (!needsSchema) return undefined
     wrong(
       `Set the property ${part}.schema, ${part}.schema.file, ${part}.schema.id or use.latest.version=true. For plain text, set ${part}.serializer=StringSerializer`,
     )
   }
   if (!/^$|\bTopicNameStrategy$/.test(properties.text(`${part}.subject.name.strategy`) ?? ''))
     wrong(`${part}.subject.name.strategy: only TopicNameStrategy is supported. Use ${part}.schema.id instead`)
+
   const subject = `${topic}-${part}`
   const message = properties.text(`${part}.schema.full.name`)
   const registers = ['auto.register', 'auto.register.schemas'].every((name) => properties.isOn(name, true))
-  const own = schema !== undefined &&
+  const givenSchema = schema !== undefined &&
     (registers || !usesLatest) && {
       schema,
       schemaType:
@@ -65,11 +70,11 @@ export function encoderOf(part, topic, values, properties) {
 
   /** @param {import('../../../registry/types.js').Codec} codec */
   async function find(codec) {
-    if (!own) return codec.load(id === undefined ? { subject } : { id })
-    if (registers) return codec.register(subject, own, warn)
+    if (!givenSchema) return codec.load(id === undefined ? { subject } : { id })
+    if (registers) return codec.register(subject, givenSchema, warn)
     const response = await registry.fetch(`/subjects/${encodeURIComponent(subject)}`, {
       method: 'POST',
-      body: JSON.stringify(own),
+      body: JSON.stringify(givenSchema),
     })
     const answer = JSON.parse(await response.text())
     if (response.status !== 200) throw new Error(answer.message)
@@ -77,25 +82,30 @@ export function encoderOf(part, topic, values, properties) {
   }
   return async () => {
     const codec = await registry.openCodec()
-    const found = await find(codec).catch((error) => {
+    const loaded = await find(codec).catch((error) => {
       throw (
         registry.failure ??
-        new Error(`The ${part}'s ${own ? `${own.schemaType} ` : ''}schema can't be used: ${error.message}`)
+        new Error(
+          `The ${part}'s ${givenSchema ? `${givenSchema.schemaType} ` : ''}schema can't be used: ${error.message}`,
+        )
       )
     })
     return {
       isEncoded: (bytes, header) => codec.refOf(bytes, header) !== null,
       encode(json, note, origin, header, type) {
-        const isWritten = type !== undefined && !origin?.schemaHash
-        const ofLine = isWritten && found.type === 'PROTOBUF' ? messageNamed(found, String(type)) : undefined
-        const named = message ?? ofLine
-        if (isWritten && !ofLine) note(`its ${part}Type is ignored, because it does not name one message of the schema`)
-        else if (isWritten && messageNamed(found, String(named)) !== ofLine)
+        const isTypeByUser = type !== undefined && !origin?.schemaHash
+        const messageOfLine =
+          isTypeByUser && loaded.type === 'PROTOBUF' ? messageNamed(loaded, String(type)) : undefined
+        const named = message ?? messageOfLine
+        if (isTypeByUser && !messageOfLine)
+          note(`its ${part}Type is ignored, because it does not name one message of the schema`)
+        else if (isTypeByUser && messageNamed(loaded, String(named)) !== messageOfLine)
           note(`its ${part}Type is ignored beside ${part}.schema.full.name`)
-        const bytes = copyOf(found, json, origin ?? {}, { header, message: named })
-        if (origin && !isFrom(found, origin))
-          note(`its ${part} is converted to schema ${found.id}, though it may have had another or none`)
-        const { problem, unchecked } = found.check(json)
+
+        const bytes = copyOf(loaded, json, origin ?? {}, { header, message: named })
+        if (origin && !isFrom(loaded, origin))
+          note(`its ${part} is converted to schema ${loaded.id}, though it may have had another or none`)
+        const { problem, unchecked } = loaded.check(json)
         if (problem) note(`its ${part} is sent, but breaks its JSON Schema: ${problem}`)
         else if (unchecked.length > 0)
           note(`these keywords of the JSON Schema are not checked: ${unchecked.join(', ')}`)
@@ -106,7 +116,7 @@ export function encoderOf(part, topic, values, properties) {
 }
 
 /**
- * Confluent has a script for each type, so tutorials pass none.
+ * Guesses a schema's type. Confluent has a script for each type, so the commands in tutorials name none.
  * @param {string} schema
  */
 function typeOf(schema, className = '') {

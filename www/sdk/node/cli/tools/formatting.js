@@ -1,4 +1,4 @@
-// Makes a line of output of a record.
+// Formats a record as a line of output.
 import { headerNamesOf } from '../../../base/index.js'
 import { decoderOf, membersOf, originMembersOf, shownOf, undecoded } from './decoding.js'
 import { escapedJson, forOutput, warn } from './output.js'
@@ -54,8 +54,8 @@ const lastOf = (header) => (Array.isArray(header) ? header.at(-1) : header) ?? u
 
 /** @param {Message} message */
 function headersOf({ headers }) {
-  const left = new Map(Object.entries(headers).map(([name, all]) => [name, [all].flat().values()]))
-  return headerNamesOf(headers).map((name) => ({ name, bytes: left.get(name)?.next().value ?? null }))
+  const valuesByName = new Map(Object.entries(headers).map(([name, all]) => [name, [all].flat().values()]))
+  return headerNamesOf(headers).map((name) => ({ name, bytes: valuesByName.get(name)?.next().value ?? null }))
 }
 
 /** @type {Layout} */
@@ -80,20 +80,22 @@ function textLayout(properties) {
    * @param {string} fallback
    */
   const bytesOf = (name, fallback) => Buffer.from(properties.exact(name) ?? fallback)
-  const between = bytesOf('key.separator', '\t')
-  const end = bytesOf('line.separator', '\n')
-  const betweenHeaders = bytesOf('headers.separator', ',')
-  const nothing = bytesOf('null.literal', 'null')
-  const beforeId = properties.isOn('print.schema.ids') && bytesOf('schema.id.separator', '\t')
+  const fieldSeparator = bytesOf('key.separator', '\t')
+  const lineSeparator = bytesOf('line.separator', '\n')
+  const headerSeparator = bytesOf('headers.separator', ',')
+  const nullLiteral = bytesOf('null.literal', 'null')
+  const idSeparator = properties.isOn('print.schema.ids') && bytesOf('schema.id.separator', '\t')
   // As in Confluent's formatter, a key with one of Kafka's deserializers has no column for an id.
   const hasPlainKey = !/^$|Avro|Protobuf|JsonSchema/.test(
     properties.isOn('print.key') ? (properties.text('key.deserializer') ?? '') : '',
   )
+
   /** @param {Decoded} decoded */
   const contents = (decoded, isPlain = false) =>
-    beforeId && !isPlain
-      ? [shownOf(decoded) ?? nothing, beforeId, Buffer.from(String(decoded.schemaId ?? nothing))]
-      : [shownOf(decoded) ?? nothing]
+    idSeparator && !isPlain
+      ? [shownOf(decoded) ?? nullLiteral, idSeparator, Buffer.from(String(decoded.schemaId ?? nullLiteral))]
+      : [shownOf(decoded) ?? nullLiteral]
+
   /** @type {Record<string, Layout>} */
   const fields = {
     timestamp: ({ timestampType }, { timestamp }) => [Buffer.from(`${timestampType}:${timestamp}`)],
@@ -101,21 +103,23 @@ function textLayout(properties) {
     offset: (_, { offset }) => [Buffer.from(`Offset:${offset}`)],
     headers(_, message) {
       const pieces = headersOf(message).flatMap((one) => [
-        betweenHeaders,
+        headerSeparator,
         forOutput(Buffer.from(`${one.name}:`)),
-        shownOf(one) ?? nothing,
+        shownOf(one) ?? nullLiteral,
       ])
       return [pieces.length > 0 ? Buffer.concat(pieces.slice(1)) : Buffer.from('NO_HEADERS')]
     },
     key: (_, _message, key) => contents(key, hasPlainKey),
     value: (_, _message, _key, value) => contents(value),
   }
+
   const printed = Object.entries(fields).flatMap(([name, field]) =>
     properties.isOn(`print.${name}`, name === 'value') ? field : [],
   )
   return (...record) => {
     const pieces = []
-    for (const field of printed) pieces.push(...field(...record), field === printed.at(-1) ? end : between)
+    for (const field of printed)
+      pieces.push(...field(...record), field === printed.at(-1) ? lineSeparator : fieldSeparator)
     return pieces
   }
 }

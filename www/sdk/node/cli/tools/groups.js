@@ -1,4 +1,4 @@
-// `npx tabmq groups`, after Kafka's ConsumerGroupCommand.
+// `npx tabmq groups`, modelled on Kafka's ConsumerGroupCommand.
 import { connect } from './connection.js'
 import { ending, escaped, report, tableOf, warn } from './output.js'
 import { Properties } from './properties.js'
@@ -12,29 +12,31 @@ import { actionOf, oneOf } from './usage.js'
 
 /** @param {Values} values */
 export async function groups(values) {
-  const which = ['group', 'all-groups']
+  const groupFlags = ['group', 'all-groups']
   const action = actionOf(values, {
     list: ['state', 'all-groups'],
-    describe: [...which, 'offsets', 'members', 'state', 'verbose'],
-    delete: which,
-    'reset-offsets': [...which, ...RESET_FLAGS],
+    describe: [...groupFlags, 'offsets', 'members', 'state', 'verbose'],
+    delete: groupFlags,
+    'reset-offsets': [...groupFlags, ...RESET_FLAGS],
   })
-  if (action !== 'list') oneOf(values, which)
+  if (action !== 'list') oneOf(values, groupFlags)
   oneOf(values, ['offsets', 'members', 'state'], 'offsets')
   if (values.verbose && !values.members) warn('--verbose has no effect without --members')
   const reset = action === 'reset-offsets' && resetterOf(values)
+
   const admin = (await connect(values, new Properties(values))).admin({ signal: ending.signal })
-  const known = (await admin.listGroups()).groups
+  const existing = (await admin.listGroups()).groups
     .flatMap(({ groupId, protocolType }) => (['consumer', ''].includes(protocolType) ? groupId : []))
     .sort()
-  const names = [...new Set(values.group ?? known)]
+  const names = [...new Set(values.group ?? existing)]
   if (action === 'list' && !values.state) return report(values, names, names.map(escaped))
-  const missing = names.find((name) => !known.includes(name))
-  if (missing && !reset) throw new Error(`Consumer group '${missing}' does not exist.`)
-  const { groups: found } = await admin.describeGroups(names.filter((name) => known.includes(name)))
-  if (action === 'list' || action === 'describe') return describe(admin, found, values)
 
-  const active = found.find(({ members }) => members.length > 0)
+  const missing = names.find((name) => !existing.includes(name))
+  if (missing && !reset) throw new Error(`Consumer group '${missing}' does not exist.`)
+  const { groups: descriptions } = await admin.describeGroups(names.filter((name) => existing.includes(name)))
+  if (action === 'list' || action === 'describe') return describe(admin, descriptions, values)
+
+  const active = descriptions.find(({ members }) => members.length > 0)
   if (active)
     throw new Error(`Consumer group '${active.groupId}' has members, so nothing was changed. Stop them first.`)
   if (reset) return reset(admin, names)
@@ -45,11 +47,11 @@ export async function groups(values) {
 
 /**
  * @param {import('./topics.js').Admin} admin
- * @param {Group[]} found
+ * @param {Group[]} descriptions
  * @param {Values} values
  */
-async function describe(admin, found, values) {
-  const states = found.map(({ groupId, protocol, state, members }) => ({
+async function describe(admin, descriptions, values) {
+  const states = descriptions.map(({ groupId, protocol, state, members }) => ({
     group: groupId,
     assignmentStrategy: protocol,
     state,
@@ -60,8 +62,9 @@ async function describe(admin, found, values) {
     if (memberCount === 0 && !values.json) console.error(`\nConsumer group '${escaped(group)}' has no active members.`)
   if (values.state)
     return report(values, states, ['', ...tableOf(['group', 'assignmentStrategy', 'state', 'memberCount'], states)])
+
   if (values.members) {
-    const members = found.flatMap(membersOf)
+    const members = descriptions.flatMap(membersOf)
     const rows = members.map((member) => ({
       ...member,
       assignment: Object.entries(member.assignment)
@@ -74,7 +77,8 @@ async function describe(admin, found, values) {
     return report(values, members, ['', ...tableOf(columns, rows)])
   }
   const rows = []
-  for (const group of found) rows.push(...(await offsetsOf(admin, group)))
+  for (const group of descriptions) rows.push(...(await offsetsOf(admin, group)))
+
   const table = tableOf(
     ['group', 'topic', 'partition', 'currentOffset', 'logEndOffset', 'lag', 'consumerId', 'host', 'clientId'],
     rows,

@@ -1,4 +1,5 @@
-// Sends the lines of stdin. It reads on only when the earlier lines are acknowledged, so it can tell what was sent.
+// Sends the lines of stdin. It reads further only when the earlier lines are acknowledged, so it can tell what was
+// sent.
 import { addAbortSignal } from 'node:stream'
 import { withoutMark } from './byte-order-mark.js'
 import { ending, warn } from './output.js'
@@ -27,38 +28,40 @@ const isSpace = (/** @type {number} */ byte) => byte === 32
  * @param {boolean} [keepsMark] if so, input with a byte order mark is not decoded
  */
 export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
-  let sent = 0
+  let sentCount = 0
   /** @type {(Message | null)[]} */
-  const waiting = []
+  const unsent = []
   /**
    * @param {string} what
    * @param {Error} cause
    */
   function failure(what, cause) {
-    const before = ['No line was', 'Line 1 was'][sent] ?? `Lines 1 to ${sent} were`
+    const before = ['No line was', 'Line 1 was'][sentCount] ?? `Lines 1 to ${sentCount} were`
     return new Error(`${what}: ${cause.message.replace(/\.$/, '')}. ${before} sent before that, and none after it.`)
   }
+
   async function flush() {
-    const count = waiting.length
+    const count = unsent.length
     if (count === 0) return
     ending.signal.throwIfAborted()
-    const messages = waiting.splice(0).filter((message) => message !== null)
+    const messages = unsent.splice(0).filter((message) => message !== null)
     if (messages.length > 0)
       await send(messages).catch((error) => {
-        if (count === 1) throw failure(`Line ${sent + 1} was not acknowledged`, error)
+        if (count === 1) throw failure(`Line ${sentCount + 1} was not acknowledged`, error)
         throw failure(
-          `Lines ${sent + 1} to ${sent + count} were not all acknowledged, though some may be stored`,
+          `Lines ${sentCount + 1} to ${sentCount + count} were not all acknowledged, though some may be stored`,
           error,
         )
       })
-    sent += count
+    sentCount += count
   }
-  const noted = new Set()
+
+  const warnings = new Set()
   /** @type {Note} */
   function note(sentence) {
-    if (noted.size > NOTES_MAX || noted.has(sentence)) return
-    if (noted.add(sentence).size > NOTES_MAX) warn('further warnings about lines are left out')
-    else warn(`Line ${sent + waiting.length + 1}, and maybe later ones: ${sentence}`)
+    if (warnings.size > NOTES_MAX || warnings.has(sentence)) return
+    if (warnings.add(sentence).size > NOTES_MAX) warn('further warnings about lines are left out')
+    else warn(`Line ${sentCount + unsent.length + 1}, and maybe later ones: ${sentence}`)
   }
   const prompt = () => process.stdin.isTTY && process.stderr.write('>')
 
@@ -69,12 +72,12 @@ export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
     for (const line of lines) {
       try {
         if (line.length > LINE_BYTES_MAX) throw new Error(`it has more than ${LINE_BYTES_MAX} bytes`)
-        waiting.push(isJson && line.every(isSpace) ? null : parse(line, note))
+        unsent.push(isJson && line.every(isSpace) ? null : parse(line, note))
       } catch (error) {
         await flush()
-        throw failure(`Line ${sent + 1} is invalid`, error)
+        throw failure(`Line ${sentCount + 1} is invalid`, error)
       }
-      if (waiting.length >= linesMax || line.length > LONG_BYTES) await flush()
+      if (unsent.length >= linesMax || line.length > LONG_BYTES) await flush()
     }
     await flush()
     prompt()
@@ -87,24 +90,24 @@ export async function sendLines(parse, send, linesMax, isJson, keepsMark) {
  */
 async function* linesOf(input) {
   /** @type {Buffer[]} */
-  const begun = []
-  let begunBytes = 0
+  const partialLine = []
+  let partialBytes = 0
   try {
     for await (const chunk of input) {
       const lines = []
       let start = 0
       for (let end; (end = chunk.indexOf(LF, start)) >= 0; start = end + 1) {
         const last = chunk.subarray(start, end)
-        const line = begun.length > 0 ? Buffer.concat([...begun.splice(0), last]) : last
+        const line = partialLine.length > 0 ? Buffer.concat([...partialLine.splice(0), last]) : last
         lines.push(line.at(-1) === CR ? line.subarray(0, -1) : line)
-        begunBytes = 0
+        partialBytes = 0
       }
-      begun.push(chunk.subarray(start))
+      partialLine.push(chunk.subarray(start))
       yield lines
-      if ((begunBytes += chunk.length - start) > LINE_BYTES_MAX) break
+      if ((partialBytes += chunk.length - start) > LINE_BYTES_MAX) break
     }
   } catch (error) {
     throw ending.signal.reason ?? error
   }
-  if (begunBytes > 0) yield [Buffer.concat(begun)]
+  if (partialBytes > 0) yield [Buffer.concat(partialLine)]
 }

@@ -1,5 +1,5 @@
-// What the console tools print. Only the contents of messages can reach a pipe unescaped, and nothing reaches a
-// terminal so.
+// What the console tools print. Control characters are always escaped for a terminal. For a pipe, only the
+// contents of messages stay unescaped.
 import { isUtf8 } from 'node:buffer'
 
 /** Control characters, and those that break or reorder a line. */

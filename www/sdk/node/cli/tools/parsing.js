@@ -1,4 +1,4 @@
-// Makes a message of a line of input.
+// Parses a line of input into a message.
 import { isUtf8 } from 'node:buffer'
 import { timeOf } from '../../../base/index.js'
 import { copyOfNumber } from './copying.js'
@@ -21,10 +21,10 @@ import { wrong } from './usage.js'
  * @typedef {(line: Buffer, note: Note, encoders: { key?: Encoder, value?: Encoder }) => Message} Parse
  */
 
-/** More ignored fields than these are not named. */
+/** The most ignored fields that are named in warnings. */
 const FIELDS_MAX = 1000
 const utf8 = new TextDecoder('utf-8', { fatal: true })
-/** Of UTF-8 or UTF-16, read as Latin-1. */
+/** Matches the byte order mark of UTF-8 or UTF-16 in bytes that were read as Latin-1. */
 const BYTE_ORDER_MARK = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/
 
 /**
@@ -35,14 +35,15 @@ const BYTE_ORDER_MARK = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/
 export const encoded = (bytes, note, encoder) => (bytes && encoder ? encoder.encode(utf8.decode(bytes), note) : bytes)
 
 /**
- * For a part that now begins with its schema's id: readers would trust the header instead.
+ * Drops the schema id header of a key or value that has been encoded anew, and so begins with its schema's id. Readers
+ * would trust the old header instead.
  * @param {Headers} headers
  * @param {string} part
  */
 const withoutSchemaId = (headers, part) => headers.filter(([name, bytes]) => name !== `__${part}_schema_id` || !bytes)
 
 /**
- * The format of Kafka's LineMessageReader.
+ * Returns a parser for the format of Kafka's LineMessageReader.
  * @param {Properties} properties
  * @param {boolean} [keepsMark] if so, a byte order mark is expected
  * @returns {Parse}
@@ -63,15 +64,17 @@ export function textParser(properties, keepsMark) {
       return at < 0 ? [null, bytes] : [bytes.subarray(0, at), bytes.subarray(at + separator.length)]
     }
   }
-  const whole = /** @returns {[null, Buffer]} */ (/** @type {Buffer} */ bytes) => [null, bytes]
-  const splitKey = properties.isOn('parse.key') ? splitter('key.separator', '\t') : whole
+
+  const noSplit = /** @returns {[null, Buffer]} */ (/** @type {Buffer} */ bytes) => [null, bytes]
+  const splitKey = properties.isOn('parse.key') ? splitter('key.separator', '\t') : noSplit
   const [splitHeaders, splitHeader, splitName] = properties.isOn('parse.headers')
     ? [
         splitter('headers.delimiter', '\t'),
         splitter('headers.separator', ',', true),
         splitter('headers.key.separator', ':'),
       ]
-    : [whole, whole, whole]
+    : [noSplit, noSplit, noSplit]
+
   const marker = properties.exact('null.marker')
   const orNull = (/** @type {Buffer | null} */ bytes) =>
     marker !== undefined && bytes?.toString() === marker ? null : bytes
@@ -92,13 +95,13 @@ export function textParser(properties, keepsMark) {
   return (line, note, encoders) => {
     if (!keepsMark && !encoders.value && line[0] >= 0xef && BYTE_ORDER_MARK.test(line.toString('latin1', 0, 3)))
       note('it begins with a byte order mark, which is sent too. Save the input as UTF-8 without one')
-    const [listed, rest] = splitHeaders(line)
+    const [headerBytes, rest] = splitHeaders(line)
     const [key, value] = splitKey(rest)
     /** @type {Message} */
     const message = {
       key: orNull(key),
       value: orNull(value),
-      headers: headersOf(orNull(listed)),
+      headers: headersOf(orNull(headerBytes)),
     }
     for (const part of /** @type {const} */ (['key', 'value'])) {
       message[part] = encoded(message[part], note, encoders[part])
@@ -111,12 +114,12 @@ export function textParser(properties, keepsMark) {
 /** Makes a function that warns of the fields that have no effect, and names each one once. */
 export function fieldReporter() {
   /** @type {Set<string>} */
-  const named = new Set()
+  const reported = new Set()
   return (/** @type {string[]} */ fields, /** @type {Note} */ note) => {
-    const added = [...new Set(fields)].filter((name) => !named.has(name))
-    if (added.length === 0 || named.size > FIELDS_MAX) return
-    for (const name of added) named.add(name)
-    note(`these fields are ignored: ${added.join(', ')}`)
+    const newFields = [...new Set(fields)].filter((name) => !reported.has(name))
+    if (newFields.length === 0 || reported.size > FIELDS_MAX) return
+    for (const name of newFields) reported.add(name)
+    note(`these fields are ignored: ${newFields.join(', ')}`)
   }
 }
 
@@ -147,8 +150,8 @@ export function fieldsOfPart(record, part, encoder) {
 }
 
 /**
- * The format that `consume --json` prints. Retention would delete an old record at once, and the topic may have other
- * partitions, so a record keeps its timestamp and partition only on request.
+ * Returns a parser for the format that `consume --json` prints. Retention would delete an old record at once, and the
+ * topic may have other partitions, so a record keeps its timestamp and partition only on request.
  * @param {Properties} properties
  * @param {string} topic that gets the records
  * @returns {Parse}
@@ -161,13 +164,13 @@ export function recordParser(properties, topic) {
     const partition = Number.isInteger(record.partition) ? Number(record.partition) : undefined
     const used = ['headers', 'timestamp', ...(partition === undefined ? [] : ['partition'])]
     used.push(...fieldsOfPart(record, 'key', encoders.key), ...fieldsOfPart(record, 'value', encoders.value))
-    // These say where a record was read.
+    // These fields only say where a record was read, so they get no warning.
     if (['topic', 'partition', 'offset'].every((name) => name in record)) used.push('topic', 'offset')
     if (record.topic === topic) used.push('topic')
-    const ofHeaders = /** @type {Line[]} */ (record.headers ?? []).flatMap((header) =>
+    const headerFields = /** @type {Line[]} */ (record.headers ?? []).flatMap((header) =>
       otherFields(header, ['key', 'valueBase64' in header ? 'valueBase64' : 'value']).map((name) => `headers.${name}`),
     )
-    report([...otherFields(record, used), ...ofHeaders], note)
+    report([...otherFields(record, used), ...headerFields], note)
     if (record.timestamp !== undefined && !timestamps)
       note('it gets a new timestamp. To keep its own, set the property parse.timestamp=true')
     return { ...message, partition, timestamp: timestamps === 'true' ? timestampIn(record) : undefined }
@@ -199,18 +202,22 @@ export function parseJson(line, note, encoders, properties) {
     const schemaId = record[`${part}SchemaId`]
     const origin = originIn(record, part)
     const isDecoded = schemaId !== undefined || origin.deserializer !== undefined
-    const isPrinted = isDecoded || record.offset !== undefined
-    const stored = base64In(record, `${part}Base64`) ?? (typeof plain === 'string' && !isDecoded ? utf8Of(plain) : null)
+    const isFromConsume = isDecoded || record.offset !== undefined
+    const rawBytes =
+      base64In(record, `${part}Base64`) ?? (typeof plain === 'string' && !isDecoded ? utf8Of(plain) : null)
     if (plain !== null && `${part}Base64` in record) note(`its ${part} is ignored beside ${part}Base64`)
-    if (stored && (`${part}Base64` in record || !encoder || (isPrinted && encoder.isEncoded?.(stored, header)))) {
+    if (
+      rawBytes &&
+      (`${part}Base64` in record || !encoder || (isFromConsume && encoder.isEncoded?.(rawBytes, header)))
+    ) {
       if (encoder?.isEncoded)
         note(`its ${part} is sent unchanged, not with the given schema, because it was not decoded`)
-      return stored
+      return rawBytes
     }
     if (plain === null && schemaId === undefined) return null
     const json = membersOf(text).findLast(([name]) => name === part)?.[1] ?? 'null'
     if (encoder) {
-      const bytes = encoder.encode(json, note, isPrinted ? origin : undefined, header, record[`${part}Type`])
+      const bytes = encoder.encode(json, note, isFromConsume ? origin : undefined, header, record[`${part}Type`])
       if (encoder.isEncoded && bytes !== origin.original) headers = withoutSchemaId(headers, part)
       return bytes
     }
@@ -293,12 +300,12 @@ function utf8Of(text) {
 }
 
 /**
- * The members as they were written, because JSON.parse rounds numbers.
- * @param {string} json a valid object that has some
+ * Splits a JSON object into its members, each with its text as written, because JSON.parse rounds numbers.
+ * @param {string} json a valid object with at least one member
  */
 function membersOf(json) {
   /** @type {[name: string, text: string][]} */
-  const found = []
+  const members = []
   let depth = 0
   let isQuoted = false
   let start = json.indexOf('{') + 1
@@ -308,11 +315,11 @@ function membersOf(json) {
     if (isQuoted) continue
     if (depth === 1 && token === ':') colon = index
     if (depth === 1 && ',}'.includes(token)) {
-      found.push([JSON.parse(json.slice(start, colon)), json.slice(colon + 1, index).trim()])
+      members.push([JSON.parse(json.slice(start, colon)), json.slice(colon + 1, index).trim()])
       start = index + 1
     }
     if ('{['.includes(token)) depth++
     if ('}]'.includes(token)) depth--
   }
-  return found
+  return members
 }

@@ -1,4 +1,4 @@
-// `npx tabmq produce`, after Kafka's ConsoleProducer.
+// `npx tabmq produce`, modelled on Kafka's ConsoleProducer.
 import { Partitioners } from '../../../index.js'
 import { topicOf } from '../../../base/index.js'
 import { connect } from './connection.js'
@@ -20,10 +20,12 @@ export async function produce(values) {
     wrong('--line-reader: this class is not supported')
   if (values.json && values['line-reader']?.endsWith('LineMessageReader'))
     warn('--line-reader has no effect beside --json')
+
   const parse = values.json ? recordParser(properties, topic) : textParser(properties, values['keep-bom'])
-  const partitions = values.json && properties.choice('parse.partition', ['true', 'false'])
+  const parsePartition = values.json && properties.choice('parse.partition', ['true', 'false'])
   const openKey = values.json || properties.isOn('parse.key') ? encoderOf('key', topic, values, properties) : undefined
   const openValue = encoderOf('value', topic, values, properties)
+
   const askedAcks = properties.choice('acks', ['all', '-1', '0', '1'])
   if (askedAcks === '0') warn('acks=0 is treated as 1, so that the command knows when all lines are sent')
   const acks = askedAcks === '0' || askedAcks === '1' ? 1 : -1
@@ -36,14 +38,16 @@ export async function produce(values) {
     deliveryTimeout: properties.integer('delivery.timeout.ms') ?? DELIVERY_MS,
     ...(isRoundRobin && { createPartitioner: Partitioners.RoundRobinPartitioner }),
   }
+
   const producer = (await connect(values, properties, 'console-producer')).producer(options)
   const encoders = { key: await openKey?.(), value: await openValue?.() }
-  let mayWarn = !partitions
+
+  let mayWarn = !parsePartition
   /** @param {import('./parsing.js').Message[]} read */
   async function send(read) {
-    const messages = partitions === 'true' ? read : read.map((message) => ({ ...message, partition: undefined }))
-    const places = await producer.send({ topic, messages, acks, compression })
-    const isKept = (/** @type {number} */ wanted) => places.every(({ partition }) => partition === wanted)
+    const messages = parsePartition === 'true' ? read : read.map((message) => ({ ...message, partition: undefined }))
+    const results = await producer.send({ topic, messages, acks, compression })
+    const isKept = (/** @type {number} */ wanted) => results.every(({ partition }) => partition === wanted)
     if (!mayWarn || read.every(({ partition }) => partition === undefined || isKept(partition))) return
     warn('the field partition is ignored. To keep each record in its partition, set the property parse.partition=true')
     mayWarn = false

@@ -5,7 +5,7 @@ import { warn } from './output.js'
 import { checked, fileOf, integerOf, overriddenIn, pairOf, wrong } from './usage.js'
 
 /** The property for which a flag stands. */
-const OF_FLAGS = {
+const PROPERTY_BY_FLAG = {
   'bootstrap-server': 'bootstrap.servers',
   registry: 'schema.registry.url',
   'schema-type': 'schema.type',
@@ -36,18 +36,20 @@ export class Properties {
     const given = (/** @type {string} */ flag) => [values[flag] ?? []].flat().map(String)
     for (const flag of ['command-config', 'reader-config', 'formatter-config'])
       for (const path of given(flag)) this.#read(`--${flag}`, textOf(fileOf(`--${flag}`, path)))
+
     const pairs = ['command-property', 'property'].flatMap((flag) =>
       given(flag).map((text) => pairOf(`--${flag}`, text)),
     )
-    for (const [flag, name] of Object.entries(OF_FLAGS))
+    for (const [flag, name] of Object.entries(PROPERTY_BY_FLAG))
       for (const text of given(flag)) {
         pairs.push([name, text])
         this.#flags.set(name, `--${flag}`)
       }
     for (const [name, text] of pairs) this.#values.set(name, text)
-    const ofProperty = new Map(given('property').map((text) => pairOf('--property', text)))
+
+    const fromPropertyFlag = new Map(given('property').map((text) => pairOf('--property', text)))
     for (const name of overriddenIn(pairs)) {
-      const winner = this.#flags.get(name) ?? `the last --${ofProperty.has(name) ? '' : 'command-'}property`
+      const winner = this.#flags.get(name) ?? `the last --${fromPropertyFlag.has(name) ? '' : 'command-'}property`
       warn(`the property ${name} is given more than once, and only ${winner} is used`)
     }
   }
@@ -73,7 +75,7 @@ export class Properties {
   }
 
   /**
-   * A value with its spaces.
+   * Returns a value without trimming it, and marks the property as used.
    * @param {string} name
    */
   exact(name) {

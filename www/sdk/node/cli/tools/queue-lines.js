@@ -1,4 +1,4 @@
-// Makes a queue's message of a line of input.
+// Parses a line of input into a message for a queue.
 import { bytesOfProperties } from './amqp-properties.js'
 import { bufferOf } from './output.js'
 import { encoded, fieldReporter, fieldsOfPart, otherFields, parseJson } from './parsing.js'
@@ -18,7 +18,7 @@ const PERSISTENT = 2
 /** RabbitMQ's limit of ten years. */
 const EXPIRATION_MS_MAX = 315_360_000_000
 /** These say where a message was read. */
-const ORIGIN = ['exchange', 'routingKey', 'redelivered']
+const ORIGIN_FIELDS = ['exchange', 'routingKey', 'redelivered']
 
 /**
  * @param {boolean} isJson
@@ -27,18 +27,24 @@ const ORIGIN = ['exchange', 'routingKey', 'redelivered']
  */
 export function messageParser(isJson, sender) {
   const { encoder, properties, queue } = sender
-  const usual = { exchange: '', key: Buffer.from(queue), isMandatory: true, properties: propertiesOf({}, sender, []) }
+  const defaults = {
+    exchange: '',
+    key: Buffer.from(queue),
+    isMandatory: true,
+    properties: propertiesOf({}, sender, []),
+  }
   const report = fieldReporter()
   return (line, note) => {
     const json = isJson ? parseJson(line, note, { value: encoder }, properties) : undefined
     const body = json ? json.value : encoded(line, note, encoder)
     if (!body) throw new Error("a queue's message can't be null")
-    if (!json) return { ...usual, body: bufferOf(body) }
+    if (!json) return { ...defaults, body: bufferOf(body) }
+
     const { record } = json
-    const origin = ORIGIN.every((name) => name in record) ? ORIGIN : []
-    const own = isTable(record.properties) ? ['properties', 'propertyTypes'] : []
-    const ignored = otherFields(record, [...fieldsOfPart(record, 'value', encoder), ...origin, ...own])
-    const message = { ...usual, body: bufferOf(body), properties: propertiesOf(record, sender, ignored) }
+    const origin = ORIGIN_FIELDS.every((name) => name in record) ? ORIGIN_FIELDS : []
+    const propertyFields = isTable(record.properties) ? ['properties', 'propertyTypes'] : []
+    const ignored = otherFields(record, [...fieldsOfPart(record, 'value', encoder), ...origin, ...propertyFields])
+    const message = { ...defaults, body: bufferOf(body), properties: propertiesOf(record, sender, ignored) }
     report(ignored, note)
     if (isTable(record.properties)) warnOfPossibleLoss(record.properties, ignored, note)
     return message

@@ -43,13 +43,14 @@ export async function queues(values) {
   const properties = new Properties(values)
   const work = await (action === 'send' ? sender : reader)(String(values[action]), values, properties, address)
   properties.warnOfUnused()
+
   // The connection outlasts Ctrl-C, for the last confirms and acknowledgements.
   const watchers = {
     signal: new AbortController().signal,
     log: { warn: () => warn('the server has blocked publishers') },
   }
   const connection = await Connection.open(address, address.vhost, watchers, 'tabmq queues').catch(
-    advise('--amqp-port', '--url'),
+    withAdvice('--amqp-port', '--url'),
   )
   if (!connection)
     throw new Error(`Virtual host '${address.vhost}' is missing, or closed to user '${address.username}'.`)
@@ -62,7 +63,7 @@ export async function queues(values) {
  * @param {string} urlFlag
  * @returns {(error: Error) => never}
  */
-const advise = (portFlag, urlFlag) => (error) => {
+const withAdvice = (portFlag, urlFlag) => (error) => {
   if (error.message.includes('ECONNREFUSED'))
     error.message += `. Start npx tabmq with ${portFlag}, or name another server with ${urlFlag}`
   throw error
@@ -76,11 +77,11 @@ async function list(values, address) {
   const given = values['management-url']
   const place = given ? apiAddressOf('--management-url', given, address.tls, address) : usualApiAddresses(address)[0]
   const api = new Api(place ?? wrong('--list: needs --management-url'), ending.signal)
-  await api.logIn(LOGIN_MS).catch(advise('--management-port', '--management-url'))
+  await api.logIn(LOGIN_MS).catch(withAdvice('--management-port', '--management-url'))
   /** @type {Record<string, unknown>[] | undefined} */
-  const found = await api.list(values.url ? pathOf('queues', address.vhost) : 'queues')
-  if (!found) throw new Error(`User '${api.username}' can't list the queues of virtual host '${address.vhost}'.`)
-  const rows = found.map(
+  const listed = await api.list(values.url ? pathOf('queues', address.vhost) : 'queues')
+  if (!listed) throw new Error(`User '${api.username}' can't list the queues of virtual host '${address.vhost}'.`)
+  const rows = listed.map(
     ({ vhost, name, type, messages_ready: ready, messages_unacknowledged: unacked, consumers }) => ({
       name,
       vhost,
@@ -108,10 +109,11 @@ function sender(queue, values, properties, { username }) {
       if (!values.create) throw new Error(`Queue '${queue}' does not exist. Add --create to create it.`)
       await connection.ask((channel) => channel.assertQueue(queue, { durable: true }))
     } else if (values.create) {
-      // Only a declaration tells. The other settings are not asked for.
+      // Only a declaration shows whether the queue is durable. Its other settings don't matter here.
       const { refusal } = await connection.attempt((channel) => channel.assertQueue(queue, { durable: true }))
       if (refusal?.text.includes("arg 'durable'")) warn(`--create: queue '${queue}' exists, and is not durable`)
     }
+
     const encoder = await openEncoder?.()
     let isReturned = false
     await connection.ask(async (channel) => channel.on('return', () => (isReturned = true)))
@@ -128,7 +130,7 @@ function sender(queue, values, properties, { username }) {
 }
 
 /**
- * The content of a body that is only a string or a binary of AMQP 1.0, and else the body.
+ * Unwraps a body that is a single AMQP 1.0 string or binary. Returns any other body as it is.
  * @param {Buffer} body
  */
 function contentIn(body) {
@@ -138,7 +140,8 @@ function contentIn(body) {
 }
 
 /**
- * It asks for one message at a time. A consumer would get more than it prints, and use up their delivery limits.
+ * Reads with `basic.get`, one message at a time. A consumer would get more messages than it prints, and use up their
+ * delivery limits.
  * @param {string} queue
  * @param {Values} values
  * @param {Properties} properties
@@ -147,30 +150,31 @@ function contentIn(body) {
 async function reader(queue, values, properties) {
   let left = integerOf('--max-messages', values['max-messages']) ?? Infinity
   const decode = await decoderOf('value', values, properties)
-  let hasSeenValue = false
+  let hasWarnedOfEncoding = false
   /**
    * The properties of the last message, as they were sent.
    * @type {Buffer}
    */
-  let sent
+  let rawProperties
   /** @param {import('amqplib').GetMessage} message */
   async function lineOf({ content, fields: { exchange, routingKey, redelivered }, properties }) {
     const isEncoded = properties.type === 'amqp-1.0' && !values.json
     const bytes = isEncoded ? contentIn(content) : content
-    const isOfJms = ['map', 'stream'].includes(properties.headers?.['x-jms-body'])
-    const isValue = isEncoded ? bytes === content : isOfJms && !values.json
-    if (isValue && !hasSeenValue)
+    const isJmsObject = ['map', 'stream'].includes(properties.headers?.['x-jms-body'])
+    const isUndecodable = isEncoded ? bytes === content : isJmsObject && !values.json
+    if (isUndecodable && !hasWarnedOfEncoding)
       warn("a body is in its protocol's encoding. To read an object here, send it as JSON text")
-    hasSeenValue ||= isValue
+    hasWarnedOfEncoding ||= isUndecodable
+
     const value = await decode(bytes)
     if (value.error) warn(`a message can't be decoded: ${value.error}`)
     if (!values.json) return Buffer.concat([shownOf(value) ?? Buffer.alloc(0), Buffer.from('\n')])
-    const propertyTypes = typesIn(sent)
+    const propertyTypes = typesIn(rawProperties)
     const others = JSON.stringify({ exchange, routingKey, redelivered, properties, propertyTypes }).slice(1, -1)
     return `${escapedJson(`{${membersOf('value', value)},${others}${originMembersOf('value', value)}}`)}\n`
   }
   return async (connection) => {
-    connection.onProperties((bytes) => (sent = bytes))
+    connection.onProperties((bytes) => (rawProperties = bytes))
     try {
       while (left > 0 && !ending.signal.aborted) {
         const message = await connection.ask((channel) => channel.get(queue))

@@ -1,4 +1,4 @@
-// A console tool's way to a schema registry. It uses node:http, because `fetch` takes no private CA.
+// A console tool's client of a schema registry. It uses node:http, because `fetch` takes no private CA.
 import { inUrl, placeAt } from '../../../base/index.js'
 import { importRegistry } from '../../../platform/index.js'
 import { transportReasonOf } from '../../migrate/rabbitmq/address.js'
@@ -14,7 +14,7 @@ const RESPONSE_BYTES_MAX = 16 << 20
 /** Every registry has this route. */
 const TYPES_PATH = '/schemas/types'
 /**
- * By an error's code.
+ * The advice to add to an error, by its code.
  * @type {[RegExp, string][]}
  */
 const ADVICE = [
@@ -33,7 +33,7 @@ export class Registry {
   #brokersLogin
 
   /**
-   * Set once the registry has been out of service, which says nothing about a record.
+   * Set once the registry could not be used. Callers check it, so that they don't blame a record for that failure.
    * @type {Error | undefined}
    */
   failure
@@ -48,6 +48,7 @@ export class Registry {
     const text = given ?? 'http://localhost:8081'
     if (!/^https?:\/\/[^/?#]+[^@?#,]*$/.test(text) || !URL.canParse(text))
       wrong(`${label}: must be one URL, such as http://localhost:8081`)
+
     const { username, password, protocol, origin, pathname } = new URL(text)
     for (const prefix of ['', 'schema.registry.'])
       properties.choice(`${prefix}basic.auth.credentials.source`, ['URL', 'USER_INFO'])
@@ -56,6 +57,7 @@ export class Registry {
       ? checked(label, () => decodeURIComponent(`${username}:${secret}`))
       : properties.text('basic.auth.user.info', 'schema.registry.basic.auth.user.info')
     this.#brokersLogin = given && !auth ? brokersLoginFor(new URL(given), values, properties) : undefined
+
     this.#url = origin + pathname.replace(/\/+$/, '')
     this.#options = { auth, ...(protocol === 'https:' && tlsOf(values, properties, 'schema.registry.ssl')) }
   }
@@ -79,14 +81,16 @@ export class Registry {
       /** @type {import('node:http').IncomingMessage} */
       const response = await new Promise((resolve, reject) => {
         const options = { ...this.#options, method, headers, agent: false, signal: ending.signal }
-        const asking = request(this.#url + path, options, resolve)
+        const pendingRequest = request(this.#url + path, options, resolve)
           .on('error', reject)
           .end(body)
-        timer = setTimeout(() => asking.destroy(new Error(`no answer in ${TIMEOUT_MS / 1000} s`)), TIMEOUT_MS)
+        timer = setTimeout(() => pendingRequest.destroy(new Error(`no answer in ${TIMEOUT_MS / 1000} s`)), TIMEOUT_MS)
       })
+
       let text = ''
       for await (const part of response.setEncoding('utf8'))
         if ((text += part).length > RESPONSE_BYTES_MAX) throw new Error('its response is too large')
+
       const status = response.statusCode ?? 0
       // Only tabmq's registry is known to share the brokers' users.
       if (
@@ -98,6 +102,7 @@ export class Registry {
         this.#options.auth = this.#brokersLogin
         return await this.fetch(path, { method, body })
       }
+
       if (status === 401)
         throw new Error(
           'it wants a valid login. Put a name into its URL, as in https://NAME@HOST, and set TABMQ_REGISTRY_PASSWORD',
@@ -121,7 +126,8 @@ export class Registry {
 }
 
 /**
- * Unlike SCRAM, HTTP reveals the password, so it goes only to a broker's host, and never over a network without TLS.
+ * Returns the login of `--user` if the registry may get it. Unlike SCRAM, HTTP reveals the password, so it goes only to
+ * a broker's host, and never over a network without TLS.
  * @param {URL} registry
  * @param {Login} values
  * @param {import('./properties.js').Properties} properties

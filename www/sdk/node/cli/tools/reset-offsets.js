@@ -83,7 +83,7 @@ export function resetterOf(values) {
 }
 
 /**
- * In ms since the Unix epoch.
+ * Returns the time of `--to-datetime` or `--by-duration`, in ms since the Unix epoch.
  * @param {Values} values
  */
 function timeOf({ 'to-datetime': datetime, 'by-duration': duration }) {

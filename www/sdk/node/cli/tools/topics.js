@@ -1,4 +1,4 @@
-// `npx tabmq topics`, after Kafka's TopicCommand.
+// `npx tabmq topics`, modelled on Kafka's TopicCommand.
 import { ConfigResourceTypes, ConfigSource } from '../../../index.js'
 import { SCHEMAS_TOPIC } from '../../../base/index.js'
 import { connect } from './connection.js'
@@ -43,15 +43,16 @@ export async function topics(values) {
 
   const pattern = patternOf('--topic', topic)
   const admin = await open()
-  const found = (await admin.describeTopics()).topics
+  const matching = (await admin.describeTopics()).topics
     .filter(({ name, internal }) => pattern.test(name) && !(internal && values['exclude-internal']))
     .filter(({ name, internal }) => onlyReads || name === topic || !(internal || name === SCHEMAS_TOPIC))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
-  const names = found.map(({ name }) => name)
+  const names = matching.map(({ name }) => name)
+
   if (action === 'list') return report(values, names, names.map(escaped))
   if (names.length === 0) {
     if (values.topic && !values['if-exists']) throw new Error(`Topic '${topic}' does not exist.`)
-  } else if (action === 'describe') return describe(values, found, await configsOf(admin, names), filter)
+  } else if (action === 'describe') return describe(values, matching, await configsOf(admin, names), filter)
   else if (action === 'delete') await admin.deleteTopics({ topics: names })
   else await admin.createPartitions({ topicPartitions: names.map((topic) => ({ topic, count })) })
   return report(values, names, [])
@@ -94,14 +95,14 @@ export async function configsOf(admin, names) {
 
 /**
  * @param {Values} values
- * @param {import('../../../index.js').TopicDescription[]} found
+ * @param {import('../../../index.js').TopicDescription[]} matching
  * @param {Awaited<ReturnType<typeof configsOf>>} configsByTopic
  * @param {string} filter one of FILTERS, or ''
  */
-function describe(values, found, configsByTopic, filter) {
+function describe(values, matching, configsByTopic, filter) {
   const onlyTopics = filter === 'topics-with-overrides'
   const minIsrOf = (/** @type {string} */ topic) => Number(configsByTopic.get(topic)?.['min.insync.replicas'] ?? 1)
-  const described = found
+  const described = matching
     .map(({ name, topicId, partitions }) => ({
       topic: name,
       topicId: Buffer.from(topicId.replaceAll('-', ''), 'hex').toString('base64url'),
@@ -122,6 +123,7 @@ function describe(values, found, configsByTopic, filter) {
         .sort((a, b) => a.partition - b.partition),
     }))
     .filter(({ configs, partitions }) => (onlyTopics ? Object.keys(configs) : partitions).length > 0)
+
   /** @param {object} fields */
   const lineOf = (fields) =>
     Object.entries(fields)

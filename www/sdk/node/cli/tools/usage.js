@@ -18,7 +18,7 @@ export function valuesOf(flags, [...given]) {
   const args = []
   const seen = new Set()
   for (let word; (word = given.shift()) !== undefined;) {
-    // The word may be a password.
+    // The error does not quote the word, because it may be a password.
     const [, spelled, inline] = /^--?([\w.-]+)(?:=(.*))?$/s.exec(word) ?? wrong('An argument has no flag before it')
     if (spelled === 'zookeeper')
       wrong('--zookeeper: Kafka has replaced this flag. Name a broker with --bootstrap-server')
@@ -28,7 +28,7 @@ export function valuesOf(flags, [...given]) {
     const hasValue = type === 'string'
     if (seen.has(name) && hasValue && !multiple) wrong(`--${spelled}: is given twice`)
     seen.add(name)
-    // By itself, parseArgs refuses a negative number.
+    // The value is joined to its flag here, because `parseArgs` refuses a negative number as a separate word.
     const value = inline ?? (hasValue && !given[0]?.startsWith('--') ? given.shift() : undefined)
     if (hasValue ? !value : value !== undefined) wrong(`--${spelled}: ${hasValue ? 'needs a' : 'takes no'} value`)
     args.push(hasValue ? `--${name}=${value}` : `--${name}`)
@@ -59,8 +59,9 @@ export function actionOf(values, uses) {
   const actions = /** @type {Action[]} */ (Object.keys(uses))
   const action = oneOf(values, actions, actions[0])
   for (const flag of Object.keys(values)) {
-    const users = actions.filter((one) => uses[one].includes(flag))
-    if (users.length > 0 && !users.includes(action)) wrong(`--${flag}: needs --${users.join(' or --')}`)
+    const actionsWithFlag = actions.filter((one) => uses[one].includes(flag))
+    if (actionsWithFlag.length > 0 && !actionsWithFlag.includes(action))
+      wrong(`--${flag}: needs --${actionsWithFlag.join(' or --')}`)
   }
   return action
 }
@@ -95,12 +96,12 @@ export function overriddenIn(pairs) {
 }
 
 /**
- * As in Kafka, it matches whole names, and a comma separates alternatives.
+ * Compiles a pattern for names. As in Kafka, it matches whole names, and a comma separates alternatives.
  * @param {string} flag
  * @param {string} text
  */
 export function patternOf(flag, text) {
-  // `a.b` must not delete `a-b`.
+  // The dots of a plain name are escaped, so that deleting `a.b` does not delete `a-b`.
   const parts = text.split(/\s*,\s*/).map((part) => (/^[\w.-]+$/.test(part) ? part.replaceAll('.', '\\.') : part))
   return checked(flag, () => new RegExp(`^(?:${parts.join('|')})$`))
 }

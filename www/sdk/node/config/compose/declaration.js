@@ -5,7 +5,7 @@ import { pathIn, volumeOf } from './mounts.js'
 import { mayRestrict } from './start.js'
 import { REPLACES, isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 
-/** The other keys say nothing about a broker, so their variables need not be set. */
+/** The keys that are read. The others say nothing about a broker, so their variables need not be set. */
 const KEYS = new Set(
   'build command configs deploy entrypoint env_file environment extends image network_mode ports post_start pre_start profiles scale secrets volumes volumes_from working_dir'.split(
     ' ',
@@ -23,7 +23,7 @@ const OTHER_KEY = new RegExp(
   userns_mode uts volume_driver`.replace(/\s+/g, '|')})$`,
 )
 /**
- * The form that a key can't have.
+ * For each form of a value, the keys that can't have it.
  * @type {Record<string, string[]>}
  */
 const WRONG_FORMS = {
@@ -32,7 +32,7 @@ const WRONG_FORMS = {
   'a mapping': 'command configs entrypoint env_file image network_mode ports profiles scale secrets volumes'.split(' '),
 }
 const NEVER_MERGED = ['command', 'entrypoint']
-/** Of one service, with its aliases expanded. */
+/** The most values of one service, with its YAML aliases expanded. */
 const VALUES_MAX = 100_000
 const DEPTH_MAX = 20
 
@@ -81,11 +81,11 @@ export function declarationOf(service, folder, variables) {
   }
 
   for (const [key, value] of Object.entries(mappingOf(service))) {
-    const mistakes = declaration.ignored.length
+    const ignoredBefore = declaration.ignored.length
     read(key, value)
-    if (declaration.ignored.length === mistakes) continue
+    if (declaration.ignored.length === ignoredBefore) continue
     if (/^env.?file/i.test(key) || mayRestrict(`${key}: ${inspect(value, { maxArrayLength: 1000 })}`))
-      declaration.doubts.push(`tabmq ignored ${declaration.ignored[mistakes]}`)
+      declaration.doubts.push(`tabmq ignored ${declaration.ignored[ignoredBefore]}`)
   }
 
   /**
@@ -94,27 +94,29 @@ export function declarationOf(service, folder, variables) {
    */
   function read(key, value) {
     const name = key.replace(REPLACES, '')
-    const isRead = KEYS.has(name) || NAME_KEYS.includes(name)
-    if (!isRead && !OTHER_KEY.test(name))
+    const isRelevant = KEYS.has(name) || NAME_KEYS.includes(name)
+    if (!isRelevant && !OTHER_KEY.test(name))
       declaration.ignored.push(`the key ${nameIn(name)}, which Compose doesn't have`)
-    if (!isRead || (value === null && name === key && !NEVER_MERGED.includes(name))) return
+    if (!isRelevant || (value === null && name === key && !NEVER_MERGED.includes(name))) return
+
     const form = Array.isArray(value) ? 'a list' : isMapping(value) ? 'a mapping' : 'a text'
     if (value && WRONG_FORMS[form].includes(name)) {
       declaration.ignored.push(`${name}, which can't be ${form}`)
       return
     }
-    const unset = declaration.unset.length
-    const errors = declaration.errors.length
+
+    const unsetBefore = declaration.unset.length
+    const errorsBefore = declaration.errors.length
     declaration.keys[key] = value === null ? null : normalized(name, interpolated(value, 0), folder)
     if (name === 'environment')
       declaration.keys[key] &&= withoutMistakes(mappingOf(declaration.keys[key]), declaration.ignored)
-    if (NAME_KEYS.includes(name)) [declaration.unset.length, declaration.errors.length] = [unset, errors]
+    if (NAME_KEYS.includes(name)) [declaration.unset.length, declaration.errors.length] = [unsetBefore, errorsBefore]
   }
   return declaration
 }
 
 /**
- * What follows a name may be a secret.
+ * Cuts a text after its leading name, for a warning. What follows the name may be a secret.
  * @param {string} text
  */
 const nameIn = (text) => text.slice(0, 100).replace(/[^\w.-].*/s, '…')
@@ -153,7 +155,7 @@ function normalized(key, value, folder) {
 }
 
 /**
- * A name without a value has null.
+ * Returns the variables as a mapping, with null for a name without a value.
  * @param {unknown} value a mapping, or a list of NAME=VALUE
  * @returns {Mapping}
  */
@@ -169,7 +171,7 @@ export function variablesOf(value) {
 }
 
 /**
- * Gives the names in `environment` without a value that of these variables.
+ * Fills in the names in `environment` that have no value, from `variables`.
  * @param {Declaration} declaration
  * @param {Map<string, string>} variables
  * @returns {Declaration}
@@ -182,29 +184,29 @@ export function withValues(declaration, variables) {
 
 /**
  * @param {Declaration | undefined} base
- * @param {Declaration} over
+ * @param {Declaration} override
  * @returns {Declaration}
  */
-export const merged = (base, over) => ({
-  keys: mergedMapping(base?.keys ?? {}, over.keys),
-  unset: [...new Set([...(base?.unset ?? []), ...over.unset])],
-  ignored: [...new Set([...(base?.ignored ?? []), ...over.ignored])],
-  doubts: [...new Set([...(base?.doubts ?? []), ...over.doubts])],
-  gaps: [...new Set([...(base?.gaps ?? []), ...over.gaps])],
-  errors: [...new Set([...(base?.errors ?? []), ...over.errors])],
+export const merged = (base, override) => ({
+  keys: mergedMapping(base?.keys ?? {}, override.keys),
+  unset: [...new Set([...(base?.unset ?? []), ...override.unset])],
+  ignored: [...new Set([...(base?.ignored ?? []), ...override.ignored])],
+  doubts: [...new Set([...(base?.doubts ?? []), ...override.doubts])],
+  gaps: [...new Set([...(base?.gaps ?? []), ...override.gaps])],
+  errors: [...new Set([...(base?.errors ?? []), ...override.errors])],
 })
 
 /**
  * Mappings are merged by key, and lists are joined.
  * @param {Mapping} base
- * @param {Mapping} over
+ * @param {Mapping} override
  * @returns {Mapping}
  */
-function mergedMapping(base, over) {
+function mergedMapping(base, override) {
   const result = new Map(Object.entries(base))
-  for (const [key, value] of Object.entries(over)) {
-    // `<<` has brought a key that the mapping has itself, with a tag.
-    if (Object.hasOwn(over, key + REPLACES)) continue
+  for (const [key, value] of Object.entries(override)) {
+    // A key from a YAML merge (`<<`) gives way to the mapping's own key of that name with a tag.
+    if (Object.hasOwn(override, key + REPLACES)) continue
     const name = key.replace(REPLACES, '')
     const old = name === key && !NEVER_MERGED.includes(name) ? result.get(name) : undefined
     if (name !== key && value === null) result.delete(name)

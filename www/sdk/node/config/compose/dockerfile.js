@@ -5,7 +5,7 @@ import { splitWords } from './shell-syntax.js'
 
 /**
  * @typedef {Object} BuildStage one stage of a Dockerfile
- * @property {string} image the one that it begins with
+ * @property {string} image its base image
  * @property {Map<string, string>} env
  * @property {import('./mounts.js').Mount[]} mounts
  * @property {string[]} runs the scripts of RUN
@@ -28,43 +28,47 @@ const STAGES_MAX = 100
  */
 export function readDockerfile(text, context, args, target) {
   /** @type {BuildStage} */
-  let built = { image: '', env: new Map(), mounts: [], runs: [] }
+  let stage = { image: '', env: new Map(), mounts: [], runs: [] }
   /** @type {Map<string, BuildStage>} */
   const stages = new Map()
-  const known = new Map(args)
-  let count = 0
+  const buildArgs = new Map(args)
+  let stageCount = 0
   const expanded = (/** @type {string} */ word) =>
     word.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (_, bare, name = bare, otherwise = '') =>
-      word.length > EXPANDED_MAX ? '' : (built.env.get(name) || known.get(name) || otherwise).slice(0, EXPANDED_MAX),
+      word.length > EXPANDED_MAX
+        ? ''
+        : (stage.env.get(name) || buildArgs.get(name) || otherwise).slice(0, EXPANDED_MAX),
     )
 
   const lines = text.replace(/^[ \t]*#.*\n/gm, '').replace(/\\[ \t]*\n/g, ' ')
   const INSTRUCTION = /^[ \t]*(\w+)[ \t](.*?(?<!<)<<-?["']?([A-Za-z_]\w*).*\n([^]*?)(?:^\t*\3$|(?![^]))|.*)/gm
-  for (const [, word, whole, , content] of `${lines}\n`.matchAll(INSTRUCTION)) {
-    const rest = whole.trim().split('\n')[0]
+  for (const [, word, argumentText, , content] of `${lines}\n`.matchAll(INSTRUCTION)) {
+    const rest = argumentText.trim().split('\n')[0]
     const instruction = word.toUpperCase()
     const list = jsonList(rest)
-    if (instruction === 'CMD') built.command = list ?? ['sh', '-c', rest]
-    else if (instruction === 'ENTRYPOINT') built.entrypoint = list ?? ['sh', '-c', rest]
-    else if (instruction === 'RUN') built.runs.push(rest.startsWith('<<') ? (content ?? '') : whole)
+    if (instruction === 'CMD') stage.command = list ?? ['sh', '-c', rest]
+    else if (instruction === 'ENTRYPOINT') stage.entrypoint = list ?? ['sh', '-c', rest]
+    else if (instruction === 'RUN') stage.runs.push(rest.startsWith('<<') ? (content ?? '') : argumentText)
     if (!['FROM', 'ARG', 'ENV', 'WORKDIR', 'COPY', 'ADD'].includes(instruction)) continue
+
     const words = (list ?? splitWords(rest)).filter((one) => !one.startsWith('--')).map(expanded)
     const [first = ''] = words
-    const { workdir = '/' } = built
+    const { workdir = '/' } = stage
     if (instruction === 'FROM') {
-      if (++count > STAGES_MAX) throw new Error(`its Dockerfile has more than ${STAGES_MAX} stages`)
-      built = structuredClone(stages.get(first)) ?? { image: first, env: new Map(), mounts: [], runs: [] }
-      if (words[2]) stages.set(words[2], built)
+      if (++stageCount > STAGES_MAX) throw new Error(`its Dockerfile has more than ${STAGES_MAX} stages`)
+      stage = structuredClone(stages.get(first)) ?? { image: first, env: new Map(), mounts: [], runs: [] }
+      if (words[2]) stages.set(words[2], stage)
     } else if (instruction === 'ARG') {
-      for (const [name, value] of pairsIn(words)) if (!known.has(name)) known.set(name, value)
+      for (const [name, value] of pairsIn(words)) if (!buildArgs.has(name)) buildArgs.set(name, value)
     } else if (instruction === 'ENV') {
       const pairs = first.includes('=') ? pairsIn(words) : [[first, words.slice(1).join(' ')]]
-      for (const [name, value] of pairs) built.env.set(name, value)
-    } else if (instruction === 'WORKDIR') built.workdir = posix.resolve(workdir, first)
-    else if (content !== undefined) built.mounts.push({ target: posix.resolve(workdir, words.at(-1) ?? ''), content })
-    else if (!rest.includes('--from=')) for (const mount of copied(words, context, workdir)) built.mounts.push(mount)
+      for (const [name, value] of pairs) stage.env.set(name, value)
+    } else if (instruction === 'WORKDIR') stage.workdir = posix.resolve(workdir, first)
+    else if (content !== undefined) stage.mounts.push({ target: posix.resolve(workdir, words.at(-1) ?? ''), content })
+    else if (!rest.includes('--from='))
+      for (const mount of mountsOfCopy(words, context, workdir)) stage.mounts.push(mount)
   }
-  return stages.get(target) ?? built
+  return stages.get(target) ?? stage
 }
 
 /** @param {string[]} words */
@@ -101,7 +105,7 @@ function matching(context, path) {
  * @param {string} context
  * @param {string} workdir
  */
-function copied(words, context, workdir) {
+function mountsOfCopy(words, context, workdir) {
   const destination = words.at(-1) ?? ''
   const target = posix.resolve(workdir, destination)
   return words
@@ -112,7 +116,7 @@ function copied(words, context, workdir) {
       // A copied folder adds to what is there, so each of its entries is a mount.
       if (isFolder(source))
         return namesIn(source).map((name) => ({ source: join(source, name), target: posix.join(target, name) }))
-      // Without the image, only its name tells that /etc/rabbitmq is a folder.
+      // The image is not at hand, so only the name shows that a destination such as /etc/rabbitmq is a folder.
       const isIntoFolder = /[/.]$/.test(destination) || (!posix.extname(target) && Boolean(posix.extname(path)))
       return [{ source, target: isIntoFolder ? posix.join(target, basename(path)) : target }]
     })

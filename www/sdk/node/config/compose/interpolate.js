@@ -30,13 +30,13 @@ export function interpolate(text, variables) {
     let result = ''
     let braces = 0
     for (let match; (match = token.exec(text));) {
-      const [whole, bare, braced, operator] = match
-      if (whole === '}' && depth > 0 && braces-- === 0) return result
-      if (whole === '{') braces++
-      if (whole === '${') throw invalid()
+      const [matched, bare, braced, operator] = match
+      if (matched === '}' && depth > 0 && braces-- === 0) return result
+      if (matched === '{') braces++
+      if (matched === '${') throw invalid()
       if (bare || operator === '}') result += isUsed ? valueOf(bare ?? braced) : ''
-      else if (braced) result += applied(braced, operator, depth, isUsed)
-      else result += whole === '$$' ? '$' : whole
+      else if (braced) result += applyOperator(braced, operator, depth, isUsed)
+      else result += matched === '$$' ? '$' : matched
       if (result.length > LENGTH_MAX) throw new Error(`a value has more than ${LENGTH_MAX} characters`)
     }
     if (depth > 0) throw invalid()
@@ -57,7 +57,7 @@ export function interpolate(text, variables) {
    * @param {boolean} isUsed
    * @returns {string}
    */
-  function applied(name, operator, depth, isUsed) {
+  function applyOperator(name, operator, depth, isUsed) {
     const value = variables.get(name)
     const isSet = operator.startsWith(':') ? Boolean(value) : value !== undefined
     const usesArgument = operator.endsWith('+') === isSet

@@ -5,7 +5,7 @@ import { isFile, isFolder, namesIn, readBytes, readText } from '../text-files.js
 import { UNKNOWN } from './shell-text.js'
 import { isMapping, scalarOf } from './yaml.js'
 
-/** Linux's limit. */
+/** Linux's limit for the length of a path. */
 const PATH_LENGTH_MAX = 4096
 
 /**
@@ -17,7 +17,7 @@ const PATH_LENGTH_MAX = 4096
  */
 
 /**
- * A path of a compose file.
+ * Resolves a path that a compose file names, with `~` for the home folder.
  * @param {string} folder
  * @param {string} path
  */
@@ -63,11 +63,11 @@ export class ContainerFiles {
    */
   locate(path) {
     if (path.length > PATH_LENGTH_MAX) return {}
-    const whole = posix.resolve('/', path)
-    for (let target = whole; ; target = posix.dirname(target)) {
+    const absolute = posix.resolve('/', path)
+    for (let target = absolute; ; target = posix.dirname(target)) {
       const mount = this.#mounts.get(target)
-      if (mount && target === whole) return mount
-      if (mount?.source) return { source: join(mount.source, posix.relative(target, whole)) }
+      if (mount && target === absolute) return mount
+      if (mount?.source) return { source: join(mount.source, posix.relative(target, absolute)) }
       if (target === '/') return {}
     }
   }
@@ -94,7 +94,7 @@ export class ContainerFiles {
   }
 
   /**
-   * Undefined if the container gets no such file from this machine.
+   * Reads a text file. Returns undefined if the container gets no such file from this machine.
    * @param {string} path
    * @param {number} [bytesMax]
    */

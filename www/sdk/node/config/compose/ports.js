@@ -19,7 +19,9 @@ export function publishedPorts(entries, replica) {
   let wrong = 0
   let count = 0
   for (const entry of entries) {
-    const { address, host, container, protocol } = isMapping(entry) ? ofLong(entry) : ofShort(scalarOf(entry))
+    const { address, host, container, protocol } = isMapping(entry)
+      ? parseLongSyntax(entry)
+      : parseShortSyntax(scalarOf(entry))
     if (protocol && protocol.toLowerCase() !== 'tcp') continue
     const inside = rangeOf(container)
     const outside = rangeOf(host || '0')
@@ -42,7 +44,7 @@ export function publishedPorts(entries, replica) {
 }
 
 /** @param {import('./yaml.js').Mapping} entry */
-const ofLong = ({ host_ip: address, published, target, protocol }) => ({
+const parseLongSyntax = ({ host_ip: address, published, target, protocol }) => ({
   address: scalarOf(address),
   host: scalarOf(published),
   container: scalarOf(target),
@@ -50,7 +52,7 @@ const ofLong = ({ host_ip: address, published, target, protocol }) => ({
 })
 
 /** @param {string} entry [[ADDRESS:]HOST:]CONTAINER[/PROTOCOL] */
-function ofShort(entry) {
+function parseShortSyntax(entry) {
   const [ports, protocol] = entry.trim().split('/')
   const [container, host = '', ...address] = ports.split(':').reverse()
   return { address: address.reverse().join(':'), host, container, protocol }

@@ -60,20 +60,20 @@ export function projectVariables(env, folder, missing) {
 }
 
 /**
- * @param {Variables} outer they win
+ * @param {Variables} outer these override the files' variables
  * @param {string} folder
  * @param {string[]} paths in place of the folder's `.env`
  * @param {string[]} missing
  */
 export function withEnvFiles(outer, folder, paths, missing) {
   /** @type {Variables} */
-  const own = new Map()
+  const fromFiles = new Map()
   // Most of a `.env` is for other services, so its own unset variables get no warning.
-  const lookup = { get: (/** @type {string} */ name) => outer.get(name) ?? own.get(name), unset() {} }
+  const lookup = { get: (/** @type {string} */ name) => outer.get(name) ?? fromFiles.get(name), unset() {} }
   for (const path of paths.length > 0 ? paths : [join(folder, '.env')]) {
     const text = readText(path)
     if (text === undefined && paths.length > 0) missing.push(`the env file ${path} is ${absenceOf(path)}`)
-    for (const pair of within(path, () => parseEnvFile(text ?? '', lookup))) own.set(...pair)
+    for (const pair of within(path, () => parseEnvFile(text ?? '', lookup))) fromFiles.set(...pair)
   }
-  return new Map([...own, ...outer])
+  return new Map([...fromFiles, ...outer])
 }

@@ -56,10 +56,10 @@ export function loadProject(files, env) {
   /** @type {Map<string, { declaration: Declaration, variables: Variables }>} */
   const declared = new Map()
   /**
-   * Without these files, any service may lack a password.
+   * A clause for each of the project's env files that is missing. Without them, any service may lack a password.
    * @type {string[]}
    */
-  const missing = []
+  const missingEnvFiles = []
   /** @type {Map<string, ComposeFile | undefined>} */
   const opened = new Map()
   let includes = 0
@@ -89,27 +89,33 @@ export function loadProject(files, env) {
    * @param {Variables} variables
    * @returns {Declaration}
    */
-  function extended(file, name, folder, variables, depth = 0) {
-    const own = declarationsOf(file, name)
+  function withExtends(file, name, folder, variables, depth = 0) {
+    const declaration = declarationsOf(file, name)
       .map((service) => declarationOf(service, folder, variables))
       .reduce(merged)
-    const { extends: given, ...keys } = own.keys
-    if (!given) return own
+    const { extends: extendsValue, ...keys } = declaration.keys
+    if (!extendsValue) return declaration
     if (depth === EXTENDS_MAX) throw new Error(`${name} extends itself, or more than ${EXTENDS_MAX} services in a row`)
-    const link = isMapping(given) ? given : { service: given }
+
+    const link = isMapping(extendsValue) ? extendsValue : { service: extendsValue }
     const service = scalarOf(link.service)
     const path = link.file ? pathIn(folder, scalarOf(link.file)) : undefined
     const other = path ? open(path) : file
     if (!other || declarationsOf(other, service).length === 0) {
       const gap = `extends ${service}, which is missing from ${path ?? file.path}`
       warnings.push(service ? `${name} ${gap}` : `the extends of ${name} names no service`)
-      return { ...own, keys, gaps: [...own.gaps, service ? `it ${gap}` : 'its extends names no service'] }
+      return {
+        ...declaration,
+        keys,
+        gaps: [...declaration.gaps, service ? `it ${gap}` : 'its extends names no service'],
+      }
     }
-    const base = extended(other, service, path ? dirname(path) : folder, variables, depth + 1)
-    const whole = merged(merged(undefined, base), { ...own, keys })
-    // Its tags also apply to the earlier files.
-    for (const key of Object.keys(keys)) whole.keys[key] ??= whole.keys[key.replace(REPLACES, '')] ?? null
-    return whole
+
+    const base = withExtends(other, service, path ? dirname(path) : folder, variables, depth + 1)
+    const combined = merged(merged(undefined, base), { ...declaration, keys })
+    // A YAML tag on one of its keys (`!reset`, `!override`) must still apply to the earlier files.
+    for (const key of Object.keys(keys)) combined.keys[key] ??= combined.keys[key.replace(REPLACES, '')] ?? null
+    return combined
   }
 
   /**
@@ -119,24 +125,29 @@ export function loadProject(files, env) {
    */
   function include(entry, folder, variables) {
     if (++includes > INCLUDES_MAX) throw new Error(`it includes itself, or more than ${INCLUDES_MAX} files`)
-    const long = isMapping(entry) ? entry : { path: entry }
+    const longForm = isMapping(entry) ? entry : { path: entry }
     const pathsOf = (/** @type {unknown} */ value) => listOf(value).map((one) => pathIn(folder, textOf(one, variables)))
-    const found = pathsOf(long.path).flatMap((path) => {
+    const includedFiles = pathsOf(longForm.path).flatMap((path) => {
       if (!open(path)) warnings.push(`the included file ${path} is ${absenceOf(path)}`)
       return open(path) ?? []
     })
-    if (found.length === 0) return
-    const [home = dirname(found[0].path)] = pathsOf(long.project_directory)
-    add(found, home, withEnvFiles(variables, home, pathsOf(long.env_file), missing))
+    if (includedFiles.length === 0) return
+
+    const [projectFolder = dirname(includedFiles[0].path)] = pathsOf(longForm.project_directory)
+    add(
+      includedFiles,
+      projectFolder,
+      withEnvFiles(variables, projectFolder, pathsOf(longForm.env_file), missingEnvFiles),
+    )
   }
 
   /**
-   * @param {ComposeFile[]} some
+   * @param {ComposeFile[]} composeFiles
    * @param {string} folder where their paths begin
    * @param {Variables} variables
    */
-  function add(some, folder, variables) {
-    for (const file of some.flatMap(documentsOf)) {
+  function add(composeFiles, folder, variables) {
+    for (const file of composeFiles.flatMap(documentsOf)) {
       if (`services${REPLACES}` in file.root) declared.clear()
       for (const entry of listOf(file.root.include)) include(entry, folder, variables)
       for (const [key, service] of Object.entries(servicesIn(file.root) ?? {})) {
@@ -146,15 +157,16 @@ export function loadProject(files, env) {
         const earlier = declared.get(name)
         // An included service takes its values from its own `.env`, before another file overrides it.
         const base = earlier && withValues(earlier.declaration, earlier.variables)
-        const declaration = merged(base, extended(file, name, folder, variables))
+        const declaration = merged(base, withExtends(file, name, folder, variables))
         declared.set(name, { declaration, variables })
         if (declared.size > SERVICES_MAX) throw new Error(`it has more than ${SERVICES_MAX} services`)
       }
-      const quietly = { get: (/** @type {string} */ name) => variables.get(name), unset() {} }
+
+      const lookupWithoutWarning = { get: (/** @type {string} */ name) => variables.get(name), unset() {} }
       for (const kind of /** @type {const} */ (['configs', 'secrets']))
         for (const [name, value] of Object.entries(untagged(untagged(file.root)[kind]))) {
           const { file: path, content, environment } = untagged(value)
-          const [source, text] = [path, content].map((one) => interpolate(scalarOf(one), quietly))
+          const [source, text] = [path, content].map((one) => interpolate(scalarOf(one), lookupWithoutWarning))
           resources[kind].set(
             name,
             source ? { source: pathIn(folder, source) } : { content: text || variables.get(scalarOf(environment)) },
@@ -164,24 +176,25 @@ export function loadProject(files, env) {
   }
 
   const folder = dirname(resolve(files[0].path))
-  const variables = projectVariables(env, folder, missing)
+  const variables = projectVariables(env, folder, missingEnvFiles)
   const named = files.flatMap(documentsOf).findLast(({ root }) => root.name)?.root.name
   const project = variables.get('COMPOSE_PROJECT_NAME') || textOf(named, variables) || basename(folder)
   variables.set('COMPOSE_PROJECT_NAME', project.toLowerCase().replace(/^[\W_]+|[^\w-]/g, ''))
   // Files mount `$PWD/…`, which Windows does not set.
   if (!variables.has('PWD')) variables.set('PWD', process.cwd())
   add(files, folder, variables)
-  const services = [...declared].map(([name, { declaration, variables: own }]) => {
-    const lenders = new Set(listOf(declaration.keys.volumes_from).map((entry) => scalarOf(entry).split(':')[0]))
-    const volumes = [...lenders, name].flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes))
+
+  const services = [...declared].map(([name, { declaration, variables: serviceVariables }]) => {
+    const volumeSources = new Set(listOf(declaration.keys.volumes_from).map((entry) => scalarOf(entry).split(':')[0]))
+    const volumes = [...volumeSources, name].flatMap((one) => listOf(declared.get(one)?.declaration.keys.volumes))
     const keys = { ...declaration.keys, volumes }
-    const gaps = [...declaration.gaps, ...missing]
-    return serviceOf(name, { ...declaration, keys, gaps }, own, resources)
+    const gaps = [...declaration.gaps, ...missingEnvFiles]
+    return serviceOf(name, { ...declaration, keys, gaps }, serviceVariables, resources)
   })
   return {
     services,
     profiles: (variables.get('COMPOSE_PROFILES') ?? '').split(',').flatMap((name) => name.trim() || []),
-    warnings: [...missing, ...warnings],
+    warnings: [...missingEnvFiles, ...warnings],
   }
 }
 
@@ -196,7 +209,7 @@ const untagged = (mapping) =>
   Object.fromEntries(Object.entries(mappingOf(mapping)).map(([key, value]) => [key.replace(REPLACES, ''), value]))
 
 /**
- * A service in each document that has it.
+ * Returns a service's declaration from each YAML document of the file that has one.
  * @param {ComposeFile} file
  * @param {string} name
  */

@@ -1,4 +1,4 @@
-// The container that Compose would start for a service, as far as it tells about a broker.
+// The container that Compose would start for a service, as far as that matters for a broker.
 import { posix, resolve } from 'node:path'
 import { absenceOf, readText } from '../text-files.js'
 import { variablesOf } from './declaration.js'
@@ -10,11 +10,11 @@ import { emptyScript } from './shell.js'
 import { restrictsMoreThan, scriptOf, settlesAccess, wordsOf } from './start.js'
 import { isMapping, listOf, mappingOf, scalarOf } from './yaml.js'
 
-/** Of one service, only so many get a warning. */
+/** The most mistakes of one service that get a warning. */
 const MISTAKES_MAX = 20
 export const DEFINITIONS_BYTES_MAX = 10 << 20
 /**
- * A file that is mounted there runs in place of the image's.
+ * The entrypoints of known images. A file that is mounted at such a path runs in place of the image's own.
  * @type {[image: RegExp, path: string][]}
  */
 const ENTRYPOINTS = [
@@ -28,12 +28,12 @@ const NOT_BITNAMI = /(^|\/)(apache|confluentinc|wurstmeister|debezium)\//
  * @typedef {Object} Service
  * @property {string} name
  * @property {string[]} hosts the names by which containers reach it
- * @property {string[]} images the one that it names and the one that its Dockerfile begins with, without their tags
+ * @property {string[]} images the image that it names and its Dockerfile's base image, without their tags
  * @property {string} baseImage with its tag: the one that its Dockerfile begins with, or else the one that it names
  * @property {Map<string, string>} env
  * @property {ContainerFiles} files
  * @property {string[][]} commands what it runs in place of the image's command, and in its hooks
- * @property {string[][]} startCommands those without the hooks
+ * @property {string[][]} startCommands `commands` without those of the hooks
  * @property {string[][]} inCases the commands that may or may not run
  * @property {string[][]} likely `commands`, and between them those of `inCases` that only an undecided condition guards
  * @property {string[][]} assumed those of `commands` that only run if an unknown program succeeds
@@ -68,7 +68,8 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
   const doubts = [...problems.doubts]
   const warnings = problems.ignored.slice(0, MISTAKES_MAX).map((what) => `in ${name}, ignored ${what}`)
   /**
-   * A broken service that is no broker must not keep the brokers from starting.
+   * Records an error instead of throwing it, because a broken service that is no broker must not keep the brokers from
+   * starting.
    * @template T
    * @param {() => T} read
    */
@@ -81,46 +82,48 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     }
   }
 
-  const given = valuesOf(keys.environment, variables)
+  const environment = valuesOf(keys.environment, variables)
   const gaps = [...problems.gaps]
   /**
    * @param {string} kind of a file that gives variables
    * @param {string} path
    */
-  function lacks(kind, path) {
+  function reportMissing(kind, path) {
     warnings.push(`the ${kind} ${path} of ${name} is ${absenceOf(path)}`)
-    if (!settlesAccess(given)) gaps.push(`its ${kind} ${path} is ${absenceOf(path)}`)
+    if (!settlesAccess(environment)) gaps.push(`its ${kind} ${path} is ${absenceOf(path)}`)
   }
 
-  const built = keys.build ? attempt(() => builtBy(mappingOf(keys.build), variables, lacks)) : undefined
+  const built = keys.build ? attempt(() => builtBy(mappingOf(keys.build), variables, reportMissing)) : undefined
   /** @type {Map<string, string>} */
   const env = new Map()
   const lookup = {
-    get: (/** @type {string} */ variable) => variables.get(variable) ?? given.get(variable) ?? env.get(variable),
+    get: (/** @type {string} */ variable) => variables.get(variable) ?? environment.get(variable) ?? env.get(variable),
     unset: (/** @type {string} */ variable) => void unset.add(variable),
   }
   for (const { path, required, format } of listOf(keys.env_file).map(mappingOf)) {
     const text = attempt(() => readText(String(path)))
-    if (text === undefined && required !== 'false') lacks('env_file', String(path))
+    if (text === undefined && required !== 'false') reportMissing('env_file', String(path))
     const parse = format === 'raw' ? parseRawEnvFile : parseEnvFile
     for (const pair of attempt(() => parse(text ?? '', lookup), `${path}: `) ?? []) env.set(...pair)
   }
+
   for (const variable of Object.keys(mappingOf(keys.environment))) env.delete(variable)
-  for (const pair of given) env.set(...pair)
+  for (const pair of environment) env.set(...pair)
   for (const [variable, value] of built?.env ?? []) if (!env.has(variable)) env.set(variable, value)
 
   const files = new ContainerFiles([
     ...(built?.mounts ?? []),
     .../** @type {Mount[]} */ (listOf(keys.volumes)),
-    ...granted(keys.configs, resources.configs, '/'),
-    ...granted(keys.secrets, resources.secrets, '/run/secrets'),
+    ...mountsOf(keys.configs, resources.configs, '/'),
+    ...mountsOf(keys.secrets, resources.secrets, '/run/secrets'),
   ])
+
   /** @type {string[][]} */
-  const dropped = []
+  const droppedCommands = []
   const split = (/** @type {unknown} */ text) =>
     wordsOf(text, (clause, words) => {
       warnings.push(`a command of ${name} ${clause}`)
-      if (words) dropped.push(words)
+      if (words) droppedCommands.push(words)
     })
   const entrypoint = split(keys.entrypoint)
   // As in Docker, a new entrypoint discards the image's command.
@@ -131,46 +134,49 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     env: new Map([...env, ...valuesOf(variablesOf(hook.environment), variables)]),
     folder: scalarOf(hook.working_dir) || folder,
   }))
-  const replaced = ENTRYPOINTS.flatMap(([image, path]) =>
+  const mountedEntrypoint = ENTRYPOINTS.flatMap(([image, path]) =>
     image.test(scalarOf(keys.image)) && files.has(path) ? path : [],
   )
-  const [main, ofHooks, ofBuild] = [
-    [{ words: [...(entrypoint ?? built?.entrypoint ?? replaced), ...command], env, folder }],
+
+  const [mainScript, hookScript, buildScript] = [
+    [{ words: [...(entrypoint ?? built?.entrypoint ?? mountedEntrypoint), ...command], env, folder }],
     hooks,
     (built?.runs ?? []).map((text) => ({ words: ['sh', '-c', text], env, folder })),
   ].map((starts) => attempt(() => scriptOf(starts, files)) ?? emptyScript())
-  if (main.isCut || ofHooks.isCut) {
+  if (mainScript.isCut || hookScript.isCut) {
     warnings.push(`${name} runs too many commands, so only the first ones are read`)
     doubts.push('it runs too many commands to read them all')
   }
 
   const images = [scalarOf(keys.image), built?.image ?? ''].map(withoutTag).filter(Boolean)
-  const foreign = [...env].filter(([one]) => one.startsWith('KAFKA_CFG_') && NOT_BITNAMI.test(images.at(-1) ?? ''))
-  for (const [variable] of foreign) env.delete(variable)
-  if (foreign.length > 0)
+  const bitnamiOnly = [...env].filter(([one]) => one.startsWith('KAFKA_CFG_') && NOT_BITNAMI.test(images.at(-1) ?? ''))
+  for (const [variable] of bitnamiOnly) env.delete(variable)
+  if (bitnamiOnly.length > 0)
     warnings.push(
-      `ignored these variables of ${name}, which only Bitnami's image reads: ${foreign.map(([one]) => one).join(', ')}`,
+      `ignored these variables of ${name}, which only Bitnami's image reads: ${bitnamiOnly.map(([one]) => one).join(', ')}`,
     )
-  const edits = [...ofBuild.edits, ...main.edits]
+
+  const edits = [...buildScript.edits, ...mainScript.edits]
   const isRestricting = restrictsMoreThan([...env].map((pair) => pair.join('=')).join('\n'))
   /**
    * Definitions without users leave the logins as they are.
    * @param {string} setting
    * @param {string} path
    */
-  const ifWithUsers = (setting, path) =>
+  const keepIfHasUsers = (setting, path) =>
     attempt(() => files.read(path, DEFINITIONS_BYTES_MAX))?.includes('"users"') === false ? '' : setting
-  for (const [target, text] of [...edits, ...foreign.map((pair) => [pair[0], pair.join('=')])])
-    if (isRestricting(text.replace(/load_definitions ?= ?(\S+)/, ifWithUsers)))
+  for (const [target, text] of [...edits, ...bitnamiOnly.map((pair) => [pair[0], pair.join('=')])])
+    if (isRestricting(text.replace(/load_definitions ?= ?(\S+)/, keepIfHasUsers)))
       doubts.push(`it sets a login or TLS in ${target} in a way that tabmq doesn't apply`)
-  for (const path of main.unread)
+  for (const path of mainScript.unread)
     if (path.startsWith('/') && files.locate(path).source) gaps.push(`its script ${path} is missing`)
 
   if (scalarOf(keys.network_mode).includes(':'))
     warnings.push(`ignored the network_mode of ${name}, and the ports that another container publishes for it`)
   const ports = listOf(keys.ports)
-  const first = attempt(() => publishedPorts(ports, 0))
-  if (first?.wrong) warnings.push(`${name} has ports that are not [HOST:]CONTAINER, which are ignored`)
+  const firstReplicaPorts = attempt(() => publishedPorts(ports, 0))
+  if (firstReplicaPorts?.wrong) warnings.push(`${name} has ports that are not [HOST:]CONTAINER, which are ignored`)
+
   const replicas = scalarOf(mappingOf(keys.deploy).replicas ?? keys.scale)
   const aliases = Object.values(mappingOf(keys.networks)).flatMap((network) => listOf(mappingOf(network).aliases))
   return {
@@ -181,27 +187,27 @@ export function serviceOf(name, { keys, ...problems }, variables, resources) {
     baseImage: built?.image || scalarOf(keys.image),
     env,
     files,
-    commands: [...main.commands, ...ofHooks.commands],
-    startCommands: main.commands,
+    commands: [...mainScript.commands, ...hookScript.commands],
+    startCommands: mainScript.commands,
     inCases: [
-      ...main.inCases,
-      ...ofHooks.inCases,
-      ...dropped,
-      ...ofBuild.commands.filter((words) => words.includes('rabbitmqctl')),
+      ...mainScript.inCases,
+      ...hookScript.inCases,
+      ...droppedCommands,
+      ...buildScript.commands.filter((words) => words.includes('rabbitmqctl')),
     ],
-    likely: [...main.likely, ...ofHooks.likely],
-    assumed: [main, ofHooks].flatMap(({ assumed = [] }) => assumed),
-    hereDocuments: main.hereDocuments,
-    unread: [...main.unread, ...ofHooks.unread],
+    likely: [...mainScript.likely, ...hookScript.likely],
+    assumed: [mainScript, hookScript].flatMap(({ assumed = [] }) => assumed),
+    hereDocuments: mainScript.hereDocuments,
+    unread: [...mainScript.unread, ...hookScript.unread],
     edited: [...new Set(edits.map(([target]) => target))],
     doubts,
     gaps,
     published: (replica = 0) =>
       keys.network_mode === 'host'
         ? undefined
-        : ((replica ? publishedPorts(ports, replica) : first)?.published ?? new Map()),
-    addressesOf: (inside, outside, published = first?.published) =>
-      (first?.addresses.get(inside) ?? []).filter((_, at) => published?.get(inside)?.[at] === outside),
+        : ((replica ? publishedPorts(ports, replica) : firstReplicaPorts)?.published ?? new Map()),
+    addressesOf: (inside, outside, published = firstReplicaPorts?.published) =>
+      (firstReplicaPorts?.addresses.get(inside) ?? []).filter((_, at) => published?.get(inside)?.[at] === outside),
     replicas: /^\d+$/.test(replicas) ? Number(replicas) : 1,
     profiles: listOf(keys.profiles).map(scalarOf).filter(Boolean),
     warnings: [...[...unset].map(notSet), ...warnings],
@@ -220,27 +226,31 @@ const withoutTag = (image) =>
     .replace(/:[^/:]*$/, '')
 
 /**
- * A name without a value has that of the project, or is not set.
- * @param {unknown} given
+ * Resolves a mapping of variables. A name without a value takes the project's value, or is left out.
+ * @param {unknown} environment
  * @param {Map<string, string>} variables
  */
-const valuesOf = (given, variables) =>
+const valuesOf = (environment, variables) =>
   new Map(
-    Object.entries(mappingOf(given)).flatMap(([name, value]) => {
-      const found = value === null ? variables.get(name) : value
-      return typeof found === 'string' ? [[name, found]] : []
+    Object.entries(mappingOf(environment)).flatMap(([name, value]) => {
+      const resolved = value === null ? variables.get(name) : value
+      return typeof resolved === 'string' ? [[name, resolved]] : []
     }),
   )
 
 /**
  * @param {import('./yaml.js').Mapping} build
  * @param {Map<string, string>} variables
- * @param {(kind: string, path: string) => void} lacks
+ * @param {(kind: string, path: string) => void} reportMissing
  */
-function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inline, args, target }, variables, lacks) {
+function builtBy(
+  { folder, context = folder, dockerfile, dockerfile_inline: inline, args, target },
+  variables,
+  reportMissing,
+) {
   const path = resolve(String(context), scalarOf(dockerfile) || 'Dockerfile')
   const text = scalarOf(inline) || readText(path)
-  if (text === undefined) lacks('Dockerfile', path)
+  if (text === undefined) reportMissing('Dockerfile', path)
   return readDockerfile(text ?? '', String(context), valuesOf(args, variables), scalarOf(target))
 }
 
@@ -249,7 +259,7 @@ function builtBy({ folder, context = folder, dockerfile, dockerfile_inline: inli
  * @param {Resources['configs']} declared
  * @param {string} folder
  */
-const granted = (entries, declared, folder) =>
+const mountsOf = (entries, declared, folder) =>
   listOf(entries).map((entry) => {
     const { source, target } = isMapping(entry) ? entry : { source: entry, target: entry }
     return { ...declared.get(scalarOf(source)), target: posix.resolve(folder, scalarOf(target ?? source)) }

@@ -42,7 +42,7 @@ export function splitWords(text) {
 }
 
 /**
- * A quote that doesn't end is a command of its own, as is a parenthesis.
+ * Splits a script into commands. A quote that doesn't end is a command of its own, as is a parenthesis.
  * @param {string} script
  */
 export function parse(script) {
@@ -54,24 +54,25 @@ export function parse(script) {
    */
   let redirection
   /**
-   * Their texts follow this line.
+   * The here documents whose texts follow the current line.
    * @type {Redirection[]}
    */
-  const documents = []
+  const pendingDocuments = []
   let isInArray = false
   const tokens = new RegExp(TOKEN)
   for (let token; (token = tokens.exec(script)?.[0]);) {
     const command = commands[commands.length - 1]
     const { words } = command
-    for (const one of token === '\n' ? documents.splice(0) : []) {
-      const last = (one.word ?? '').replace(/['"\\]/g, '').replace(/\W/g, '\\$&')
+    for (const one of token === '\n' ? pendingDocuments.splice(0) : []) {
+      const delimiter = (one.word ?? '').replace(/['"\\]/g, '').replace(/\W/g, '\\$&')
       const [text = ''] = script
         .slice(tokens.lastIndex)
-        .split(new RegExp(`^\t${one.operator === '<<' ? '{0}' : '*'}${last}$`, 'm'), 1)
+        .split(new RegExp(`^\t${one.operator === '<<' ? '{0}' : '*'}${delimiter}$`, 'm'), 1)
       one.document = text
       tokens.lastIndex = script.indexOf('\n', tokens.lastIndex + text.length) + 1 || script.length
     }
     if (token === '\\\n' || token[0] === '#' || (token === '\n' && (isInArray || words.length === 0))) continue
+
     const pending = redirection
     redirection = undefined
     if (pending && words.length === 0 && token.includes('/dev/tcp/')) words.push(':')
@@ -85,12 +86,12 @@ export function parse(script) {
       if (isInTest) words.push(']]')
       commands.push({ words: isInTest ? ['[['] : [], after: token })
     } else if (IS_REDIRECTION.test(token)) {
-      // Without a program, it only redirects the rest of the script.
+      // `exec` without a program only redirects the rest of the script.
       if (words.length === 1 && words[0] === 'exec') words[0] = ':'
       redirection = { operator: token }
       if (token[0] === '<') command.input = redirection
       if (/^>>?$/.test(token)) command.output = redirection
-      if (/^<<-?$/.test(token)) documents.push(redirection)
+      if (/^<<-?$/.test(token)) pendingDocuments.push(redirection)
     } else if (pending) pending.word = token
     else if (token === '()' || words[0] === 'function') {
       if (words.length > 0) command.words = [words[0] === 'function' ? token : words[0], '()']

@@ -3,7 +3,7 @@
 /** Stands in a word for what only running the script would tell. */
 export const UNKNOWN = '\0'
 
-/** Of the result of a replacement. */
+/** The greatest length of a replacement's result. */
 const LENGTH_MAX = 1_000_000
 
 /**
@@ -32,6 +32,7 @@ export function modified(value, operation) {
     const at = isLongest ? rest.lastIndexOf(tail) : rest.indexOf(tail)
     return at < 0 ? value : rest.slice(at + tail.length)
   }
+
   const end = tail ?? head
   if (!value.endsWith(end)) return value
   const rest = value.slice(0, value.length - end.length)
@@ -41,19 +42,19 @@ export function modified(value, operation) {
 }
 
 /**
- * Splits a text at the characters of IFS. The last of `most` fields has the rest.
+ * Splits a text at the characters of IFS. The last of `maxFields` fields has the rest.
  * @param {string} text
  * @param {string} separators
  */
-export function fieldsOf(text, separators, most = Infinity) {
+export function fieldsOf(text, separators, maxFields = Infinity) {
   if (separators.includes(UNKNOWN)) return [UNKNOWN]
-  const all = new Set(separators)
+  const separatorSet = new Set(separators)
   const fields = ['']
   let isAfterBlank = false
   for (const character of text) {
-    const isBlank = all.has(character) && /\s/.test(character)
+    const isBlank = separatorSet.has(character) && /\s/.test(character)
     if (isBlank && isAfterBlank) continue
-    if (all.has(character) && fields.length < most) fields.push('')
+    if (separatorSet.has(character) && fields.length < maxFields) fields.push('')
     else fields[fields.length - 1] += character
     isAfterBlank = isBlank && fields[fields.length - 1] === ''
   }
@@ -61,7 +62,7 @@ export function fieldsOf(text, separators, most = Infinity) {
 }
 
 /**
- * Without empty lines and comments, which the scripts that read such a list skip.
+ * Splits a text into lines, without empty lines and comments, which the scripts that read such a list skip.
  * @param {string} text
  */
 export const linesOf = (text) => text.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line))
@@ -87,15 +88,15 @@ export function outputOf([name, ...rest], input, read) {
 export function tested([name, ...rest], isMounted) {
   const [a, operator, b, more] = rest.slice(Number(rest[0] === '!'), name === 'test' ? undefined : -1)
   /** @type {boolean | undefined} */
-  let holds
+  let result
   if (more || rest.join().includes(UNKNOWN)) return undefined
   if (/^-(eq|ne)$/.test(operator) && ![a, b].every((one) => /^(0|[1-9]\d*)$/.test(one))) return undefined
-  if (/^-[nz]$/.test(a) && b === undefined) holds = (a === '-z') === !operator
-  else if (/^([!=]?=|-eq|-ne)$/.test(operator) && !/[*?[]/.test(b)) holds = (a === b) !== /!|ne/.test(operator)
+  if (/^-[nz]$/.test(a) && b === undefined) result = (a === '-z') === !operator
+  else if (/^([!=]?=|-eq|-ne)$/.test(operator) && !/[*?[]/.test(b)) result = (a === b) !== /!|ne/.test(operator)
   // Data volumes are not used, so Kafka's folder is never formatted.
   else if (a === '-f' && operator)
-    holds = operator.endsWith('/meta.properties') ? false : isMounted(operator) || undefined
-  return holds === undefined ? holds : holds !== (rest[0] === '!')
+    result = operator.endsWith('/meta.properties') ? false : isMounted(operator) || undefined
+  return result === undefined ? result : result !== (rest[0] === '!')
 }
 
 /**
@@ -112,15 +113,18 @@ export function* xargsCommands(words, input) {
     const value = words[at].slice(2)
     flags.set(flag, value || ('adEILnPs'.includes(flag) ? (words[++at] ?? '') : ''))
   }
+
   const command = words.slice(at)
   const text = [...flags.keys()].every((flag) => 'ILnPrt'.includes(flag)) ? input : UNKNOWN
   const lines = linesOf(text).map((line) => line.trim())
-  const mark = flags.get('I')
-  if (mark) {
+  const placeholder = flags.get('I')
+  if (placeholder) {
     const isShort = (/** @type {string} */ line) => line.length * command.join().length <= LENGTH_MAX
-    for (const line of lines) yield command.map((word) => word.replaceAll(mark, () => (isShort(line) ? line : UNKNOWN)))
+    for (const line of lines)
+      yield command.map((word) => word.replaceAll(placeholder, () => (isShort(line) ? line : UNKNOWN)))
     return
   }
+
   const items = flags.has('L') ? lines : lines.flatMap((line) => line.split(/\s+/))
   const size = Math.max(1, Number(flags.get('L') ?? flags.get('n')) || items.length)
   for (let from = 0; from < items.length; from += size)

@@ -13,16 +13,16 @@ export { UNKNOWN }
  * @typedef {boolean | undefined} MaybeBoolean
  */
 /**
- * The fields are those of a service. edits: the variables and files that it changes, each with what may get into it
+ * What a container's scripts do. A Compose service has fields of the same names.
  * @typedef {object} Script
  * @property {string[][]} commands
- * @property {string[][]} inCases
+ * @property {string[][]} inCases the commands that may or may not run
  * @property {string[]} hereDocuments
- * @property {string[][]} edits
- * @property {string[]} unread
+ * @property {string[][]} edits the variables and files that the scripts change, each with the text that may get into it
+ * @property {string[]} unread the paths of scripts that are run, but whose text is not available
  * @property {string[][]} likely
  * @property {string[][]} [assumed]
- * @property {boolean} [isCut]
+ * @property {boolean} [isCut] true if the budget ran out before the end
  */
 
 /** The work for one service, in characters. The rest of a longer script is not read. */
@@ -45,12 +45,16 @@ const FAIL = 'exit 1'
 const JUMPS = ['exit', 'return', 'break', 'continue', FAIL]
 const DECLARES = /^(export|local|declare|readonly)$/
 const TEST = /^(test|\[\[?)$/
-/** Steps do work or wait, and are assumed to succeed. Any other program may be a question, as a lookup is. */
+/**
+ * Matches the programs that do work or wait, which are assumed to succeed. Any other program may be run to ask a
+ * question, so its exit status is unknown.
+ */
 const STEP =
   /^(timeout \S+ )?(\S*\/)?(cd|cp|ln|tee|mv|rm|mkdir|touch|chmod|chown|sed|apk|apt-get|cub|rpk|wait|(?<waits>nc|dockerize|wait[\w.-]+)|(command -v|which) rabbitmq\w+|curl .{0,200}:15672\/?(api\/(overview|health|alive)\S*)?|docker\/\w+|(kafka-|rabbitmq)[\w.-]*)( |$)/
+/** Matches the uses of such a program that do ask a question, such as `kafka-topics --describe`. */
 const LOOKUP =
   / (--)?describe | show (?!overview)| authenticate_user | list_\w*permissions|(?= list).{0,99} (-p|--vhost)|^\S*-consumer|(curl(?=.{0,200}:15672)|rabbitmqadmin(?=.{0,200} (show|list) )).{0,200}( -\w{0,9}u| --user|@|uthorization:)/
-/** These two decide no status, and only avoid warnings. */
+/** BROKER_PORT and ROUTINE decide no exit status. They only avoid warnings. */
 const BROKER_PORT = /[: ]\d?(567[12]|909[2-9]|9644|2181)\b/
 const ROUTINE = /^(date|expr|seq|dirname|pwd|trap|shift|read)( |$)|^cat$/
 const USER_LOOKUP = /rabbitmqctl.{0,99} (?:authenticate_user|list_users.{0,99} grep(?: -[qwxiEF]+)*) (\S+)/
@@ -71,46 +75,51 @@ const addedUser = (words) => /\badd_user (?!guest )(\S+)/.exec(words.join(' '))?
 export const emptyScript = () => ({ commands: [], inCases: [], likely: [], hereDocuments: [], edits: [], unread: [] })
 
 /**
- * A second reading assumes no status and lists all that may run, so an assumption hides no command.
+ * Lists the commands that a container runs. The scripts are first read on the assumption that steps succeed. They are
+ * then read without it, to list all that may run, so that the assumption hides no command.
  * @param {{ words: string[], env: Map<string, string>, folder?: string }[]} starts the container's command, or its
  *   hooks
  * @param {import('./mounts.js').ContainerFiles} files
  * @returns {Script}
  */
 export function commandsOf(starts, files) {
-  let usual = readScripts(starts, files, true)
-  const added = usual.inCases.map(addedUser).filter(Boolean)
-  if (added.length > 0) usual = readScripts(starts, files, true, new Set(added))
-  const possible = usual.isCut ? usual : readScripts(starts, files, false)
-  const [applied, undecided] = [usual.commands, usual.inCases].map((some) => new Set(some.map(String)))
+  let assuming = readScripts(starts, files, true)
+  const addedUsers = assuming.inCases.map(addedUser).filter(Boolean)
+  if (addedUsers.length > 0) assuming = readScripts(starts, files, true, new Set(addedUsers))
+  const possible = assuming.isCut ? assuming : readScripts(starts, files, false)
+
+  const [applied, undecided] = [assuming.commands, assuming.inCases].map((some) => new Set(some.map(String)))
   // A retry changes nothing more, unless it may come after a later change.
-  let next = Infinity
-  for (const key of new Set(usual.commands.filter(hasTool).map(String).reverse())) {
-    const last = possible.lastAt.get(key) ?? next
-    if (last > next) applied.delete(key)
-    else next = last
+  let nextChangeAt = Infinity
+  for (const key of new Set(assuming.commands.filter(hasTool).map(String).reverse())) {
+    const last = possible.lastAt.get(key) ?? nextChangeAt
+    if (last > nextChangeAt) applied.delete(key)
+    else nextChangeAt = last
   }
+
   const skipped = [...possible.commands, ...possible.inCases].filter((words) => !undecided.has(String(words)))
   return {
-    ...usual,
-    inCases: [...usual.inCases, ...skipped].filter((words) => !applied.has(String(words))),
-    assumed: usual.commands.filter((words) => [usual, possible].some(({ guessed }) => guessed.has(String(words)))),
-    edits: [...new Map([...usual.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
-    unread: [...new Set([...usual.unread, ...possible.unread])],
-    isCut: usual.isCut || possible.isCut,
+    ...assuming,
+    inCases: [...assuming.inCases, ...skipped].filter((words) => !applied.has(String(words))),
+    assumed: assuming.commands.filter((words) =>
+      [assuming, possible].some(({ guessed }) => guessed.has(String(words))),
+    ),
+    edits: [...new Map([...assuming.edits, ...possible.edits].map((edit) => [String(edit), edit])).values()],
+    unread: [...new Set([...assuming.unread, ...possible.unread])],
+    isCut: assuming.isCut || possible.isCut,
   }
 }
 
 /**
  * @param {Parameters<typeof commandsOf>[0]} starts
  * @param {import('./mounts.js').ContainerFiles} files
- * @param {boolean} assumes that steps and waits succeed, and that `set -e` ends a script only at a check
- * @param {Set<string>} [missing] the RabbitMQ users that the scripts have yet to add
+ * @param {boolean} assumesSuccess that steps and waits succeed, and that `set -e` ends a script only at a check
+ * @param {Set<string>} [missingUsers] the RabbitMQ users that the scripts have yet to add
  */
-function readScripts(starts, files, assumes, missing) {
-  const found = emptyScript()
+function readScripts(starts, files, assumesSuccess, missingUsers) {
+  const listing = emptyScript()
   /**
-   * What each status has depended on: `?` for the broker, a variable, or ''.
+   * What each unknown exit status depends on: `?` for the broker, a variable's name, or '' for anything else.
    * @type {string[]}
    */
   const questions = []
@@ -127,34 +136,37 @@ function readScripts(starts, files, assumes, missing) {
   let variables = new Map()
   /** @type {Map<string, Command[]>} */
   const functions = new Map()
-  /** The jump that is under way. */
+  /** The `exit`, `return`, `break` or `continue` that is under way, or ''. */
   let jump = ''
   /**
-   * The jumps that may be, each with the length that `assigned` had.
+   * The jumps that may have been taken, each with the length that `assigned` had at that point.
    * @type {Map<string, number>}
    */
-  const maybe = new Map()
-  /** @type {[string, string[]][]} */
+  const possibleJumps = new Map()
+  /**
+   * All assignments so far, in their order.
+   * @type {[string, string[]][]}
+   */
   const assigned = []
   /**
    * Whether the last command has succeeded.
    * @type {MaybeBoolean}
    */
-  let holds = true
+  let succeeded = true
   /** isUnlikely: in a `case`, after a syntax error, or in a script that is only named. isAsked: in a condition */
   let mode = { isUnsure: false, isUnlikely: false, isAsked: false, call: '' }
   let budget = BUDGET
   let depth = 0
-  const isSure = () => !mode.isUnsure && !mode.isUnlikely && maybe.size === 0
+  const isSure = () => !mode.isUnsure && !mode.isUnlikely && possibleJumps.size === 0
   /**
-   * The words that may name a script, and the texts of the scripts that were read.
+   * The words that may name a script.
    * @type {Set<string>}
    */
-  const named = new Set()
+  const scriptNames = new Set()
   /** @type {Set<string>} */
-  const followed = new Set()
+  const readScriptTexts = new Set()
   /**
-   * Each with the variables of its shell.
+   * The handlers that `trap` has set, each with the variables of its shell.
    * @type {[string, typeof variables][]}
    */
   const traps = []
@@ -164,32 +176,33 @@ function readScripts(starts, files, assumes, missing) {
    * @param {string[]} values
    */
   function assign(name, values) {
-    found.edits.push([name, `${name}=${values}`])
+    listing.edits.push([name, `${name}=${values}`])
     variables.set(name, mode.isUnlikely ? [UNKNOWN] : values)
     assigned.push([name, values])
   }
 
   /**
-   * Ends commands that may not have run, so their values and their jump are in doubt.
+   * Call this after commands that may not have run. The variables that they assigned become unknown, and their jump
+   * becomes a possible one.
    * @param {number} from in `assigned`
    */
-  function forget(from) {
+  function markUncertain(from) {
     budget -= assigned.length - from
     variables.set('?', [UNKNOWN])
     for (const [name, values] of assigned.slice(from))
       if (variables.get(name) === values) variables.set(name, [UNKNOWN])
-    if (jump && !maybe.has(jump)) maybe.set(jump, assigned.length)
+    if (jump && !possibleJumps.has(jump)) possibleJumps.set(jump, assigned.length)
     jump = ''
   }
 
   /**
    * @param {string} text
-   * @param {number} [most]
+   * @param {number} [maxFields]
    */
-  function split(text, most) {
+  function split(text, maxFields) {
     const separators = variables.get('IFS')?.[0] ?? ' \t\r\n'
     budget -= separators.length
-    return fieldsOf(text, separators, most)
+    return fieldsOf(text, separators, maxFields)
   }
 
   /**
@@ -198,16 +211,16 @@ function readScripts(starts, files, assumes, missing) {
    */
   function valuesOf(expansion) {
     const result = /^(\$\(|`)/.test(expansion)
-      ? [substituted(expansion.slice(expansion[0] === '`' ? 1 : 2, -1))]
+      ? [substituteCommand(expansion.slice(expansion[0] === '`' ? 1 : 2, -1))]
       : parameter(expansion.replace(/^\$\{?|\}$/g, ''))
     budget -= result.join().length
     return budget > 0 ? result : [UNKNOWN]
   }
 
   /** @param {string} script */
-  function substituted(script) {
+  function substituteCommand(script) {
     if (script.startsWith('(')) return UNKNOWN
-    return contained(true, () => apart(() => walk(parse(script.replace(/^\s*</, 'cat <'))))).trimEnd()
+    return containGuesses(true, () => inSubshell(() => walk(parse(script.replace(/^\s*</, 'cat <'))))).trimEnd()
   }
 
   /**
@@ -232,7 +245,7 @@ function readScripts(starts, files, assumes, missing) {
   }
 
   /**
-   * The words that one becomes.
+   * Expands a word as the shell does, which may give several words or none.
    * @param {string} word
    */
   function expand(word, splits = true) {
@@ -279,15 +292,15 @@ function readScripts(starts, files, assumes, missing) {
 
   /**
    * @param {Command | undefined} command
-   * @param {string} piped
+   * @param {string} pipedText
    */
-  function inputOf(command, piped) {
-    if (!command?.input) return piped
+  function inputOf(command, pipedText) {
+    if (!command?.input) return pipedText
     const { operator, word = UNKNOWN, document } = command.input
     if (document === undefined) return operator === '<' ? contentsOf(textOf(word)) : textOf(word)
     const text = /['"\\]/.test(word) ? document : document.replace(IN_QUOTES, inQuotes)
     budget -= text.length
-    if (isSure()) found.hereDocuments.push(text)
+    if (isSure()) listing.hereDocuments.push(text)
     return text
   }
 
@@ -308,7 +321,7 @@ function readScripts(starts, files, assumes, missing) {
    * @param {Partial<typeof mode>} changes
    * @param {() => T} read
    */
-  function within(changes, read) {
+  function withMode(changes, read) {
     const outer = mode
     mode = { ...mode, ...changes }
     const result = read()
@@ -317,19 +330,19 @@ function readScripts(starts, files, assumes, missing) {
   }
 
   /**
-   * Reads a block that these jumps leave.
+   * Reads a block at whose end the named jumps arrive, as `break` does at the end of a loop.
    * @template T
    * @param {string[]} names
    * @param {() => T} read
    */
-  function leftBy(names, read) {
-    const own = names.filter((name) => !maybe.has(name))
+  function catchJumps(names, read) {
+    const newJumps = names.filter((name) => !possibleJumps.has(name))
     const result = read()
     if (names.includes(jump)) jump = ''
-    for (const name of own.filter((one) => maybe.has(one))) {
-      forget(Number(maybe.get(name)))
-      maybe.delete(name)
-      holds = undefined
+    for (const name of newJumps.filter((one) => possibleJumps.has(one))) {
+      markUncertain(Number(possibleJumps.get(name)))
+      possibleJumps.delete(name)
+      succeeded = undefined
     }
     return result
   }
@@ -339,11 +352,11 @@ function readScripts(starts, files, assumes, missing) {
    * @template T
    * @param {() => T} read
    */
-  function apart(read) {
+  function inSubshell(read) {
     const outer = variables
     variables = new Map(variables)
     budget -= variables.size
-    const output = leftBy(JUMPS, read)
+    const output = catchJumps(JUMPS, read)
     variables = outer
     return output
   }
@@ -355,23 +368,23 @@ function readScripts(starts, files, assumes, missing) {
    * @param {string} flags
    */
   const spawn = (body, args, flags) =>
-    apart(() => {
+    inSubshell(() => {
       variables.set('@', args).set('-e', / -[a-z]*e/.test(flags) ? ['-'] : [])
-      return within({ isAsked: false }, () => walk(body))
+      return withMode({ isAsked: false }, () => walk(body))
     })
 
   /**
    * Lists commands only for a warning.
    * @param {() => unknown} read
    */
-  const aside = (read) => within({ isUnlikely: true }, () => apart(read))
+  const forWarningOnly = (read) => withMode({ isUnlikely: true }, () => inSubshell(read))
 
   /**
    * @template T
    * @param {boolean} isContained its guesses don't concern later commands
    * @param {() => T} read
    */
-  function contained(isContained, read) {
+  function containGuesses(isContained, read) {
     const outer = isGuess
     const result = read()
     if (isContained) isGuess = outer
@@ -379,14 +392,15 @@ function readScripts(starts, files, assumes, missing) {
   }
 
   /**
+   * Reads commands that run under a condition. If the condition is unknown, so are their effects.
    * @param {MaybeBoolean} runs
    * @param {() => unknown} read
    */
-  function when(runs, read) {
+  function readIf(runs, read) {
     if (budget <= 0 || runs === false || jump) return
     const from = assigned.length
-    within(runs ? {} : { isUnsure: true }, read)
-    if (!runs) forget(from)
+    withMode(runs ? {} : { isUnsure: true }, read)
+    if (!runs) markUncertain(from)
   }
 
   /**
@@ -396,12 +410,15 @@ function readScripts(starts, files, assumes, missing) {
   function walk(commands) {
     let output = UNKNOWN
     if (++depth > DEPTH_MAX) budget = 0
-    holds = true
+    succeeded = true
     const statements = partsOf(commands, /^[\n;&] /)
     for (const [at, statement] of statements.entries()) {
-      if (mode.isUnlikely || (!assumes && jump === FAIL)) forget(assigned.length)
-      const ended = statements[at + 1]?.[0].after === '&' ? JUMPS : []
-      when(true, () => (output = contained(ended === JUMPS, () => leftBy(ended, () => chain(statement)))))
+      if (mode.isUnlikely || (!assumesSuccess && jump === FAIL)) markUncertain(assigned.length)
+      const caughtJumps = statements[at + 1]?.[0].after === '&' ? JUMPS : []
+      readIf(
+        true,
+        () => (output = containGuesses(caughtJumps === JUMPS, () => catchJumps(caughtJumps, () => chain(statement)))),
+      )
     }
     depth--
     return commands.slice(1).every(({ after }) => after === '|') ? output : UNKNOWN
@@ -416,42 +433,44 @@ function readScripts(starts, files, assumes, missing) {
     /** @param {Command[]} part */
     function run(part) {
       const isNegated = part[0].words[0] === '!'
-      const asked = questions.length
+      const questionsBefore = questions.length
       const isAsked = mode.isAsked || isNegated || part !== parts.at(-1)
-      const output = within({ isAsked }, () => piped(part.slice(Number(isNegated))))
-      if (DECLARES.test(part[0].words[0]) || part[0].words[1] === '()') holds = true
-      if (missing && holds === undefined && seeksMissingUser(part)) holds = false
-      if (isNegated) holds = not(holds)
-      variables.set('?', [holds ? '0' : UNKNOWN])
+      const output = withMode({ isAsked }, () => readPipeline(part.slice(Number(isNegated))))
+      if (DECLARES.test(part[0].words[0]) || part[0].words[1] === '()') succeeded = true
+      if (missingUsers && succeeded === undefined && seeksMissingUser(part)) succeeded = false
+      if (isNegated) succeeded = not(succeeded)
+      variables.set('?', [succeeded ? '0' : UNKNOWN])
+
       const [last] = part[part.length - 1].words
       const [flag = '+'] = variables.get('-e') ?? []
       const isCheck =
         TEST.test(last) || /grep$/.test(last) || functions.get(last)?.some((one) => /^return,[^0]/.test(`${one.words}`))
-      if (flag === '+' || isAsked || holds || /^(fi|done|\})$/.test(last)) return output
-      if (holds === false || isCheck || !assumes) when(not(holds), () => (jump = FAIL))
-      else isGuess ||= questions.length > asked
+      if (flag === '+' || isAsked || succeeded || /^(fi|done|\})$/.test(last)) return output
+      if (succeeded === false || isCheck || !assumesSuccess) readIf(not(succeeded), () => (jump = FAIL))
+      else isGuess ||= questions.length > questionsBefore
       return output
     }
+
     const output = run(parts[0])
     for (let at = 1; at < parts.length;) {
       const isOr = parts[at][0].after === '||'
       const group = [parts[at++]]
-      const runs = isOr ? not(holds) : holds
+      const runs = isOr ? not(succeeded) : succeeded
       // These see each other's variables.
       while (!isOr && !runs && parts[at]?.[0].after === '&&') group.push(parts[at++])
-      when(runs, () => group.every((part) => (run(part), holds !== false && !jump)))
-      if (runs === undefined && holds !== isOr) holds = undefined
+      readIf(runs, () => group.every((part) => (run(part), succeeded !== false && !jump)))
+      if (runs === undefined && succeeded !== isOr) succeeded = undefined
     }
     return output
   }
 
   /**
-   * As in `list_users | grep app || add_user app`.
+   * True if the pipeline looks up a user whom the script adds later, as in `list_users | grep app || add_user app`.
    * @param {Command[]} pipeline
    */
   function seeksMissingUser(pipeline) {
     const [, name] = USER_LOOKUP.exec(pipeline.flatMap(({ words }) => words).join(' ')) ?? []
-    return name && missing?.has(textOf(name).replace(/^\^|\\[bs]|\[\[:space:\]\]|\$$/g, ''))
+    return name && missingUsers?.has(textOf(name).replace(/^\^|\\[bs]|\[\[:space:\]\]|\$$/g, ''))
   }
 
   /**
@@ -461,23 +480,23 @@ function readScripts(starts, files, assumes, missing) {
    */
   function branch(keyword, body) {
     const [condition = [], then = [], ...others] = partsOf(body, /^\W+ (then|do|elif|else)$/)
-    within({ isAsked: true }, () => walk(condition))
-    const runs = keyword === 'until' ? not(holds) : holds
+    withMode({ isAsked: true }, () => walk(condition))
+    const runs = keyword === 'until' ? not(succeeded) : succeeded
     const [next, ...rest] = others.flat()
-    when(runs, () => walk(then.slice(1)))
-    when(not(runs), () => walk(next?.words[0] === 'elif' ? [{ words: ['if'] }, ...rest, { words: ['fi'] }] : rest))
-    if (runs === undefined) holds = undefined
+    readIf(runs, () => walk(then.slice(1)))
+    readIf(not(runs), () => walk(next?.words[0] === 'elif' ? [{ words: ['if'] }, ...rest, { words: ['fi'] }] : rest))
+    if (runs === undefined) succeeded = undefined
   }
 
   /**
    * @param {Command[]} commands of a pipeline
    * @returns {string}
    */
-  function piped(commands) {
+  function readPipeline(commands) {
     let output = UNKNOWN
-    const asked = questions.length
+    const questionsBefore = questions.length
     for (let at = 0, end; at < commands.length && budget > 0; at = end + 1) {
-      const mayHaveFailed = at > 0 && !holds && variables.has('-o pipefail')
+      const mayHaveFailed = at > 0 && !succeeded && variables.has('-o pipefail')
       end = endOf(commands, at)
       const { words } = commands[at]
       const body = commands.slice(at + 1, end)
@@ -486,22 +505,24 @@ function readScripts(starts, files, assumes, missing) {
       output = UNKNOWN
       if (end === commands.length || /^['"]$/.test(words[0])) {
         // A syntax error.
-        aside(() => walk(body))
+        forWarningOnly(() => walk(body))
         jump = FAIL
       } else if (words[1] === '()') functions.set(words[0], commands.slice(at + 1, end + 1))
-      else if (!ENDS.has(words[0])) output = simple(words, input)
-      else if (ENDS.get(words[0]) === 'done') leftBy(at > 0 ? JUMPS : ['break'], () => loop(words, body, input))
-      else if (words[0] === '(') apart(() => walk(body))
+      else if (!ENDS.has(words[0])) output = simpleCommand(words, input)
+      else if (ENDS.get(words[0]) === 'done') catchJumps(at > 0 ? JUMPS : ['break'], () => loop(words, body, input))
+      else if (words[0] === '(') inSubshell(() => walk(body))
       else if (words[0] === 'if') branch('if', body)
-      else if (words[0] === 'case') within({ isUnlikely: true }, () => walk([...body, commands[end]]))
+      else if (words[0] === 'case') withMode({ isUnlikely: true }, () => walk([...body, commands[end]]))
       else walk(body)
+
       const copies = /^(cp|mv|tee)$/.test(words[0]) || (words[0] === 'sed' && words.includes('-i'))
       const target = copies ? words.at(-1) : commands[end]?.output?.word
-      if (target && !target.startsWith('/dev/')) noteEdit(target, commands, input)
-      const isProbe = !assumes && /\/(?!dev\/|null|std)/.test(`${target} ${commands[end]?.input?.word}`)
-      if (holds && (mayHaveFailed || isProbe)) holds = undefined
+      if (target && !target.startsWith('/dev/')) recordEdit(target, commands, input)
+
+      const isProbe = !assumesSuccess && /\/(?!dev\/|null|std)/.test(`${target} ${commands[end]?.input?.word}`)
+      if (succeeded && (mayHaveFailed || isProbe)) succeeded = undefined
       // A filter of the broker's answer is no further question.
-      if (at > 0 && questions[asked] === '?') questions.length = asked + 1
+      if (at > 0 && questions[questionsBefore] === '?') questions.length = questionsBefore + 1
     }
     return output
   }
@@ -511,12 +532,12 @@ function readScripts(starts, files, assumes, missing) {
    * @param {Command[]} commands that write it
    * @param {string} input
    */
-  function noteEdit(target, commands, input) {
+  function recordEdit(target, commands, input) {
     const words = commands.flatMap((one) => [...one.words, one.input?.document ?? ''])
     const texts = words.filter((word) => word !== target).map((word) => (/\$\(|`/.test(word) ? word : textOf(word)))
     const read = texts.filter((text) => /^[\w./-]+$/.test(text)).map((path) => contentsOf(path, ''))
     budget -= words.join().length
-    found.edits.push([textOf(target), [...texts, input, ...read].join('\n')])
+    listing.edits.push([textOf(target), [...texts, input, ...read].join('\n')])
   }
 
   /**
@@ -526,9 +547,9 @@ function readScripts(starts, files, assumes, missing) {
    */
   function loop([keyword, ...head], body, input) {
     const isRead = keyword === 'while' && body[0]?.words.includes('read')
-    const mayHaveFailed = maybe.has(FAIL)
-    const asked = questions.length
-    const first = assigned.length
+    const mayHaveFailed = possibleJumps.has(FAIL)
+    const questionsBefore = questions.length
+    const firstAssignment = assigned.length
     if (keyword === 'for' || isRead) {
       const isCounted = /^\(\(| in (\$\(|`)seq | in \{\d/.test(head.join(' '))
       const list = head[1] === 'in' ? head.slice(2) : [isCounted ? UNKNOWN : '"$@"']
@@ -536,46 +557,48 @@ function readScripts(starts, files, assumes, missing) {
       for (const text of isRead ? linesOf(input) : expandAll(list)) {
         if (jump || (budget -= COMMAND_COST + body.length) <= 0) break
         const item = /[*{]/.test(text) && head.includes(text) ? UNKNOWN : text
-        if (isRead || list[0] === UNKNOWN) simple(isRead ? body[0].words : head, item)
+        if (isRead || list[0] === UNKNOWN) simpleCommand(isRead ? body[0].words : head, item)
         else assign(head[0], [item])
         // An unknown list may be empty.
-        when(isCounted || item !== UNKNOWN || undefined, () => leftBy(['continue'], () => walk(commands)))
+        readIf(isCounted || item !== UNKNOWN || undefined, () => catchJumps(['continue'], () => walk(commands)))
       }
       if (!isCounted || !body.some(({ words }) => /^(break|return)$/.test(words[0]))) return
     } else
       // The number of passes is not known. The third one stands for all later ones.
       for (let pass = 0, from = -1; pass < 3 && from < assigned.length && !jump; pass++) {
-        if (pass === 2) forget(from)
+        if (pass === 2) markUncertain(from)
         from = assigned.length
-        leftBy(['continue'], () => branch(keyword, body))
+        catchJumps(['continue'], () => branch(keyword, body))
       }
+
     // A wait is assumed to end in time. That is a guess if it asks more than the broker, the clock and its own
     // variables.
-    const own = new Set(['?', '(', 'SECONDS', ...assigned.slice(first).map(([name]) => name)])
-    const asksMore = questions.slice(asked).some((name) => !own.has(name))
-    isGuess ||= asksMore && !assumes
-    if (!assumes || !body.some(({ words }) => words[0] === 'sleep') || (jump && asksMore)) return
-    if (!mayHaveFailed) maybe.delete(FAIL)
-    if (!jump) holds = true
+    const harmless = new Set(['?', '(', 'SECONDS', ...assigned.slice(firstAssignment).map(([name]) => name)])
+    const asksMore = questions.slice(questionsBefore).some((name) => !harmless.has(name))
+    isGuess ||= asksMore && !assumesSuccess
+    if (!assumesSuccess || !body.some(({ words }) => words[0] === 'sleep') || (jump && asksMore)) return
+    if (!mayHaveFailed) possibleJumps.delete(FAIL)
+    if (!jump) succeeded = true
   }
 
   /**
-   * A command with the assignments before it.
+   * Reads a simple command with the assignments before it, and returns what it prints.
    * @param {string[]} words
    * @param {string} input
    */
-  function simple(words, input) {
+  function simpleCommand(words, input) {
     budget -= words.join().length
-    holds = true
+    succeeded = true
     if (words[0]?.startsWith('((') || words[0] === 'let') {
-      holds = undefined
+      succeeded = undefined
       for (const [name] of words.join(' ').matchAll(/\b\w+(?=\s*(\+\+|--|[-+*/]?=(?!=)))|(?<=\+\+|--)\w+/g))
         assign(name, [UNKNOWN])
       return UNKNOWN
     }
+
     if (DECLARES.test(words[0])) {
       // As in `export $(cat FILE)`.
-      if (/^"?\$\(/.test(words[1])) noteEdit('./environment', [{ words: words[1].split(/[\s()]/) }], UNKNOWN)
+      if (/^"?\$\(/.test(words[1])) recordEdit('./environment', [{ words: words[1].split(/[\s()]/) }], UNKNOWN)
       words = words.slice(words[1]?.startsWith('-') ? 2 : 1)
     }
     // As with `${NAME:-}`, a script that asks whether a variable is set expects it from the file.
@@ -587,8 +610,8 @@ function readScripts(starts, files, assumes, missing) {
       const [, name, index, adds, value] = ASSIGNMENT.exec(word) ?? []
       if (!name) {
         const output = visit(expandAll(words.slice(at)), input)
-        if (TEST.test(word) && holds === undefined) questions.push(/\$\{?(\w+|[?(])/.exec(words.join())?.[1] ?? '')
-        // As in `IFS=: read`, they hold for this command only.
+        if (TEST.test(word) && succeeded === undefined) questions.push(/\$\{?(\w+|[?(])/.exec(words.join())?.[1] ?? '')
+        // As in `IFS=: read`, the assignments hold for this command only.
         for (const [one, values] of outer.reverse()) variables.set(one, values)
         return output
       }
@@ -610,7 +633,7 @@ function readScripts(starts, files, assumes, missing) {
    * @param {string[]} words
    * @param {string} input
    */
-  function builtin([name, ...rest], input) {
+  function applyBuiltin([name, ...rest], input) {
     const names = rest.filter((word) => /^[A-Za-z_]\w*$/.test(word))
     const flags = rest.filter((word) => word.startsWith('-')).join('')
     const lines = /[^-rat]/.test(flags) ? [UNKNOWN] : linesOf(input)
@@ -635,7 +658,7 @@ function readScripts(starts, files, assumes, missing) {
   }
 
   /**
-   * Returns what it prints.
+   * Lists a command whose words are expanded, and reads the function or script that it calls. Returns what it prints.
    * @param {string[]} words
    * @param {string} input
    * @returns {string}
@@ -645,56 +668,66 @@ function readScripts(starts, files, assumes, missing) {
     if (/(^|\/)xargs$/.test(words[0])) {
       for (const command of xargsCommands(words.slice(1), input))
         if ((budget -= COMMAND_COST + command.join().length) <= 0) break
-        else if (!/xargs$/.test(command[0])) when(input !== UNKNOWN || undefined, () => visit(command, UNKNOWN))
+        else if (!/xargs$/.test(command[0])) readIf(input !== UNKNOWN || undefined, () => visit(command, UNKNOWN))
       return UNKNOWN
     }
-    if (JUMPS.includes(words[0]) || (words[0] === 'exec' && /^[^\d{]/.test(words[1] ?? ''))) return leave(words, input)
+    if (JUMPS.includes(words[0]) || (words[0] === 'exec' && /^[^\d{]/.test(words[1] ?? '')))
+      return startJump(words, input)
+
     const shell = words[0] === 'echo' ? -1 : words.findIndex((word) => SHELL.test(word))
     const flag = words.findIndex((word, at) => /^-[eilux]*c[eilux]*$/.test(word) && (shell < 0 ? at === 0 : at > shell))
     if (words.some((word) => /(^|\/)env$/.test(word)))
-      for (const word of words) if (ASSIGNMENT.test(word)) found.edits.push([word.split('=')[0], word])
+      for (const word of words) if (ASSIGNMENT.test(word)) listing.edits.push([word.split('=')[0], word])
     if (words.includes('pipefail')) variables.set('-o pipefail', [])
+
     if (words[0] === 'eval') return walk(parse(words.slice(1).join(' ')))
     if (flag >= 0) {
       const [script = '', ...args] = words.slice(flag + 1).filter((word, at) => at > 0 || word[0] !== '-')
       // Without quotes around a script, the shell runs only its first word.
-      if (args.length > 0 && !script.includes('$')) found.inCases.push([script, ...args])
+      if (args.length > 0 && !script.includes('$')) listing.inCases.push([script, ...args])
       return spawn(parse(script), args.slice(1), ` ${words.slice(0, flag + 1).join(' ')}`)
     }
-    found[isSure() ? 'commands' : 'inCases'].push(words)
-    lastAt.set(String(words), found.commands.length + found.inCases.length)
+
+    listing[isSure() ? 'commands' : 'inCases'].push(words)
+    lastAt.set(String(words), listing.commands.length + listing.inCases.length)
     if (isGuess) guessed.add(String(words))
-    if (!mode.isUnlikely) found.likely.push(words)
-    if (!mode.isUnlikely) missing?.delete(addedUser(words))
-    builtin(words, input)
+    if (!mode.isUnlikely) listing.likely.push(words)
+    if (!mode.isUnlikely) missingUsers?.delete(addedUser(words))
+    applyBuiltin(words, input)
+
     const isSourced = words[0] === '.' || words[0] === 'source'
     const at = shell === 0 || isSourced ? words.findIndex((word, index) => index > 0 && !/^-|^pipefail$/.test(word)) : 0
     const path = words[at] ?? ''
     const text = at < 0 ? input : at > 0 || /\/|\.sh$/.test(path) ? contentsOf(path) : UNKNOWN
     const isScript = text !== UNKNOWN && (at !== 0 || path.endsWith('.sh') || /^#!.*sh\b/.test(text))
     const body = functions.get(words[0]) ?? (isScript ? parse(text) : undefined)
+
     if (!body) {
-      holds = statusOf(words)
+      succeeded = statusOf(words)
       if (!RUNS_NO_FILE.test(words[0]) && hasTool(words)) return UNKNOWN
-      if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) named.add(word)
-      if (at > 0 || path.endsWith('.sh')) found.unread.push(pathOf(path))
+      if (!RUNS_NO_FILE.test(words[0])) for (const word of words) if (SCRIPT_NAME.test(word)) scriptNames.add(word)
+      if (at > 0 || path.endsWith('.sh')) listing.unread.push(pathOf(path))
       return outputOf(words, input, (one) => contentsOf(one))
     }
-    followed.add(text)
+
+    readScriptTexts.add(text)
     if (isScript && !isSourced) {
       const args = words.slice(at + 1)
       const flags = at === 0 ? String(/^#!.*/.exec(text)) : words.slice(0, at).join(' ')
-      const output = contained(STEP.test(path) && BROKER_PORT.test(words.join(' ')), () => spawn(body, args, flags))
-      if (assumes) holds ??= statusOf([path, ...args])
+      const output = containGuesses(STEP.test(path) && BROKER_PORT.test(words.join(' ')), () =>
+        spawn(body, args, flags),
+      )
+      if (assumesSuccess) succeeded ??= statusOf([path, ...args])
       return output
     }
+
     const locals = body.flatMap((one) => (one.words[0] === 'local' ? one.words : [])).map((word) => word.split('=')[0])
     const outer = new Map(['@', ...locals].map((name) => [name, variables.get(name)]))
     budget -= body.length + locals.length
     variables.set('@', words.slice(at + 1))
     // A function that repeats its own call is a retry.
-    if (!assumes && mode.call === String(words)) holds = undefined
-    else within({ call: String(words) }, () => leftBy(['return'], () => walk(body)))
+    if (!assumesSuccess && mode.call === String(words)) succeeded = undefined
+    else withMode({ call: String(words) }, () => catchJumps(['return'], () => walk(body)))
     for (const [name, values] of outer) variables.set(name, values)
     return UNKNOWN
   }
@@ -712,18 +745,18 @@ function readScripts(starts, files, assumes, missing) {
     if (BROKER_PORT.test(text) || hasTool(words)) questions.push('?')
     else if (step?.groups?.waits) isGuess = true
     else if (!step && !ROUTINE.test(text)) questions.push('')
-    return assumes && step ? true : undefined
+    return assumesSuccess && step ? true : undefined
   }
 
   /**
    * @param {string[]} words of a jump, or of `exec`
    * @param {string} input
    */
-  function leave([name, ...rest], input) {
+  function startJump([name, ...rest], input) {
     const [status] = [...rest, ...parameter('?')]
     if (name === 'exec') visit(rest.slice(rest.lastIndexOf('exec') + 1), input)
-    else if (name === 'exit' || name === 'return') holds = status === UNKNOWN ? undefined : status === '0'
-    jump = name === 'exit' && holds === false ? FAIL : name.replace('exec', 'exit')
+    else if (name === 'exit' || name === 'return') succeeded = status === UNKNOWN ? undefined : status === '0'
+    jump = name === 'exit' && succeeded === false ? FAIL : name.replace('exec', 'exit')
     return UNKNOWN
   }
 
@@ -756,12 +789,12 @@ function readScripts(starts, files, assumes, missing) {
     const outer = variables
     const count = traps.length
     const seen = new Set()
-    for (const [at, [text, own]] of traps.entries()) {
+    for (const [at, [text, trapVariables]] of traps.entries()) {
       // A handler may set its own trap again.
       if (at >= count && seen.has(text)) continue
       seen.add(text)
-      variables = own
-      if ((budget -= text.length) > 0) aside(() => walk(parse(text)))
+      variables = trapVariables
+      if ((budget -= text.length) > 0) forWarningOnly(() => walk(parse(text)))
     }
     traps.length = 0
     variables = outer
@@ -771,17 +804,18 @@ function readScripts(starts, files, assumes, missing) {
     if ((budget -= COMMAND_COST + env.size) <= 0) break
     variables = new Map([...env].map(([name, value]) => [name, [value]]))
     variables.set('PWD', folder ? [folder] : undefined)
-    if (words.length > 0) apart(() => visit(words, UNKNOWN))
+    if (words.length > 0) inSubshell(() => visit(words, UNKNOWN))
   }
   readTraps()
+
   // Any program may run a script that it is given, as `tini` does.
-  for (const word of named) {
+  for (const word of scriptNames) {
     if ((budget -= files.targets.length * WORD_COST) <= 0) break
     for (const text of files.find(word).map((path) => contentsOf(path, '')))
-      if (!followed.has(text)) aside(() => spawn(parse(text), [UNKNOWN], ''))
+      if (!readScriptTexts.has(text)) forWarningOnly(() => spawn(parse(text), [UNKNOWN], ''))
     readTraps()
   }
-  return { ...found, guessed, lastAt, isCut: budget <= 0 }
+  return { ...listing, guessed, lastAt, isCut: budget <= 0 }
 }
 
 /**

@@ -14,19 +14,20 @@ const ASKS_FOR_LOGIN = new RegExp(
 )
 
 /**
- * Kafka's default protocol map names each protocol.
+ * Splits a text into lines, without comments and without pairs such as `SSL:SSL`. Kafka's default protocol map has such
+ * a pair for each protocol, which asks for nothing.
  * @param {string} text
  */
 const linesIn = (text) => text.replace(/^[ \t]*#.*|\b(\w+):\1\b/gm, '').split('\n')
 
 /**
- * Tells whether settings that are not applied may ask for more of a login or TLS than these.
+ * Returns a function that tells whether other settings may require a login or TLS that the applied ones don't.
  * @param {string} applied
  */
 export function restrictsMoreThan(applied) {
-  const known = new Set(linesIn(applied))
-  const isSecured = [...known].some((line) => SECURE_LISTENER.test(line))
-  const isNew = (/** @type {string} */ line) => !known.has(line) && !(isSecured && /advertised/i.test(line))
+  const appliedLines = new Set(linesIn(applied))
+  const isSecured = [...appliedLines].some((line) => SECURE_LISTENER.test(line))
+  const isNew = (/** @type {string} */ line) => !appliedLines.has(line) && !(isSecured && /advertised/i.test(line))
   return (/** @type {string} */ text) =>
     linesIn(text).some((line) => isNew(line) && (ASKS_FOR_LOGIN.test(line) || SECURE_LISTENER.test(line)))
 }
@@ -84,10 +85,11 @@ export function scriptOf(starts, files) {
   const edits = script.edits.filter(
     ([target, text]) => SETTING.test(target) || (/[./]/.test(target) && mayRestrict(text)),
   )
+
   // Whichever way its script takes, a broker's container starts the broker.
-  const possible = script.commands.some(isStart) ? [] : script.inCases.filter(isStart)
-  script.commands.push(...possible.slice(0, 1))
-  for (const words of possible.filter((one) => String(one) !== String(possible[0]))) {
+  const possibleStarts = script.commands.some(isStart) ? [] : script.inCases.filter(isStart)
+  script.commands.push(...possibleStarts.slice(0, 1))
+  for (const words of possibleStarts.filter((one) => String(one) !== String(possibleStarts[0]))) {
     const texts = words.map((word) => (word.endsWith('.properties') && files.read(word)) || word)
     edits.push(['the start command', texts.join('\n')])
   }

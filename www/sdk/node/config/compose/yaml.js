@@ -66,7 +66,7 @@ export function parseYaml(text, warn) {
  * A number or a boolean without quotes reaches the container as Go prints it.
  * @param {string} text
  */
-function printed(text) {
+function asGoPrints(text) {
   if (/^(True|TRUE|False|FALSE)$/.test(text)) return text.toLowerCase()
   const [, sign, digits = ''] = (/^[-+.\d].{0,99}$/.test(text) && /^\+?(-?)(.*)$/.exec(text.replaceAll('_', ''))) || []
   if (/^(0x[\da-f]+|0o?[0-7]+|0b[01]+|0|[1-9]\d*)$/i.test(digits)) {
@@ -88,7 +88,7 @@ function valueOf(document, lineCounter, warn) {
   /** @type {Set<string | undefined>} */
   const anchors = new Set()
   /**
-   * By anchor.
+   * The tag of each anchored node, by its anchor.
    * @type {Map<string, string>}
    */
   const tags = new Map()
@@ -104,7 +104,7 @@ function valueOf(document, lineCounter, warn) {
       anchors.add(node.anchor)
       if (node.anchor && node.tag) tags.set(node.anchor, node.tag)
       if (key !== 'key' && isScalar(node) && node.type === 'PLAIN' && !node.tag && typeof node.value === 'string')
-        node.value = printed(node.value)
+        node.value = asGoPrints(node.value)
       return typeof key === 'number' && node.tag === '!reset' ? visit.REMOVE : undefined
     },
     Pair(_, pair) {

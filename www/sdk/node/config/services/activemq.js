@@ -40,11 +40,11 @@ const LOGINS = [
   ['AMQ_USER', 'AMQ_PASSWORD'],
 ]
 
-/** The files that may have any setting, and those that are only for logins. */
-const CONFIGS = /\/((activemq|broker)[\w-]*\.xml|conf)$/
-const FOR_LOGINS = /\/(login\.config|(artemis-)?users\.properties)$/
+/** CONFIG_FILES may have any setting, and LOGIN_FILES only logins. */
+const CONFIG_FILES = /\/((activemq|broker)[\w-]*\.xml|conf)$/
+const LOGIN_FILES = /\/(login\.config|(artemis-)?users\.properties)$/
 /** Elements that change where messages go, or who may read them. */
-const IGNORED = [
+const IGNORED_ELEMENTS = [
   'compositeQueue',
   'compositeTopic',
   'mirroredQueue',
@@ -78,7 +78,7 @@ export function activemqService(service, isArtemis, isExposed) {
     warnings.push(
       `the main port of ${name} speaks only OpenWire here, so Artemis's Core clients can't use it, and AMQP 1.0 clients need its port 5672`,
     )
-  const ignored = IGNORED.filter((tag) => elementsIn(xml, tag).length > 0)
+  const ignored = IGNORED_ELEMENTS.filter((tag) => elementsIn(xml, tag).length > 0)
   if (ignored.length > 0)
     warnings.push(`these elements in the XML of ${name} have no effect here: ${ignored.join(', ')}`)
 
@@ -91,12 +91,13 @@ export function activemqService(service, isArtemis, isExposed) {
       .filter((path) => pattern.test(path) && isMissing(path))
       .map((path) => `its mounted ${path} is missing`)
   const isSecured = Boolean(users) || [...served.values()].some(({ kind, secure }) => secure && kind !== 'activemqAmqp')
-  const unread = [...service.gaps, ...missing(CONFIGS)]
-  const gaps = closingGaps(unread, { isSecured, isExposed })
-  // TLS for AMQP 1.0 closes only its own port then.
+  const missingConfigs = [...service.gaps, ...missing(CONFIG_FILES)]
+  const gaps = closingGaps(missingConfigs, { isSecured, isExposed })
+  // If only the AMQP 1.0 port has TLS, a missing file closes that port alone.
   for (const { unmet } of gaps.length === 0 ? ports : [])
-    unmet?.push(...unread.map((cause) => /** @type {const} */ ({ need: 'login', cause })))
-  const doubts = [...service.doubts, ...gaps, ...missing(FOR_LOGINS), ...(doubt ? [doubt] : [])]
+    unmet?.push(...missingConfigs.map((cause) => /** @type {const} */ ({ need: 'login', cause })))
+
+  const doubts = [...service.doubts, ...gaps, ...missing(LOGIN_FILES), ...(doubt ? [doubt] : [])]
   const login = users || doubts.length > 0 ? loginWith(Object.entries(users ?? {})) : undefined
   return { name, isJms: true, ports, definitions: [], login, doubts, users, skippedPorts, warnings }
 }
@@ -112,12 +113,13 @@ function connectorsIn(xml) {
   ]
   const hasTls = (/** @type {string} */ uri) => /^[\w+]*(ssl|wss)|sslEnabled=true/.test(uri)
   // The usual ports must not offer a way around TLS.
-  const usual = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
+  const defaultUris = uris.some(hasTls) ? [] : ['tcp://:61616', 'stomp://:61613', 'ws://:61614']
   // A file may keep all its connectors local, so it gets none for AMQP that it doesn't list.
-  if (uris.length === 0) usual.push('amqp://:5672')
+  if (uris.length === 0) defaultUris.push('amqp://:5672')
+
   /** @type {Map<number, import('./queue-service.js').ServicePort>} */
   const served = new Map()
-  for (const uri of [...usual, ...uris]) {
+  for (const uri of [...defaultUris, ...uris]) {
     const [, scheme, address, port] = /^(\w+)(?:\+\w+)*:\/\/([^/?]*):(\d{1,5})\b/.exec(uri) ?? []
     const [, protocols = 'OPENWIRE'] = /protocols=([\w,]+)/.exec(uri) ?? []
     if (!Object.hasOwn(SCHEMES, scheme) || !/OPENWIRE|STOMP|AMQP/.test(protocols)) continue
@@ -128,7 +130,7 @@ function connectorsIn(xml) {
       : protocols.includes('STOMP')
         ? 'stomp'
         : 'activemqAmqp'
-    // Released programs reach the usual ports with their usual protocols.
+    // Programs written for earlier releases of tabmq expect the default ports to keep their protocols.
     if (kind === 'activemqAmqp' && served.has(Number(port))) continue
     served.set(Number(port), { kind, address, secure: hasTls(uri) ? { unmet } : undefined })
   }
@@ -136,7 +138,8 @@ function connectorsIn(xml) {
 }
 
 /**
- * Neither if anybody may connect.
+ * Returns the service's users, or a `doubt`: the reason why tabmq can't tell who they are. Returns neither if anybody
+ * may connect.
  * @param {Service} service
  * @param {string} xml
  * @param {(path: RegExp) => string[]} read
@@ -149,7 +152,7 @@ function usersOf({ env, files }, xml, read) {
     return xml.includes('<authorizationPlugin') ? { doubt: "tabmq can't limit what its anonymous clients do" } : {}
 
   const [, plugin] = /<(\w+AuthenticationPlugin|authenticationUser|security-enabled)\b/.exec(xml) ?? []
-  const ofArtemis = read(/\/artemis-users\.properties$/)
+  const artemisUserFiles = read(/\/artemis-users\.properties$/)
   const hasJaas = xml.includes('<jaasAuthenticationPlugin')
   const modules =
     hasJaas || !xml.includes('<broker')
@@ -157,33 +160,38 @@ function usersOf({ env, files }, xml, read) {
           .join()
           .match(/\b\w+LoginModule/g)
       : []
-  const other =
+  const unsupportedPlugin =
     /\b(jaas(Certificate|Dual)\w+|[sS]hiroPlugin)/.exec(xml)?.[0] ??
     elementsIn(xml, 'bean').find((bean) => /auth|security/i.test(bean.class ?? ''))?.class ??
     modules?.find((module) => !/^(Properties|Guest)/.test(module))
-  if (other) return { doubt: `tabmq has no ${other}` }
+  if (unsupportedPlugin) return { doubt: `tabmq has no ${unsupportedPlugin}` }
 
   const valueOf = (/** @type {string} */ variable) =>
     env.has(`${variable}_FILE`) ? (files.read(env.get(`${variable}_FILE`) ?? '')?.trim() ?? '') : env.get(variable)
-  const listed = [...ofArtemis, ...(hasJaas ? read(/\/users\.properties$/) : [])].join('\n')
+  const usersText = [...artemisUserFiles, ...(hasJaas ? read(/\/users\.properties$/) : [])].join('\n')
   const logins = [
-    ...[...listed.matchAll(/^[ \t]*([\w.@-]+)[ \t]*[=:][ \t]*([^\\\r\n]*)$/gm)].map((found) => found.slice(1)),
+    ...[...usersText.matchAll(/^[ \t]*([\w.@-]+)[ \t]*[=:][ \t]*([^\\\r\n]*)$/gm)].map((match) => match.slice(1)),
     ...LOGINS.map((variables) => variables.map(valueOf)),
     ...elementsIn(xml, 'authenticationUser').map(({ username, password }) => [username, password]),
   ]
   // ActiveMQ fills in ${…} from files of the image, and ENC(…) is encrypted or hashed.
-  const known = logins.filter((login) => login.every((text) => text && !/\$\{|^ENC\(/.test(text)))
-  if (known.length > 0) return { users: Object.fromEntries(known) }
-  const asking =
+  const readableLogins = logins.filter((login) => login.every((text) => text && !/\$\{|^ENC\(/.test(text)))
+  if (readableLogins.length > 0) return { users: Object.fromEntries(readableLogins) }
+
+  const loginSetting =
     plugin ??
     LOGINS.flat().find((variable) => valueOf(variable) !== undefined) ??
     ['ACTIVEMQ_ENABLED_AUTH', 'AMQ_REQUIRE_LOGIN'].find(isOn) ??
-    (/--require-login/.test([...env.values()].join()) ? '--require-login' : ofArtemis[0] && 'artemis-users.properties')
-  return asking ? { doubt: `its ${asking} asks for a login, but tabmq finds no user with a readable password` } : {}
+    (/--require-login/.test([...env.values()].join())
+      ? '--require-login'
+      : artemisUserFiles[0] && 'artemis-users.properties')
+  return loginSetting
+    ? { doubt: `its ${loginSetting} asks for a login, but tabmq finds no user with a readable password` }
+    : {}
 }
 
 /**
- * The attributes of each such element.
+ * Returns the attributes of each element with this tag.
  * @param {string} xml
  * @param {string} tag
  * @returns {Record<string, string | undefined>[]}

@@ -11,7 +11,7 @@ import { textOf } from '../text-files.js'
 const DECRYPT_MS_MAX = 30_000
 
 /**
- * Listeners and brokers mostly share a store, and decrypting it is slow.
+ * The decrypted stores. Listeners and brokers mostly share a store, and decrypting it is slow.
  * @type {Map<string, string>}
  */
 const decrypted = new Map()
@@ -35,7 +35,7 @@ export function pemOfStore(bytes, password = '', keyPassword = password) {
 }
 
 /**
- * In a property, the lines of PEM are joined with spaces.
+ * Finds the PEM blocks of one kind, and restores their line breaks, which a property replaces with spaces.
  * @param {string} text
  * @param {string} kind the end of the label
  */
@@ -46,13 +46,14 @@ const blocksIn = (text, kind) =>
   })
 
 /**
- * Throws if one is damaged.
+ * Parses the certificates in a text. Throws if one is damaged.
  * @param {string} text
  */
 export const certificatesIn = (text) => blocksIn(text, 'CERTIFICATE').map((pem) => new X509Certificate(pem))
 
 /**
- * Java reads keys that are encrypted with DES or RC2. Node does so only with a flag.
+ * Java reads keys that are encrypted with DES or RC2. Node does so only with a flag, so a child process converts such a
+ * key.
  * @param {{ key: string, passphrase: string }} options
  */
 function privateKey(options) {

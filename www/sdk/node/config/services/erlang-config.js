@@ -22,23 +22,23 @@ const RENAMED = new Map([
 ])
 
 /**
- * Undefined if the brackets don't match.
+ * Parses Erlang terms. Returns undefined if the brackets don't match.
  * @param {string} text
  */
 function termsIn(text) {
   /** @type {Exclude<Term, string>[]} */
-  const open = [{ isTuple: false, items: [] }]
+  const stack = [{ isTuple: false, items: [] }]
   for (const [token] of text.matchAll(TOKEN)) {
-    const { items } = open[0]
+    const { items } = stack[0]
     if (token === '[' || token === '{') {
-      if (open.unshift({ isTuple: token === '{', items: [] }) > DEPTH_MAX) return undefined
-      items.push(open[0])
+      if (stack.unshift({ isTuple: token === '{', items: [] }) > DEPTH_MAX) return undefined
+      items.push(stack[0])
     } else if (token === ']' || token === '}') {
-      if (open.shift()?.isTuple !== (token === '}') || open.length === 0) return undefined
+      if (stack.shift()?.isTuple !== (token === '}') || stack.length === 0) return undefined
     } else if (/^["']/.test(token)) items.push(token.slice(1, -1).replace(/\\(.)/g, '$1'))
     else if (!/^(%|\.$|\/utf8$)/.test(token)) items.push(/^\d[\d_]*$/.test(token) ? token.replaceAll('_', '') : token)
   }
-  return open.length === 1 ? open[0].items : undefined
+  return stack.length === 1 ? stack[0].items : undefined
 }
 
 /**
@@ -79,7 +79,7 @@ function settingsAt(path, term) {
 }
 
 /**
- * Undefined if it is no list of applications with their settings.
+ * Reads a `.config` file. Returns undefined unless it is a list of applications with their settings.
  * @param {string} text of a `.config` file
  */
 export function settingsOfFile(text) {
@@ -95,7 +95,7 @@ export function settingsOfFile(text) {
 export function settingsOfArguments(text) {
   /** @type {Setting[]} */
   const settings = []
-  // Files quote these for a shell, too.
+  // Compose files often quote these arguments for a shell, so those quotes are removed.
   const plain = text
     .replace(/^\s*(["'])([-+].*)\1\s*$/s, '$2')
     .replaceAll('\\"', '"')

@@ -10,15 +10,16 @@ import { revokedBy, usersOfCommands } from './kafka-users.js'
 /** @typedef {Broker & { listening: ReturnType<typeof listeningOf> }} BrokerWithListeners */
 
 /**
- * The brokers that start, with their listeners, and the `others`.
+ * Splits the brokers into those that start (`kept`), and those whose logins or TLS differ from the strictest broker's
+ * (`others`).
  * @param {Broker[]} brokers
  * @param {import('../compose/service.js').Service[]} senders of commands
- * @param {import('../plan.js').PlanOptions} given
+ * @param {import('../plan.js').PlanOptions} options
  * @param {import('./kafka.js').Warn} warn
  * @returns {{ kept: BrokerWithListeners[], others: BrokerWithListeners[] }}
  */
-export function oneCluster(brokers, senders, given, warn) {
-  const unapplied = senders.flatMap((sender) =>
+export function oneCluster(brokers, senders, options, warn) {
+  const revocations = senders.flatMap((sender) =>
     [...sender.commands, ...sender.inCases].flatMap((words, at) =>
       at < sender.commands.length &&
       usersOfCommands([words]).length > 0 &&
@@ -32,11 +33,12 @@ export function oneCluster(brokers, senders, given, warn) {
    * @param {object} [sender] of the command that adds it
    */
   function isKept(user, sender, at = 0) {
-    if (given.hasUsers || !unapplied.some((one) => (one.sender !== sender || one.at > at) && one.revokes(user)))
+    if (options.hasUsers || !revocations.some((one) => (one.sender !== sender || one.at > at) && one.revokes(user)))
       return true
     warn(`ignored a password of the user ${user[0]}, because a command may change or delete it. Use --user`)
     return false
   }
+
   const added = senders.flatMap((sender) =>
     sender.commands.flatMap((words, at) =>
       usersOfCommands([words]).map((user) => {
@@ -49,22 +51,24 @@ export function oneCluster(brokers, senders, given, warn) {
       }),
     ),
   )
+
   const all = brokers.map((broker) => {
     const users = added.flatMap(({ user, targets }) => (targets.some((one) => arePeers(one, broker)) ? [user] : []))
     /** @type {string[]} */
     const warnings = []
-    const demands = demandsOf(broker, { added: users, isKept }, given, (sentence) => void warnings.push(sentence))
+    const demands = demandsOf(broker, { added: users, isKept }, options, (sentence) => void warnings.push(sentence))
     return { ...broker, warnings, listening: listeningOf(broker, demands) }
   })
-  const [model] = all.toSorted((a, b) => strictness(b) - strictness(a))
-  const others = all.filter((one) => strictness(model) > 0 && !isLike(one, model))
+
+  const [strictest] = all.toSorted((a, b) => strictness(b) - strictness(a))
+  const others = all.filter((one) => strictness(strictest) > 0 && !isLike(one, strictest))
   for (const one of all)
-    if (given.insecure || !others.includes(one)) for (const sentence of one.warnings) warn(sentence)
+    if (options.insecure || !others.includes(one)) for (const sentence of one.warnings) warn(sentence)
   if (others.length === 0) return { kept: all, others }
 
   const names = [...new Set(others.map(({ name }) => name))].join(', ')
-  const cause = `the logins or TLS of ${names} differ from those of ${model.name}, and all Kafka services share their topics here`
-  if (!given.insecure) {
+  const cause = `the logins or TLS of ${names} differ from those of ${strictest.name}, and all Kafka services share their topics here`
+  if (!options.insecure) {
     warn(
       `the ports of ${names} stay closed, because ${cause}. Use --insecure-ports to open all without logins, for this machine only`,
     )
@@ -78,7 +82,7 @@ export function oneCluster(brokers, senders, given, warn) {
 export const demandsIn = ({ listening }) => [...listening.demands.values()]
 
 /**
- * Its own names, its controllers, its ZooKeepers and Redpanda's seeds.
+ * The hosts that identify a broker's cluster: its own names, its controllers, its ZooKeepers and Redpanda's seeds.
  * @param {Broker} broker
  */
 function peersOf({ config, service, commands }) {
@@ -100,7 +104,7 @@ function peersOf({ config, service, commands }) {
 const arePeers = (a, b) => a.service === b.service || peersOf(a).some((peer) => peersOf(b).includes(peer))
 
 /**
- * 0 for a broker without logins and TLS.
+ * Ranks how strictly a broker guards its listeners: 0 without logins and TLS, 1 with TLS alone, and more with logins.
  * @param {BrokerWithListeners} broker
  */
 function strictness(broker) {
@@ -112,15 +116,15 @@ function strictness(broker) {
 
 /**
  * @param {BrokerWithListeners} broker
- * @param {BrokerWithListeners} model
+ * @param {BrokerWithListeners} strictest
  */
-function isLike(broker, model) {
-  const isPeer = arePeers(broker, model)
-  const [own, wanted] = [broker, model].map((one) => {
+function isLike(broker, strictest) {
+  const isPeer = arePeers(broker, strictest)
+  const [signature, strictestSignature] = [broker, strictest].map((one) => {
     const texts = demandsIn(one).map(({ protocol, needsCertificate, unmet, users, ca, addresses }) =>
       JSON.stringify([protocol, needsCertificate, isPeer || [unmet.length, users?.toSorted(), ca, addresses]]),
     )
     return [...new Set(texts)].sort().join()
   })
-  return own === wanted
+  return signature === strictestSignature
 }

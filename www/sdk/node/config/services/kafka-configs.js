@@ -32,7 +32,7 @@ const ALIASES = {
 }
 
 /**
- * A later one overrides an earlier one.
+ * Lists a service's configs. A later one overrides an earlier one.
  * @param {Service} service
  * @returns {Config[]}
  */
@@ -104,7 +104,7 @@ export const withTimestampLimits = (configs) => {
 }
 
 /**
- * By Kafka's names.
+ * Turns a list of configs into an object with Kafka's names as keys.
  * @param {Config[]} configs
  * @returns {Record<string, string>}
  */

@@ -38,22 +38,24 @@ export function usableConfig(configs, warn) {
 /**
  * A listener has one port on this machine, so each further one that is published for it becomes a listener of its own.
  * @param {import('./kafka.js').Broker} broker
- * @param {Map<string, import('../../ports/kafka/listener-access.js').ListenerRequirements>} asked by listener
+ * @param {Map<string, import('../../ports/kafka/listener-access.js').ListenerRequirements>} requirements by listener
  */
-export function listeningOf({ config, published, service }, asked) {
+export function listeningOf({ config, published, service }, requirements) {
   const listeners = listenersOfFile(config)
-  const demands = new Map(asked)
+  const demands = new Map(requirements)
   /**
    * @param {string} name
    * @param {(typeof listeners)[0]} listener
    * @param {number} inside
    * @param {number} [outside]
    */
-  function offer(name, listener, inside, outside) {
-    const all = service?.addressesOf(inside, outside, published)
-    const own = asked.get(listener.name)
-    if (own && published) demands.set(name, { ...own, addresses: isLoopback(listener.host ?? '') ? [] : all })
+  function setAddresses(name, listener, inside, outside) {
+    const addresses = service?.addressesOf(inside, outside, published)
+    const listenerRequirements = requirements.get(listener.name)
+    if (listenerRequirements && published)
+      demands.set(name, { ...listenerRequirements, addresses: isLoopback(listener.host ?? '') ? [] : addresses })
   }
+
   const byPort = new Map(listeners.map((listener) => [listener.port ?? listener.advertised?.port, listener]))
   /** @type {Map<number, number>} */
   const ports = new Map()
@@ -63,28 +65,32 @@ export function listeningOf({ config, published, service }, asked) {
   const copies = []
   for (const [inside, outside] of published ?? []) {
     const listener = byPort.get(inside)
-    const first = outside.find((port) => port === listener?.advertised?.port) ?? outside.find(Boolean) ?? 0
-    ports.set(inside, first)
+    const mainPort = outside.find((port) => port === listener?.advertised?.port) ?? outside.find(Boolean) ?? 0
+    ports.set(inside, mainPort)
     for (const port of new Set(outside.filter(Boolean)))
       if (!listener) otherPorts.push(port)
-      else if (port !== first) {
-        // Any port of the container would do that the file does not use.
-        const unused = PORT_MAX - copies.length
-        copies.push({ name: `${listener.name}_${copies.length + 2}`, protocol: listener.protocol, port: unused })
-        ports.set(unused, port)
-        offer(copies[copies.length - 1].name, listener, inside, port)
+      else if (port !== mainPort) {
+        // The copy needs a port in the container. Any that the file does not use will do.
+        const unusedPort = PORT_MAX - copies.length
+        copies.push({ name: `${listener.name}_${copies.length + 2}`, protocol: listener.protocol, port: unusedPort })
+        ports.set(unusedPort, port)
+        setAddresses(copies[copies.length - 1].name, listener, inside, port)
       }
   }
+
   for (const listener of listeners) {
-    const own = listener.port ?? listener.advertised?.port ?? 0
+    const configuredPort = listener.port ?? listener.advertised?.port ?? 0
     // A file may name only the published port of its one listener.
-    const inside = listeners.length === 1 && listener.port === undefined && !ports.has(own) ? KAFKA_PORT : own
-    offer(listener.name, listener, inside, ports.get(inside))
+    const inside =
+      listeners.length === 1 && listener.port === undefined && !ports.has(configuredPort) ? KAFKA_PORT : configuredPort
+    setAddresses(listener.name, listener, inside, ports.get(inside))
   }
+
   const reachable = [...demands.values()].filter(({ addresses }) => addresses?.length)
   if (reachable.length > 0 && reachable.every(needsLogin))
     for (const { unmet } of [...demands.values()].filter((one) => !needsLogin(one)))
       unmet.push({ need: 'login', cause: 'the file publishes only listeners with a login', flag: '--user' })
+
   const all = [...listeners, ...copies]
   const withCopies = copies.length > 0 && {
     listeners: all.flatMap(({ name, port }) => (port === undefined ? [] : `${name}://:${port}`)).join(),

@@ -18,13 +18,13 @@ import { mechanismsOf, usersOfListener } from './kafka-users.js'
 const LISTENERS_MAX = 100
 
 /**
- * Variables can't tell dots, dashes and underscores apart.
+ * Normalizes a name, because environment variables can't tell dots, dashes and underscores apart.
  * @param {string} name
  */
 const dotted = (name) => name.toLowerCase().replace(/[._-]+/g, '.')
 
 /**
- * By the listeners' names.
+ * Returns the requirements of each listener of a broker, by the listener's name.
  * @param {Broker} broker
  * @param {import('./kafka-users.js').Changes} changes
  * @param {{ hasUsers?: boolean, hasTls?: boolean, isExposed?: boolean }} flags
@@ -42,9 +42,9 @@ export function demandsOf(broker, changes, flags, warn) {
    * @param {ListenerConfig} listener
    * @returns {ListenerRequirements}
    */
-  function of({ name, protocol, port }) {
-    const { config, own } = configOf(broker.config, name, listeners)
-    const view = { ...broker, config }
+  function requirementsOf({ name, protocol, port }) {
+    const { config, own: listenerConfig } = configOf(broker.config, name, listeners)
+    const brokerView = { ...broker, config }
     /** @type {ListenerRequirements['unmet']} */
     const unmet = doubts.map((cause) => ({ need: 'login', cause, flag: '--user' }))
     /**
@@ -60,10 +60,11 @@ export function demandsOf(broker, changes, flags, warn) {
         return void unmet.push({ need, cause: error.message, flag })
       }
     }
+
     function readUsers() {
-      const { usable, others } = mechanismsOf(view)
+      const { usable, others } = mechanismsOf(brokerView)
       for (const other of others) warn(`clients can't log in with ${other} here, only with ${usable.join(' or ')}`)
-      const users = usersOfListener(view, name, changes).filter((user) => isValid(user, warn))
+      const users = usersOfListener(brokerView, name, changes).filter((user) => isValid(user, warn))
       if (users.length > 0) return users
       if (!hasOpenListener || !/SCRAM/i.test(config['sasl.enabled.mechanisms']))
         throw new Error('tabmq finds no users for it')
@@ -71,7 +72,7 @@ export function demandsOf(broker, changes, flags, warn) {
       return users
     }
 
-    const clientAuth = hasTls(protocol) ? clientAuthOf(view, own, name, hasLogin(protocol)) : 'none'
+    const clientAuth = hasTls(protocol) ? clientAuthOf(brokerView, listenerConfig, name, hasLogin(protocol)) : 'none'
     const needsName = isSecured && !hasLogin(protocol) && deniesAnonymous(config)
     const needsCertificate = clientAuth === 'requested' ? needsName : clientAuth !== 'none'
     if (needsName && !needsCertificate)
@@ -88,16 +89,19 @@ export function demandsOf(broker, changes, flags, warn) {
       needsCertificate,
       users: hasLogin(protocol) && !flags.hasUsers ? attempt(readUsers, 'login', '--user') : undefined,
       tls:
-        hasTls(protocol) && !flags.hasTls ? attempt(() => certificateOf(view, warn), 'tls', '--tls-cert') : undefined,
-      ca: needsCertificate ? attempt(() => trustedBy(view), 'login') : undefined,
+        hasTls(protocol) && !flags.hasTls
+          ? attempt(() => certificateOf(brokerView, warn), 'tls', '--tls-cert')
+          : undefined,
+      ca: needsCertificate ? attempt(() => trustedBy(brokerView), 'login') : undefined,
       unmet,
     }
   }
-  return new Map(listeners.map((listener) => [listener.name, of(listener)]))
+
+  return new Map(listeners.map((listener) => [listener.name, requirementsOf(listener)]))
 }
 
 /**
- * The broker's configs with a listener's `own` on top, and without those of other listeners.
+ * The broker's configs with a listener's own on top, and without those of other listeners.
  * @param {Broker['config']} all
  * @param {string} name
  * @param {ListenerConfig[]} listeners
@@ -107,34 +111,36 @@ function configOf(all, name, listeners) {
   const names = [...listeners.map((one) => one.name), ...itemsOf(all['controller.listener.names'] ?? 'CONTROLLER')]
   const prefixes = names.map(prefixOf).sort((a, b) => b.length - a.length)
   /** @type {Broker['config']} */
-  const common = {}
+  const shared = {}
   /** @type {Broker['config']} */
-  const own = {}
+  const listenerConfig = {}
   for (const [key, value] of Object.entries(all)) {
-    const isOf = (/** @type {string} */ prefix) =>
+    const hasPrefix = (/** @type {string} */ prefix) =>
       dotted(key).startsWith(prefix) &&
       /^(ssl|sasl|plain|scram|oauthbearer|gssapi)\./.test(dotted(key).slice(prefix.length))
-    const prefix = key.startsWith('listener.name.') && prefixes.find(isOf)
-    if (!prefix) common[key] = value
-    else if (prefix === prefixOf(name)) own[dotted(key).slice(prefix.length)] = value
+    const prefix = key.startsWith('listener.name.') && prefixes.find(hasPrefix)
+    if (!prefix) shared[key] = value
+    else if (prefix === prefixOf(name)) listenerConfig[dotted(key).slice(prefix.length)] = value
   }
-  // An image turns these into the broker's location and password.
-  for (const key of Object.keys(own))
-    delete common[key.replace(/location$/, 'filename').replace(/password$/, 'credentials')]
-  return { config: { ...common, ...own }, own }
+  // An image turns the broker's `….filename` and `….credentials` into a location and a password, so the listener's own
+  // location and password override those too.
+  for (const key of Object.keys(listenerConfig))
+    delete shared[key.replace(/location$/, 'filename').replace(/password$/, 'credentials')]
+  return { config: { ...shared, ...listenerConfig }, own: listenerConfig }
 }
 
 /**
  * With SASL, only the listener's own setting counts (KIP-684). Bitnami's image requires certificates by default.
  * @param {Broker} broker
- * @param {Broker['config']} own
+ * @param {Broker['config']} listenerConfig
  * @param {string} name
  * @param {boolean} hasSasl
  */
-function clientAuthOf({ config, images }, own, name, hasSasl) {
+function clientAuthOf({ config, images }, listenerConfig, name, hasSasl) {
   const isBitnami = images.some((image) => image.includes('bitnami'))
-  const common = config['ssl.client.auth'] || config['tls.client.auth'] || (isBitnami && 'required')
-  const value = own['ssl.client.auth'] || config[`tls.${dotted(name)}.client.auth`] || (!hasSasl && common) || 'none'
+  const shared = config['ssl.client.auth'] || config['tls.client.auth'] || (isBitnami && 'required')
+  const value =
+    listenerConfig['ssl.client.auth'] || config[`tls.${dotted(name)}.client.auth`] || (!hasSasl && shared) || 'none'
   return value.replace(/['"]/g, '').toLowerCase()
 }
 
@@ -145,53 +151,55 @@ const deniesAnonymous = (config) =>
   !/User:ANONYMOUS/.test(config['super.users'])
 
 /**
- * Why the broker may ask for more than its listeners show.
+ * Returns at most one reason why the broker may require more security than its listeners show.
  * @param {Broker} broker
  * @param {ListenerConfig[]} listeners
  * @param {Parameters<typeof closingGaps>[1]} setup
  */
 function doubtsAbout({ config, configs, commands, service, doubts = [], gaps = [] }, listeners, setup) {
   const words = commands.flat()
-  const isNamed = Boolean(config.listeners || config['advertised.listeners'])
+  const namesListeners = Boolean(config.listeners || config['advertised.listeners'])
   // Docker creates a missing folder, so it matters only if the listeners must come from it.
-  const hasProtocols = isNamed && listeners.every(({ name }) => protocolOf(config, name))
-  const started = commands.flatMap(propertiesOf)
+  const hasProtocols = namesListeners && listeners.every(({ name }) => protocolOf(config, name))
+  const propertiesFiles = commands.flatMap(propertiesOf)
   const isNeeded = (/** @type {string} */ path) =>
-    ['server.properties', ...started].some((name) => path.endsWith(`/${name}`)) ||
+    ['server.properties', ...propertiesFiles].some((name) => path.endsWith(`/${name}`)) ||
     (!hasProtocols && /^\/(mnt\/shared|(opt\/)?bitnami\/kafka|opt\/kafka)\/config$/.test(path))
-  const missing = [...(service?.files.targets.filter(isNeeded) ?? []), ...started].filter((path) => {
+  const missing = [...(service?.files.targets.filter(isNeeded) ?? []), ...propertiesFiles].filter((path) => {
     const source = service?.files.locate(path).source
     return source && !(path.endsWith('/config') ? isFolder(source) : isFile(source))
   })
 
-  const written = byName(configs)
+  const rawConfig = byName(configs)
   // wurstmeister's image built its listeners from these until 2018.
-  const oldNames = isNamed ? [] : [config['protocol.name'], config['advertised.protocol.name']].filter(Boolean)
+  const oldNames = namesListeners ? [] : [config['protocol.name'], config['advertised.protocol.name']].filter(Boolean)
   const hints = [
     ...oldNames.map((name) => protocolOf(config, name)),
-    // Those whose address can't be read are not among the listeners.
-    ...[written.listeners, written['advertised.listeners']]
+    // A listener whose address can't be parsed is missing from `listeners`, but its name may show a protocol.
+    ...[rawConfig.listeners, rawConfig['advertised.listeners']]
       .flatMap(itemsOf)
-      .filter((item) => !/^['"]?[\w.-]+:\/\/.*:\d{1,5}['"]?$/.test(item) || !isNamed)
+      .filter((item) => !/^['"]?[\w.-]+:\/\/.*:\d{1,5}['"]?$/.test(item) || !namesListeners)
       .map((item) => protocolOf(config, item.replace(/['"]|:.*/g, ''))),
     config['security.inter.broker.protocol'],
     ...words.filter((word) => word.includes(UNKNOWN) && /^[a-z.]*listener[a-z.]*=/.test(word)),
   ]
+
   const hasSettings =
     Object.keys(config).some((key) => /(?<!zookeeper\.)(sasl\.enabled\.mech|\.sasl\.jaas|ssl\.keystore)/.test(key)) ||
     /login\.config/.test(config.opts)
-  const isHidden = !setup.isSecured && (/SASL|SSL/i.test(hints.join()) || (hasSettings && !hasProtocols))
-  const hidden =
+  const hidesSecurity = !setup.isSecured && (/SASL|SSL/i.test(hints.join()) || (hasSettings && !hasProtocols))
+  const hiddenCause =
     oldNames.length > 0
       ? 'its broker has SASL or TLS, and tabmq reads KAFKA_LISTENERS instead of the old KAFKA_PROTOCOL_NAME and KAFKA_ADVERTISED_PROTOCOL_NAME'
       : "its broker has settings for SASL or TLS, but tabmq can't tell for which listener"
+
   const allGaps = [...(service?.gaps ?? []), ...gaps, ...missing.map((path) => `its mounted ${path} is missing`)]
   const hasSecrets = Boolean(service?.files.targets.some((path) => /jaas|\.(jks|p12)$/.test(path)))
   return [
     ...(service?.doubts ?? []),
     ...doubts,
     ...closingGaps(allGaps, { ...setup, isSecured: setup.isSecured || hasSettings || hasSecrets }),
-    ...(isHidden ? [hidden] : []),
+    ...(hidesSecurity ? [hiddenCause] : []),
   ].slice(0, 1)
 }
 

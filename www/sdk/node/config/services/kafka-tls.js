@@ -7,7 +7,7 @@ import { certificatesIn, pairIn, pemOfStore } from './certificates.js'
  * @typedef {Pick<import('./kafka.js').Broker, 'config' | 'read' | 'bytes'>} Broker with the `config` of one listener
  */
 
-/** Of the images of Apache and Confluent. */
+/** The folder for secrets in the images of Apache and Confluent. */
 const SECRETS = '/etc/kafka/secrets'
 const BITNAMI_FOLDERS = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs']
 
@@ -53,13 +53,14 @@ function storeOf(broker, kind) {
   const { [`ssl.${kind}.filename`]: filename, [`ssl.${kind}.location`]: location } = config
   const named = [filename && `${SECRETS}/${filename}`, location, config[`tls.${kind}.file`]].filter(Boolean)
   const endings = config['tls.type']?.toUpperCase() === 'PEM' ? ['pem', 'jks'] : ['jks', 'pem']
-  const usual = endings.map((ending) => `${BITNAMI_FOLDERS[0]}/kafka.${kind}.${ending}`)
+  const defaultPaths = endings.map((ending) => `${BITNAMI_FOLDERS[0]}/kafka.${kind}.${ending}`)
   // Bitnami's image copies the second folder to the first.
-  const path = (named.length > 0 ? named : usual)
+  const path = (named.length > 0 ? named : defaultPaths)
     .flatMap((one) => BITNAMI_FOLDERS.map((folder) => one.replace(BITNAMI_FOLDERS[0], folder)))
     .find((one) => bytes(one))
   const store = path && bytes(path)
   if (!store) throw new Error(named.length > 0 ? `its ${kind} ${named[0]} is missing` : `it has no ${kind}`)
+
   const keyFile = path.endsWith('kafka.keystore.pem') && broker.read(path.replace(/pem$/, 'key'))
   const password = passwordOf(broker, kind)
   const keyPassword = kind === 'keystore' && passwordOf(broker, 'key')

@@ -12,7 +12,7 @@ import { changeOf, disputedIn, stepsOf } from './setup-commands.js'
 /** The flags of `rpk topic create` that have a value. */
 const RPK_FLAG = /^(-[prcX]|--(partitions|replicas|topic-config|brokers|user|password|sasl-mechanism|config|profile))$/
 
-/** Of all topics of one command. A command with more is reported as ignored. */
+/** The most configs of all topics of one command together. A command with more is reported as ignored. */
 const CONFIGS_MAX = 10_000
 
 /**
@@ -22,7 +22,7 @@ const CONFIGS_MAX = 10_000
 const countOf = (text = '') => (/^\s*[1-9]\d{0,8}\s*$/.test(text) ? Number(text) : -1)
 
 /**
- * Such a change deletes nothing.
+ * True if the config makes retention unlimited. That deletes nothing, so it is safe even if its command may not run.
  * @param {{ name: string, value: string }} config
  */
 const liftsRetention = ({ name, value }) => /^retention\.(ms|bytes)$/.test(name) && value === '-1'
@@ -47,26 +47,27 @@ export function topicsOfVariables(env) {
 /**
  * Adds the topics that commands create to those of the variables, and applies `kafka-configs --alter` to all of them.
  * The name of a topic contains UNKNOWN if only running the commands would tell it.
- * @param {Topic[]} known
+ * @param {Topic[]} variableTopics
  * @param {import('../compose/service.js').Service[]} services
  * @returns {Topic[]}
  */
-export function withCommands(known, services) {
+export function withCommands(variableTopics, services) {
   const steps = stepsOf(services)
   /** @type {Topic[]} */
   const created = steps.flatMap(({ sender, words, isUndecided }) =>
     createdBy(words).map((spec) => ({ ...spec, service: sender.name, commands: [words], isUndecided })),
   )
   const altered = steps.map((step) => ({ name: UNKNOWN, configs: [], ...step, ...alteredBy(step.words) }))
+
   const disputed = disputedIn([
-    ...[...known, ...created].map(
+    ...[...variableTopics, ...created].map(
       ({ topic, numPartitions, replicationFactor, configEntries, commands, isUndecided }) => ({
         words: isUndecided ? commands?.[0] : undefined,
         key: topic,
         form: JSON.stringify([numPartitions, replicationFactor, configEntries]),
       }),
     ),
-    ...[...known, ...created].flatMap(({ topic, configEntries = [] }) =>
+    ...[...variableTopics, ...created].flatMap(({ topic, configEntries = [] }) =>
       configEntries.map((config) => ({ key: `${topic} ${config.name}`, form: config.value })),
     ),
     ...altered.flatMap(({ words, name, configs, isUndecided }) =>
@@ -77,7 +78,8 @@ export function withCommands(known, services) {
       })),
     ),
   ])
-  const topics = [...known, ...created.filter(({ commands = [] }) => !disputed.has(commands[0]))]
+
+  const topics = [...variableTopics, ...created.filter(({ commands = [] }) => !disputed.has(commands[0]))]
   const firstByName = new Map([...topics].reverse().map((spec) => [spec.topic, spec]))
   for (const { words, name = UNKNOWN, configs } of altered) {
     const topic = name.includes(UNKNOWN) ? undefined : firstByName.get(name)
@@ -92,15 +94,15 @@ export function withCommands(known, services) {
 function createdBy(words) {
   const change = changeOf(words)
   if (change === 'kafka-topics --create') {
-    // After an empty variable, the next flag follows.
+    // If the name was an empty variable, the next flag stands in its place.
     const names = flagValues(words, '--topic').filter((name) => !name.startsWith('--'))
-    return specs(names.slice(0, 1), words, ['--partitions'], ['--replication-factor'], ['--config'])
+    return topicSpecs(names.slice(0, 1), words, ['--partitions'], ['--replication-factor'], ['--config'])
   }
   if (change !== 'rpk topic create') return []
   const parts = words.flatMap((word) => word.split(/\s+/))
   const rest = parts.slice(parts.indexOf('create') + 1)
   const names = rest.filter((word, at) => word && !word.startsWith('-') && !RPK_FLAG.test(rest[at - 1] ?? ''))
-  return specs(names, rest, ['-p', '--partitions'], ['-r', '--replicas'], ['-c', '--topic-config'])
+  return topicSpecs(names, rest, ['-p', '--partitions'], ['-r', '--replicas'], ['-c', '--topic-config'])
 }
 
 /**
@@ -128,23 +130,23 @@ const entriesOf = (pairs) =>
 /**
  * @param {string[]} names
  * @param {string[]} words
- * @param {string[]} partitions the flags for these
- * @param {string[]} replicas
- * @param {string[]} configs
+ * @param {string[]} partitionFlags
+ * @param {string[]} replicaFlags
+ * @param {string[]} configFlags
  * @returns {Topic[]}
  */
-function specs(names, words, partitions, replicas, configs) {
+function topicSpecs(names, words, partitionFlags, replicaFlags, configFlags) {
   const shape = {
-    numPartitions: countOf(flagValues(words, ...partitions)[0]),
-    replicationFactor: countOf(flagValues(words, ...replicas)[0]),
+    numPartitions: countOf(flagValues(words, ...partitionFlags)[0]),
+    replicationFactor: countOf(flagValues(words, ...replicaFlags)[0]),
     isVague:
-      flagValues(words, ...partitions, ...replicas).some((text) => countOf(text) < 0 && text !== '-1') ||
-      flagValues(words, ...configs).some((text) => text.includes(UNKNOWN)) ||
+      flagValues(words, ...partitionFlags, ...replicaFlags).some((text) => countOf(text) < 0 && text !== '-1') ||
+      flagValues(words, ...configFlags).some((text) => text.includes(UNKNOWN)) ||
       flagValues(words, '--replica-assignment').length > 0 ||
       // A word that is no flag's value may be a further flag.
       words.some((word, at) => at > 0 && word === UNKNOWN && !/^-(?!-create|-if-not-exists)[^=]*$/.test(words[at - 1])),
   }
-  const entries = entriesOf(flagValues(words, ...configs))
+  const entries = entriesOf(flagValues(words, ...configFlags))
   if (names.length * entries.length > CONFIGS_MAX) return []
   return names.map((topic) => ({ topic, ...shape, configEntries: [...entries] }))
 }

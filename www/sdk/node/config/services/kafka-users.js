@@ -3,7 +3,7 @@ import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
 /**
- * Without a mechanism, the password is for all.
+ * A user without a mechanism has the password for all mechanisms.
  * @typedef {[name: string, password: string, mechanism?: string]} User
  */
 /**
@@ -27,9 +27,9 @@ const jaasPathIn = (env) =>
  */
 export function mechanismsOf({ config }) {
   const enabled = config['sasl.enabled.mechanisms']?.toUpperCase().match(/[\w-]+/g) ?? ['PLAIN', ...SCRAM]
-  const known = enabled.filter((name) => name === 'PLAIN' || SCRAM.includes(name))
-  if (known.length === 0) throw new Error(`tabmq does not support its SASL mechanism ${enabled.join(' or ')}`)
-  const usable = known.filter((name) => {
+  const supported = enabled.filter((name) => name === 'PLAIN' || SCRAM.includes(name))
+  if (supported.length === 0) throw new Error(`tabmq does not support its SASL mechanism ${enabled.join(' or ')}`)
+  const usable = supported.filter((name) => {
     const handler = config[`${name.toLowerCase().replaceAll('-', '.')}.sasl.server.callback.handler.class`]
     return !handler || handler.startsWith('org.apache.kafka.')
   })
@@ -38,7 +38,8 @@ export function mechanismsOf({ config }) {
 }
 
 /**
- * Each password with its mechanism. A later one replaces an earlier one. Throws if the users are in a missing file.
+ * Lists a listener's users, with an entry for each mechanism. A later entry replaces an earlier one. Throws if the
+ * users are in a missing file.
  * @param {Broker} broker
  * @param {string} listener
  * @param {Changes} changes
@@ -47,22 +48,24 @@ export function mechanismsOf({ config }) {
 export function usersOfListener(broker, listener, { added, isKept }) {
   const { usable } = mechanismsOf(broker)
   const [name, password, mechanism = SCRAM[0]] = broker.env.get('RP_BOOTSTRAP_USER')?.split(':') ?? []
-  const bootstrap = complete([[name, password, mechanism]]).map((user) => (isKept(user) ? user : user.with(1, '')))
+  const bootstrap = usableUsers([[name, password, mechanism]]).map((user) => (isKept(user) ? user : user.with(1, '')))
   const stored = [...bootstrap, ...added]
   const configured = usersOfBroker(broker, listener)
   const path = jaasPathIn(broker.env)
-  if (configured.length + complete(stored).length === 0 && path && broker.read(path) === undefined)
+  if (configured.length + usableUsers(stored).length === 0 && path && broker.read(path) === undefined)
     throw new Error(`its JAAS file ${path} is missing`)
-  const hasStored = new Set(stored.map(([name]) => name))
+
+  const storedNames = new Set(stored.map(([name]) => name))
   // Kafka's API can't revoke a PLAIN password, so a SCRAM user must not get one.
-  const passwords = configured.flatMap(([name, password, only]) =>
-    (usable.includes('PLAIN') && !only ? ['PLAIN', ...SCRAM] : usable.filter((one) => one !== 'PLAIN'))
-      .filter((one) => one === 'PLAIN' || (!hasStored.has(name) && isKept([name, password, one])))
+  const passwords = configured.flatMap(([name, password, scramOnly]) =>
+    (usable.includes('PLAIN') && !scramOnly ? ['PLAIN', ...SCRAM] : usable.filter((one) => one !== 'PLAIN'))
+      .filter((one) => one === 'PLAIN' || (!storedNames.has(name) && isKept([name, password, one])))
       .map((one) => [name, password, one]),
   )
+
   // Redpanda checks PLAIN against the SCRAM users.
   const isShared = usable.includes('PLAIN') && broker.images.some((image) => image.includes('redpanda'))
-  return complete([...passwords, ...stored, ...(isShared ? stored.map((user) => user.with(2, 'PLAIN')) : [])])
+  return usableUsers([...passwords, ...stored, ...(isShared ? stored.map((user) => user.with(2, 'PLAIN')) : [])])
 }
 
 /**
@@ -73,9 +76,10 @@ export function usersOfListener(broker, listener, { added, isKept }) {
 function usersOfBroker({ config, env, read, images, commands, service }, listener) {
   const path = jaasPathIn(env)
   const files = (path && path !== BITNAMI_JAAS[0] ? [path] : BITNAMI_JAAS).map((one) => read(one) ?? '')
-  // Some commands write the file.
+  // Some setups write the JAAS file with a command or a here document.
   const written = [...commands.flat().map((word) => word.replaceAll('\\n', '\n')), ...(service?.hereDocuments ?? [])]
   const sections = [...files, ...written].flatMap((text) => serverSections(text, listener))
+
   const inline = Object.entries(config).flatMap(([name, value]) => (/sasl\.jaas\.config$/.test(name) ? value : []))
   const modules = [...sections, ...inline].flatMap((text) => text.split(/(?<=\.)(?=\w+LoginModule\s)/))
   const inJaas = modules.flatMap((text) => {
@@ -94,12 +98,13 @@ function usersOfBroker({ config, env, read, images, commands, service }, listene
     const list = file ? (read(file) ?? '') : names.flatMap((name) => env.get(name) ?? []).at(0)
     return list?.split(/[,;]/).map((one) => one.trim())
   }
-  // Its well-known login must never stand in for users that can't be read.
+
+  // Bitnami's well-known login must never stand in for users that can't be read.
   const hasOwnFile = path || service?.files.targets.some((one) => /(jaas\.conf|server\.properties|\/config)$/.test(one))
   const hasDefault = !hasOwnFile && modules.length === 0 && images.some((image) => image.includes('bitnami'))
   const passwords = listOf('PASSWORD') ?? (hasDefault ? ['bitnami'] : [])
   const names = listOf('USER') ?? (hasDefault ? ['user'] : [])
-  return complete([
+  return usableUsers([
     [env.get('KAFKA_INTER_BROKER_USER'), env.get('KAFKA_INTER_BROKER_PASSWORD')],
     ...names.map((name, at) => [name, passwords[at]]),
     ...inJaas,
@@ -114,11 +119,11 @@ function usersOfBroker({ config, env, read, images, commands, service }, listene
 export function usersOfCommands(commands) {
   const field = (/** @type {string} */ text, /** @type {string} */ name) =>
     new RegExp(`(?:^|,)\\s*${name}="?([^,"]*)`).exec(text)?.[1]
-  return complete(
+  return usableUsers(
     commands.flatMap((words) => {
       const [entity] = flagValues(words, '--entity-name', '--user')
       const credentials = flagValues(words, '--add-scram', '-S', '--add-config').join()
-      const created = words.findIndex((word, at) => word === 'user' && words[at + 1] === 'create')
+      const createAt = words.findIndex((word, at) => word === 'user' && words[at + 1] === 'create')
       const [password] = [...flagValues(words, '--new-password', '-p'), ...flagValues(words, '--password')]
       const [mechanism = SCRAM[0]] = flagValues(words, '--mechanism')
       return [
@@ -127,14 +132,14 @@ export function usersOfCommands(commands) {
           field(text, 'password'),
           mechanism,
         ]),
-        created < 0 ? [] : [words[created + 2], password, mechanism.toUpperCase()],
+        createAt < 0 ? [] : [words[createAt + 2], password, mechanism.toUpperCase()],
       ]
     }),
   )
 }
 
 /**
- * A test for the logins that a command may take away, if any.
+ * Returns a predicate for the logins that a command may revoke, in an array that is empty if it revokes none.
  * @param {string[]} words
  * @returns {((user: User) => boolean)[]}
  */
@@ -145,26 +150,28 @@ export function revokedBy(words) {
     flagValues(words, '--add-config-file').length > 0 || configs.replace(/=(\[[^\]]*|[^,]*)/g, '').includes(UNKNOWN)
   const isAnyMechanism = Boolean(verb) || (hasUnknownKeys && words.some((word) => /^--user\b|(^|=)users$/.test(word)))
   if (!changeOf(words) || !(isAnyMechanism || configs.includes('SCRAM'))) return []
+
   const [entity = UNKNOWN] = verb ? flagValues(words, verb) : flagValues(words, '--entity-name', '--user')
   const isAnyone = entity.includes(UNKNOWN) || entity.startsWith('-')
-  const kept = (/** @type {string} */ mechanism) => [
+  const newPasswords = (/** @type {string} */ mechanism) => [
     ...flagValues(words, '--new-password'),
-    ...usersOfCommands([words]).flatMap(([, password, its]) => (its === mechanism ? password : [])),
+    ...usersOfCommands([words]).flatMap(([, password, itsMechanism]) => (itsMechanism === mechanism ? password : [])),
   ]
   return [
     ([name, password, mechanism = '']) =>
       (isAnyone || name === entity) &&
       (isAnyMechanism || configs.includes(mechanism)) &&
-      !kept(mechanism).includes(password),
+      !newPasswords(mechanism).includes(password),
   ]
 }
 
 /**
- * `${file:…}` is a config provider's placeholder.
+ * Drops the users whose name or password is missing or unknown. That includes a config provider's placeholder, such as
+ * `${file:…}`.
  * @param {(string | undefined)[][]} users
  * @returns {User[]}
  */
-const complete = (users) =>
+const usableUsers = (users) =>
   users.flatMap(([name, password, mechanism]) =>
     name && password && !(name + password).includes(UNKNOWN) && !/\$\{[\w.]+[:}]/.test(password)
       ? [[name, password, mechanism]]
@@ -193,7 +200,7 @@ function serverSections(text, listener) {
 }
 
 /**
- * `user_NAME="PASSWORD"`, and the user with whom brokers log in to each other.
+ * Reads the `user_NAME="PASSWORD"` options of a JAAS module, and the user with whom brokers log in to each other.
  * @param {string} text
  */
 export function usersInJaas(text) {
@@ -202,9 +209,12 @@ export function usersInJaas(text) {
     name,
     /^["']/.test(value) ? value.slice(1, -1).replace(/\\(.)/g, '$1') : value,
   ])
-  const own = options.flatMap(([name, value], at) => {
+  const interBrokerUsers = options.flatMap(([name, value], at) => {
     const password = [options[at + 1], options[at - 1]].find((other) => other?.[0] === 'password')
     return name === 'username' ? [[value, password?.[1]]] : []
   })
-  return [...own, ...options.flatMap(([name, value]) => (name.startsWith('user_') ? [[name.slice(5), value]] : []))]
+  return [
+    ...interBrokerUsers,
+    ...options.flatMap(([name, value]) => (name.startsWith('user_') ? [[name.slice(5), value]] : [])),
+  ]
 }

@@ -30,12 +30,12 @@ import { FOR_LISTENERS, configNamed, isIdle } from '../config-names.js'
  * @property {ConfigValidator} refusalOf
  */
 
-/** They make a cluster, but no broker's config. */
-const READ_HERE = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
+/** These settings describe the cluster, and are read elsewhere. They are not passed on as a broker's configs. */
+const CLUSTER_SETTINGS = /^((kraft\.)?cluster\.id|create\.topics(\.separator)?|advertised\.(host\.name|port)|port)$/
 const FOR_LOGINS = /(^|\.)(sasl|ssl|tls)\.|^(client|inter\.broker)\.(user|password)s?$|^(certificate\.password|opts)$/
-/** It gives the services their order. */
+/** The node id only gives the services their order. */
 const NODE_ID = /^(node|broker)\.id$/
-/** The configs that can't be larger than the cluster. */
+/** The configs whose value can't exceed the number of brokers. */
 const NEEDS_BROKERS = /\.replication\.factor$|\.min\.isr$|^min\.insync\.replicas$/
 
 /** @param {Broker} broker */
@@ -84,24 +84,25 @@ export function sharedConfigs(brokers, { count, countIs, overridden, refusalOf }
     warn("ignored broker.rack, because brokers can't have different racks here")
 
   /** @type {Record<'unknown' | 'differing' | 'lowered', string[]>} */
-  const found = { unknown: [], differing: [], lowered: [] }
-  const usable = [...shared].flatMap(([name, [written, value]]) => {
-    if (overridden.includes(name) || FOR_LISTENERS.includes(name) || READ_HERE.test(name)) return []
+  const toReport = { unknown: [], differing: [], lowered: [] }
+  const usable = [...shared].flatMap(([name, [writtenName, value]]) => {
+    if (overridden.includes(name) || FOR_LISTENERS.includes(name) || CLUSTER_SETTINGS.test(name)) return []
     if ((hasLogins && FOR_LOGINS.test(name)) || (brokers[0].name && NODE_ID.test(name))) return []
-    if (isIdle(written)) return [/** @type {Config} */ ([written, value])]
+    if (isIdle(writtenName)) return [/** @type {Config} */ ([writtenName, value])]
     const refusal = refusalOf(name, value, false)
-    if (refusal?.startsWith('Unknown')) found.unknown.push(written)
+    if (refusal?.startsWith('Unknown')) toReport.unknown.push(writtenName)
     else if (refusal) warn(`ignored a config: ${refusal}`)
     if (refusal) return []
-    if (differing.has(name)) found.differing.push(`${name}=${value}`)
+    if (differing.has(name)) toReport.differing.push(`${name}=${value}`)
     const isLowered = NEEDS_BROKERS.test(name) && Number(value) > count
-    if (isLowered) found.lowered.push(name)
+    if (isLowered) toReport.lowered.push(name)
     return [/** @type {Config} */ ([name, isLowered ? String(count) : value])]
   })
-  if (found.unknown.length > 0) warn(`ignored these unknown configs: ${found.unknown.join(', ')}`)
-  if (found.differing.length > 0)
-    warn(`the brokers differ in some configs, and all get those of the first: ${found.differing.join(', ')}`)
-  if (found.lowered.length > 0) warn(`these configs are lowered to ${count}, ${countIs}: ${found.lowered.join(', ')}`)
+  if (toReport.unknown.length > 0) warn(`ignored these unknown configs: ${toReport.unknown.join(', ')}`)
+  if (toReport.differing.length > 0)
+    warn(`the brokers differ in some configs, and all get those of the first: ${toReport.differing.join(', ')}`)
+  if (toReport.lowered.length > 0)
+    warn(`these configs are lowered to ${count}, ${countIs}: ${toReport.lowered.join(', ')}`)
   return usable
 }
 

@@ -18,7 +18,8 @@ import { isLoopback } from '../../ports/hosts.js'
  * @property {string} [vhost]
  */
 /**
- * ignore: of those that a command declares. A command that fails doesn't stop a broker, so this warns instead.
+ * `ignore` is set for definitions that come from a command. A command that fails doesn't stop a broker, so they are
+ * ignored with a warning if they are refused.
  * @typedef {object} Definitions
  * @property {string} path
  * @property {string} text
@@ -37,7 +38,7 @@ import { isLoopback } from '../../ports/hosts.js'
  * @property {Record<string, string>} [users] of an ActiveMQ service. RabbitMQ's are in the definitions
  * @property {FileUser[]} [created] the users that RabbitMQ would create once, and not at each start
  * @property {boolean} [admitsGuest] of a RabbitMQ service: it has guest with the password guest
- * @property {string} [guestWarning] holds only if the stored data has that guest too
+ * @property {string} [guestWarning] to print only if the stored data has that guest too
  * @property {[port: number, why: string][]} skippedPorts
  * @property {string[]} warnings
  */
@@ -77,10 +78,10 @@ export function portsOf(service, served, unsupported, onHostNetwork) {
    * @param {string[]} addresses
    */
   function add({ kind, address = '', secure }, port, addresses) {
-    const free = secure ? undefined : plain.find((ports) => ports[`${kind}Port`] === undefined)
+    const reusable = secure ? undefined : plain.find((ports) => ports[`${kind}Port`] === undefined)
     /** @type {FilePorts} */
-    const ports = free ?? { ...secure }
-    if (!free) (secure ? secured : plain).push(ports)
+    const ports = reusable ?? { ...secure }
+    if (!reusable) (secure ? secured : plain).push(ports)
     ports[`${kind}Port`] = port
     ports.addresses = {
       ...ports.addresses,
@@ -93,16 +94,18 @@ export function portsOf(service, served, unsupported, onHostNetwork) {
     if (!one) result.skippedPorts.push([outside[0] || inside, unsupported[inside] ?? 'tabmq has no such port'])
     else for (const port of new Set(outside)) add(one, port, service.addressesOf(inside, port))
   }
+
   // ActiveMQ's AMQP 1.0 does not count, because its port opens only if it is free.
   const forClients = [...served].filter(([, { kind }]) => kind !== 'management' && kind !== 'activemqAmqp')
   if (forClients.length > 0 && !forClients.some(([port]) => published.has(port))) {
     const [[port, main]] = forClients
     add(main, port, [])
-    const has = [...published.keys()].some((inside) => served.get(inside)?.kind === 'activemqAmqp')
+    const publishedText = [...published.keys()].some((inside) => served.get(inside)?.kind === 'activemqAmqp')
       ? 'only a port for AMQP 1.0'
       : 'no port for clients that tabmq serves'
-    result.warnings.push(`${service.name} publishes ${has}, so it gets its own port ${port}`)
+    result.warnings.push(`${service.name} publishes ${publishedText}, so it gets its own port ${port}`)
   }
+
   const isOptional = (/** @type {FilePorts} */ { addresses = {} }) => Object.keys(addresses).join() === 'activemqAmqp'
   const ports = [...plain, ...secured].sort((one, other) => Number(isOptional(one)) - Number(isOptional(other)))
   return { ...result, ports }

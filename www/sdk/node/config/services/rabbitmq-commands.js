@@ -1,4 +1,4 @@
-// The commands of `rabbitmqctl` and `rabbitmqadmin`, as definitions.
+// Translates the commands of `rabbitmqctl` and `rabbitmqadmin` into definitions.
 import { UNKNOWN, flagValues } from '../compose/shell.js'
 import { changeOf } from './setup-commands.js'
 
@@ -24,7 +24,7 @@ const DECLARED = {
   user: ['users', 'name', 'password', 'tags'],
   permission: ['permissions', 'vhost', 'user', 'configure', 'write', 'read'],
 }
-const IN_JSON = ['durable', 'auto_delete', 'internal', 'arguments', 'definition', 'priority']
+const JSON_FIELDS = ['durable', 'auto_delete', 'internal', 'arguments', 'definition', 'priority']
 
 /**
  * The subcommand of `rabbitmqctl` and its arguments, if all are known.
@@ -41,10 +41,10 @@ function ctlArguments(words) {
 /**
  * The users and virtual hosts that `rabbitmqctl` adds, and the commands that do so.
  * @param {string[][]} commands
- * @param {Account} [first] the default user, which they may change or delete
+ * @param {Account} [defaultAccount] the default user, which they may change or delete
  */
-export function accountsOf(commands, first) {
-  const initial = first && { ...first }
+export function accountsOf(commands, defaultAccount) {
+  const initial = defaultAccount && { ...defaultAccount }
   /** @type {Map<string, Account>} */
   const users = new Map(initial && [[initial.name, initial]])
   /** @type {{ name: string }[]} */
@@ -66,6 +66,7 @@ export function accountsOf(commands, first) {
     } else return false
     return true
   })
+
   const all = [...users.values()]
   const lists = {
     users: all.filter((user) => user !== initial),
@@ -76,14 +77,14 @@ export function accountsOf(commands, first) {
 }
 
 /**
- * What any other command declares.
+ * Returns the definitions that a command declares, for the commands that `accountsOf` does not handle.
  * @param {string[]} words
  * @param {string} [defaultUser] if it is stored
  * @returns {Lists | undefined}
  */
 export function declaredBy(words, defaultUser) {
   try {
-    return changeOf(words)?.startsWith('rabbitmqadmin') ? ofAdmin(words, defaultUser) : ofCtl(words)
+    return changeOf(words)?.startsWith('rabbitmqadmin') ? declaredByAdmin(words, defaultUser) : declaredByCtl(words)
   } catch {
     // Its JSON is wrong, so it counts among the commands that are ignored.
     return undefined
@@ -91,7 +92,7 @@ export function declaredBy(words, defaultUser) {
 }
 
 /**
- * What an undecided command may declare of these definitions: nothing that gives access.
+ * Drops the users and permissions from definitions, because a command that may not run must not give access.
  * @param {string} text
  */
 export function withoutAccess(text) {
@@ -108,7 +109,7 @@ export function withoutAccess(text) {
  * @param {string[]} words
  * @returns {Lists | undefined}
  */
-function ofCtl(words) {
+function declaredByCtl(words) {
   const [action, name, ...rest] = ctlArguments(words)
   const [vhost = '/'] = flagValues(words, '-p', '--vhost')
   if (action === 'set_permissions' && rest.length >= 3)
@@ -123,15 +124,16 @@ function ofCtl(words) {
 }
 
 /**
- * Version 1 has `name=jobs`, and version 2 has `--name jobs`.
+ * Reads `rabbitmqadmin declare`. Its version 1 takes `name=jobs`, and version 2 takes `--name jobs`.
  * @param {string[]} words
  * @param {string} [defaultUser]
  */
-function ofAdmin(words, defaultUser) {
+function declaredByAdmin(words, defaultUser) {
   const subcommand = changeOf(words)?.split(' ').slice(1) ?? []
   const isNamed = (/** @type {string} */ kind) => subcommand.includes(kind) || subcommand.includes(DECLARED[kind][0])
   const kind = Object.keys(DECLARED).find(isNamed)
   if (!kind || !subcommand.includes('declare')) return undefined
+
   const [list, ...fields] = DECLARED[kind]
   const rest = words.slice(words.indexOf('declare') + 1)
   /** @type {Record<string, unknown>} */
@@ -140,19 +142,21 @@ function ofAdmin(words, defaultUser) {
     const pair = rest.find((word) => word.startsWith(`${field}=`))
     const value = pair?.slice(field.length + 1) ?? flagValues(rest, `--${field.replace('_', '-')}`)[0]
     if (value === undefined) continue
-    item[field.replace('queue_', '')] = IN_JSON.includes(field)
+    item[field.replace('queue_', '')] = JSON_FIELDS.includes(field)
       ? JSON.parse(value.replace(/^True$/, 'true').replace(/^False$/, 'false'))
       : value
   }
+
   // A word that is not known may be a further field.
   const isFlagValue = (/** @type {number} */ at) => rest[at - 1]?.startsWith('-')
   if (Object.values(item).join().includes(UNKNOWN) || rest.some((word, at) => word === UNKNOWN && !isFlagValue(at)))
     return undefined
+
   const defaults = { binding: { destination_type: 'queue' }, exchange: { type: 'direct' }, user: { tags: '' } }[kind]
   // RabbitMQ gives a new virtual host to the user who adds it.
-  const isOwn = kind === 'vhost' && (flagValues(words, '-u', '--username')[0] ?? 'guest') === defaultUser
+  const isAddedByDefaultUser = kind === 'vhost' && (flagValues(words, '-u', '--username')[0] ?? 'guest') === defaultUser
   return {
     [list]: [{ ...defaults, ...item }],
-    ...(isOwn && { permissions: [{ user: defaultUser, vhost: item.name, ...ALL }] }),
+    ...(isAddedByDefaultUser && { permissions: [{ user: defaultUser, vhost: item.name, ...ALL }] }),
   }
 }

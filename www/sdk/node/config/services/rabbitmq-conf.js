@@ -22,16 +22,16 @@ const VARIABLES = {
   RABBITMQ_DEFAULT_VHOST: 'default_vhost',
   RABBITMQ_NODE_PORT: 'listeners.tcp.default',
 }
-/** Other images ignore these, and files often have them for the apps. */
+/** Only Bitnami's image reads these. With other images, files often set them for the applications. */
 const ONLY_BITNAMI = ['RABBITMQ_USERNAME', 'RABBITMQ_PASSWORD', 'RABBITMQ_VHOST']
 const ARGUMENTS = ['RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS', 'RABBITMQ_SERVER_ERL_ARGS']
 const LINE = /^[ \t]*([\w.-]+)[ \t]*=(.*)$/gm
-const FOR_ACCESS = /auth_|ssl|listeners|default_(user|pass)|definitions|loopback_users/
+const ACCESS_KEY = /auth_|ssl|listeners|default_(user|pass)|definitions|loopback_users/
 /** In Erlang's syntax, a list replaces all such keys of rabbitmq.conf. */
 const LIST = /^(\w+\.)?listeners\.(tcp|ssl)|^(auth_backends|auth_mechanisms|loopback_users)/
 
 /**
- * True for a setting whose lack no client notices.
+ * True for a setting that tabmq can ignore without any client noticing.
  * @param {string} key
  */
 export const isHarmless = (key) =>
@@ -40,7 +40,7 @@ export const isHarmless = (key) =>
   )
 
 /** @param {Service} service */
-export const rabbitmqSettings = (service) => read(service).settings
+export const rabbitmqSettings = (service) => readSettings(service).settings
 
 /** The largest values, in bytes and ms. */
 const LIMITS = { max_message_size: 128 << 20, consumer_timeout: 10 ** 12 }
@@ -54,12 +54,12 @@ const LIMITS = { max_message_size: 128 << 20, consumer_timeout: 10 ** 12 }
 export function takeLimits(name, settings, warnings) {
   /** @type {Record<string, number>} */
   const limits = {}
-  for (const [key, most] of Object.entries(LIMITS)) {
+  for (const [key, max] of Object.entries(LIMITS)) {
     const text = settings.get(key)
-    const value = key === 'consumer_timeout' && (text === 'undefined' || text === 'false') ? most : Number(text)
+    const value = key === 'consumer_timeout' && (text === 'undefined' || text === 'false') ? max : Number(text)
     if (!settings.delete(key)) continue
-    if (Number.isInteger(value) && value > 0 && value <= most) limits[key] = value
-    else warnings.push(`ignored ${key} of ${name}, which must be from 1 to ${most} here`)
+    if (Number.isInteger(value) && value > 0 && value <= max) limits[key] = value
+    else warnings.push(`ignored ${key} of ${name}, which must be from 1 to ${max} here`)
   }
   return limits
 }
@@ -70,8 +70,8 @@ export function takeLimits(name, settings, warnings) {
  */
 export const rabbitmqDoubts = (service) => [
   ...service.doubts,
-  ...read(service).doubts,
-  ...withoutFile(service, Object.keys(VARIABLES)),
+  ...readSettings(service).doubts,
+  ...missingFileClauses(service, Object.keys(VARIABLES)),
 ]
 
 /**
@@ -81,23 +81,27 @@ export const rabbitmqDoubts = (service) => [
  */
 export function rabbitmqGaps(service, warn) {
   const { name, files, gaps } = service
-  const named = withoutFile(service, ['RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'])
+  const named = missingFileClauses(service, ['RABBITMQ_CONFIG', 'RABBITMQ_ADVANCED_CONFIG'])
   for (const clause of named) warn(`in ${name}, ${clause}`)
   const mounted = files.targets.filter((path) => /\.conf(ig)?$/.test(path) && !files.has(path))
   return [...gaps, ...named, ...mounted.map((path) => `its ${path} is not mounted from a file that exists`)]
 }
 
 /** @param {Service} service */
-function read({ env: own, files, images }) {
+function readSettings({ env: containerEnv, files, images }) {
   /** @type {string[]} */
   const doubts = []
-  const envFiles = [...FOLDERS.map((folder) => `${folder}/rabbitmq-env.conf`), own.get('RABBITMQ_CONF_ENV_FILE') ?? '/']
+  const envFiles = [
+    ...FOLDERS.map((folder) => `${folder}/rabbitmq-env.conf`),
+    containerEnv.get('RABBITMQ_CONF_ENV_FILE') ?? '/',
+  ]
   const lines = envFiles.map((path) => files.read(path)).join('\n')
   /** @type {Map<string, string>} */
   const env = new Map()
   for (const [, name, value] of lines.matchAll(/^(?:export )?(?:RABBITMQ_)?(\w+)=(.*)$/gm))
     env.set(`RABBITMQ_${name}`, value.trim().replace(/^(["'])(.*)\1$/, '$2'))
-  for (const pair of own) env.set(...pair)
+  for (const pair of containerEnv) env.set(...pair)
+
   const isBitnami = images.some((image) => image.includes('bitnami'))
   const settings = new Map(isBitnami ? Object.entries({ default_user: 'user', default_pass: 'bitnami' }) : [])
   if (/^(yes|true|1)$/.test(env.get('RABBITMQ_LOAD_DEFINITIONS') ?? ''))
@@ -107,11 +111,11 @@ function read({ env: own, files, images }) {
     .flatMap((name) => env.get(name) || [])
     .concat(ARGUMENTS.flatMap((name) => /(?:^|\s)-config\s+"?([^\s"]+)/.exec(env.get(name) ?? '')?.[1] ?? []))
     .flatMap((path) => [path, `${path}.conf`, `${path}.config`, ...files.filesIn(path)])
-  const usual = FOLDERS.flatMap((folder) => [...files.filesIn(folder), ...files.filesIn(`${folder}/conf.d`)])
+  const defaultPaths = FOLDERS.flatMap((folder) => [...files.filesIn(folder), ...files.filesIn(`${folder}/conf.d`)])
   /** @type {[source: string, text: string][]} */
   const erlang = []
   for (const path of new Set(
-    [...usual, ...named].filter((one) => /\.conf(ig)?$/.test(one) && !one.endsWith('-env.conf')),
+    [...defaultPaths, ...named].filter((one) => /\.conf(ig)?$/.test(one) && !one.endsWith('-env.conf')),
   )) {
     const text = files.read(path) ?? ''
     if (path.endsWith('.config')) erlang.push([path, text])
@@ -122,14 +126,18 @@ function read({ env: own, files, images }) {
         valueOf(value.trim()).replace(/\$\((\w+)\)/g, (_, name) => env.get(name) ?? ''),
       )
   }
+
   for (const [source, text] of [...erlang, ...ARGUMENTS.map((name) => [name, env.get(name) ?? ''])]) {
-    const found = ARGUMENTS.includes(source) ? settingsOfArguments(text) : settingsOfFile(text)
-    const unclear = found?.flatMap(([key, value]) => (value === '' && !key.includes('ciphers') ? key : [])).join()
-    if (FOR_ACCESS.test(unclear ?? text)) doubts.push(`tabmq can't read the settings for logins or TLS in ${source}`)
-    const lists = new Set(found?.flatMap(([key]) => LIST.exec(key)?.[0] ?? []))
+    const parsed = ARGUMENTS.includes(source) ? settingsOfArguments(text) : settingsOfFile(text)
+    const unreadableKeys = parsed
+      ?.flatMap(([key, value]) => (value === '' && !key.includes('ciphers') ? key : []))
+      .join()
+    if (ACCESS_KEY.test(unreadableKeys ?? text))
+      doubts.push(`tabmq can't read the settings for logins or TLS in ${source}`)
+    const lists = new Set(parsed?.flatMap(([key]) => LIST.exec(key)?.[0] ?? []))
     for (const key of settings.keys()) if (lists.has(LIST.exec(key)?.[0] ?? '')) settings.delete(key)
-    // What can't be read is named among the settings without an effect.
-    for (const [key, value] of found ?? [[source, '']]) settings.set(key, value)
+    // A source that can't be parsed is stored as a key, so that the warning about ignored settings names it.
+    for (const [key, value] of parsed ?? [[source, '']]) settings.set(key, value)
   }
 
   for (const [variable, key] of Object.entries(VARIABLES)) {
@@ -144,7 +152,7 @@ function read({ env: own, files, images }) {
  * @param {Service} service
  * @param {string[]} prefixes
  */
-const withoutFile = ({ env, files }, prefixes) =>
+const missingFileClauses = ({ env, files }, prefixes) =>
   prefixes.flatMap((prefix) => {
     const path = env.get(`${prefix}_FILE`)
     const isMissing = path && !['', '.conf', '.config'].some((ending) => files.has(path + ending))

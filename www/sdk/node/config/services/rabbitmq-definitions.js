@@ -1,4 +1,4 @@
-// Reads RabbitMQ's definitions, and fits those of a service to a server that is not in its container.
+// Reads RabbitMQ's definitions, and adapts those of a Compose service to tabmq, which runs outside the container.
 import { createHash } from 'node:crypto'
 
 /** @typedef {{ [field: string]: unknown, value?: Record<string, unknown> }} Item */
@@ -6,11 +6,11 @@ import { createHash } from 'node:crypto'
 const URI = /^(amqps?:\/\/)(?:([^/?]*)@)?([^/?:@]+)(?::(\d+))?([/?].*)?$/is
 
 /**
- * Undefined if they are not JSON, which the queue server reports.
+ * Parses definitions. Returns undefined for invalid JSON, which the queue server reports.
  * @param {string} text
  * @returns {Record<string, unknown> | undefined}
  */
-function parsed(text) {
+function parseDefinitions(text) {
   try {
     return Object(JSON.parse(text.replace(/^\ufeff/, '')))
   } catch {
@@ -19,7 +19,7 @@ function parsed(text) {
 }
 
 /**
- * Undefined if they are nested too deeply, which the queue server reports too.
+ * Serializes definitions. Returns undefined if they are nested too deeply, which the queue server reports.
  * @param {object} definitions
  */
 export function jsonOf(definitions) {
@@ -38,15 +38,17 @@ export function jsonOf(definitions) {
 const itemsOf = (definitions, list) => (Array.isArray(definitions?.[list]) ? definitions[list].map(Object) : [])
 
 /** @param {{ text: string }[]} files */
-export const usersIn = (files) => files.flatMap(({ text }) => itemsOf(parsed(text), 'users'))
+export const usersIn = (files) => files.flatMap(({ text }) => itemsOf(parseDefinitions(text), 'users'))
 
 /**
- * True for guest with the password guest. This is needed before a queue server runs.
+ * True for RabbitMQ's default user: guest with the password guest.
  * @param {Item} user
  */
 export const isUsualGuest = (user) => user.name === 'guest' && hasPassword(user, 'guest')
 
 /**
+ * Checks a user's password here, because no queue server is running yet. RabbitMQ's `password_hash` is a salt of 4
+ * bytes, followed by the digest of that salt and the password.
  * @param {Item} user
  * @param {string} expected
  */
@@ -58,7 +60,7 @@ export function hasPassword({ password, password_hash: encoded }, expected) {
 }
 
 /**
- * True if they have users, and guest is none of them.
+ * True if the files define users, but not guest with the password guest.
  * @param {{ text: string }[]} files
  */
 export function replacesGuest(files) {
@@ -67,42 +69,44 @@ export function replacesGuest(files) {
 }
 
 /**
- * True if they define the user, or give it a permission.
+ * True if the definitions declare the user, or give it a permission.
  * @param {string} text
  * @param {string} user
  */
 export const needsUser = (text, user) =>
   usersIn([{ text }]).some(({ name }) => name === user) ||
-  itemsOf(parsed(text), 'permissions').some((item) => item.user === user)
+  itemsOf(parseDefinitions(text), 'permissions').some((item) => item.user === user)
 
 /**
- * Makes the shovels local that name the service itself, and removes what needs a default user who is not created.
+ * Points the shovels that connect to this service at localhost, and removes the permissions of a replaced default user.
  * @param {string} text
  * @param {{ hosts: string[], ports: number[], replaced?: string }} service ports: for AMQP, in the container.
  *   replaced: the default user, if `--user` takes its place
  */
 export function localDefinitions(text, { hosts, ports, replaced }) {
-  const definitions = parsed(text)
+  const definitions = parseDefinitions(text)
   if (!definitions) return text
   const before = jsonOf(definitions)
-  const own = new Set([...hosts, 'localhost', '127.0.0.1'].map((host) => host.toLowerCase()))
+  const serviceHosts = new Set([...hosts, 'localhost', '127.0.0.1'].map((host) => host.toLowerCase()))
 
   /**
    * @param {unknown} uri
    * @returns {unknown}
    */
-  function local(uri) {
+  function localUri(uri) {
     const [, scheme, login, host, port, rest = ''] = (typeof uri === 'string' && URI.exec(uri)) || []
-    if (!host || !own.has(host.toLowerCase()) || (port && !ports.includes(Number(port)))) return uri
+    if (!host || !serviceHosts.has(host.toLowerCase()) || (port && !ports.includes(Number(port)))) return uri
     if (replaced !== undefined && login?.split(':')[0] === encodeURIComponent(replaced)) return scheme + rest
     return `${scheme}${login === undefined ? '' : `${login}@`}localhost${rest}`
   }
 
   for (const { component, value } of itemsOf(definitions, 'parameters'))
     for (const key of component === 'shovel' ? ['src-uri', 'dest-uri'] : [])
-      if (value?.[key]) value[key] = Array.isArray(value[key]) ? value[key].map(local) : local(value[key])
+      if (value?.[key]) value[key] = Array.isArray(value[key]) ? value[key].map(localUri) : localUri(value[key])
+
   if (replaced !== undefined && Array.isArray(definitions.permissions))
     definitions.permissions = definitions.permissions.filter((item) => item?.user !== replaced)
+
   const after = jsonOf(definitions)
   return after === before ? text : (after ?? text)
 }

@@ -29,16 +29,16 @@ const PORTS = [
   ['stompWs', /^web_stomp\.ssl\.port$/, 15673, true],
 ]
 /**
- * Where a port has TLS options of its own.
+ * The prefixes of the keys with which a port can override `ssl_options`.
  * @type {Record<string, string[] | undefined>}
  */
 const TLS_PREFIXES = { management: ['management.ssl', 'management.listener.ssl_opts'], stompWs: ['web_stomp.ssl'] }
 /** The commands that can take a login away. */
 const REVOKES = /(delete|clear|change)[_ ](user|password|permission)|(user|permission)s? delete|\/api\/users/
-const OF_PLUGIN = 'management.load_definitions'
-const DEFINITIONS_KEYS = ['load_definitions', OF_PLUGIN, 'definitions.local.path']
-const LOADS = /^(management\.)?load_definitions$|^definitions\./
-const OTHER_KEYS =
+const MANAGEMENT_LOAD_KEY = 'management.load_definitions'
+const DEFINITIONS_KEYS = ['load_definitions', MANAGEMENT_LOAD_KEY, 'definitions.local.path']
+const DEFINITIONS_KEY_PATTERN = /^(management\.)?load_definitions$|^definitions\./
+const OTHER_SUPPORTED_KEYS =
   /^(default_(user|pass|vhost)$|definitions\.import_backend|loopback_users)|\bssl\w*\.((ca)?certfile|keyfile|password|verify|fail_if_no_peer_cert)$/
 const MQTT = 'MQTT is not supported'
 const NODES = 'tabmq runs no Erlang nodes'
@@ -58,9 +58,9 @@ const UNSUPPORTED = {
 
 /**
  * @typedef {Object} Context
- * @property {Service[]} senders the services whose commands are for this one
+ * @property {Service[]} senders the services that run rabbitmqctl or the like against this one
  * @property {import('./setup-commands.js').SetupCommands} setup
- * @property {boolean} hasUsers `--user` replaces the default user
+ * @property {boolean} hasUsers true if `--user` replaces the default user
  * @property {boolean} [isExposed] other machines reach the ports
  * @property {import('./kafka.js').Warn} warn
  */
@@ -73,97 +73,134 @@ const UNSUPPORTED = {
 export function rabbitmqService(service, context) {
   const { name, files } = service
   const settings = rabbitmqSettings(service)
+  // `doubts` are the reasons why tabmq may not have the same users as the real service.
   const doubts = loginDoubts(service, settings)
-  // Beside the plugin's key alone, older releases of RabbitMQ create their default user, and programs rely on it.
-  // That is done only for guest, whom a later start with --host can still keep out.
-  const isOfPlugin =
-    [...settings.keys()].filter((key) => LOADS.test(key)).join() === OF_PLUGIN &&
+  // If only `management.load_definitions` is set, older releases of RabbitMQ still create their default user, and
+  // programs rely on it.
+  // tabmq does the same, but only for guest, because it can still refuse guest in a later start with --host.
+  const isGuestWithPluginKey =
+    [...settings.keys()].filter((key) => DEFINITIONS_KEY_PATTERN.test(key)).join() === MANAGEMENT_LOAD_KEY &&
     (settings.get('default_user') || 'guest') === 'guest'
-  const keepsUser = isOfPlugin && !context.isExposed
+  const keepsDefaultUser = isGuestWithPluginKey && !context.isExposed
+
   const mounted = definitionPaths(service, settings).flatMap((path) => {
     const text = files.read(path, DEFINITIONS_BYTES_MAX)
     if (text === undefined) doubts.push(`its definitions ${path} are not mounted from a file that exists`)
-    const isAtBoot = !keepsUser && !service.commands.flatMap(importedBy).includes(path)
+    const isAtBoot = !keepsDefaultUser && !service.commands.flatMap(importedBy).includes(path)
     return text === undefined ? [] : { path: files.locate(path).source ?? path, text, isAtBoot }
   })
+
   const [user, password] = ['default_user', 'default_pass'].map((key) => settings.get(key) || 'guest')
   const vhost = settings.get('default_vhost') || '/'
-  const first = { name: user, password, tags: 'administrator' }
-  const isSecured = !isUsualGuest(first) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
+  const configuredUser = { name: user, password, tags: 'administrator' }
+  const isSecured = !isUsualGuest(configuredUser) || replacesGuest(mounted) || settings.has('ssl_options.certfile')
   doubts.push(...closingGaps(rabbitmqGaps(service, context.warn), { ...context, isSecured }))
-  // Beside definitions, RabbitMQ creates no default user. One with a password of the file's own does no harm.
+
+  // RabbitMQ creates no default user when it loads definitions. Creating it anyway is harmless if its password is not a
+  // well-known one.
   const isWellKnown = password === 'guest' || (user === 'user' && password === 'bitnami')
-  const isUnwanted =
+  const omitsDefaultUser =
     isWellKnown && (doubts.length > 0 || usersIn(mounted.filter(({ isAtBoot }) => isAtBoot)).length > 0)
-  const isReplaced = context.hasUsers && !isUsualGuest(first)
+  const isReplaced = context.hasUsers && !isUsualGuest(configuredUser)
+
   const accounts = accountsOf(
     context.senders.flatMap(({ commands }) => commands),
-    isUnwanted ? undefined : first,
+    omitsDefaultUser ? undefined : configuredUser,
   )
-  const stored = isReplaced ? undefined : accounts.defaultUser
-  // A data folder may have no guest, so a permission for it comes with the user.
-  const added = stored && !(isUsualGuest(stored) && stored.tags === first.tags && vhost === '/') ? [stored] : []
-  const own = {
-    users: added,
+  const effectiveUser = isReplaced ? undefined : accounts.defaultUser
+  // An existing data folder may lack guest, so the user is declared whenever a permission names it.
+  const usersToCreate =
+    effectiveUser && !(isUsualGuest(effectiveUser) && effectiveUser.tags === configuredUser.tags && vhost === '/')
+      ? [effectiveUser]
+      : []
+  const defaultDefinitions = {
+    users: usersToCreate,
     vhosts: vhost === '/' ? [] : [{ name: vhost }],
-    permissions: added.map(() => ({ user, vhost, ...ALL })),
+    permissions: usersToCreate.map(() => ({ user, vhost, ...ALL })),
   }
+
   for (const words of service.commands) if (importedBy(words).length > 0) context.setup.mark(words)
-  const { ofCommands, unread, withheld } = definitionsOfCommands(service, accounts, stored?.name, context)
-  const defined = usersIn([...mounted, ...ofCommands])
+  const {
+    ofCommands: commandDefinitions,
+    unread: unappliedCommands,
+    withheld: conditionalDefinitions,
+  } = definitionsOfCommands(service, accounts, effectiveUser?.name, context)
+  const defined = usersIn([...mounted, ...commandDefinitions])
   const users = [
     ...new Map([accounts.defaultUser ?? [], defined].flat().map((one) => [one.name, Object(one)])).values(),
   ]
   const guest = users.find(isUsualGuest)
-  const revoking = unread.find(
-    (words) => REVOKES.test(changeOf(words) ?? '') && users.some((one) => names(words, one.name) && !keeps(words, one)),
+
+  const revoking = unappliedCommands.find(
+    (words) =>
+      REVOKES.test(changeOf(words) ?? '') &&
+      users.some((one) => mayMentionUser(words, one.name) && !keepsPassword(words, one)),
   )
   if (revoking) doubts.push(`tabmq can't apply its command ${changeOf(revoking)}`)
-  if (guest && usersIn(withheld).some((one) => one.name === 'guest' && !isUsualGuest(one)))
+  if (guest && usersIn(conditionalDefinitions).some((one) => one.name === 'guest' && !isUsualGuest(one)))
     doubts.push("tabmq can't tell whether its script gives guest another password")
 
   const isLocal = users.some((one) => settings.get(`loopback_users.${one.name}`) === 'true')
   const { ports, skippedPorts, warnings, amqpPorts } = rabbitmqPorts(service, settings, isLocal)
   if (isLocal) warnings.push(`${name} has loopback_users, so only this machine reaches its ports`)
-  const isDefined = defined.some((one) => one.name === user)
-  const isExtra = keepsUser && isWellKnown && stored?.password === password && !isDefined && usersIn(mounted).length > 0
+
+  const definesDefaultUser = defined.some((one) => one.name === user)
+  const keepsLegacyGuest =
+    keepsDefaultUser &&
+    isWellKnown &&
+    effectiveUser?.password === password &&
+    !definesDefaultUser &&
+    usersIn(mounted).length > 0
   const guestWarning =
-    isExtra && !context.hasUsers
-      ? `${name} keeps the user ${user} with its default password, whom RabbitMQ 3.10.3 and later would refuse beside ${OF_PLUGIN}. To refuse that user here too, rename the key to load_definitions`
+    keepsLegacyGuest && !context.hasUsers
+      ? `${name} keeps the user ${user} with its default password, whom RabbitMQ 3.10.3 and later would refuse beside ${MANAGEMENT_LOAD_KEY}. To refuse that user here too, rename the key to load_definitions`
       : undefined
-  if (isOfPlugin && !keepsUser && isUnwanted && !isDefined && doubts.length === 0 && !context.hasUsers)
+  if (
+    isGuestWithPluginKey &&
+    !keepsDefaultUser &&
+    omitsDefaultUser &&
+    !definesDefaultUser &&
+    doubts.length === 0 &&
+    !context.hasUsers
+  )
     warnings.push(
       `${name} has no user ${user}, because --host admits other machines. Log in as a user of its definitions`,
     )
-  const fitting = { hosts: service.hosts, ports: amqpPorts, replaced: stored || isDefined ? undefined : user }
-  const definitions = [...mounted, ...ofCommands].map((file) => ({
+
+  const localOptions = {
+    hosts: service.hosts,
+    ports: amqpPorts,
+    replaced: effectiveUser || definesDefaultUser ? undefined : user,
+  }
+  const definitions = [...mounted, ...commandDefinitions].map((file) => ({
     ...file,
-    text: localDefinitions(file.text, fitting),
+    text: localDefinitions(file.text, localOptions),
   }))
-  if (user !== 'guest' && stored?.password === 'guest' && !isDefined && !settings.get('default_pass'))
+  if (user !== 'guest' && effectiveUser?.password === 'guest' && !definesDefaultUser && !settings.get('default_pass'))
     warnings.push(`${name} has no password for its default user, so the password is guest`)
   if (context.hasUsers) warnings.push(...doubts.map((cause) => `${name} may lack users or settings, because ${cause}`))
 
   const limits = takeLimits(name, settings, warnings)
   const isUsed = (/** @type {string} */ key) =>
-    OTHER_KEYS.test(key) || DEFINITIONS_KEYS.includes(key) || PORTS.some(([, pattern]) => pattern.test(key))
-  const isCause = (/** @type {string} */ key) => doubts[0]?.includes(`its ${key.split('.')[0]}`)
-  const idle = [...settings.keys()].filter((key) => !isUsed(key) && !isCause(key) && !isHarmless(key))
-  if (idle.length > 0) warnings.push(`these settings of ${name} have no effect here: ${idle.join(', ')}`)
+    OTHER_SUPPORTED_KEYS.test(key) || DEFINITIONS_KEYS.includes(key) || PORTS.some(([, pattern]) => pattern.test(key))
+  const isAlreadyReported = (/** @type {string} */ key) => doubts[0]?.includes(`its ${key.split('.')[0]}`)
+  const ignoredKeys = [...settings.keys()].filter((key) => !isUsed(key) && !isAlreadyReported(key) && !isHarmless(key))
+  if (ignoredKeys.length > 0) warnings.push(`these settings of ${name} have no effect here: ${ignoredKeys.join(', ')}`)
+
   const authorities = ports.flatMap(({ tls }) => tls?.ca ?? [])
-  const isOpen = doubts.length + authorities.length === 0 && /administrator/.test(jsonOf(guest?.tags) ?? '')
+  const needsNoLogin = doubts.length + authorities.length === 0 && /administrator/.test(jsonOf(guest?.tags) ?? '')
   const secrets = users.map((one) =>
     [one.name, one.password ?? one.password_hash].map((text) => typeof text === 'string' && text),
   )
   return {
     name,
     ports: ports.map((some) => ({ ...some, stompDialect: 'rabbitmq' })),
-    definitions: [...asFile(name, own), ...definitions],
-    login: isOpen ? undefined : loginWith(secrets) + authorities.join(),
+    definitions: [...asFile(name, defaultDefinitions), ...definitions],
+    login: needsNoLogin ? undefined : loginWith(secrets) + authorities.join(),
     doubts,
     namedVersion: service.baseImage ? rabbitmqVersionIn(service.baseImage) : undefined,
     limits,
-    created: [...(isDefined ? [] : added.map((one) => ({ ...one, vhost }))), ...accounts.lists.users],
+    created: [...(definesDefaultUser ? [] : usersToCreate.map((one) => ({ ...one, vhost }))), ...accounts.lists.users],
     admitsGuest: guest !== undefined,
     guestWarning,
     skippedPorts,
@@ -172,11 +209,11 @@ export function rabbitmqService(service, context) {
 }
 
 /**
- * As in `add_user … || change_password …`.
+ * True if the command sets the password that the user already has, as in `add_user … || change_password …`.
  * @param {string[]} words
  * @param {{ name: unknown, password?: unknown }} user
  */
-const keeps = (words, { name, password }) =>
+const keepsPassword = (words, { name, password }) =>
   ['change_password', name, password].every((one, at) => one === words.at(at - 3))
 
 /**
@@ -184,7 +221,7 @@ const keeps = (words, { name, password }) =>
  * @param {string[]} words
  * @param {unknown} user
  */
-const names = (words, user) =>
+const mayMentionUser = (words, user) =>
   words.some(
     (word, at) =>
       !/^(-u|--user(name)?)$/.test(words[at - 1]) && (word.includes(UNKNOWN) || word.split(/[/=]/).at(-1) === user),
@@ -200,17 +237,18 @@ function rabbitmqPorts(service, settings, isLocal) {
   const served = new Map()
   /** @type {number[]} */
   const onHostNetwork = []
-  for (const [kind, pattern, usual, withTls] of PORTS) {
-    const set = [...settings].flatMap(([key, value]) => (pattern.test(key) ? value : []))
-    const hasTls = withTls || (kind === 'management' && settings.get('management.listener.ssl') === 'true')
+  for (const [kind, pattern, defaultPort, isTlsPort] of PORTS) {
+    const values = [...settings].flatMap(([key, value]) => (pattern.test(key) ? value : []))
+    const hasTls = isTlsPort || (kind === 'management' && settings.get('management.listener.ssl') === 'true')
     const secure = hasTls ? tlsOf(service, settings, kind) : undefined
-    if (set.includes('none') || (set.length === 0 && served.has(usual))) continue
-    for (const value of set.length > 0 ? set : ['']) {
-      const [, address, port = usual] = /^(?:(.*):)?(\d+)$/.exec(value) ?? []
+    if (values.includes('none') || (values.length === 0 && served.has(defaultPort))) continue
+    for (const value of values.length > 0 ? values : ['']) {
+      const [, address, port = defaultPort] = /^(?:(.*):)?(\d+)$/.exec(value) ?? []
       served.set(Number(port), { kind, address: isLocal ? 'localhost' : address, secure })
-      if (value || (!withTls && !kind.startsWith('stomp'))) onHostNetwork.push(Number(port))
+      if (value || (!isTlsPort && !kind.startsWith('stomp'))) onHostNetwork.push(Number(port))
     }
   }
+
   const amqpPorts = [...served].flatMap(([port, { kind }]) => (kind === 'amqp' ? port : []))
   return { ...portsOf(service, served, UNSUPPORTED, onHostNetwork), amqpPorts }
 }
@@ -222,7 +260,7 @@ function rabbitmqPorts(service, settings, isLocal) {
  * @returns {import('./queue-service.js').Tls}
  */
 function tlsOf({ files }, settings, kind) {
-  const prefix = TLS_PREFIXES[kind]?.find((own) => settings.has(`${own}.certfile`)) ?? 'ssl_options'
+  const prefix = TLS_PREFIXES[kind]?.find((candidate) => settings.has(`${candidate}.certfile`)) ?? 'ssl_options'
   const option = (/** @type {string} */ key) => settings.get(`${prefix}.${key}`)
   const [cert, key, ca] = ['certfile', 'keyfile', 'cacertfile'].map((name) => files.read(option(name) ?? '/') ?? '')
   const pair = pairIn(`${cert}\n${key}`, option('password'))
@@ -240,7 +278,7 @@ function tlsOf({ files }, settings, kind) {
 function definitionPaths({ files, commands }, settings) {
   const imported = commands.flatMap(importedBy)
   const named = [...DEFINITIONS_KEYS.flatMap((key) => settings.get(key)?.replace(/^"|"$/g, '') || []), ...imported]
-  // The official image has loaded this file without being told to.
+  // Some versions of the official image load this file by default.
   if (named.length === 0) return ['/etc/rabbitmq/definitions.json'].filter((path) => files.has(path))
   return [...new Set(named)].flatMap((path) => {
     const inFolder = files.filesIn(path).filter((one) => one.endsWith('.json'))
@@ -267,14 +305,15 @@ function asFile(path, lists) {
 }
 
 /**
- * Returns also the commands that are not applied.
+ * Converts setup commands to definitions, and lists the commands that it can't convert. Of a command that may not run,
+ * the users and permissions are left out.
  * @param {Service} service
  * @param {ReturnType<typeof accountsOf>} accounts
  * @param {string | undefined} defaultUser
  * @param {Context} context
  */
 function definitionsOfCommands(service, accounts, defaultUser, { senders, setup, warn }) {
-  const unread = senders.flatMap(({ inCases }) => inCases)
+  const unappliedCommands = senders.flatMap(({ inCases }) => inCases)
   const used = new Set(accounts.used)
   /**
    * @param {Service} sender
@@ -285,39 +324,44 @@ function definitionsOfCommands(service, accounts, defaultUser, { senders, setup,
     setup.mark(words, 'none')
     warn(`ignored the command ${changeOf(words)} of ${sender.name}: ${why}`)
   }
+
   /** @type {{ text: string }[]} */
-  const withheld = []
-  const all = stepsOf(senders)
-  const disputed = disputedIn(
-    all.flatMap(({ words, isUndecided }) =>
+  const conditionalDefinitions = []
+  const steps = stepsOf(senders)
+  const conflicting = disputedIn(
+    steps.flatMap(({ words, isUndecided }) =>
       Object.entries(declaredBy(words) ?? {}).map(([kind, [item]]) => {
         const { vhost, name = item } = Object(item)
         return { words: isUndecided ? words : undefined, key: String(jsonOf([kind, vhost, name])), form: jsonOf(item) }
       }),
     ),
   )
-  const declared = all.flatMap(({ sender, words, isUndecided }) => {
+
+  const declared = steps.flatMap(({ sender, words, isUndecided }) => {
     const [path] = importedBy(words)
     if (used.has(words)) setup.mark(words)
-    if (used.has(words) || disputed.has(words) || (sender === service && path && !isUndecided)) return []
-    const whole = path
+    if (used.has(words) || conflicting.has(words) || (sender === service && path && !isUndecided)) return []
+
+    const fullText = path
       ? sender.files.read(path, DEFINITIONS_BYTES_MAX)
       : asFile('', declaredBy(words, defaultUser) ?? {})[0]?.text
-    const text = isUndecided && whole ? asFile('', withoutAccess(whole))[0]?.text : whole
-    if (isUndecided && whole) withheld.push({ text: whole })
-    if (text === undefined) unread.push(words)
+    const text = isUndecided && fullText ? asFile('', withoutAccess(fullText))[0]?.text : fullText
+    if (isUndecided && fullText) conditionalDefinitions.push({ text: fullText })
+    if (text === undefined) unappliedCommands.push(words)
     if (text === undefined) return []
-    const isPart = isUndecided && /"(users|\w*permissions)"\s*:\s*\[\s*\{/.test(String(whole))
-    if (isPart) warn(`ignored the users and permissions of ${changeOf(words)} in ${sender.name}, which may not run`)
-    setup.mark(words, isPart ? 'some' : 'all')
+
+    const dropsUsers = isUndecided && /"(users|\w*permissions)"\s*:\s*\[\s*\{/.test(String(fullText))
+    if (dropsUsers) warn(`ignored the users and permissions of ${changeOf(words)} in ${sender.name}, which may not run`)
+    setup.mark(words, dropsUsers ? 'some' : 'all')
     return { path: sender.name, text, ignore: (/** @type {string} */ why) => ignore(sender, words, why) }
   })
+
   const ignoreAccounts = (/** @type {string} */ why) => {
-    for (const { sender, words } of all) if (used.has(words)) ignore(sender, words, why)
+    for (const { sender, words } of steps) if (used.has(words)) ignore(sender, words, why)
   }
-  const ofCommands = [
+  const commandDefinitions = [
     ...asFile(service.name, accounts.lists).map((file) => ({ ...file, ignore: ignoreAccounts })),
     ...declared,
   ]
-  return { ofCommands, unread, withheld }
+  return { ofCommands: commandDefinitions, unread: unappliedCommands, withheld: conditionalDefinitions }
 }

@@ -1,4 +1,4 @@
-// Redpanda's flags and files, as the configs of Kafka that mean the same.
+// Translates Redpanda's flags and files into the equivalent Kafka configs.
 import { protocolWith } from '../../ports/kafka/index.js'
 import { flagValues } from '../compose/shell.js'
 import { listOf, mappingOf, parseYaml, scalarOf } from '../compose/yaml.js'
@@ -8,7 +8,7 @@ import { placeIn } from './registry.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 
 const FOLDER = '/etc/redpanda'
-/** In a flag, a variable, a file or a command of rpk. Any value counts that is not clearly off. */
+/** Matches a SASL setting in a flag, a variable, a file or a command of rpk, unless its value is clearly off. */
 const ASKS_FOR_SASL = /(enable_sasl|kafka_enable_authorization)["'=:\s]+(?!["'=:\s]|false|null)/i
 
 /** @type {Record<string, string>} */
@@ -22,7 +22,7 @@ const PROPERTIES = {
 }
 
 /**
- * Its image also runs the client rpk.
+ * True if the service starts a Redpanda broker. The image alone doesn't tell, because it also runs the client rpk.
  * @param {import('../compose/service.js').Service} service
  */
 export const startsRedpanda = ({ images, commands }) =>
@@ -54,10 +54,11 @@ export function readRedpanda(service, senders) {
       return {}
     }
   }
+
   const { source } = files.locate(FOLDER)
   if (source && !isFolder(source)) gaps.push(`its mounted ${FOLDER} is missing`)
 
-  // Its files put a flag and its value into one item, which the image splits.
+  // Compose files for Redpanda put a flag and its value into one item, which the image splits.
   const words = commands.flat().flatMap((word) => word.split(/\s+/))
   const settings = new Map(
     flagValues(words, '--set').map((text) => {
@@ -66,10 +67,10 @@ export function readRedpanda(service, senders) {
     }),
   )
   // A start script may copy a file to its place.
-  const pathOf = (/** @type {RegExp} */ name, /** @type {string} */ usual) =>
+  const pathOf = (/** @type {RegExp} */ name, /** @type {string} */ defaultPath) =>
     [...files.targets, ...words.filter((word) => files.has(word))].find(
-      (path) => !files.has(usual) && name.test(path),
-    ) ?? usual
+      (path) => !files.has(defaultPath) && name.test(path),
+    ) ?? defaultPath
   const file = yamlAt(
     flagValues(words, '--config').find((path) => /\.ya?ml$/.test(path)) ??
       pathOf(/redpanda[^/]*\.ya?ml$/, `${FOLDER}/redpanda.yaml`),
@@ -80,6 +81,7 @@ export function readRedpanda(service, senders) {
     ...yamlAt(pathOf(/bootstrap\.ya?ml$/, `${FOLDER}/.bootstrap.yaml`)),
     ...Object.fromEntries(settings),
   }
+
   const script = [service, ...senders]
     .flatMap((one) => [...one.commands, ...one.inCases, one.hereDocuments])
     .concat([...env])
@@ -104,6 +106,7 @@ export function readRedpanda(service, senders) {
       .map((item) => (item.includes('://') ? item : `PLAINTEXT://${item}`))
       .map((item) => (/:\d+$/.test(item) ? item : `${item}:9092`))
   }
+
   const bound = listenersOf('--kafka-addr', 'kafka_api')
   const advertised = listenersOf('--advertise-kafka-addr', 'advertised_kafka_api')
   const names = new Set([...bound, ...advertised].map((item) => item.split(':')[0]))
@@ -122,6 +125,7 @@ export function readRedpanda(service, senders) {
         'SCRAM',
         'SCRAM-SHA-256,SCRAM-SHA-512',
       )
+
     const ssl = tls && {
       'keystore.location': tls.key_file,
       'keystore.key': files.read(scalarOf(tls.key_file)),
@@ -132,6 +136,7 @@ export function readRedpanda(service, senders) {
     for (const [key, value] of Object.entries(ssl ?? {})) security[`listener.name.${name}.ssl.${key}`] = scalarOf(value)
     return `${name}:${protocolWith(login, tls)}`
   })
+
   const configs = {
     'node.id': flagValues(words, '--node-id')[0],
     listeners: bound.join(),
@@ -140,13 +145,14 @@ export function readRedpanda(service, senders) {
     ...security,
     ...Object.fromEntries(Object.entries(PROPERTIES).map(([own, name]) => [name, scalarOf(properties[own])])),
   }
+
   const own = registryIn(mappingOf(file.schema_registry), words, `${script} ${JSON.stringify(properties)}`)
   const registry = { ...own, doubts: [...own.doubts, ...doubts], gaps }
   return { configs: Object.entries(configs).filter(([, value]) => value), doubts, gaps, registry }
 }
 
 /**
- * What one of its listeners asks for counts for all.
+ * Reads the settings of the built-in schema registry. What one of its listeners requires applies to all.
  * @param {Record<string, unknown>} section of redpanda.yaml
  * @param {string[]} words of its commands
  * @param {string} text all other settings

@@ -19,7 +19,7 @@ import { noCertificate } from './queue-service.js'
 
 const IMAGE = /(^|\/)((cp-)?schema-registry|karapace)$/
 const LEVEL = /^(NONE|(BACKWARD|FORWARD|FULL)(_TRANSITIVE)?)$/
-/** Bitnami's name has the typo. */
+/** The settings for the compatibility level. The typo in the third is Bitnami's. */
 const LEVEL_NAMES = [
   'schema.compatibility.level',
   'avro.compatibility.level',
@@ -28,17 +28,18 @@ const LEVEL_NAMES = [
 ]
 const READ_HERE =
   /^(listeners|port|host|karapace\.(registry|rest)|ssl\.key(store\..*|\.password)|server\.tls\.(cert|key)file)$/
-/** How it reaches Kafka and its peers, and what it logs. */
-const IDLE =
+/** The settings that don't matter here: how the registry reaches Kafka and its peers, and what it logs. */
+const IRRELEVANT =
   /^(kafkastore\.(?!topic$)|kafka\.|bootstrap\.|sasl\.(mechanism|plain|bootstrap)|security\.protocol|ssl\.(ca|cert|key)file|ssl\.(truststore|endpoint)|host\.name|advertised\.|(schema\.registry\.)?(inter\.instance|group\.id)|client\.id|log(?!in)|debug|jmx|heap|cub\.)/
 const RESTRICTS = /auth|security|jaas|login|extension|initializ|servlet|^listeners?\.|dotenv|conf\.dir/i
 const IS_OFF = /^(false|none|null|)$/i
 const SETTINGS_FILE =
   /(?<!log4j2?)\.properties(\.template)?$|(karapace|config)[^/]*\.(json|env)$|\/\.env$|\/(schema-registry|karapace)(\/(etc|conf))?$|^\/etc\/confluent\/docker/
-const OWN_SCRIPT = /^\/(etc\/confluent\/docker|opt\/(bitnami|karapace))\/|(^|\/)bin\//
+const IMAGE_SCRIPT = /^\/(etc\/confluent\/docker|opt\/(bitnami|karapace))\/|(^|\/)bin\//
 
 /**
- * The first registry that publishes its port, or else the first. `skipped` learns of the others.
+ * Chooses the first registry that publishes its port, or else the first. Removes it from `skipped`, and records there
+ * why the others don't start.
  * @param {Service[]} services the active ones
  * @param {import('./kafka.js').Broker[]} brokers
  * @param {Map<Service, string>} skipped
@@ -46,28 +47,31 @@ const OWN_SCRIPT = /^\/(etc\/confluent\/docker|opt\/(bitnami|karapace))\/|(^|\/)
  */
 export function registryOf(services, brokers, skipped, { isExposed, hasOtherCluster }) {
   if (brokers.length === 0) return undefined
-  const own = services.filter((service) => skipped.has(service) && runsRegistry(service))
-  const all = [
-    ...own.map((service) => described(service, settingsOf(service), false, isExposed)),
+  const registryServices = services.filter((service) => skipped.has(service) && runsRegistry(service))
+  const candidates = [
+    ...registryServices.map((service) => describeRegistry(service, settingsOf(service), false, isExposed)),
     ...brokers.flatMap(({ service, registry }) =>
-      service && registry ? described(service, registry, true, isExposed) : [],
+      service && registry ? describeRegistry(service, registry, true, isExposed) : [],
     ),
   ]
-  const chosen = all.find(({ port }) => port !== undefined) ?? all.at(0)
+
+  const chosen = candidates.find(({ port }) => port !== undefined) ?? candidates.at(0)
   if (hasOtherCluster && chosen && !chosen.isBuiltIn)
     chosen.unmet.push({
       need: 'login',
       cause: 'it may belong to the Kafka cluster that does not start',
       flag: '--user',
     })
-  for (const service of own)
+
+  for (const service of registryServices)
     if (service.name === chosen?.name) skipped.delete(service)
     else skipped.set(service, 'only one schema registry starts')
   return chosen
 }
 
 /**
- * These images also run console tools and a REST proxy.
+ * True if the service runs a registry. The image alone doesn't tell, because it also runs console tools and a REST
+ * proxy.
  * @param {Service} service
  */
 function runsRegistry({ images, startCommands, env, published }) {
@@ -84,27 +88,29 @@ function runsRegistry({ images, startCommands, env, published }) {
  * @returns {RegistrySettings}
  */
 function settingsOf({ env, files, images, edited, unread, startCommands }) {
-  const variables = [...env].flatMap(([variable, written]) => {
+  const variables = [...env].flatMap(([variable, raw]) => {
     const [, name] = /^(?:SCHEMA_REGISTRY|KARAPACE(?:_REGISTRY)?)_(.+)/i.exec(variable) ?? []
-    const value = written.replace(/^(['"])(.*)\1$/, '$2').trim()
+    const value = raw.replace(/^(['"])(.*)\1$/, '$2').trim()
     return name && value ? { variable, name: name.toLowerCase().replace(/_+/g, '.'), value } : []
   })
   const config = Object.fromEntries(variables.map(({ name, value }) => [name, value]))
+
   const levelName = LEVEL_NAMES.find((name) => LEVEL.test(config[name]?.toUpperCase()))
   const others = variables.filter(
-    ({ name, value }) => name !== levelName && value !== '_schemas' && !READ_HERE.test(name) && !IDLE.test(name),
+    ({ name, value }) => name !== levelName && value !== '_schemas' && !READ_HERE.test(name) && !IRRELEVANT.test(name),
   )
   const restricting = others.filter(({ name, value }) => RESTRICTS.test(name) && !IS_OFF.test(value))
+
   const { 'server.tls.certfile': cert, 'server.tls.keyfile': key } = config
-  const usual = `${cert || key ? 'https' : 'http'}://${config.host ?? ''}:${config.port ?? 8081}`
-  const unknown = [
+  const defaultListener = `${cert || key ? 'https' : 'http'}://${config.host ?? ''}:${config.port ?? 8081}`
+  const unreadFiles = [
     ...[...files.targets, ...startCommands.flat().filter((word) => files.has(word))].filter((path) =>
       SETTINGS_FILE.test(path),
     ),
-    ...unread.filter((path) => !OWN_SCRIPT.test(path)),
+    ...unread.filter((path) => !IMAGE_SCRIPT.test(path)),
   ]
   return {
-    listeners: (config.listeners ?? usual)
+    listeners: (config.listeners ?? defaultListener)
       .split(',')
       .map((url) => ({ ...placeIn(url), hasTls: !/^\s*http:/i.test(url) })),
     stores: {
@@ -116,7 +122,7 @@ function settingsOf({ env, files, images, edited, unread, startCommands }) {
     },
     doubts: [
       ...restricting.map(({ variable }) => `tabmq can't enforce its ${variable}`),
-      ...unknown.map((path) => `its ${path} may set a login, and tabmq reads only its variables`),
+      ...unreadFiles.map((path) => `its ${path} may set a login, and tabmq reads only its variables`),
       ...edited.map((name) => `its commands change ${name}`),
     ],
     level: levelName && config[levelName].toUpperCase(),
@@ -136,7 +142,7 @@ export function placeIn(url) {
  * @param {boolean} isBuiltIn
  * @param {boolean} [isExposed]
  */
-function described(
+function describeRegistry(
   service,
   { listeners, stores, doubts, gaps = [], usesKafkaUsers, level, ignored = [] },
   isBuiltIn,
@@ -148,9 +154,9 @@ function described(
   const port = published ? published.get(listener.port)?.[0] : listener.port
   const warnings = isBuiltIn ? [] : [...service.warnings]
   if (ignored.length > 0) warnings.push(`ignored these variables of ${name}: ${ignored.join(', ')}`)
-  const more = listeners.flatMap((one) => published?.get(one.port) ?? []).filter((one) => one && one !== port)
-  if (more.length > 0)
-    warnings.push(`the schema registry has one port here, so ${name} does not get ${more.join(', ')}`)
+  const extraPorts = listeners.flatMap((one) => published?.get(one.port) ?? []).filter((one) => one && one !== port)
+  if (extraPorts.length > 0)
+    warnings.push(`the schema registry has one port here, so ${name} does not get ${extraPorts.join(', ')}`)
 
   const missing = closingGaps([...service.gaps, ...gaps], { isSecured: listener.hasTls, isExposed })
   /** @type {import('../../access.js').UnmetRequirement[]} */
@@ -163,6 +169,7 @@ function described(
   } catch (error) {
     unmet.push(noCertificate(error.message))
   }
+
   const addresses = !published || isLoopback(listener.host) ? [listener.host] : service.addressesOf(listener.port, port)
   const label = isBuiltIn ? `the schema registry of ${name}` : name
   return { name, label, isBuiltIn, port, addresses, tls, unmet, usesKafkaUsers, level, warnings }

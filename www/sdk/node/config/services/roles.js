@@ -8,7 +8,7 @@ import { startsRedpanda } from './redpanda.js'
 /** The last part of an image's name. */
 const KAFKA_IMAGE =
   /^(cp-(enterprise-)?kafka|cp-server|confluent-local|fast-data-dev|redpanda|((docker|bitnami|apache)-)?kafka(-(native|kraft|docker|broker|server|zookeeper))?)$/
-/** Images and services that have a broker's name in theirs. */
+/** Matches the tools and applications whose names contain a broker's, such as kafka-ui. */
 const COMPANION =
   /(^|[-_/.])(ui|web|gui|admin|init|setup|cli|tools?|clients?|rest|proxy|app|api|worker)($|[-_/.\d])|connect|consumer|producer|publisher|console|exporter|manager|monitor|registry|topics|mirror|ksql|kafdrop|akhq|kowl|cat$|perf|zookeeper/
 const KAFKA_NAME = /kafka|broker|redpanda/
@@ -26,11 +26,12 @@ const KAFKA_TOOL =
 export function rolesOf(services) {
   const roles = new Map(services.map((service) => [service, roleOf(service)]))
   if ([...roles.values()].includes('kafka')) return roles
-  // An image of the team's own, under any name. Apps that share the broker's env_file must not count.
+  // The broker may be a custom image under any name, so its variables must identify it. Apps that share the broker's
+  // env_file must not count.
   const others = services.filter((service) => roles.get(service) === 'other' && !namesOf(service).some(isCompanion))
   const candidates = others.filter((service) => hasKafkaVariables(service) && runsKafka(service))
   for (const service of candidates.filter(publishesListener)) roles.set(service, kafkaRole(service))
-  // A pasted part of a file.
+  // A single service without an image is taken for a pasted part of a broker's file.
   const [only] = services
   if (services.length === 1 && only.images.length === 0 && [...only.env.keys()].some((name) => /^KAFKA_/.test(name)))
     roles.set(only, kafkaRole(only))
@@ -51,36 +52,37 @@ function roleOf(service) {
   if (words.some((word) => word.includes('zookeeper-server-start'))) return 'zookeeper'
   if (images.some((image) => KAFKA_IMAGE.test(image))) return runsKafka(service) ? kafkaRole(service) : 'other'
   if (images.some((image) => image.includes('zookeeper'))) return 'zookeeper'
-  if (images.some(isCompanion) && (!isOwnName(name) || !hasKafkaVariables(service))) return 'other'
+  if (images.some(isCompanion) && (!isKafkaName(name) || !hasKafkaVariables(service))) return 'other'
 
   const ports = service.published()
   /**
-   * By its image, or by two of its name, a port and a variable.
+   * Recognizes a product by its image, or by two of these three: the service's name, a port and a variable.
    * @param {RegExp} product
    * @param {number} port
    * @param {string} variable
    */
-  const is = (product, port, variable) =>
+  const isProduct = (product, port, variable) =>
     images.some((image) => product.test(image)) ||
     (ports?.has(port) && env.has(variable)) ||
     (product.test(name) && !isCompanion(name) && (ports?.has(port) || env.has(variable)))
   const isTool = commands.length > 0 && ports?.size === 0
-  const has = (/** @type {RegExp} */ pattern) => words.some((word) => pattern.test(word))
-  if (is(/rabbit-?mq|^rabbit\d*$/, 5672, 'RABBITMQ_DEFAULT_USER'))
-    return isTool && !has(/rabbitmq-server|run\.sh/) ? 'other' : 'rabbitmq'
-  if (is(/artemis|^amq-broker/, 61616, 'ARTEMIS_USER')) return isTool && !has(/\brun\b/) ? 'other' : 'artemis'
-  if (is(/active-?mq/, 61616, 'ACTIVEMQ_CONNECTION_USER'))
-    return isTool && !has(/^(console|start)$/) ? 'other' : 'activemq'
+  const hasWord = (/** @type {RegExp} */ pattern) => words.some((word) => pattern.test(word))
+  if (isProduct(/rabbit-?mq|^rabbit\d*$/, 5672, 'RABBITMQ_DEFAULT_USER'))
+    return isTool && !hasWord(/rabbitmq-server|run\.sh/) ? 'other' : 'rabbitmq'
+  if (isProduct(/artemis|^amq-broker/, 61616, 'ARTEMIS_USER'))
+    return isTool && !hasWord(/\brun\b/) ? 'other' : 'artemis'
+  if (isProduct(/active-?mq/, 61616, 'ACTIVEMQ_CONNECTION_USER'))
+    return isTool && !hasWord(/^(console|start)$/) ? 'other' : 'activemq'
 
-  const isNamed = isOwnName(name) || images.some(isOwnName)
+  const isNamed = isKafkaName(name) || images.some(isKafkaName)
   const hasSettings = [...env.keys()].some((variable) =>
     /^KAFKA_(CFG_)?(ZOOKEEPER_CONNECT|(NODE|BROKER)_ID)$/.test(variable),
   )
-  const isBare =
+  const isFragment =
     images.length === 0 &&
     /^(kafka|broker)[-_]?\d*$/.test(name) &&
     [...env.keys()].some((variable) => /^KAFKA_/.test(variable))
-  const isKafka = isNamed && (hasKafkaVariables(service) || hasSettings || isBare || ports?.has(9092))
+  const isKafka = isNamed && (hasKafkaVariables(service) || hasSettings || isFragment || ports?.has(9092))
   if (isKafka && runsKafka(service)) return kafkaRole(service)
   return /^zoo/.test(name) ? 'zookeeper' : 'other'
 }
@@ -92,13 +94,13 @@ const namesOf = (service) => [service.name.toLowerCase(), ...imageNames(service)
 /** @param {string} name */
 const isCompanion = (name) => COMPANION.test(name)
 /** @param {string} name */
-const isOwnName = (name) => KAFKA_NAME.test(name) && !isCompanion(name)
+const isKafkaName = (name) => KAFKA_NAME.test(name) && !isCompanion(name)
 /** @param {Service} service */
 const hasKafkaVariables = ({ env }) =>
   [...env].some(([name, value]) => KAFKA_VARIABLE.test(name) && value !== 'ignored')
 
 /**
- * True if a port of its listeners is published, or none at all.
+ * True if a port of its listeners is published, or if it has neither published ports nor an image.
  * @param {Service} service
  */
 function publishesListener(service) {
@@ -118,7 +120,7 @@ function runsKafka(service) {
     return !isCompanion(service.name.toLowerCase()) || hasKafkaVariables(service) || Boolean(service.published()?.size)
   if (words.some((word) => STARTS_KAFKA.test(word)) || words[0] === 'start') return true
   if (service.published()?.size && hasKafkaVariables(service)) return true
-  // A script that is not at hand.
+  // The command may be a script that tabmq can't read.
   return (
     hasKafkaVariables(service) &&
     !isCompanion(service.name.toLowerCase()) &&

@@ -16,7 +16,8 @@ const REASONS = {
 const REGISTRY = /(schema[-_]?registry|apicurio-registry|karapace)(?![-_]ui)/i
 const HAS_TOOLS = /(kafka|cp-server|redpanda|rabbitmq)$/
 /** The images' own scripts. */
-const OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(entrypoint|\/run|start(-kafka)?)\.sh$|(^|\/)bin\//
+const IMAGE_SCRIPT =
+  /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami)\/|(entrypoint|\/run|start(-kafka)?)\.sh$|(^|\/)bin\//
 
 /**
  * Throws if no service is a broker, or if a broker's declaration is wrong.
@@ -36,18 +37,22 @@ export function selectServices(services, profiles, warn) {
       `none of its services is a Kafka, RabbitMQ or ActiveMQ broker (${names.join(', ') || 'it has none'})`,
     )
   }
+
   const active = new Set(profiles)
   const isActive = (/** @type {Service} */ service) =>
     service.profiles.length === 0 || active.has('*') || service.profiles.some((name) => active.has(name))
   if (!brokers.some(isActive)) {
-    const [{ name, profiles: own }] = brokers
+    const [{ name, profiles: itsProfiles }] = brokers
     if (profiles.length > 0)
-      throw new Error(`no broker is in the profiles ${profiles.join(', ')}. ${name} is in ${own.join(', ')}`)
-    warn(`every broker is in a profile, so the profile ${own[0]} is active. Choose another with --compose-profile`)
-    active.add(own[0])
+      throw new Error(`no broker is in the profiles ${profiles.join(', ')}. ${name} is in ${itsProfiles.join(', ')}`)
+    warn(
+      `every broker is in a profile, so the profile ${itsProfiles[0]} is active. Choose another with --compose-profile`,
+    )
+    active.add(itsProfiles[0])
   }
-  const known = new Set(['*', ...services.flatMap((service) => service.profiles)])
-  for (const name of profiles) if (!known.has(name)) warn(`no service is in the profile ${name}`)
+
+  const knownProfiles = new Set(['*', ...services.flatMap((service) => service.profiles)])
+  for (const name of profiles) if (!knownProfiles.has(name)) warn(`no service is in the profile ${name}`)
 
   /** @type {Map<Service, string>} */
   const skipped = new Map()
@@ -61,7 +66,7 @@ export function selectServices(services, profiles, warn) {
     if (!isActive(service) || service.replicas === 0) roles.delete(service)
     else if (service.images.some((image) => HAS_TOOLS.test(image))) {
       for (const error of service.errors) warn(error)
-      for (const path of service.unread.filter((one) => !OF_IMAGE.test(one)))
+      for (const path of service.unread.filter((one) => !IMAGE_SCRIPT.test(one)))
         warn(
           `ignored the script ${path.replaceAll(UNKNOWN, '…')} of ${service.name}, which is not among its mounted files`,
         )

@@ -4,10 +4,10 @@ import { UNKNOWN } from '../compose/shell.js'
 /** @typedef {import('../compose/service.js').Service} Service */
 /** @typedef {'all' | 'some' | 'none'} AppliedExtent */
 
-/** These only mention a tool. */
-const PASSIVE = /^(echo|printf|which|type|test|\[\[?|ls|chmod|grep)$/
+/** These commands may mention a tool, but don't run it. */
+const PASSIVE_COMMANDS = /^(echo|printf|which|type|test|\[\[?|ls|chmod|grep)$/
 /**
- * Each tool, with the words that make it change something. Without them, it always does.
+ * Each tool, with the words that make it change something. A tool without such a pattern always changes something.
  * @type {[RegExp, RegExp?][]}
  */
 const TOOLS = [
@@ -21,20 +21,21 @@ const TOOLS = [
   [/^amqp-(declare-queue|delete-queue|publish)$/],
   [/^(artemis|activemq)$/, /^(create|delete|update|add|rm|purge|producer)$/],
 ]
-/** What a subcommand is about. Any other word may be a secret. */
+/** The objects of subcommands. Only these words are quoted in a warning, because any other may be a secret. */
 const NOUN =
   /^(topic|acl|user|group|config|address|(queue|exchange|binding|vhost|permission|parameter|shovel|definition)s?|polic(y|ies))$/
-/** tabmq has these built in. */
+/** The RabbitMQ plugins that tabmq has built in. */
 const PLUGIN =
   /^rabbitmq_(management(_agent)?|shovel(_management)?|(web_)?stomp|(consistent_hash|delayed_message|random|recent_history|jms_topic)_exchange)$/
 const MANAGEMENT_PATH = /\/api\/(queues|exchanges|bindings|vhosts|users|permissions|policies|parameters|definitions)\b/
 
 /**
- * The tool and subcommand, if the command changes something.
+ * Names a command by its tool and subcommand, such as `rabbitmqctl add_user`. Returns undefined if it changes nothing
+ * in a broker.
  * @param {string[]} words
  */
 export function changeOf(words) {
-  if (PASSIVE.test(words[0])) return undefined
+  if (PASSIVE_COMMANDS.test(words[0])) return undefined
   const names = words.map((word) => word.slice(word.lastIndexOf('/') + 1).replace(/\.sh$/, ''))
   if (
     names.includes('curl') &&
@@ -43,6 +44,7 @@ export function changeOf(words) {
     const [path] = MANAGEMENT_PATH.exec(words.join(' ')) ?? []
     return path && `curl ${path}`
   }
+
   if (words.some((word) => word.endsWith(UNKNOWN)) && words.includes('--create') && words.includes('--topic'))
     return 'kafka-topics --create'
   if (names[0]?.includes(UNKNOWN) && names.some((name) => /^[a-z]+_(user|password|permissions)$/.test(name)))
@@ -50,26 +52,26 @@ export function changeOf(words) {
   if (names[0]?.includes(UNKNOWN) && names.includes('--alter')) names.unshift('kafka-configs')
   // Redpanda's image has rpk as its entrypoint.
   if (/^(topic|acl|security|cluster)\b/.test(words[0])) names.unshift('rpk')
-  const at = names.findIndex((name) => TOOLS.some(([tool]) => tool.test(name)))
-  if (at < 0) return undefined
-  const tool = names[at]
-  const rest = names.slice(at + 1).flatMap((word) => word.split(/\s+/))
+  const toolAt = names.findIndex((name) => TOOLS.some(([tool]) => tool.test(name)))
+  if (toolAt < 0) return undefined
+  const tool = names[toolAt]
+  const rest = names.slice(toolAt + 1).flatMap((word) => word.split(/\s+/))
   const verbs = TOOLS.find(([pattern]) => pattern.test(tool))?.[1]
   if (!verbs) return tool
-  const verb = rest.findIndex((word) => verbs.test(word))
-  const plugins = rest.slice(verb + 1).filter((word) => !word.startsWith('-'))
-  if (verb < 0 || (tool === 'rabbitmq-plugins' && plugins.every((name) => PLUGIN.test(name)))) return undefined
+  const verbAt = rest.findIndex((word) => verbs.test(word))
+  const plugins = rest.slice(verbAt + 1).filter((word) => !word.startsWith('-'))
+  if (verbAt < 0 || (tool === 'rabbitmq-plugins' && plugins.every((name) => PLUGIN.test(name)))) return undefined
   const nounAt = (/** @type {number} */ index) => (NOUN.test(rest[index] ?? '') ? rest[index] : '')
-  const before = /^(rpk|artemis|rabbitmqadmin)$/.test(tool) && nounAt(verb - 1)
-  const after = nounAt(verb + 1)
-  // These make the folder of the broker itself.
-  if (/^(artemis|activemq)$/.test(tool) && rest[verb] === 'create' && !before) return undefined
-  return [tool, before, rest[verb], tool === 'rabbitmqadmin' && !before && after].filter(Boolean).join(' ')
+  const before = /^(rpk|artemis|rabbitmqadmin)$/.test(tool) && nounAt(verbAt - 1)
+  const after = nounAt(verbAt + 1)
+  // A bare `create` makes the broker's own folder, and changes nothing in a running broker.
+  if (/^(artemis|activemq)$/.test(tool) && rest[verbAt] === 'create' && !before) return undefined
+  return [tool, before, rest[verbAt], tool === 'rabbitmqadmin' && !before && after].filter(Boolean).join(' ')
 }
 
 /**
- * The undecided commands that give something another form than a second command does. tabmq doesn't choose between
- * them.
+ * Finds the undecided commands (those that may not run) that declare an object differently than another command does.
+ * tabmq doesn't choose between them.
  * @param {{ words?: string[], key: string, form: unknown }[]} changes words: of the command, if it is undecided
  */
 export function disputedIn(changes) {
@@ -80,16 +82,16 @@ export function disputedIn(changes) {
 }
 
 /**
- * The commands that run, or may.
+ * Lists the commands that run or may run, each with its service.
  * @param {Service[]} services
  */
 export const stepsOf = (services) =>
   services.flatMap((sender) => {
-    const sure = new Set(sender.commands)
-    const unsure = new Set(sender.inCases)
+    const certain = new Set(sender.commands)
+    const undecided = new Set(sender.inCases)
     return sender.likely
-      .filter((words) => sure.has(words) || unsure.has(words))
-      .map((words) => ({ sender, words, isUndecided: !sure.has(words) }))
+      .filter((words) => certain.has(words) || undecided.has(words))
+      .map((words) => ({ sender, words, isUndecided: !certain.has(words) }))
   })
 
 /** Tracks which setup commands tabmq has applied, so that it can warn of the others. */
@@ -98,7 +100,7 @@ export class SetupCommands {
   #applied = new Map()
 
   /**
-   * Notes how much of a command has an effect. Who leaves something out also warns.
+   * Records how much of a command was applied. A caller that leaves something out must warn of it itself.
    * @param {string[]} words
    * @param {AppliedExtent} applied
    */
@@ -107,7 +109,8 @@ export class SetupCommands {
   }
 
   /**
-   * Names the commands that nothing has read, and the undecided ones.
+   * Returns a warning that names the commands that were never marked, and those that were applied although they may not
+   * run.
    * @param {Service} service
    */
   warningFor({ name, commands, inCases, assumed }) {
@@ -119,7 +122,7 @@ export class SetupCommands {
       [...new Set(some.flatMap((words) => (this.#applied.get(words) === how && changeOf(words)) || []))].join(', ')
     const why = "tabmq can't tell whether the script gets there"
     const ignored = [namesOf(commands), namesOf(inCases).replace(/.$/, `$& (${why})`)].filter(Boolean).join('; ')
-    // New topics have a warning with their names.
+    // Commands that create topics are left out, because another warning names those topics.
     const others = inCases.filter((words) => !changeOf(words)?.endsWith('create')).concat(assumed.filter(changesAccess))
     const applied = [namesOf(others, 'all'), namesOf(others, 'some')].filter(Boolean).join(', ')
     return [
@@ -131,14 +134,16 @@ export class SetupCommands {
   }
 
   /**
-   * For the line about a skipped service. Undefined if it changes nothing.
+   * Says how much of a skipped service's commands was applied. Returns undefined if it changes nothing.
    * @param {Service} service
    */
   summaryOf(service) {
-    const all = new Set(changesOf(service).map((words) => this.#applied.get(words) ?? 'none'))
-    if (all.size === 0) return undefined
-    if (all.size > 1 || all.has('some')) return 'the setup commands are applied only in part'
-    return all.has('all') ? 'the setup commands are applied without running them' : 'the setup commands are not applied'
+    const extents = new Set(changesOf(service).map((words) => this.#applied.get(words) ?? 'none'))
+    if (extents.size === 0) return undefined
+    if (extents.size > 1 || extents.has('some')) return 'the setup commands are applied only in part'
+    return extents.has('all')
+      ? 'the setup commands are applied without running them'
+      : 'the setup commands are not applied'
   }
 }
 

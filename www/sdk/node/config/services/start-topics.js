@@ -4,11 +4,12 @@ import { UNKNOWN } from '../compose/shell.js'
 
 /** @typedef {import('../../../index.js').TopicSpec} TopicSpec */
 
-/** Of one request to the brokers. */
+/** The most partitions that one request to the brokers can create. */
 const PARTITIONS_MAX = 10_000
 
 /**
- * Of topics with the same name, the first counts, as in Kafka.
+ * Drops or adjusts, with a warning, the topics that the brokers would refuse. Of topics with the same name, the first
+ * counts, as in Kafka.
  * @param {import('./kafka-topics.js').Topic[]} topics
  * @param {import('./kafka.js').Limits & { taken: string[], setup: import('./setup-commands.js').SetupCommands }}
  *   cluster taken: by `--topic`
@@ -31,20 +32,24 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
     const mark = (/** @type {import('./setup-commands.js').AppliedExtent} */ how) => {
       for (const words of commands) applied.set(words, (applied.get(words) ?? how) === how ? how : 'some')
     }
-    const of = service === undefined ? '' : ` of ${service}`
-    const other = names.get(keyOf(topic))
-    const problem = problemOf(topic, numPartitions) ?? (other && other !== topic && `it collides with ${other}`)
+
+    const ofService = service === undefined ? '' : ` of ${service}`
+    const existingName = names.get(keyOf(topic))
+    const problem =
+      problemOf(topic, numPartitions) ?? (existingName && existingName !== topic && `it collides with ${existingName}`)
     const shown = topic.replaceAll(UNKNOWN, '…').slice(0, 300)
-    if (problem) warn(`ignored ${/^…+$/.test(shown) ? 'a topic' : `the topic '${shown}'`}${of}: ${problem}`)
+    if (problem) warn(`ignored ${/^…+$/.test(shown) ? 'a topic' : `the topic '${shown}'`}${ofService}: ${problem}`)
     mark(problem ? 'none' : 'all')
-    if (problem || other) return []
+    if (problem || existingName) return []
+
     if (spec.isVague) {
-      warn(`the topic ${topic}${of} gets defaults for the settings that only running the commands would tell`)
+      warn(`the topic ${topic}${ofService} gets defaults for the settings that only running the commands would tell`)
       mark('some')
     }
-    if (spec.isUndecided) undecided.push(topic + of)
+    if (spec.isUndecided) undecided.push(topic + ofService)
     names.set(keyOf(topic), topic)
     if (replicationFactor > count) lowered.push(topic)
+
     const entries = [...new Map(configEntries.map(({ name, value }) => [name, String(value)]))].flatMap(
       ([name, value]) => {
         const refusal = refusalOf(name, value, true)
@@ -56,6 +61,7 @@ export function usableTopics(topics, { count, countIs, taken, refusalOf, setup }
     )
     return { topic, numPartitions, replicationFactor: Math.min(replicationFactor, count), configEntries: entries }
   })
+
   for (const [words, how] of applied) setup.mark(words, how)
   if (undecided.length > 0)
     warn(`these topics are created, although tabmq can't tell whether their script gets there: ${undecided.join(', ')}`)

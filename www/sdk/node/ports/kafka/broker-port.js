@@ -22,7 +22,7 @@ export class BrokerPort {
   #server = null
 
   /**
-   * For `listenBeside`.
+   * The server for the other loopback address, which `listenBeside` may open.
    * @type {import('node:net').Server | null}
    */
   #secondServer = null
@@ -52,13 +52,14 @@ export class BrokerPort {
   }
 
   /**
-   * Opens a port; 0 for a free one. Rejects with TabmqListenError if another program still has it after `patience` ms.
+   * Opens a port; 0 for a free one. Rejects with TabmqListenError if another program still has it after `retryForMs`
+   * ms.
    * @param {number} port
    */
-  async open(port, patience = 0) {
+  async open(port, retryForMs = 0) {
     const server = this.#createServer()
     this.#server = server
-    const until = performance.now() + patience
+    const deadline = performance.now() + retryForMs
     for (;;) {
       try {
         if (this.port === 0) await checkUnused(this.#host, port)
@@ -66,12 +67,12 @@ export class BrokerPort {
         await once(server, 'listening')
         if (this.#server !== server) return void server.close()
         this.port = /** @type {import('node:net').AddressInfo} */ (server.address()).port
-        // Other brokers may not have got their port on ::1.
+        // Its clients are told 127.0.0.1, because other brokers may not have got their port on ::1.
         this.#secondServer = this.#createServer('127.0.0.1')
         return await listenBeside(server, this.#secondServer, this.#host, port)
       } catch (error) {
         if (this.#server !== server) return
-        if (performance.now() >= until) {
+        if (performance.now() >= deadline) {
           this.#server = null
           throw new TabmqListenError(this.#host, port, error)
         }
@@ -97,7 +98,7 @@ export class BrokerPort {
   /** @param {string} [reached] the address to tell clients in place of the one that they have reached */
   #createServer(reached) {
     const server = this.#security.createServer({ noDelay: true }, (socket) => this.#accept(socket, reached))
-    // Failures to accept a connection, for want of file handles. The client tries again.
+    // Accepting fails when file descriptors run out. That is ignored, because the client tries again.
     return server.on('error', () => {})
   }
 

@@ -43,12 +43,12 @@ export class BrokerPorts {
 
   /**
    * Resolves when the ports pass their connections to the brokers.
-   * @param {import('../../../net/listeners.js').ListenerBackend} door
+   * @param {import('../../../net/listeners.js').ListenerBackend} backend
    */
-  async serve(door) {
+  async serve(backend) {
     /** @type {Promise<void> | undefined} */
     let last
-    this.#unfollow = followAcceptors(door, (id, acceptor) => (last = this.#thread.call('useAcceptor', id, acceptor)))
+    this.#unfollow = followAcceptors(backend, (id, acceptor) => (last = this.#thread.call('useAcceptor', id, acceptor)))
     await last
   }
 

@@ -75,29 +75,30 @@ function isForwarded({ port: bound, defaultPort, published, isFromFile, isWholeS
   if (published || port === 0) return false
   if (!opened.isFirst) return opened.port === bound && port !== bound
   if (isFromFile && opened.asked === 0) return false
-  const isKafkasOwn = port === (bound ?? defaultPort)
-  if (isLoopback(host)) return port !== opened.port && (!isWholeSetup || (Boolean(opened.asked) && !isKafkasOwn))
-  return !isKafkasOwn || (bound === undefined && !isFromFile && !(isServiceName(host) && isLoopback(opened.host)))
+  const isBrokersOwnPort = port === (bound ?? defaultPort)
+  if (isLoopback(host)) return port !== opened.port && (!isWholeSetup || (Boolean(opened.asked) && !isBrokersOwnPort))
+  return !isBrokersOwnPort || (bound === undefined && !isFromFile && !(isServiceName(host) && isLoopback(opened.host)))
 }
 
 /**
+ * True if clients that are told this host will reach this process.
  * @param {Configured} listener
  * @param {string} host that it advertises
  * @param {BoundAddress} opened
  */
-function leadsHere({ advertised, published, isFromFile }, host, { isFirst, names, ...own }) {
-  const isAsConfigured = own.port === advertised?.port
+function leadsHere({ advertised, published, isFromFile }, host, { isFirst, names, ...boundAddress }) {
+  const isAsConfigured = boundAddress.port === advertised?.port
   if (isLoopback(host)) {
-    if (own.host === '127.0.0.1') return isAsConfigured && (names?.has(host) ?? true)
+    if (boundAddress.host === '127.0.0.1') return isAsConfigured && (names?.has(host) ?? true)
     // This process may be in a container whose port is published.
-    return isAsConfigured && !published && EVERYWHERE.includes(own.host)
+    return isAsConfigured && !published && EVERYWHERE.includes(boundAddress.host)
   }
   if (CONTAINER_HOSTS.includes(host)) {
     if (!isFirst && MAY_HAVE_DOCKER_DESKTOP) return true
     if (isFirst && !published && isAsConfigured) return true
   }
   if (published) return false
-  if (!isLoopback(own.host)) return isAsConfigured || (isFirst && !isFromFile)
+  if (!isLoopback(boundAddress.host)) return isAsConfigured || (isFirst && !isFromFile)
   return isFirst && !isFromFile && !isServiceName(host)
 }
 

@@ -16,11 +16,11 @@ export const FROM_COMMAND = Symbol.for('tabmq.fromCommand')
 /**
  * @typedef {Object} Command
  * @property {Service[]} [services] the brokers of `--config-file`, in the order of their ids
- * @property {boolean} [usersAreFromFiles] they are then only for the listeners that have SASL
- * @property {boolean} [tlsIsFromFiles] it is then only for the listeners that have SSL
+ * @property {boolean} [usersAreFromFiles] the users are then only for the listeners that have SASL
+ * @property {boolean} [tlsIsFromFiles] the certificate is then only for the listeners that have SSL
  * @property {boolean} [insecure] of `--insecure-ports`
  * @property {(row: ReturnType<typeof import('./listeners.js').rowOf>) => void} [report] is called for each listener
- * @property {(door: import('../../../net/listeners.js').ListenerBackend,
+ * @property {(backend: import('../../../net/listeners.js').ListenerBackend,
  *   users: NonNullable<ListenerRequirements['users']>) => void} [opened]
  * @typedef {import('./listener-access.js').ListenerRequirements} ListenerRequirements
  * @typedef {object} Service
@@ -52,6 +52,7 @@ export function configuredListeners(config, options) {
   const brokers = (services ?? [{ config: givenAdvertisedOf && !command ? {} : config }]).map((service) =>
     listenersOf(service, services !== undefined, options),
   )
+
   const { chosen, candidates } = firstOf(brokers[0], options)
   if (!chosen) {
     const protocol = protocolWith(users, tls)
@@ -62,14 +63,17 @@ export function configuredListeners(config, options) {
 
   /** @type {string[]} */
   const warnings = []
-  const byName = brokers.map((own) => matched(own, firstOf(own, options).chosen, brokers[0], chosen))
+  const byName = brokers.map((brokerListeners) =>
+    matchByName(brokerListeners, firstOf(brokerListeners, options).chosen, brokers[0], chosen),
+  )
   /**
-   * The listener of each broker. A broker beyond the files' has the last one's, with the next ports.
+   * Returns a function that gives each broker's listener of this name. A broker that the files don't describe gets that
+   * of the last described one, with the next ports.
    * @param {string} name
    */
-  const across = (name) => (/** @type {number} */ id) => {
+  const listenerByBroker = (name) => (/** @type {number} */ id) => {
     const listener = byName[Math.min(id, brokers.length) - 1].get(name)
-    return listener && shifted(listener, Math.max(0, id - brokers.length))
+    return listener && withShiftedPorts(listener, Math.max(0, id - brokers.length))
   }
 
   /**
@@ -86,43 +90,44 @@ export function configuredListeners(config, options) {
      * @param {typeof hasTls} has
      * @param {boolean} [isFromFiles]
      */
-    const gets = (has, isFromFiles) =>
+    const appliesHere = (has, isFromFiles) =>
       has(configured.protocol) || (!isFromFiles && !deciding.some((one) => has(one.protocol)))
     const isSecured = brokers[0].some(({ demands }) => needsLogin(demands))
     const given = {
-      getsUsers: Boolean(users) && gets(hasLogin, command?.usersAreFromFiles),
-      getsTls: Boolean(tls) && gets(hasTls, command?.tlsIsFromFiles),
+      getsUsers: Boolean(users) && appliesHere(hasLogin, command?.usersAreFromFiles),
+      getsTls: Boolean(tls) && appliesHere(hasTls, command?.tlsIsFromFiles),
       isBesideSasl: configured.isFromFile && brokers[0].some((one) => hasLogin(one.protocol)),
       isPrivate: isLoopback(configured.host ?? '') && (!isFirst || isSecured || configured.isFromFile),
     }
-    const all = byName.map((own) => (own.get(name) ?? configured).demands)
-    const access = listenerAccess(name, all, given, options)
-    const { protocol, host: ownHost, certificates } = access
-    const isRaised = (/** @type {typeof hasTls} */ has) =>
+
+    const demandsByBroker = byName.map((brokerListeners) => (brokerListeners.get(name) ?? configured).demands)
+    const access = listenerAccess(name, demandsByBroker, given, options)
+    const { protocol, host: boundHost, certificates } = access
+    const isAddedByOption = (/** @type {typeof hasTls} */ has) =>
       has(protocol) && !has(configured.protocol) && brokers[0].some((one) => has(one.protocol))
-    if (isFirst && (isRaised(hasLogin) || isRaised(hasTls)))
+    if (isFirst && (isAddedByOption(hasLogin) || isAddedByOption(hasTls)))
       warnings.push(`listener ${name} is ${protocol} here, because users and tls apply to the first listener`)
 
-    const of = across(name)
+    const listenerOfBroker = listenerByBroker(name)
     /** @type {Listener['advertisedOf']} */
-    const advertisedOf = (id, ownPort) => {
-      const listener = of(id)
+    const advertisedOf = (id, boundPort) => {
+      const listener = listenerOfBroker(id)
       const cert = (certificates[id - 1] ?? certificates.at(-1))?.cert
       const names = cert ? new CertificateNames(cert) : undefined
-      return listener ? advertisedBy(listener, { host: ownHost, port: ownPort, isFirst, asked: port, names }) : {}
+      return listener ? advertisedBy(listener, { host: boundHost, port: boundPort, isFirst, asked: port, names }) : {}
     }
-    const wantedOf = (/** @type {number} */ id) => {
-      const listener = of(id)
+    const wantedPortOf = (/** @type {number} */ id) => {
+      const listener = listenerOfBroker(id)
       return listener ? portFor(listener) : 0
     }
     const isOverridden = isFirst && givenAdvertisedOf
     return {
       name,
       ...access,
-      portOf: isFirst && port !== undefined ? consecutivePorts(port) : withoutClashes(wantedOf),
+      portOf: isFirst && port !== undefined ? consecutivePorts(port) : withoutClashes(wantedPortOf),
       isMovable: !isFirst || (!command && port === undefined && localPort(configured) === undefined),
       advertisedOf: isOverridden ? givenAdvertisedOf : advertisedOf,
-      configuredOf: isOverridden ? undefined : (id) => of(id)?.advertised,
+      configuredOf: isOverridden ? undefined : (id) => listenerOfBroker(id)?.advertised,
     }
   }
 
@@ -132,7 +137,8 @@ export function configuredListeners(config, options) {
     const inCompose = published && (published.get(defaultPort) ?? advertised?.port)
     return localPort(listener) ?? listener.port ?? inCompose ?? (command ? defaultPort : 0)
   }
-  // Whoever moves the first listener does not want the configs' ports taken.
+
+  // A user who moves the first listener to another port does not want the other listeners on the configs' ports.
   const keepsPorts = port === undefined ? firstPort(chosen) !== 0 : port !== 0 && portsOf(chosen).includes(port)
   /** @param {Configured} listener */
   const otherPort = (listener) =>
@@ -165,6 +171,7 @@ function listenersOf({ config, published, demands }, isFromFile, options) {
     if (options.advertise === undefined) throw error
     listeners = read({ ...config, 'advertised.listeners': '' })
   }
+
   const isWholeSetup = Boolean(config.listeners) || itemsOf(config['advertised.listeners']).length !== 1
   const betweenBrokers = String(config['inter.broker.listener.name'] ?? '').toUpperCase()
   return listeners.map((one) => ({
@@ -180,16 +187,16 @@ function listenersOf({ config, published, demands }, isFromFile, options) {
 
 /**
  * A broker's listeners by the names that they have on broker 1. Those with other names are paired in their order.
- * @param {Configured[]} own
- * @param {Configured | undefined} ownFirst
+ * @param {Configured[]} brokerListeners
+ * @param {Configured | undefined} brokerFirst
  * @param {Configured[]} model the listeners of broker 1
  * @param {Configured} modelFirst
  */
-function matched(own, ownFirst, model, modelFirst) {
-  const byName = new Map(own.map((one) => [one.name, one]))
-  if (ownFirst && !byName.has(modelFirst.name)) {
-    byName.delete(ownFirst.name)
-    byName.set(modelFirst.name, ownFirst)
+function matchByName(brokerListeners, brokerFirst, model, modelFirst) {
+  const byName = new Map(brokerListeners.map((one) => [one.name, one]))
+  if (brokerFirst && !byName.has(modelFirst.name)) {
+    byName.delete(brokerFirst.name)
+    byName.set(modelFirst.name, brokerFirst)
   }
   const names = new Set(model.map(({ name }) => name))
   const spare = [...byName].filter(([name]) => !names.has(name))
@@ -201,14 +208,14 @@ function matched(own, ownFirst, model, modelFirst) {
 /**
  * The containers of a compose file can all have the same port. A broker then takes the first one after it that no
  * broker before it has.
- * @param {(id: number) => number} wantedOf
+ * @param {(id: number) => number} wantedPortOf
  * @returns {(id: number) => number}
  */
-const withoutClashes = (wantedOf) => (id) => {
+const withoutClashes = (wantedPortOf) => (id) => {
   const taken = new Set()
   let port = 0
   for (let one = 1; one <= id; one++) {
-    port = wantedOf(one)
+    port = wantedPortOf(one)
     while (port && taken.has(port)) port++
     taken.add(port)
   }
@@ -219,12 +226,12 @@ const withoutClashes = (wantedOf) => (id) => {
 const portsOf = (listener) => [localPort(listener), listener.port, listener.advertised?.port]
 
 /**
- * The listener of the broker that comes `by` after this one's.
+ * Derives the listener of a later broker, whose ports are higher by `distance`.
  * @param {Configured} listener
- * @param {number} by
+ * @param {number} distance
  */
-function shifted(listener, by) {
-  const next = (/** @type {number} */ port) => (port && port + by <= PORT_MAX ? port + by : 0)
+function withShiftedPorts(listener, distance) {
+  const next = (/** @type {number} */ port) => (port && port + distance <= PORT_MAX ? port + distance : 0)
   const { port, advertised, published } = listener
   return {
     ...listener,

@@ -45,9 +45,13 @@ export function firstOf(listeners, { port, users, tls, command }) {
 }
 
 /**
+ * Narrows the items down by each preference in turn. A preference that no remaining item meets is skipped.
  * @template T
  * @param {T[]} items
  * @param {((item: T) => boolean)[]} preferences the strongest first
  */
 const preferred = (items, preferences) =>
-  preferences.reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), items)
+  preferences.reduce(
+    (remaining, isPreferred) => (remaining.some(isPreferred) ? remaining.filter(isPreferred) : remaining),
+    items,
+  )

@@ -28,7 +28,7 @@ export const needsLogin = ({ protocol, needsCertificate, unmet }) =>
   hasLogin(protocol) || needsCertificate || unmet.some(({ need }) => need === 'login')
 
 /**
- * For configs that come from no file, and so bring no users and no stores.
+ * Returns a listener's requirements if its configs come from no file, and so bring no users and no keystores.
  * @param {import('./listener-configs.js').ListenerConfig} listener
  * @param {Record<string, unknown>} config
  * @param {Options} options
@@ -50,34 +50,34 @@ export function demandsOfConfigs({ name, protocol }, config, { users, tls, comma
 /**
  * A listener has one protocol on all brokers, because clients are sent from one to another.
  * @param {string} name
- * @param {ListenerRequirements[]} all of each broker
+ * @param {ListenerRequirements[]} byBroker what the listener requires on each broker
  * @param {{ getsUsers: boolean, getsTls: boolean, isPrivate: boolean, isBesideSasl: boolean }} given gets…: the option
  *   applies to the listener
  * @param {Options} options
  */
 export function listenerAccess(
   name,
-  all,
+  byBroker,
   { getsUsers, getsTls, isPrivate, isBesideSasl },
   { host, users, tls, command },
 ) {
-  const [{ protocol }] = all
-  const hasOwnUsers = Boolean(users) && !command?.usersAreFromFiles
-  const asked = all.flatMap(({ unmet }) => unmet)
-  const unmet = asked.filter(({ flag }) => !(hasOwnUsers && flag === '--user'))
-  const login = getsUsers || hasLogin(protocol) || unmet.length < asked.length
+  const [{ protocol }] = byBroker
+  const hasGivenUsers = Boolean(users) && !command?.usersAreFromFiles
+  const allUnmet = byBroker.flatMap(({ unmet }) => unmet)
+  const unmet = allUnmet.filter(({ flag }) => !(hasGivenUsers && flag === '--user'))
+  const login = getsUsers || hasLogin(protocol) || unmet.length < allUnmet.length
   for (const [need, has] of /** @type {const} */ ([
     ['login', hasLogin],
     ['tls', hasTls],
   ]))
-    if (all.some((one) => has(one.protocol) !== has(protocol)))
+    if (byBroker.some((one) => has(one.protocol) !== has(protocol)))
       unmet.push({ need, cause: 'its protocol differs between the brokers' })
 
   // Only a compose file can offer other machines a way around the login.
-  const isBypass = !login && (hasOwnUsers || (!all[0].addresses && isBesideSasl))
-  // A program has no flag, and released ones rely on such a listener.
-  const reach = { host, insecure: command ? command.insecure : true }
-  const ofBrokers = all.map(({ addresses }) =>
+  const isBypass = !login && (hasGivenUsers || (!byBroker[0].addresses && isBesideSasl))
+  // A program that calls `listen` has no `--insecure-ports`, and existing programs rely on such a listener opening.
+  const exposure = { host, insecure: command ? command.insecure : true }
+  const accessByBroker = byBroker.map(({ addresses }) =>
     accessTo(
       {
         name: `listener ${name}`,
@@ -86,18 +86,21 @@ export function listenerAccess(
         addresses: isPrivate || isBypass ? [] : addresses,
         unmet,
       },
-      reach,
+      exposure,
     ),
   )
-  const access = ofBrokers.find((one) => isLoopback(one.host)) ?? ofBrokers[0]
+  const access = accessByBroker.find((one) => isLoopback(one.host)) ?? accessByBroker[0]
+
   const isWaived = unmet.some(({ need }) => need === 'login')
-  const certificates = all.flatMap(({ tls: own = tls, ca }) => (own ? { ...own, ca: isWaived ? undefined : ca } : []))
+  const certificates = byBroker.flatMap(({ tls: certificate = tls, ca }) =>
+    certificate ? { ...certificate, ca: isWaived ? undefined : ca } : [],
+  )
   return {
     isOpen: access.isOpen,
     host: access.host,
     protocol: protocolWith(access.login, access.tls),
-    mayLogIn: !access.login && (hasOwnUsers || (isWaived && Boolean(users))),
-    users: all.flatMap((one) => one.users ?? []),
+    mayLogIn: !access.login && (hasGivenUsers || (isWaived && Boolean(users))),
+    users: byBroker.flatMap((one) => one.users ?? []),
     certificates: access.tls ? certificates : [],
     warning:
       access.warning ??
@@ -114,13 +117,13 @@ export function listenerAccess(
  * @returns {Listener}
  */
 export function withinFile(listener, { host, command }) {
-  const all = command?.services?.flatMap(({ demands }) => [...(demands?.values() ?? [])]) ?? []
-  if (hasLogin(listener.protocol) || !all.some(needsLogin))
-    return { ...listener, users: all.flatMap(({ users = [] }) => users) }
-  const open = all.filter((one) => !needsLogin(one) && one.addresses?.length !== 0)
+  const fileListeners = command?.services?.flatMap(({ demands }) => [...(demands?.values() ?? [])]) ?? []
+  if (hasLogin(listener.protocol) || !fileListeners.some(needsLogin))
+    return { ...listener, users: fileListeners.flatMap(({ users = [] }) => users) }
+  const withoutLogin = fileListeners.filter((one) => !needsLogin(one) && one.addresses?.length !== 0)
   /** @type {UnmetRequirement[]} */
-  const unmet = open.length > 0 ? [] : [{ need: 'login', cause: 'the file asks every client for a login' }]
-  const addresses = open.flatMap((one) => one.addresses ?? [])
+  const unmet = withoutLogin.length > 0 ? [] : [{ need: 'login', cause: 'the file asks every client for a login' }]
+  const addresses = withoutLogin.flatMap((one) => one.addresses ?? [])
   const access = accessTo(
     { name: `listener ${listener.name}`, addresses, unmet },
     { host, insecure: command?.insecure },
@@ -139,12 +142,12 @@ export function usersOfFiles(listeners, warn) {
     new Map(some.flatMap(({ users = [] }) => users).map((user) => [`${user[0]}:${user[2]}`, user]))
   const kept = byLogin((exposed.length > 0 ? exposed : listeners).toReversed())
   for (const listener of listeners) {
-    const lost = [...byLogin([listener])].flatMap(([login, [name, password]]) =>
+    const overriddenUsers = [...byLogin([listener])].flatMap(([login, [name, password]]) =>
       kept.get(login)?.[1] === password ? [] : name,
     )
-    if (lost.length > 0)
+    if (overriddenUsers.length > 0)
       warn(
-        `ignored listener ${listener.name}'s password for ${[...new Set(lost)].join(', ')}, because all listeners share their users here`,
+        `ignored listener ${listener.name}'s password for ${[...new Set(overriddenUsers)].join(', ')}, because all listeners share their users here`,
       )
   }
   return [...kept.values()]

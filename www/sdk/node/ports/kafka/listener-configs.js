@@ -26,7 +26,7 @@ export function listenersIn(config) {
   /** @type {Map<string, ListenerConfig>} */
   const listeners = new Map()
   /** @param {string} name */
-  function named(name) {
+  function getOrAdd(name) {
     const listener = listeners.get(name) ?? {
       name,
       protocol: protocolNamed(protocols.get(name) ?? name) ?? 'PLAINTEXT',
@@ -36,10 +36,10 @@ export function listenersIn(config) {
   }
   for (const item of itemsOf(config['advertised.listeners'])) {
     const { name, ...address } = endpointOf(item) ?? malformed(item)
-    named(name).advertised ??= address
+    getOrAdd(name).advertised ??= address
   }
   for (const { name, ...address } of itemsOf(config.listeners).flatMap((item) => endpointOf(item) ?? []))
-    if (named(name).port === undefined) Object.assign(named(name), address)
+    if (getOrAdd(name).port === undefined) Object.assign(getOrAdd(name), address)
   for (const name of itemsOf(config['controller.listener.names'] ?? 'CONTROLLER')) listeners.delete(name.toUpperCase())
   return [...listeners.values()]
 }
@@ -81,7 +81,7 @@ const protocolMapOf = (config) =>
   )
 
 /**
- * Undefined if the configs give a listener no valid one.
+ * Returns a listener's protocol, or undefined if the configs give it no valid one.
  * @param {Record<string, unknown>} config
  * @param {string} name
  */

@@ -51,13 +51,13 @@ const OPTIONS = {
 /**
  * Throws TabmqOptionError.
  * @param {object[]} given as `listenersRule` has passed them
- * @param {ListenContext} setting
+ * @param {ListenContext} context
  * @returns {Listener[]}
  */
-export function givenListeners(given, setting) {
+export function givenListeners(given, context) {
   const listeners = given.map((options, at) => {
     try {
-      return listenerOf(options, setting)
+      return listenerOf(options, context)
     } catch (error) {
       throw error instanceof TabmqOptionError ? refusal(`listener ${at + 1}: ${error.message}`) : error
     }
@@ -66,16 +66,17 @@ export function givenListeners(given, setting) {
   if (name) throw refusal(`two listeners have the name ${name}`)
 
   const ports = listeners.flatMap(({ name, portOf, advertisedOf }) =>
-    setting.ids.map((id) => {
+    context.ids.map((id) => {
       const { host, port = portOf(id) } = advertisedOf(id, portOf(id))
       const advertised = host && port ? addressOf(host.toLowerCase(), port) : ''
       return { owner: `broker ${id} on ${name}`, port: portOf(id), advertised }
     }),
   )
   for (const key of /** @type {const} */ (['port', 'advertised'])) {
-    const twice = repeated(ports.map((one) => one[key]).filter(Boolean))
-    const [first, second] = ports.filter((one) => one[key] === twice).map(({ owner }) => owner)
-    if (twice) throw refusal(`${first} and ${second} would both ${key === 'port' ? 'get port' : 'advertise'} ${twice}`)
+    const duplicate = repeated(ports.map((one) => one[key]).filter(Boolean))
+    const [first, second] = ports.filter((one) => one[key] === duplicate).map(({ owner }) => owner)
+    if (duplicate)
+      throw refusal(`${first} and ${second} would both ${key === 'port' ? 'get port' : 'advertise'} ${duplicate}`)
   }
   return listeners
 }
@@ -86,8 +87,8 @@ export function givenListeners(given, setting) {
  * @returns {Listener}
  */
 function listenerOf(options, { host, ids, users, tls }) {
-  const { name, protocol: asked, port, advertise } = check(options, OPTIONS)
-  const protocol = asked ?? protocolNamed(name) ?? protocolWith(users, tls)
+  const { name, protocol: givenProtocol, port, advertise } = check(options, OPTIONS)
+  const protocol = givenProtocol ?? protocolNamed(name) ?? protocolWith(users, tls)
   if (hasLogin(protocol) && !users) throw new TabmqOptionError('protocol', `${protocol} needs users (--user)`)
   if (hasTls(protocol) && !tls) throw new TabmqOptionError('protocol', `${protocol} needs tls (--tls-cert, --tls-key)`)
   const lastId = Math.max(...ids)

@@ -20,39 +20,41 @@ import { hasLogin, hasTls } from './protocols.js'
 
 /** All Kafka listeners of one cluster, with their ports. */
 export class Listeners {
-  #door
-  #setting
+  #backend
+  #context
   #brokerPorts
   /** @type {{ listener: Listener, ports: ListenerPorts }[]} */
   #all
 
   /**
-   * Of the other ports.
+   * The URLs of the ports that are not Kafka's.
    * @type {ListenerPorts['urls'] & { registryUrl?: string }}
    */
   urls = {}
 
   /**
    * Starts the thread of the ports, which `end` ends.
-   * @param {import('../../../net/listeners.js').ListenerBackend} door
+   * @param {import('../../../net/listeners.js').ListenerBackend} backend
    * @param {Listener[]} listeners
-   * @param {ListenContext} setting
+   * @param {ListenContext} context
    */
-  constructor(door, listeners, setting) {
-    this.#door = door
-    this.#setting = setting
+  constructor(backend, listeners, context) {
+    this.#backend = backend
+    this.#context = context
     const served = listeners.map((listener) => ({
       host: listener.host,
-      certificates: certificatesOf(listener, setting),
+      certificates: certificatesOf(listener, context),
       mayLogIn: listener.mayLogIn,
       mustLogIn: hasLogin(listener.protocol),
-      configuredHosts: setting.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
+      configuredHosts: context.ids.flatMap((id) => listener.configuredOf?.(id)?.host?.toLowerCase() ?? []),
     }))
     this.#brokerPorts = new BrokerPorts(served)
     const isTaken = (/** @type {number} */ port) => this.#all.some(({ ports }) => ports.has(port))
     this.#all = listeners.map((listener, number) => ({
       listener,
-      ports: new ListenerPorts(door, { ...listener, number, isTaken }, (id) => this.#brokerPorts.portOfBroker(number, id)),
+      ports: new ListenerPorts(backend, { ...listener, number, isTaken }, (id) =>
+        this.#brokerPorts.portOfBroker(number, id),
+      ),
     }))
   }
 
@@ -61,10 +63,10 @@ export class Listeners {
    * @param {Listener['users']} users
    */
   async open(users) {
-    // In their order, because a listener that can move gives way to those before it.
+    // The listeners open in their order, because a listener that can move gives way to those before it.
     for (const { ports } of this.#all) await ports.open()
-    if (users) this.#door.setUsers(users)
-    await this.#brokerPorts.serve(this.#door)
+    if (users) this.#backend.setUsers(users)
+    await this.#brokerPorts.serve(this.#backend)
   }
 
   end() {
@@ -78,7 +80,7 @@ export class Listeners {
       value: Object.fromEntries(this.#all.map((one) => [one.listener.name, of(one)])),
     })
     const first = Object.assign(this.#all[0]?.ports.addresses() ?? [], this.urls)
-    // They are not enumerable, so the result equals a plain list of addresses.
+    // These properties are not enumerable, so the result equals a plain list of addresses.
     const more = {
       listeners: byName(({ ports }) => ports.addresses()),
       protocols: byName(({ listener }) => listener.protocol),
@@ -92,19 +94,19 @@ export class Listeners {
   }
 
   /**
-   * Empty for one that is not open.
+   * Returns a listener's ports, or [] if it is not open.
    * @param {Listener} listener
    */
   portsOf(listener) {
     return this.#all.flatMap((one) => (one.listener === listener ? one.ports.byBroker().map(([, port]) => port) : []))
   }
 
-  /** Where the open listeners differ from what their users may expect. */
+  /** Warns where the open listeners differ from what their users may expect. */
   warnings() {
     const all = this.#all.flatMap(({ listener, ports }) => [
       ...portWarnings(listener, ports.byBroker()),
       ...addressWarnings(listener, ports.byBroker()),
-      ...certificateWarnings(listener, ports.byBroker(), this.#setting),
+      ...certificateWarnings(listener, ports.byBroker(), this.#context),
     ])
     // Listeners mostly share their certificate, so its warning is given for the first one only.
     const causeOf = (/** @type {string} */ warning) => warning.replace(/, where listener \S+/, '')
@@ -119,7 +121,7 @@ export class Listeners {
 const certificatesOf = ({ certificates, protocol }, { tls }) => certificates ?? (tls && hasTls(protocol) ? [tls] : [])
 
 /**
- * For the command's table of ports.
+ * Describes a listener as a row of the command's table of ports.
  * @param {Listener} listener
  * @param {number[]} ports
  */
@@ -151,16 +153,16 @@ function portWarnings({ name, portOf }, ports) {
  * @param {Listener} listener
  * @param {Ports} ports
  */
-function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports) {
+function addressWarnings({ name, host: boundHost, advertisedOf, configuredOf }, ports) {
   const warnings = ports.flatMap(([id, port]) => {
     const configured = configuredOf?.(id)
     if (!configured) return []
-    const { host, port: told = port } = advertisedOf(id, port)
-    const address = addressOf(host ?? own, told)
-    if (told !== port || (host && !isLoopback(host)))
+    const { host, port: advertisedPort = port } = advertisedOf(id, port)
+    const address = addressOf(host ?? boundHost, advertisedPort)
+    if (advertisedPort !== port || (host && !isLoopback(host)))
       return `advertised.listeners sends clients to ${address}. If clients can't reach tabmq at that address, set advertise (--advertise 127.0.0.1)`
     if (host || !configured.host || isLoopback(configured.host)) return []
-    const instead = EVERYWHERE.includes(own) ? `port ${port} of the address that they have used` : address
+    const instead = EVERYWHERE.includes(boundHost) ? `port ${port} of the address that they have used` : address
     return `listener ${name} tells clients to connect to ${instead} instead of ${addressOf(configured.host, configured.port)}. To keep that address, set advertise or listeners (--advertise, --listener)`
   })
   return warnings.slice(0, 1)
@@ -169,20 +171,20 @@ function addressWarnings({ name, host: own, advertisedOf, configuredOf }, ports)
 /**
  * @param {Listener} listener
  * @param {Ports} ports
- * @param {ListenContext} setting
+ * @param {ListenContext} context
  */
-function certificateWarnings(listener, ports, setting) {
-  const { name, host: own, advertisedOf } = listener
-  const certificates = certificatesOf(listener, setting)
+function certificateWarnings(listener, ports, context) {
+  const { name, host: boundHost, advertisedOf } = listener
+  const certificates = certificatesOf(listener, context)
   return ports.flatMap(([id, port]) => {
     const tls = certificates.at(id - 1) ?? certificates.at(-1)
     if (!tls) return []
     const names = new CertificateNames(tls.cert)
     const { host } = advertisedOf(id, port)
     if (host) return names.has(host) ? [] : `the certificate does not name ${host}, which listener ${name} advertises`
-    if (EVERYWHERE.includes(own) || names.has(own)) return []
-    const other = names.hostFor(own)
-    const advice = other === own ? 'Set advertise to a name that it has' : `Connect clients to ${other}`
-    return `the certificate does not name ${own}, where listener ${name} listens. ${advice}`
+    if (EVERYWHERE.includes(boundHost) || names.has(boundHost)) return []
+    const other = names.hostFor(boundHost)
+    const advice = other === boundHost ? 'Set advertise to a name that it has' : `Connect clients to ${other}`
+    return `the certificate does not name ${boundHost}, where listener ${name} listens. ${advice}`
   })
 }

@@ -21,7 +21,7 @@ const SOCKETS_MAX = 1000
 export const PAGE_SOCKETS = {
   maxPayload: MESSAGE_BYTES_MAX,
   closeTimeout: CLOSE_WAIT_MS,
-  // Without one of its own, a browser would end the connection before it gets the reason.
+  // Unless one of its subprotocols is chosen, a browser ends the connection before it gets the reason for a refusal.
   handleProtocols: (/** @type {Set<string>} */ offered) => (offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0]),
 }
 
@@ -34,10 +34,10 @@ export class PageEndpoint {
   #onRefused
   #answer
   #token = ''
-  #pages = 0
+  #pageCount = 0
 
   /**
-   * The second is for `listenBeside`.
+   * Two servers, because `listenBeside` may need a second one.
    * @type {import('node:http').Server[]}
    */
   #httpServers = []
@@ -76,10 +76,10 @@ export class PageEndpoint {
 
   /** @param {number} port 0 for a free one */
   async open(port) {
-    // Here, so that a command without pages starts without them.
+    // These modules are imported here, so that a command without pages does not load them.
     const [{ createServer }, { WebSocketServer }] = await Promise.all([import('node:http'), import('ws')])
     this.#server = new WebSocketServer({ ...PAGE_SOCKETS, noServer: true })
-    const [first, second] = (this.#httpServers = [this.#serving(createServer()), this.#serving(createServer())])
+    const [first, second] = (this.#httpServers = [this.#addHandlers(createServer()), this.#addHandlers(createServer())])
     await once(first.listen(port, this.#host), 'listening').catch((error) => {
       throw new TabmqListenError(this.#host, port, error)
     })
@@ -88,7 +88,7 @@ export class PageEndpoint {
   }
 
   /** @param {import('node:http').Server} http */
-  #serving(http) {
+  #addHandlers(http) {
     http.maxConnections = SOCKETS_MAX
     http.on('request', (request, response) => {
       const sentence = this.#objectionToHost(request.headers.host)
@@ -97,7 +97,7 @@ export class PageEndpoint {
     })
     http.on('upgrade', (request, stream, head) =>
       this.#server.handleUpgrade(request, stream, head, (socket) => {
-        // `close` follows.
+        // An error needs no handling, because a `close` event follows it.
         socket.on('error', () => {})
         const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request, socket.protocol)
         if (sentence === null) return this.#admit(socket)
@@ -111,7 +111,7 @@ export class PageEndpoint {
   /** Disconnects all pages. */
   close() {
     for (const socket of this.#server.clients) socket.close(1001)
-    // Also those whose request is not complete, which would keep the process alive.
+    // Connections with an incomplete request are closed too, because they would keep the process alive.
     for (const http of this.#httpServers) http.close().closeAllConnections()
   }
 
@@ -141,7 +141,7 @@ export class PageEndpoint {
    * @param {string} protocol '' for a page that names no version
    */
   #objection({ headers: { host, origin }, url = '' }, protocol) {
-    // Programs that are no browsers have no origin, and a page that comes from here has this one.
+    // Programs other than browsers send no origin, and a page that this server has served has the origin `http://HOST`.
     if (origin !== undefined && origin !== `http://${host}` && !admitsOrigin(origin, this.#origins))
       return this.#command === 'ui'
         ? 'only a page that comes from this machine may join'
@@ -150,14 +150,14 @@ export class PageEndpoint {
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
       return 'this address has been used or is too old: enter the last one that was printed'
     if (protocol && protocol !== SUBPROTOCOL) return COMMAND_IS_OLDER
-    return this.#pages >= PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
+    return this.#pageCount >= PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
   }
 
   /** @param {import('ws').WebSocket} socket */
   #admit(socket) {
     keepAlive(socket)
-    this.#pages++
-    socket.on('close', () => this.#pages--)
+    this.#pageCount++
+    socket.on('close', () => this.#pageCount--)
     this.#onPage(socket)
   }
 }
@@ -167,14 +167,14 @@ export class PageEndpoint {
  * @param {import('ws').WebSocket} socket
  */
 export function keepAlive(socket) {
-  let isThere = true
-  const beats = setInterval(() => {
-    if (!isThere) return socket.terminate()
-    isThere = false
+  let hasAnswered = true
+  const pingTimer = setInterval(() => {
+    if (!hasAnswered) return socket.terminate()
+    hasAnswered = false
     socket.ping()
   }, SILENCE_MS / 2)
-  socket.on('pong', () => (isThere = true))
-  socket.on('close', () => clearInterval(beats))
+  socket.on('pong', () => (hasAnswered = true))
+  socket.on('close', () => clearInterval(pingTimer))
 }
 
 /**

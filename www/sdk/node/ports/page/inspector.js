@@ -61,17 +61,21 @@ export class Inspector {
    */
   async answer(url, authorization) {
     const isPage = /^\/(index\.html)?(\?|$)/.test(url)
-    // The page loads its views when they are opened, also while the queue server is busy.
-    const may = (!isPage && this.#logins.has(authorization)) || (await this.#check(authorization))
-    if (may === undefined) return plainText(503, 'The queue server is not running, so it cannot check your login.')
-    if (!may) return plainText(401, ONLY_ADMINISTRATORS)
+    // A remembered login suffices for the page's other files, because it loads its views on demand, even while the
+    // queue server is busy.
+    const isAllowed = (!isPage && this.#logins.has(authorization)) || (await this.#isAdmitted(authorization))
+    if (isAllowed === undefined)
+      return plainText(503, 'The queue server is not running, so it cannot check your login.')
+    if (!isAllowed) return plainText(401, ONLY_ADMINISTRATORS)
+
     const file = await fileAt(this.#link.folder, url)
     if (!file) return plainText(404, isPage ? "The package's folder ui/ is missing. Install tabmq again." : 'Not Found')
     const headers = { 'content-type': file.type, 'content-security-policy': "frame-ancestors 'self'" }
     if (!isPage) return { status: 200, body: file.bytes, headers }
+
     const ticket = randomBytes(16).toString('hex')
-    trim(this.#tickets.set(ticket, authorization))
-    const body = String(file.bytes).replace('</head>', `${opening(ticket)}</head>`)
+    evictOldest(this.#tickets.set(ticket, authorization))
+    const body = String(file.bytes).replace('</head>', `${startupScript(ticket)}</head>`)
     return { status: 200, body, headers: { ...headers, 'cache-control': 'no-store' } }
   }
 
@@ -86,12 +90,12 @@ export class Inspector {
     const ticket = request.url?.replace(/^\/ui\//, '') ?? ''
     const authorization = this.#tickets.get(ticket)
     this.#tickets.delete(ticket)
-    const may = authorization !== undefined && (await this.#check(authorization))
+    const isAllowed = authorization !== undefined && (await this.#isAdmitted(authorization))
     const server = new (await webSocketServer())({ ...PAGE_SOCKETS, noServer: true, clientTracking: false })
     server.handleUpgrade(request, socket, head, (page) => {
-      // `close` follows.
+      // An error needs no handling, because a `close` event follows it.
       page.on('error', () => {})
-      if (!may) return page.close(REFUSED, 'this address has been used: reload the page, and log in')
+      if (!isAllowed) return page.close(REFUSED, 'this address has been used: reload the page, and log in')
       if (this.#sockets.size > PAGES_MAX) return page.close(REFUSED, `${PAGES_MAX} pages are connected already`)
       this.#relay(page, authorization)
     })
@@ -103,14 +107,15 @@ export class Inspector {
   }
 
   /**
-   * An administrator who has killed the queue server from the page stays one.
+   * Checks a login with the queue server. If no server can tell, a remembered login still counts, so that an
+   * administrator who has killed the server from the page stays logged in.
    * @param {string} authorization
    */
-  async #check(authorization) {
-    const may = await this.#isAdministrator(authorization)
-    if (may) trim(this.#logins.add(authorization))
-    else if (may === false) this.#logins.delete(authorization)
-    return this.#logins.has(authorization) || may
+  async #isAdmitted(authorization) {
+    const isAllowed = await this.#isAdministrator(authorization)
+    if (isAllowed) evictOldest(this.#logins.add(authorization))
+    else if (isAllowed === false) this.#logins.delete(authorization)
+    return this.#logins.has(authorization) || isAllowed
   }
 
   /**
@@ -123,11 +128,11 @@ export class Inspector {
     page.binaryType = 'arraybuffer'
     page.onmessage = ({ data }) => port1.postMessage(data)
     port1.on('message', (data) => (data.code ? page.close(data.code, data.reason) : page.send(data)))
-    const checks = setInterval(async () => {
-      if ((await this.#check(authorization)) === false) page.close(REFUSED, 'your login is no longer valid')
+    const recheckTimer = setInterval(async () => {
+      if ((await this.#isAdmitted(authorization)) === false) page.close(REFUSED, 'your login is no longer valid')
     }, RECHECK_MS)
     page.on('close', () => {
-      clearInterval(checks)
+      clearInterval(recheckTimer)
       port1.postMessage(null)
     })
     keepAlive(page)
@@ -150,7 +155,7 @@ export const plainText = (status, text) => ({
  * whose address has the password could fetch nothing, so it is loaded again without.
  * @param {string} ticket
  */
-const opening = (ticket) => `<script>{
+const startupScript = (ticket) => `<script>{
 const url = new URL(location.origin + '/' + location.search)
 url.searchParams.set('join', '${ticket}')
 url.hash = location.hash.length > 2 ? location.hash : '#/queues'
@@ -159,6 +164,6 @@ else history.replaceState(null, '', url)
 }</script>`
 
 /** @param {Set<string> | Map<string, string>} all */
-function trim(all) {
+function evictOldest(all) {
   if (all.size > REMEMBERED_MAX) all.delete(all.keys().next().value ?? '')
 }

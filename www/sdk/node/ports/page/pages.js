@@ -35,8 +35,9 @@ export function servePage(socket, admit, hello) {
 }
 
 /**
- * What a management port needs for its inspector (inspector.js), which may be in another thread. That sends a port for
- * each page through `pages`. It carries the WebSocket's messages, `{ code, reason }` to close it, and null at its end.
+ * What a management port needs for its inspector (inspector.js), which may be in another thread. The inspector sends a
+ * port for each page through `pages`. That port carries the WebSocket's messages, `{ code, reason }` to close it, and
+ * null at its end.
  * @param {import('../../../index.js').Cluster} cluster whose brokers run in this process
  * @returns {import('./inspector.js').InspectorLink}
  */

@@ -28,15 +28,16 @@ const fileOf = (command) =>
   )
 
 /** @param {import('node:fs').Stats} stats */
-const lifeOf = ({ mtimeMs }) => Math.min(KEY_LIFE_MS, mtimeMs + KEY_LIFE_MS - Date.now())
+const remainingLifeMs = ({ mtimeMs }) => Math.min(KEY_LIFE_MS, mtimeMs + KEY_LIFE_MS - Date.now())
 
 /** @param {string} path */
 async function removeIfExpired(path) {
-  if (lifeOf(await stat(path)) <= 0) await rm(path)
+  if (remainingLifeMs(await stat(path)) <= 0) await rm(path)
 }
 
 /**
- * Rejects if there is none. It also deletes the expired files of all commands.
+ * Reads the port and key of the command's last run, and rejects if there is none. It also deletes the expired files of
+ * all commands.
  * @param {string} command
  * @returns {Promise<{ port: number, key: string, lifeMs: number }>}
  */
@@ -48,7 +49,7 @@ export async function lastRun(command) {
   try {
     const stats = await file.stat()
     const { uid, mode } = stats
-    const lifeMs = lifeOf(stats)
+    const lifeMs = remainingLifeMs(stats)
     if (lifeMs <= 0) throw new Error('Its key has expired')
     if (process.getuid && (uid !== process.getuid() || mode & 0o077)) throw new Error('Others may know its key')
     const { version, port, key } = JSON.parse(await file.readFile('utf8'))

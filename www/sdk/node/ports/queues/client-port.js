@@ -10,7 +10,7 @@ import { Servers, plain } from '../bind.js'
 const WINDOW_BYTES = 1024 * 1024
 /** The time in which a client must take the last bytes of a connection that the server has closed, in ms. */
 const LINGER_MS = 5000
-/** The same when the port closes, in ms. */
+/** The time that clients get for their last bytes when the whole port closes, in ms. */
 export const LAST_LINGER_MS = 500
 /** Each report wakes the server's thread, so written bytes are reported in steps of this size. */
 const REPORT_BYTES = 64 << 10
@@ -65,7 +65,7 @@ export class ClientPort {
 
   /** @param {import('node:net').Socket} socket */
   #accept(socket) {
-    // `close` follows.
+    // An error needs no handling, because a `close` event follows it.
     socket.on('error', () => {})
     try {
       join(socket, this.#connect(nameOf(socket)))
@@ -97,8 +97,8 @@ export function join(socket, port) {
   let incoming = []
   /** @type {Uint8Array[]} */
   let outgoing = []
-  /** Bytes that the server has still to use. */
-  let ahead = 0
+  /** The client's bytes that the server has not used yet. */
+  let unconsumedBytes = 0
   let unreported = 0
   let isEnded = false
   /** @type {NodeJS.Timeout | undefined} */
@@ -106,7 +106,7 @@ export function join(socket, port) {
 
   function post() {
     if (incoming.length === 0) return
-    // A buffer of its own, because a chunk can be a part of a larger one.
+    // The bytes are copied into a buffer of their own, because a chunk can be a part of a larger one.
     const bytes = Buffer.allocUnsafeSlow(lengthOf(incoming))
     let at = 0
     for (const chunk of incoming) at += chunk.copy(bytes, at)
@@ -115,7 +115,7 @@ export function join(socket, port) {
   }
 
   /** @param {number} length */
-  function written(length) {
+  function reportWritten(length) {
     unreported += length
     if (unreported < REPORT_BYTES) return
     port.postMessage(unreported)
@@ -128,7 +128,7 @@ export function join(socket, port) {
     const length = lengthOf(outgoing) + last.length
     socket.cork()
     for (const chunk of outgoing) socket.write(chunk)
-    socket.write(last, (error) => error || isEnded || written(length))
+    socket.write(last, (error) => error || isEnded || reportWritten(length))
     socket.uncork()
     outgoing = []
   }
@@ -146,19 +146,20 @@ export function join(socket, port) {
     if (isEnded) return
     if (data === null) end()
     else if (typeof data === 'number') {
-      ahead -= data
-      if (ahead <= WINDOW_BYTES) socket.resume()
+      unconsumedBytes -= data
+      if (unconsumedBytes <= WINDOW_BYTES) socket.resume()
     } else if (outgoing.push(new Uint8Array(data)) === 1) setImmediate(write)
   }
   // The first number tells the server that this client reports the bytes that it has taken.
   port.postMessage(0)
   socket.on('data', (/** @type {Buffer} */ chunk) => {
     if (isEnded) return
-    ahead += chunk.length
-    if (ahead > WINDOW_BYTES) socket.pause()
+    unconsumedBytes += chunk.length
+    if (unconsumedBytes > WINDOW_BYTES) socket.pause()
     if (incoming.push(chunk) === 1) setImmediate(post)
   })
-  // A client that has closed its half and reads nothing would keep its consumers and their messages.
+  // The whole connection ends, because a client that has closed its half and reads nothing would keep its consumers and
+  // their messages.
   socket.on('end', () => {
     if (isEnded) return
     post()

@@ -1,5 +1,5 @@
 // The queue server, for the thread that serves its ports. Connections and requests go straight to the server's thread,
-// through an acceptor (`ToAcceptor` in amqp/messages.d.ts). Each run of the server has another.
+// through an acceptor (`ToAcceptor` in amqp/messages.d.ts). Each run of the server has its own.
 import { checkRequest, refuse, unavailable } from '../../../amqp/index.js'
 import { hangUp } from '../../runtime/message-ports.js'
 
@@ -17,7 +17,7 @@ export class DirectQueues {
   #target = null
 
   /**
-   * By number.
+   * The runs, by the number of their acceptor.
    * @type {Map<number, Run>}
    */
   #runs = new Map()
@@ -38,7 +38,7 @@ export class DirectQueues {
   }
 
   /**
-   * The server no longer reads this acceptor.
+   * Ends a run, because the server no longer reads its acceptor.
    * @param {number} run
    */
   release(run) {
@@ -52,17 +52,17 @@ export class DirectQueues {
   connect(name, protocol) {
     const { port1: client, port2: end } = new MessageChannel()
     /** @type {Set<MessagePort> | undefined} */
-    let open
+    let runClients
     const close = client.close.bind(client)
     let isClosed = false
     client.close = () => {
       isClosed = true
-      open?.delete(client)
+      runClients?.delete(client)
       close()
     }
     this.#withTarget((target) => {
       if (!(target instanceof Run)) return refuse(end)
-      if (!isClosed) open = target.clients.add(client)
+      if (!isClosed) runClients = target.clients.add(client)
       target.post({ type: 'accept', name, protocol, end }, [end])
     })
     return client
@@ -96,7 +96,7 @@ class Run {
   constructor(acceptor) {
     this.#acceptor = acceptor
     acceptor.onmessage = ({ data }) => {
-      // Null from a server that has ended before its start.
+      // `data` is null from a server that has ended before its start.
       this.#requests.get(data?.id)?.(data.response)
       this.#requests.delete(data?.id)
     }

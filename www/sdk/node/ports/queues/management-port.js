@@ -1,5 +1,5 @@
 // The HTTP port of the management API and the inspector. The queue server checks the login and answers;
-// this file keeps sites out.
+// this file keeps web sites out.
 // Everybody knows the password of guest, and any site can make a browser send requests to this machine. So the port is
 // on loopback, a request must name this machine as its host, and it must not come from another origin's page.
 import { availableParallelism, totalmem } from 'node:os'
@@ -56,9 +56,10 @@ export class ManagementPort {
     const options = { IncomingMessage: upgradingToWebSockets() }
     const server = limitedServer(security, options, (request, response) => this.#serve(request, response))
     return server.on('upgrade', (request, socket, head) => {
-      // `close` follows.
+      // An error needs no handling, because a `close` event follows it.
       socket.on('error', () => {})
-      if (this.#inspector && !this.#objection(request)) return void this.#inspector.upgrade(request, socket, head)
+      if (this.#inspector && !this.#checkHostAndOrigin(request))
+        return void this.#inspector.upgrade(request, socket, head)
       socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\n\r\n', () => socket.destroy())
     })
   }
@@ -100,7 +101,7 @@ export class ManagementPort {
    * @param {import('node:http').IncomingMessage} request
    * @returns {HttpResponse | undefined}
    */
-  #objection({ headers: { host = '', origin } }) {
+  #checkHostAndOrigin({ headers: { host = '', origin } }) {
     if (!isLocalName(nameIn(host)))
       return refusal(403, 'forbidden', 'This host name is not admitted. Use 127.0.0.1 or localhost.')
     if (origin !== undefined && origin !== `${this.#scheme}://${host}`)
@@ -113,11 +114,12 @@ export class ManagementPort {
    */
   async #answer(request) {
     const { method = '', url = '', headers } = request
-    const objection = this.#objection(request)
-    if (objection) return objection
+    const rejection = this.#checkHostAndOrigin(request)
+    if (rejection) return rejection
     if (/^\/api\/?(\?|$)/.test(url)) return plainText(200, API_POINTER)
     if (!url.startsWith('/api/')) return this.#answerOutsideApi(request)
-    // Never without a login: the queue server takes such a request for one of its own program.
+
+    // A request without a login is never passed on: the queue server would trust it as one from its own program.
     const login = loginOf(headers.authorization ?? '')
     if (!login) return { status: 401, body: '' }
     let body
@@ -126,10 +128,11 @@ export class ManagementPort {
     } catch (error) {
       return refusal(400, 'bad_request', error.message)
     }
+
     // The reason for closing a connection is a header in RabbitMQ's API.
-    const path = withParameters(url, { tabmq_host: JSON.stringify(this.#host()), reason: headers['x-reason'] })
+    const path = withParameters(url, { tabmq_host: JSON.stringify(this.#hostInfo()), reason: headers['x-reason'] })
     const answer = await this.#request({ method: method === 'HEAD' ? 'GET' : method, path, body, login })
-    // A new binding's address comes as the body.
+    // The queue server returns a new binding's location in the body, but RabbitMQ sends it as a header.
     if (answer.status !== 201 || !answer.body) return answer
     return { status: 201, body: '', headers: { location: JSON.parse(answer.body).location } }
   }
@@ -139,12 +142,12 @@ export class ManagementPort {
    * @returns {HttpResponse | Promise<HttpResponse>}
    */
   #answerOutsideApi({ method, url = '', headers: { accept = '', authorization = '' } }) {
-    const [, first] = url.split(/[/?]/)
-    const reason = NOT_SERVED.get(first)
+    const [, firstSegment] = url.split(/[/?]/)
+    const reason = NOT_SERVED.get(firstSegment)
     if (reason) return refusal(404, 'Object Not Found', reason)
     // Readiness checks expect 200 here without a login. Java's HttpURLConnection asks for HTML and GIFs.
     const isBrowser = accept.includes('text/html') && !accept.includes('image/gif')
-    if (first === '' && !(isBrowser && this.#inspector))
+    if (firstSegment === '' && !(isBrowser && this.#inspector))
       return plainText(200, `${API_POINTER}\n${this.#inspector ? INSPECTOR_POINTER : NO_INSPECTOR}`)
     if (!this.#inspector || (method !== 'GET' && method !== 'HEAD'))
       return refusal(404, 'Object Not Found', 'The paths of the management API begin with /api/.')
@@ -152,7 +155,7 @@ export class ManagementPort {
   }
 
   /**
-   * Undefined if no queue server can tell.
+   * True if the header holds an administrator's login. Undefined if no queue server can tell.
    * @param {string} authorization
    */
   async #isAdministrator(authorization) {
@@ -164,7 +167,7 @@ export class ManagementPort {
   }
 
   /** What only this process knows, for src/queues/management/request/host.rs. */
-  #host() {
+  #hostInfo() {
     const node = {
       os_pid: String(process.pid),
       uptime: Math.round(process.uptime() * 1000),
@@ -204,14 +207,14 @@ function upgradingToWebSockets() {
 const refusal = (status, error, reason) => ({ status, body: JSON.stringify({ error, reason }) })
 
 /**
- * Puts them first, so that they win over the client's.
+ * Adds query parameters before the client's own, so that they take precedence.
  * @param {string} url
  * @param {Record<string, unknown>} parameters
  */
 function withParameters(url, parameters) {
   const [, path, query] = /^([^?]*)\??(.*)$/s.exec(url) ?? []
-  const given = Object.entries(parameters).filter(([, value]) => value !== undefined)
-  return `${path}?${given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&')}&${query}`
+  const defined = Object.entries(parameters).filter(([, value]) => value !== undefined)
+  return `${path}?${defined.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&')}&${query}`
 }
 
 /**

@@ -12,12 +12,12 @@ import { PortsThread } from '../ports-thread.js'
 /**
  * As `openQueuePorts`. The thread starts while the queue server does.
  * @param {import('../../../index.js').Cluster} cluster
- * @param {import('../../../net/listeners.js').ListenerBackend} door
+ * @param {import('../../../net/listeners.js').ListenerBackend} backend
  * @param {Promise<Parameters<typeof import('./queue-ports.js').openQueuePorts>[1]>} starting resolves with the options
  *   when the cluster's queues are open
  * @returns {Promise<Omit<import('./queue-ports.js').QueuePorts, 'services'>>}
  */
-export async function openQueuePortsInThread(cluster, door, starting) {
+export async function openQueuePortsInThread(cluster, backend, starting) {
   /** @type {PortsThread<import('./queue-ports-worker.js').QueuePortCalls>} */
   const thread = new PortsThread('tabmq queue ports', null)
   const options = await starting.catch((error) => {
@@ -30,7 +30,7 @@ export async function openQueuePortsInThread(cluster, door, starting) {
    * The servers that have the brokers' acceptors.
    * @type {WeakSet<ServerWorker>}
    */
-  const supplied = new WeakSet()
+  const serversWithBrokers = new WeakSet()
   /**
    * The server whose acceptor the thread uses.
    * @type {ServerWorker | undefined}
@@ -44,21 +44,23 @@ export async function openQueuePortsInThread(cluster, door, starting) {
     // A restore has closed the acceptor, and its server may stay.
     if (current && !access) thread.call('release', run)
     current = undefined
+
     if (!access) return void thread.call('use', null, run)
     if ('status' in access) return void thread.call('use', access, run)
+
     const { port1, port2 } = /** @type {globalThis.MessageChannel} */ (/** @type {unknown} */ (new MessageChannel()))
-    const own = ++run
+    const thisRun = ++run
     current = access
     access.post({ type: 'addAcceptor', tab: link.tab }, [port1])
-    thread.call('use', port2, own)
-    access.ended.then(() => thread.call('release', own))
-    if (!supplied.has(access)) supply(access)
+    thread.call('use', port2, thisRun)
+    access.ended.then(() => thread.call('release', thisRun))
+    if (!serversWithBrokers.has(access)) connectToBrokers(access)
   }
 
   /** @param {ServerWorker} server */
-  function supply(server) {
-    supplied.add(server)
-    const unfollow = followAcceptors(door, (id, acceptor) =>
+  function connectToBrokers(server) {
+    serversWithBrokers.add(server)
+    const unfollow = followAcceptors(backend, (id, acceptor) =>
       server.post({ type: 'useAcceptor', broker: HOST_PREFIX + id, from: link.worker }, acceptor ? [acceptor] : []),
     )
     server.ended.then(unfollow)

@@ -43,20 +43,20 @@ const AT_LOOPBACK = / -> (127\.0\.0\.1|\[::1]):\d+$/
 export const PORT_NAMES = /** @type {PortName[]} */ (Object.keys(KINDS))
 
 /**
- * Opens the ports that have a number, or none. The TabmqListenError of one that can't be opened has its `option`, and
- * `service` if it belongs to one of `services`: the index.
+ * Opens all ports that have a number. If one fails, the others are closed. Its TabmqListenError has the port's
+ * `option`, and, if the port belongs to one of `services`, that index as `service`.
  * @param {import('../../../net/queue-tunnel.js').QueueServer} server
  * @param {Service & { host: string, origins?: string[], services?: Service[] }} options host: that of all but the
  *   management API. services: further ports, which inherit only `origins`, and `host` if they have none
  * @param {import('../page/inspector.js').InspectorLink} [inspector] if the brokers run in this process
  * @returns {Promise<QueuePorts>}
  */
-export async function openQueuePorts(server, { host, origins = [], services = [], ...own }, inspector) {
+export async function openQueuePorts(server, { host, origins = [], services = [], ...mainService }, inspector) {
   /** @type {{ close(): Promise<unknown> }[]} */
-  const open = []
+  const openPorts = []
   /** @type {Listener[]} */
   const listeners = []
-  const close = () => Promise.all(open.map((port) => port.close()))
+  const close = () => Promise.all(openPorts.map((port) => port.close()))
 
   /**
    * @param {PortName} name
@@ -70,6 +70,7 @@ export async function openQueuePorts(server, { host, origins = [], services = []
         security,
         { listeners, inspector },
       )
+
     const stomp = stompDialect === 'rabbitmq' ? 'rabbitmq-stomp' : 'stomp'
     const protocol = name === 'stomp' || name === 'stompWs' ? stomp : name === 'activemqAmqp' ? 'activemq-amqp' : name
     const connect = (/** @type {string} */ client) =>
@@ -90,27 +91,32 @@ export async function openQueuePorts(server, { host, origins = [], services = []
    */
   async function openPort(name, number, service, security) {
     const port = create(name, service, security)
-    open.push(port)
-    const [at, bound] =
+    openPorts.push(port)
+    const [boundHost, boundPort] =
       port instanceof ManagementPort
         ? [MANAGEMENT_HOST, await port.open(number)]
         : [service.host ?? host, await port.open(service.host ?? host, number)]
+
     const { tls } = checkSecurity(service)
     const expires = tls && Date.parse(new X509Certificate(tls.cert).validTo)
-    listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: at, port: bound, expires })
+    listeners.push({ protocol: KINDS[name].listener[service.tls ? 1 : 0], host: boundHost, port: boundPort, expires })
+
     const admits = name === 'management' || name === 'stompWs' ? isLocalName : undefined
-    const address = addressOf(hostInUrl(EVERYWHERE.includes(at) ? '127.0.0.1' : at, tls, admits), bound)
+    const address = addressOf(
+      hostInUrl(EVERYWHERE.includes(boundHost) ? '127.0.0.1' : boundHost, tls, admits),
+      boundPort,
+    )
     const path = name === 'stompWs' && service.stompDialect === 'rabbitmq' ? '/ws' : ''
     return `${security.scheme(KINDS[name].scheme)}://${address}${path}`
   }
 
-  const all = [own, ...services].map((service) => {
+  const securedServices = [mainService, ...services].map((service) => {
     const { users = service.refusesGuest ? [] : undefined, tls } = checkSecurity(service)
     return { service, security: new Security({ users, tls }) }
   })
   /** @type {Urls[]} */
-  const opened = []
-  for (const { service, security } of all) {
+  const urlsByService = []
+  for (const { service, security } of securedServices) {
     /** @type {Urls} */
     const urls = {}
     for (const name of PORT_NAMES) {
@@ -119,10 +125,14 @@ export async function openQueuePorts(server, { host, origins = [], services = []
         if (number !== undefined) urls[`${name}Url`] = await openPort(name, number, service, security)
       } catch (error) {
         await close()
-        throw Object.assign(error, { option: `${name}Port` }, opened.length > 0 && { service: opened.length - 1 })
+        throw Object.assign(
+          error,
+          { option: `${name}Port` },
+          urlsByService.length > 0 && { service: urlsByService.length - 1 },
+        )
       }
     }
-    opened.push(urls)
+    urlsByService.push(urls)
   }
-  return { urls: Object.assign({}, ...[...opened].reverse()), services: opened.slice(1), close }
+  return { urls: Object.assign({}, ...[...urlsByService].reverse()), services: urlsByService.slice(1), close }
 }

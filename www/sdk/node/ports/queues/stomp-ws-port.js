@@ -8,7 +8,7 @@ import { objectionTo, originOf } from '../hosts.js'
 import { webSocketServer } from '../../platform.js'
 import { StompFrames } from './stomp-frames.js'
 
-/** The best first. */
+/** The subprotocols, in the order of preference. */
 const SUBPROTOCOLS = ['v12.stomp', 'v11.stomp', 'v10.stomp', 'stomp']
 /** The most bytes of one message: above the largest frame, so that the server tells why it refuses one. */
 const MESSAGE_BYTES_MAX = 32 << 20
@@ -67,13 +67,14 @@ export class StompWsPort {
     })
     http.maxConnections = CONNECTIONS_MAX
     return http.on('upgrade', (request, socket, head) => {
-      // `close` follows.
+      // An error needs no handling, because a `close` event follows it.
       socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket))
       this.#sockets.add(socket)
       const objection = this.#objection(request, host) ?? this.#wrongPath(request)
       if (objection === null)
         return server.handleUpgrade(request, socket, head, (client) => this.#accept(client, request))
-      // A browser tells its page nothing of the reason. Once is enough, since a client tries again and again.
+      // The reason is printed here, because a browser hides it from its page. Once is enough, since a client tries
+      // again and again.
       if (!this.#hasWarned) console.warn(`tabmq: a WebSocket for STOMP was refused: ${objection.reason}`)
       this.#hasWarned = true
       const refusal = `HTTP/1.1 ${objection.status}\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\ntabmq: ${objection.reason}\n`
@@ -123,7 +124,7 @@ export class StompWsPort {
 }
 
 /**
- * A message for each frame: text if it is UTF-8.
+ * Wraps a WebSocket as a stream that sends one message for each STOMP frame, as text if the frame is UTF-8.
  * @param {import('ws').WebSocket} client
  * @param {StompFrames} frames
  */
@@ -131,9 +132,9 @@ function streamOf(client, frames) {
   const stream = new Duplex({
     read: () => client.resume(),
     write(/** @type {Buffer} */ chunk, _, done) {
-      const whole = frames.push(chunk)
-      const last = whole.pop()
-      for (const frame of whole) client.send(frame, { binary: !isUtf8(frame) })
+      const completeFrames = frames.push(chunk)
+      const last = completeFrames.pop()
+      for (const frame of completeFrames) client.send(frame, { binary: !isUtf8(frame) })
       // An error ends the socket, after the messages that have come.
       if (last) client.send(last, { binary: !isUtf8(last) }, () => done())
       else done()

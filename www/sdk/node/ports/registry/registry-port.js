@@ -7,7 +7,9 @@ import { EVERYWHERE, admitsHost, objectionTo, originOf } from '../hosts.js'
 import { bodyOf, limitedServer, loginOf } from '../http.js'
 import { hostInUrl } from '../kafka/index.js'
 
-/** The time for which the verdict on a header holds, in ms. Checking a SCRAM login derives a key. */
+/**
+ * The time for which the verdict on a header holds, in ms. It is cached because checking a SCRAM login derives a key.
+ */
 const VERDICT_MS = 2000
 const VERDICTS_MAX = 1000
 const PREFLIGHT = {
@@ -22,7 +24,7 @@ const PREFLIGHT = {
  * @property {object} [headers]
  */
 /**
- * It never rejects.
+ * Answers a request to the registry. It never rejects.
  * @typedef {(method: string, target: string, body: string) => HttpResponse | Promise<HttpResponse>} Serve
  */
 /**
@@ -42,11 +44,11 @@ const PREFLIGHT = {
  */
 export async function openRegistryPort(serve, { host, port, origins = [], tls }, admits) {
   const sites = origins.map(originOf)
-  const objection = remembered((key) => {
+  const objection = cachedBriefly((key) => {
     const [name, origin] = key.split('\n')
     return objectionTo({ host: name, origin }, host, sites)
   })
-  const isAdmitted = remembered((authorization) => {
+  const isAdmitted = cachedBriefly((authorization) => {
     const login = loginOf(authorization)
     return login?.user && login.password ? admits?.(login) : false
   })
@@ -116,14 +118,14 @@ const refusal = (status, message) => ({ status, body: JSON.stringify({ error_cod
  * @param {(header: string) => T} check
  * @returns {(header: string) => T}
  */
-function remembered(check) {
+function cachedBriefly(check) {
   /** @type {Map<string, T>} */
   const verdicts = new Map()
-  let until = 0
+  let expiresAt = 0
   return (header) => {
-    if (performance.now() > until || verdicts.size >= VERDICTS_MAX) {
+    if (performance.now() > expiresAt || verdicts.size >= VERDICTS_MAX) {
       verdicts.clear()
-      until = performance.now() + VERDICT_MS
+      expiresAt = performance.now() + VERDICT_MS
     }
     if (!verdicts.has(header)) verdicts.set(header, check(header))
     return /** @type {T} */ (verdicts.get(header))

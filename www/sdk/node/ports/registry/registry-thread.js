@@ -9,10 +9,10 @@ import { PortsThread } from '../ports-thread.js'
 /** @typedef {import('./registry-worker.js').RegistryCalls} Calls */
 
 /**
- * @param {import('../../../net/listeners.js').ListenerBackend} door
+ * @param {import('../../../net/listeners.js').ListenerBackend} backend
  * @param {Parameters<Calls['open']>[0]} options
  */
-export async function openRegistryPortInThread(door, options) {
+export async function openRegistryPortInThread(backend, options) {
   const file = join(packageFolder(), 'registry-thread.js')
   if (!packageFolder() || !existsSync(file))
     throw new TabmqStartError(
@@ -20,10 +20,10 @@ export async function openRegistryPortInThread(door, options) {
     )
   /** @type {PortsThread<Calls>} */
   const thread = new PortsThread('tabmq schema registry', null, file)
-  const unfollow = followAcceptors(door, (id, acceptor) => thread.call('useAcceptor', id, acceptor))
+  const unfollow = followAcceptors(backend, (id, acceptor) => thread.call('useAcceptor', id, acceptor))
   // In shared memory, so that no request after a reset gets a deleted schema.
   const deletions = new Int32Array(new SharedArrayBuffer(4))
-  const unwatch = door.watch(
+  const unwatch = backend.watch(
     ({ type, topic }) => type === 'topicDeleted' && topic === SCHEMAS_TOPIC && Atomics.add(deletions, 0, 1),
   )
   function close() {
