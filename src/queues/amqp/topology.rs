@@ -34,8 +34,8 @@ impl Topology {
         }
     }
 
-    /// True if the method names a queue that may be a new Kafka topic. The queues know at the next
-    /// barrier.
+    /// Starts a lookup if the method names a queue that may be a new Kafka topic, and returns true
+    /// if so. The queues know the result by the next barrier.
     pub fn finds_topic(&self, method: &Method, queues: &mut Queues) -> bool {
         let (Method::QueueDeclare {
             queue,

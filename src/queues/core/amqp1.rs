@@ -9,8 +9,8 @@ use crate::{Client, Message, Properties, Value};
 /// The reserved header with a message's original sections. Other protocols neither show nor accept
 /// it: a forged one would get past the check of `user_id`.
 pub const SECTIONS: &str = "x-tabmq-amqp-1.0";
-/// Before the name of a modified annotation whose header has lost its type. This reserved header
-/// has the value as AMQP 1.0 encodes it.
+/// The prefix of a reserved header that keeps the type of a modified annotation. The annotation's
+/// name follows, and the value is in AMQP 1.0's encoding.
 pub const TYPED: &str = "x-tabmq-amqp-1.0:";
 /// The `type` of a message whose body is encoded sections: a value or sequences, and the footer.
 pub const ENCODED: &str = "amqp-1.0";
@@ -31,7 +31,7 @@ pub struct LinkDescription {
     pub handle: u32,
     /// The client's name for it.
     pub name: Bytes,
-    /// Of its terminus at the server. `None` if each message has its own.
+    /// The address of its terminus at the server. `None` if each message has its own.
     pub address: Option<String>,
     /// True if the server sends.
     pub is_outgoing: bool,
@@ -85,7 +85,7 @@ pub fn drop_sections(properties: &mut Properties) {
     }
 }
 
-/// About how many bytes a client of AMQP 1.0 has sent beside the body. 0 for other messages.
+/// About how many bytes an AMQP 1.0 client has sent besides the body. 0 for other messages.
 pub(crate) fn bytes_outside_body(message: &Message) -> usize {
     match message
         .properties
@@ -98,8 +98,8 @@ pub(crate) fn bytes_outside_body(message: &Message) -> usize {
     }
 }
 
-/// Where the content is in a body that is an encoded string or binary, and true for a binary. If
-/// the body was cut, the content ends beyond it.
+/// The range of the content in a body that is an encoded string or binary, and true if it is a
+/// binary. If the body was truncated, the range ends beyond it.
 pub fn bytes_in(message: &Message) -> Option<(Range<usize>, bool)> {
     message
         .properties

@@ -30,8 +30,8 @@ pub enum Place {
     Nack,
     /// A part of a STOMP destination.
     Destination,
-    /// A header of SUBSCRIBE in RabbitMQ's dialect of STOMP. The places above are those of
-    /// ActiveMQ's.
+    /// A header of SUBSCRIBE in RabbitMQ's dialect of STOMP. The STOMP places above belong to
+    /// ActiveMQ's dialect.
     RabbitMqSubscribe,
     /// An option of an OpenWire consumer.
     OpenWire,
@@ -40,7 +40,7 @@ pub enum Place {
 /// Settings that share an effect and a warning.
 pub(crate) struct Row {
     place: Place,
-    /// Separated by spaces.
+    /// The settings' names, separated by spaces.
     names: &'static str,
     /// Without an effect, every use warns. Otherwise, the code that reads the setting decides when
     /// to warn.
@@ -67,6 +67,7 @@ const fn ignored(place: Place, names: &'static str, warning: &'static str) -> Ro
 }
 
 impl Row {
+    /// Adds the warning for the cases in which a working setting has no effect.
     const fn unless(self, warning: &'static str) -> Self {
         Self {
             warning: Some(warning),
@@ -77,7 +78,7 @@ impl Row {
     pub fn find(place: Place, name: &str) -> Option<&'static Self> {
         SETTINGS
             .iter()
-            .find(|row| row.place == place && row.names.split(' ').any(|own| own == name))
+            .find(|row| row.place == place && row.names.split(' ').any(|listed| listed == name))
     }
 }
 

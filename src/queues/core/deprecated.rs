@@ -1,13 +1,13 @@
-//! Warnings of what works here and in RabbitMQ 4.2, but not in 4.3 with its defaults. The protocols
-//! call them, because the same queue or prefetch is fine when the server or a client of ActiveMQ
-//! asks for it.
+//! Warnings of features that work here and in RabbitMQ 4.2, but not in 4.3 with its defaults. The
+//! protocols call these functions, because the same queue or prefetch is fine when the server or an
+//! ActiveMQ client asks for it.
 
 use crate::queue::Role;
 use crate::{Queues, RabbitMqVersion, SessionId};
 
 const KIND: &str = "deprecated features";
 
-/// Call it after a client has declared this queue.
+/// Warns of a queue that is neither durable nor exclusive. Call it after a client's declaration.
 pub fn warn_of_transient_queue(queues: &mut Queues, session: SessionId, name: &str) {
     let Some(vhost) = queues
         .sessions
@@ -31,9 +31,9 @@ pub fn warn_of_transient_queue(queues: &mut Queues, session: SessionId, name: &s
     }
 }
 
-/// Call it when a client has set a prefetch for a whole channel.
+/// Warns that a client has set a prefetch for a whole channel.
 pub fn warn_of_global_prefetch(queues: &mut Queues) {
-    // Celery sets one only if the server reports version 3.
+    // Don't warn when following 3.13: reporting that version is what makes Celery set one.
     if queues.limits.version == RabbitMqVersion::V3_13 {
         return;
     }

@@ -1,5 +1,5 @@
 //! What happens to each message, for the page's picture, the Lab and the simulator's invariants.
-//! Made only while tracing is on, except the drops that are faults.
+//! Events are made only while tracing is on, except for drops that are faults.
 
 use serde::Serialize;
 
@@ -13,7 +13,6 @@ use crate::{ConnectionId, ConsumerId, MessageId, Name};
     rename_all = "camelCase",
     rename_all_fields = "camelCase"
 )]
-/// One step in the life of a message, as the trace reports it.
 #[expect(missing_docs, reason = "the same few fields in each variant")]
 pub enum Event {
     /// A message was routed to `queues`, which may be none, through `exchanges`. `text` is the
@@ -37,7 +36,7 @@ pub enum Event {
         consumer: Option<ConsumerId>,
         redelivered: bool,
     },
-    /// A message was acknowledged, or delivered without the need of that. A stream keeps it.
+    /// A message was acknowledged, or delivered without needing an ack. A stream keeps it.
     Acked {
         vhost: Name,
         queue: Name,

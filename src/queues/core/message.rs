@@ -19,7 +19,8 @@ pub struct Message {
 }
 
 impl Message {
-    /// Nothing routes or selects by the reserved header of AMQP 1.0.
+    /// A header's value. It hides the reserved headers of AMQP 1.0, so nothing routes or selects by
+    /// them.
     pub(crate) fn header(&self, name: impl AsRef<[u8]>) -> Option<&Value> {
         self.properties
             .headers

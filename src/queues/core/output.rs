@@ -116,7 +116,6 @@ pub enum StreamOffset {
     missing_docs,
     reason = "`id` is for `topic_done`; the variants describe the other fields"
 )]
-/// What the queues ask the server to do with a Kafka topic.
 pub enum TopicRequest {
     /// Create the topic of a stream with these configs unless it exists, then call `topic_done`.
     Create {

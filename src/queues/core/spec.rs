@@ -11,9 +11,9 @@ pub struct Client {
     pub vhost: Name,
     /// The user who has logged in.
     pub user: Name,
-    /// `127.0.0.1:50000 -> 127.0.0.1:5672`.
+    /// The connection's name, such as `127.0.0.1:50000 -> 127.0.0.1:5672`.
     pub name: String,
-    /// `AMQP 0-9-1`; `None` for a connection that the management API does not list.
+    /// A name such as `AMQP 0-9-1`. `None` for a connection that the management API does not list.
     pub protocol: Option<&'static str>,
     /// What the client says about itself.
     pub properties: Table,
@@ -21,7 +21,7 @@ pub struct Client {
     pub is_checked: bool,
 }
 
-/// What an operator says about a virtual host.
+/// The description, tags and default queue type of a virtual host.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct VhostSpec {
     /// Free text.
@@ -39,7 +39,7 @@ pub struct ExchangeSpec {
     pub kind: String,
     /// It survives a restart.
     pub durable: bool,
-    /// It goes with its last binding.
+    /// It is deleted when its last binding is removed.
     pub auto_delete: bool,
     /// Only other exchanges may publish to it.
     pub internal: bool,
@@ -52,9 +52,9 @@ pub struct ExchangeSpec {
 pub struct QueueSpec {
     /// It survives a restart, unless it is exclusive.
     pub durable: bool,
-    /// Only its connection may use it, and it goes with that.
+    /// Only its connection may use it, and it is deleted when that closes.
     pub exclusive: bool,
-    /// It goes with its last consumer.
+    /// It is deleted when its last consumer ends.
     pub auto_delete: bool,
     /// See `QueueSettings`.
     pub arguments: Table,
@@ -83,7 +83,7 @@ pub struct Binding {
 /// A new consumer.
 #[derive(Debug, Clone, Default)]
 pub struct ConsumerSpec {
-    /// Its name in its session. Only shown.
+    /// Its name in its session, which is only displayed.
     pub tag: Bytes,
     /// A message is deleted when it is sent.
     pub no_ack: bool,
@@ -109,7 +109,7 @@ pub enum Outcome {
 /// The settings of the queues.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// For generated names and salts.
+    /// The random seed for generated names and salts.
     pub seed: u64,
     /// The most bytes of committed messages in memory, besides those on their way to a client.
     pub cache_bytes: usize,

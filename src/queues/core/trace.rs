@@ -22,8 +22,8 @@ impl Trace {
         self.is_on || self.recording.is_some()
     }
 
-    /// A message goes nowhere. A drop that no client has asked for is told while tracing is off
-    /// too, for the host's log.
+    /// Records that a message is dropped. A drop that is a fault makes an event even while tracing
+    /// is off, for the host's log.
     pub fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
         self.record(queue, message, StepKind::Dropped(reason));
         let is_fault = matches!(
@@ -68,7 +68,7 @@ impl Trace {
         }
     }
 
-    /// Makes an event of a queue from the names of its virtual host and itself.
+    /// Adds an event if tracing is on. `event` gets the names of the virtual host and the queue.
     pub fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
         if self.is_on && !queue.is_delay() {
             self.events

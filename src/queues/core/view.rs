@@ -12,7 +12,7 @@ use crate::{
 /// Numbers of messages since the server started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// Published; for a queue, let in.
+    /// The published messages. A queue counts those that it has admitted.
     pub published: u64,
     /// Given to consumers and gets, redeliveries too.
     pub delivered: u64,
@@ -56,9 +56,9 @@ pub struct QueueView<'a> {
     pub ready: u64,
     /// Messages that wait for their ack.
     pub unacked: u64,
-    /// The bodies of the ready messages.
+    /// The total size of the ready messages' bodies.
     pub ready_bytes: u64,
-    /// The bodies of the unacknowledged messages.
+    /// The total size of the unacknowledged messages' bodies.
     pub unacked_bytes: u64,
     /// The number of its consumers.
     pub consumers: u32,
@@ -69,11 +69,11 @@ pub struct QueueView<'a> {
 /// A message in a queue.
 #[derive(Debug, Clone)]
 pub struct MessageView<'a> {
-    /// As in the events.
+    /// Its id, which the events use too.
     pub id: MessageId,
     /// `None` while it is only in the journal.
     pub message: Option<&'a Arc<Message>>,
-    /// The flag of its next delivery if it is ready, and else of the one that is held.
+    /// The `redelivered` flag of its next delivery if it is ready, or of the current one if not.
     pub redelivered: bool,
     /// True if the journal keeps it in this queue.
     pub is_stored: bool,
@@ -83,7 +83,7 @@ pub struct MessageView<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct EntryView {
-    /// As in the events.
+    /// The message's id, which the events use too.
     pub id: MessageId,
     /// Whether a client has it.
     pub state: EntryState,
@@ -113,7 +113,7 @@ pub enum EntryState {
 /// A consumer.
 #[derive(Debug, Clone)]
 pub struct ConsumerView<'a> {
-    /// As in the events.
+    /// Its id, which the events use too.
     pub id: ConsumerId,
     /// The session that gets its deliveries.
     pub session: SessionId,
@@ -130,7 +130,7 @@ pub struct ConsumerView<'a> {
 /// A connection.
 #[derive(Debug, Clone)]
 pub struct ConnectionView<'a> {
-    /// As in the events.
+    /// Its id, which the events use too.
     pub id: ConnectionId,
     /// Its user, virtual host and name.
     pub client: &'a Client,

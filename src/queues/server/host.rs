@@ -22,7 +22,7 @@ pub struct SocketId(pub u32);
 pub struct Options {
     /// The addresses of any of the brokers.
     pub bootstrap: Vec<(String, u16)>,
-    /// For generated names.
+    /// The random seed for generated names.
     pub seed: u64,
     /// The most bytes of stored messages in memory.
     pub cache_bytes: usize,
@@ -39,8 +39,8 @@ pub struct Sharing {
     /// Definitions that the host will import. If they would be refused, the server fails before it
     /// fences another, with `definitions: ` and the response's body as the reason.
     pub definitions: Option<String>,
-    /// If true, the same happens if guest would have the password guest. The reason begins with
-    /// `guest: `.
+    /// If true, the server fails in the same way if guest would have the password guest. The reason
+    /// then begins with `guest: `.
     pub refuses_guest: bool,
 }
 

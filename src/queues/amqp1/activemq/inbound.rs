@@ -16,7 +16,7 @@ use crate::types::{Value, code};
 
 pub const JAVA_OBJECT: &str = "application/x-java-serialized-object";
 pub const DEFAULT_PRIORITY: u8 = 4;
-/// Before the name of a message annotation, as a property.
+/// The prefix of a property that stands for a message annotation.
 pub const ANNOTATION: &str = "JMS_AMQP_MA_";
 /// The fields that are properties in JMS.
 pub const PROPERTIES: [(usize, &str); 4] = [
@@ -34,8 +34,8 @@ pub fn malformed(error: crate::Error) -> Error {
     Exception::MessageFormat.because(error.description)
 }
 
-/// The message, and the places of its body among the client's bytes. `date` is in ms since the Unix
-/// epoch.
+/// Converts a message. Also returns the ranges of its body within the client's bytes. `date` is in
+/// ms since the Unix epoch.
 pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usize>>), Error> {
     let Sections {
         header,
@@ -71,7 +71,8 @@ pub fn read(sections: &Sections, date: i64) -> Result<(JmsMessage, Vec<Range<usi
     Ok((message, cuts))
 }
 
-/// Adds the client's bytes, and what the other dialect and the page go by.
+/// Adds the client's original bytes, and the content type and encoding that RabbitMQ's dialect and
+/// the page use.
 pub fn complete(
     message: &mut Message,
     sections: &Sections,
@@ -105,7 +106,7 @@ pub fn complete(
 
 fn read_properties(sections: &Sections, date: i64) -> Table {
     let mut table = Table::default();
-    // The first of two with one name counts.
+    // If two properties have the same name, the first one counts.
     let mut add =
         |name: Bytes, value: Option<Jms>| table.0.extend(value.map(|value| (name, value)));
     for (index, name) in PROPERTIES {
@@ -160,8 +161,9 @@ fn read_properties(sections: &Sections, date: i64) -> Table {
         "AMQ_SCHEDULED_CRON".into(),
         annotation("x-opt-delivery-cron").and_then(to_property),
     );
+
     for (name, value) in sections.annotations.entries() {
-        // Those of Qpid JMS only repeat what the message has in its fields.
+        // Qpid JMS's annotations only repeat what the message has in its fields.
         let is_shown = |name: &&Bytes| {
             !name.starts_with(b"x-opt-jms-") && ANNOTATION.len() + name.len() <= SHORT_BYTES_MAX
         };
@@ -200,6 +202,7 @@ fn read_body(sections: &Sections) -> (BodyKind, Bytes, Vec<Range<usize>>) {
     let cuts = Vec::from_iter(parts.iter().map(|part| part.content.clone()));
     let is_utf8 =
         || matches!(&cuts[..], [one] if std::str::from_utf8(&payload[one.clone()]).is_ok());
+
     let kind = match parts.first().map(|part| (part.code, part.format)) {
         None if says_text => BodyKind::NoText,
         None if binary == BodyKind::Object
@@ -223,7 +226,8 @@ fn read_body(sections: &Sections) -> (BodyKind, Bytes, Vec<Range<usize>>) {
                     tabmq_openwire::write_body(&list),
                     Vec::new(),
                 ),
-                // What JMS has no form for is the bytes of the whole message, as in ActiveMQ.
+                // As in ActiveMQ, a body that JMS can't represent becomes the whole message's
+                // bytes.
                 _ => (
                     BodyKind::Bytes,
                     Bytes::new(),

@@ -1,5 +1,5 @@
-//! The bytes of a message for a consumer: those that its sender has sent, or else as ActiveMQ's
-//! transformer `jms` writes it.
+//! Encodes a message for a consumer. One from an AMQP 1.0 sender keeps its original bytes, and any
+//! other is written as by ActiveMQ's transformer `jms`.
 
 use std::ops::Range;
 
@@ -16,8 +16,8 @@ use crate::sections::{Sections, header, property};
 use crate::stored;
 use crate::types::{Fields, Reader, Value, code};
 
-/// The properties that the server adds. The bare message of AMQP 1.0 must not change, so there they
-/// are annotations with `x-opt-`.
+/// The properties that the server adds. AMQP 1.0 forbids changing the bare message, so they are
+/// sent as annotations with the prefix `x-opt-`.
 const ADDED: [&str; 3] = [
     "dlqDeliveryFailureCause",
     "originalExpiration",
@@ -100,9 +100,10 @@ fn write_original(message: &JmsMessage, sections: Sections, date: i64, to: &mut 
         }
     }
     write_map(code::MESSAGE_ANNOTATIONS, annotations, to);
+
     let mut bare = payload.slice(bare..);
-    // A dead letter or a scheduled message can outlive its expiry time, and Qpid JMS would drop it
-    // unseen.
+    // Replace an expiry time that has passed. A dead letter or a scheduled message can outlive it,
+    // and Qpid JMS would drop such a message unseen.
     if let Value::Timestamp(expiry @ 1..) = *properties.get(property::ABSOLUTE_EXPIRY_TIME)
         && expiry <= date
         && expiry != message.expiration
@@ -117,7 +118,9 @@ fn write_original(message: &JmsMessage, sections: Sections, date: i64, to: &mut 
             properties.into_value().write(to);
         }
     }
-    // A client that forwards the message would schedule it again.
+
+    // Remove the scheduling properties, or a client that forwards the message would schedule it
+    // again.
     let is_spent = |key: &Value| {
         key.as_text().is_some_and(|name| {
             name.starts_with(SCHEDULED) && message.properties.get(name).is_none()
@@ -224,6 +227,7 @@ fn write_converted(dispatch: &Dispatch, stored: &Message, to: &mut Vec<u8>) {
             application.push((string(name), of_property(value)));
         }
     }
+
     let data = || Value::described(code::DATA, Value::Binary(message.body.clone()));
     let body = match message.body_kind {
         BodyKind::None => None,
@@ -250,6 +254,7 @@ fn write_converted(dispatch: &Dispatch, stored: &Message, to: &mut Vec<u8>) {
             },
         ),
     };
+
     write_map(code::MESSAGE_ANNOTATIONS, annotations, to);
     properties.into_value().write(to);
     write_map(code::APPLICATION_PROPERTIES, application, to);

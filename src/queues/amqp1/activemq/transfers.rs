@@ -30,6 +30,7 @@ impl ActiveMq {
         if let (Role::Producer(_), Some(bytes)) = (&role, &mut self.blocked_bytes) {
             *bytes += payload.len();
         }
+
         client.begin_request(id.is_some());
         let result = Sections::read(payload)
             .map_err(malformed)
@@ -42,6 +43,7 @@ impl ActiveMq {
                 }
                 Role::Consumer(_) => Err(Error::new("A receiver can't send")),
             });
+
         // Qpid JMS commits without waiting for the outcomes of a transaction's sends.
         if let (Err(error), Some(name)) = (&result, &transaction) {
             client.fail_transaction(name, error);
@@ -87,8 +89,9 @@ impl ActiveMq {
             }
             Outcome::Released => return client.release(number, sequences, false, context),
         };
+
         for run in sequences.chunk_by(|one, next| one + 1 == *next) {
-            // Its transaction has ended, or can only be rolled back.
+            // Settling fails if the transaction has ended, or can only be rolled back.
             if client
                 .settle(
                     number,
@@ -113,7 +116,7 @@ fn send(
     client: &mut Client,
     context: &mut Context,
 ) -> Result<Value, Error> {
-    // Each name in a list takes many times its bytes.
+    // Limit the addresses, because each name in a list takes many times its length in memory.
     let is_long = |index| {
         sections
             .properties
@@ -126,6 +129,7 @@ fn send(
             "An address has at most {PROPERTY_BYTES_MAX} bytes"
         )));
     }
+
     let to = to.or_else(|| Some(parse_address(sections.properties.get(property::TO).as_str()?).0));
     let to =
         to.ok_or_else(|| Error::new("Missing to field for message sent to an anonymous producer"))?;
@@ -146,6 +150,7 @@ fn send(
         &complete,
         context,
     )?;
+
     Ok(match transaction {
         Some(name) => Value::composite(
             code::TRANSACTIONAL_STATE,
@@ -155,8 +160,8 @@ fn send(
     })
 }
 
-/// Declares or discharges a transaction, and returns the delivery's state. `open` has those of the
-/// link.
+/// Declares or discharges a transaction, and returns the delivery's state. `open` has the link's
+/// open transactions.
 fn coordinate(
     sections: &Sections,
     open: &mut Vec<Bytes>,

@@ -13,7 +13,8 @@ use crate::performatives::Open;
 use crate::types::{Fields, Value, code};
 
 impl Endpoint {
-    /// After a refusal, the socket stays until the client closes it or the time is up.
+    /// Sends the SASL outcome. After a refusal, the socket stays open until the client closes it or
+    /// draining times out.
     pub fn answer_login(&mut self, now: Instant, is_accepted: bool, socket: &mut Socket) {
         write(
             socket,
@@ -50,7 +51,8 @@ impl Endpoint {
         self.phase = Phase::Open;
     }
 
-    /// Another header is answered with the right one, and ends the connection.
+    /// Reads a protocol header. A wrong one is answered with the right one, and ends the
+    /// connection.
     pub(super) fn read_header(&mut self, socket: &mut Socket) -> bool {
         if socket.input.len() < HEADER.len() {
             return false;
@@ -125,7 +127,7 @@ impl Endpoint {
     }
 }
 
-/// Such a client learns no cause, and may retry for ever.
+/// Warns of a client that has skipped SASL. It is told no cause, and may retry for ever.
 pub fn warn_of_skipped_login(queues: &mut Queues) {
     let text = "refused an AMQP 1.0 client that skipped the login (SASL). Give it a user name: in rhea, the option username.";
     queues.warn("unsupported protocols", "AMQP 1.0 without SASL", text);

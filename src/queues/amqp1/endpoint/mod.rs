@@ -32,7 +32,7 @@ use crate::types::{Value, code};
 pub use handshake::warn_of_skipped_login;
 use session::{Link, Session};
 
-/// A link among those of its connection, from 1. None is used twice.
+/// Identifies a link within its connection. Ids start at 1, and are never reused.
 pub type LinkId = u32;
 
 /// What a dialect offers.
@@ -42,7 +42,7 @@ pub struct Offer {
     pub handle_max: u32,
     /// The most bytes of a client's message, with all its sections.
     pub message_bytes_max: usize,
-    /// The host reports the client's end, so it may be silent for any time.
+    /// True if the host reports when the client ends, so that the client needs no heartbeats.
     pub is_in_process: bool,
 }
 
@@ -98,7 +98,7 @@ pub struct Endpoint {
     /// The client's limit.
     frame_bytes_max: u32,
     sessions: SortedMap<u16, Session>,
-    /// The channels whose sessions the server has ended, until the client's end.
+    /// The channels whose sessions the server has ended, until the client's `end` arrives.
     ending: Vec<u16>,
     links: SortedMap<LinkId, Link>,
     last_link: LinkId,

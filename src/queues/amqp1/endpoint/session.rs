@@ -9,7 +9,8 @@ use tabmq_base::sorted::SortedMap;
 use super::{LinkId, Socket, write};
 use crate::types::{Value, code};
 
-/// The server's windows. Credit limits what a client sends, so they only have to stay open.
+/// The size of the server's windows. Credit limits what a client sends, so they need only stay
+/// open.
 pub const WINDOW: u32 = i32::MAX as u32;
 
 /// An AMQP 1.0 session: its links, its windows and its unsettled deliveries.
@@ -57,15 +58,15 @@ pub struct Link {
     pub delivery_count: u32,
     pub credit: u32,
 
-    /// Of an outgoing link: the client's limit in bytes, or 0.
+    /// For an outgoing link, the client's limit in bytes, or 0 for none.
     pub message_bytes_max: u64,
     pub drains: bool,
-    /// A flow is to follow the messages that wait.
+    /// True if a flow frame must follow the messages that wait.
     pub owes_flow: bool,
     pub waiting: u32,
     pub unsettled: u32,
 
-    /// Of an incoming link: it gets credit while publishers are blocked.
+    /// True for an incoming link that gets credit even while publishers are blocked.
     pub is_never_blocked: bool,
     pub partial: Option<Partial>,
 }

@@ -21,8 +21,9 @@ pub fn begin(
         no_ack: attach.is_presettled,
         ..ConsumerSpec::default()
     };
+
     let mut matcher = None;
-    let asked = source.filters().clone();
+    let requested_filters = source.filters().clone();
     // RabbitMQ echoes the filters of streams for other queues too, although it ignores them.
     let filters = filters::read(source.filters());
     source.set_filters(filters.in_effect);
@@ -30,6 +31,7 @@ pub fn begin(
         spec.arguments = filters.arguments;
         matcher = filters.matcher;
     }
+
     if let Some(priority) = attach
         .properties
         .get("rabbitmq:priority")
@@ -38,19 +40,21 @@ pub fn begin(
         spec.arguments
             .set("x-priority", tabmq_queues::Value::I64(priority));
     }
+
     queues.set_credit(session, 0);
     let consumer = queues.consume(session, queue, spec)?;
     if let Some(matcher) = matcher {
         queues.set_filter(consumer, matcher);
     }
-    // Those in effect have kept their order.
+
+    // Warn of the first filter that is not in effect. Both lists are in the same order.
     let mut in_effect = source
         .filters()
         .entries()
         .iter()
         .map(|(key, _)| key.as_text())
         .filter(|_| is_stream);
-    if let Some((key, _)) = asked
+    if let Some((key, _)) = requested_filters
         .entries()
         .iter()
         .find(|(key, _)| in_effect.next() != Some(key.as_text()))
@@ -66,11 +70,12 @@ pub fn begin(
         );
         queues.warn("queues with ignored filters", queue, &text);
     }
+
     queues.start(consumer);
     Ok(consumer)
 }
 
-/// A link's name, as long as a consumer's tag may be.
+/// A link's name, truncated to the length of a consumer tag.
 pub fn name(attach: &Attach) -> Bytes {
     Bytes::copy_from_slice(&attach.name.as_bytes()[..attach.name.floor_char_boundary(255)])
 }

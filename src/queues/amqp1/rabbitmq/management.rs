@@ -14,9 +14,9 @@ use super::refusal::{Refusal, lacks_permission, unless_locked};
 use crate::sections::property;
 use crate::types::{Fields, Reader, Value, code};
 
-/// As in the management API.
+/// The node's name, as in the management API.
 pub const NODE: &str = "rabbit@tabmq";
-/// The queue that a session consumes for direct replies. The name of its own queue begins so.
+/// The queue that a session consumes for direct replies. Its own queue's name has this prefix.
 pub const REPLY_TO: &str = "amq.rabbitmq.reply-to";
 
 /// The status and the body of a response.
@@ -67,6 +67,7 @@ impl Call<'_> {
             Err(error) if lacks_permission(&error) => return Err(error.into()),
             Err(error) => (status_of(&error), Value::string(error.text)),
         };
+
         let mut properties = Fields::new(code::PROPERTIES);
         properties.set(property::SUBJECT, Value::string(status));
         properties.set(property::CORRELATION_ID, request.take(property::MESSAGE_ID));
@@ -112,7 +113,7 @@ impl Call<'_> {
     }
 
     fn get_queue(&mut self, name: &str) -> Answer {
-        let found = self
+        let result = self
             .queues
             .declare_queue(self.session, name, None)
             .map(drop)
@@ -122,7 +123,7 @@ impl Call<'_> {
             name,
             vhost: self.vhost,
         };
-        found.map_err(|error| error.kind.because(format!("{queue} not found")))?;
+        result.map_err(|error| error.kind.because(format!("{queue} not found")))?;
         Ok(("200", self.describe(name)))
     }
 
@@ -134,6 +135,7 @@ impl Call<'_> {
             auto_delete: body.flag("auto_delete", false)?,
             arguments: body.arguments()?,
         };
+
         if name.is_empty() {
             return Err(bad("declare queue with empty name not allowed".into()));
         }
@@ -146,6 +148,7 @@ impl Call<'_> {
             return Err(ErrorKind::AccessRefused
                 .because(format!("{queue} starts with reserved prefix 'amq.'")));
         }
+
         let exists = self
             .queues
             .queue(self.vhost, name)
@@ -155,7 +158,7 @@ impl Call<'_> {
         Ok((if exists { "200" } else { "201" }, self.describe(name)))
     }
 
-    /// A queue that exists. Clients cast the values to exactly these types.
+    /// Describes a queue that exists. Clients cast the values to exactly these types.
     fn describe(&self, name: &str) -> Value {
         let of_replies = QueueSpec {
             auto_delete: true,
@@ -170,6 +173,7 @@ impl Call<'_> {
             ),
             None => (&of_replies, None, 0, 1),
         };
+
         let mut with_type = spec.arguments.clone();
         if let Some(kind) = kind {
             with_type.set("x-queue-type", tabmq_queues::Value::text(kind));
@@ -216,6 +220,7 @@ impl Call<'_> {
             "arguments",
         ];
         let body = Body::of(body, &keys)?;
+
         let queue = body
             .text("destination_queue")?
             .map(|name| Destination::Queue(name.into()));
@@ -242,15 +247,14 @@ impl Call<'_> {
     fn get_bindings(&self, query: &str) -> Answer {
         let (source, wanted, _) =
             read_binding(query, '&').ok_or_else(|| bad(format!("bad query '{query:.255}'")))?;
+
         let (field, short, destination) = match &wanted.destination {
             Destination::Queue(name) => ("destination_queue", "dstq", name.as_bytes()),
             Destination::Exchange(name) => ("destination_exchange", "dste", name.as_bytes()),
         };
         let [from, to, key] = [source.as_bytes(), destination, &wanted.key].map(percent_encoded);
-        let list = self
-            .alike(&source, &wanted)
-            .into_iter()
-            .map(|Binding { arguments, .. }| {
+        let list = self.similar_bindings(&source, &wanted).into_iter().map(
+            |Binding { arguments, .. }| {
                 let location = format!(
                     "/bindings/src={from};{short}={to};key={key};args={}",
                     hash(arguments)
@@ -262,7 +266,8 @@ impl Call<'_> {
                     ("arguments", convert::map(arguments)),
                     ("location", Value::string(location)),
                 ])
-            });
+            },
+        );
         Ok(("200", Value::List(list.collect())))
     }
 
@@ -270,7 +275,7 @@ impl Call<'_> {
         let wrong = || bad(format!("bad binding path segment '{step:.255}'"));
         let (source, wanted, arguments) = read_binding(step, ';').ok_or_else(wrong)?;
         let found = self
-            .alike(&source, &wanted)
+            .similar_bindings(&source, &wanted)
             .into_iter()
             .find(|it| hash(&it.arguments) == arguments);
         match found.cloned().or(arguments.is_empty().then_some(wanted)) {
@@ -280,7 +285,7 @@ impl Call<'_> {
     }
 
     /// The bindings that differ from this one at most in their arguments.
-    fn alike(&self, source: &str, wanted: &Binding) -> Vec<&Binding> {
+    fn similar_bindings(&self, source: &str, wanted: &Binding) -> Vec<&Binding> {
         let all = self.queues.bindings_to(self.vhost, &wanted.destination);
         all.filter(|(from, it)| ***from == *source && it.key == wanted.key)
             .map(|(_, it)| it)
@@ -361,8 +366,8 @@ fn read_binding(pairs: &str, separator: char) -> Option<(Name, Binding, &str)> {
     ))
 }
 
-/// FNV-1a of a binding's arguments, which the queues keep sorted. Clients know that it is empty
-/// without any.
+/// FNV-1a of a binding's arguments, which the queues keep sorted. Clients rely on it being empty if
+/// there are no arguments.
 fn hash(arguments: &Table) -> String {
     if arguments.0.is_empty() {
         return String::new();

@@ -17,18 +17,18 @@ use crate::types::{Value, code};
 /// The state of a link on which the client publishes.
 #[derive(Debug, Clone)]
 pub struct Publisher {
-    /// As `Address::into_route`. `None` if each message has its own address.
+    /// The result of `Address::into_route`. `None` if each message has its own address.
     route: Option<(Name, Option<Bytes>)>,
     is_presettled: bool,
-    /// The deliveries without a route whose confirms are to come, which they do in this order.
+    /// The unroutable deliveries that wait for their confirms, which arrive in this order.
     unrouted: VecDeque<u32>,
 }
 
-/// What follows a message that was not taken.
+/// What to tell the client after a message was refused.
 pub struct Failure {
     /// The state of its delivery.
     pub state: Option<Value>,
-    /// The end of its link.
+    /// The error with which to end its link.
     pub refusal: Option<Refusal>,
 }
 
@@ -41,7 +41,7 @@ impl Publisher {
         }
     }
 
-    /// With an id, an `Output::Confirm` with that ticket follows.
+    /// Publishes a message. If it has an `id`, an `Output::Confirm` with that ticket follows.
     pub fn publish(
         &mut self,
         session: SessionId,
@@ -57,6 +57,7 @@ impl Publisher {
             let text = "the link's sender settle mode is 'settled', but a transfer is not settled";
             return Err(ending(Condition::INVALID_FIELD.because(text).into()));
         }
+
         let sections = Sections::read(payload).map_err(|error| ending(error.into()))?;
         self.route(session, id, &sections, queues)
             .map_err(|refusal| match self.route {
@@ -113,6 +114,7 @@ impl Publisher {
                 address.into_route()
             }
         };
+
         let mut message = convert::to_queues(sections)?;
         warn_of_reserved(&sections.annotations, queues);
         let subject = || {
@@ -124,6 +126,7 @@ impl Publisher {
         };
         message.exchange = exchange;
         message.routing_key = key.or_else(subject).unwrap_or_default();
+
         if queues
             .publish(session, message, id.map(u64::from))?
             .is_some()

@@ -11,7 +11,7 @@ pub(crate) struct HistoryEntry {
     pub message: Arc<Message>,
     /// About what it takes in memory.
     pub bytes: usize,
-    /// Its `CC` and `BCC` count no more.
+    /// True if its `CC` and `BCC` are no longer used for routing.
     pub has_one_key: bool,
 }
 
@@ -33,8 +33,8 @@ impl History {
         }
     }
 
-    /// Adds a message, and forgets the oldest beyond the length or `bytes_max`. False if
-    /// `bytes_max` has cost one.
+    /// Adds a message, and drops the oldest ones beyond the length or `bytes_max`. False if one was
+    /// dropped because of `bytes_max`.
     pub fn push(&mut self, message: HistoryEntry, bytes_max: usize) -> bool {
         self.bytes += message.bytes;
         self.messages.push_back(message);

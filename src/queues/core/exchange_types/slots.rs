@@ -14,7 +14,7 @@ pub(crate) struct Slots {
     /// oldest binding says, and the oldest comes first. Otherwise each binding has one bucket, in
     /// the order of names.
     is_weighted: bool,
-    /// Each with its rank, which rises with each new binding.
+    /// The bindings with their ranks. Each new binding gets a higher rank.
     bindings: BTreeMap<Binding, u64>,
     last_rank: u64,
     /// Each destination with the end of its buckets. It is built on demand, so that many changes in
@@ -54,7 +54,7 @@ impl Slots {
         self.row.take();
     }
 
-    /// `bucket` gets the number of buckets, which is at least 1, and returns a lower one.
+    /// Picks a destination. `bucket` gets the number of buckets, at least 1, and returns an index.
     pub fn pick(&self, bucket: impl FnOnce(u64) -> u64) -> Option<&Destination> {
         let row = self.row.get_or_init(|| self.build());
         let bucket = bucket(row.last()?.0);

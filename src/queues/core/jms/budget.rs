@@ -3,8 +3,7 @@
 
 use tabmq_base::time::{Duration, Instant};
 
-/// The steps for one sender at one time of the clock. The message that exceeds them is still
-/// routed.
+/// The steps that one sender may use at one instant. The message that exceeds them is still routed.
 const STEPS_MAX: u64 = 1 << 18;
 
 /// What a connection's messages have cost.
@@ -28,7 +27,7 @@ impl SelectorBudget {
         self.steps >= STEPS_MAX && now == self.at
     }
 
-    /// When a spent budget is whole again.
+    /// When a spent budget is renewed.
     pub fn renewed_at(&self) -> Instant {
         self.at + Duration::from_millis(1)
     }

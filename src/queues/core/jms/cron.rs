@@ -4,7 +4,7 @@
 use tabmq_base::time::Instant;
 
 const MINUTES_PER_DAY: u64 = 24 * 60;
-/// The 29th of February falls on each day of the week within so many days.
+/// The 29th of February falls on each day of the week within this many days.
 const SEARCHED_DAYS: u64 = 40 * 366;
 
 /// A cron expression, with a bit for each value of each field.
@@ -28,6 +28,7 @@ impl Cron {
 
     /// The first whole minute after `now` that fits all fields.
     pub fn next(&self, now: Instant) -> Option<Instant> {
+        // The fields are 0: minute, 1: hour, 2: date, 3: month, 4: weekday. Day 0 was a Thursday.
         let has = |field: usize, value: u64| self.0[field] >> value & 1 != 0;
         let first = now.0 / 60_000 + 1;
         let days = (first / MINUTES_PER_DAY..)
@@ -44,7 +45,7 @@ impl Cron {
     }
 }
 
-/// `*`, `N` or `N-M`. With `/STEP` after it, only the multiples of that.
+/// The bit set for `*`, `N` or `N-M`. A following `/STEP` keeps only the multiples of STEP.
 fn values(part: &str, least: u64, most: u64) -> Option<u64> {
     let (range, step) = part.split_once('/').unwrap_or((part, "1"));
     let (from, to) = match range {
@@ -64,7 +65,7 @@ fn values(part: &str, least: u64, most: u64) -> Option<u64> {
     (set != 0).then_some(set)
 }
 
-/// Both count from 1. `day` counts from the Unix epoch.
+/// The month and the day of the month, both from 1. `day` counts from the Unix epoch.
 fn month_and_date(day: u64) -> (u64, u64) {
     // In cycles of 400 years that begin on a 1st of March, so that a leap day is the last of its
     // year.

@@ -1,7 +1,7 @@
 //! Where a `Message` has the fields of JMS. This is a stored format.
 //!
-//! JMS's properties are its headers. What AMQP has no property for, or none of that size, is a
-//! header that begins with `PREFIX`.
+//! JMS properties are the message's headers. A JMS field that has no AMQP property, or is too large
+//! for it, is a header that begins with `PREFIX`.
 
 use bytes::Bytes;
 use tabmq_selector::{Operand, Selector};
@@ -9,7 +9,7 @@ use tabmq_selector::{Operand, Selector};
 use super::{Address, AddressKind};
 use crate::{Message, Value};
 
-/// The beginning of the headers that are no properties of JMS.
+/// The prefix of the headers that are not JMS properties.
 pub const PREFIX: &str = "x-jms-";
 /// `text`, `no-text`, `bytes`, `map`, `object`, `stream` or `none`.
 pub const BODY: &str = "x-jms-body";
@@ -118,13 +118,13 @@ pub fn reply_to(message: &Message) -> Option<Address> {
     ))
 }
 
-/// The JMSMessageID for a number of the server. Its last part stays small, since a client's search
-/// for duplicates walks the gaps.
+/// The JMSMessageID for one of the server's ids. Its last part stays small, because a client's
+/// duplicate detection steps through the gaps between sequence numbers.
 pub fn message_id(number: u64) -> String {
     format!("ID:tabmq:1:{}:{}", number >> 16, number & 0xffff)
 }
 
-/// A number for a name: FNV-1a. Entries store it.
+/// The FNV-1a hash of a name. Entries store it, so it must not change.
 pub fn hash(name: &[u8]) -> u64 {
     name.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
@@ -142,7 +142,7 @@ pub(crate) fn group(message: &Message) -> u64 {
     text(message, GROUP_ID).map_or(0, |name| group_named(name) | u64::from(is_last()))
 }
 
-/// True if the selector matches a message that has come back so often. The work is added to
+/// True if the selector matches a message that was requeued `returns` times. The work is added to
 /// `steps`.
 pub(crate) fn is_selected(
     selector: &Selector,

@@ -10,10 +10,10 @@ const STANDARD_PORTS: [u16; 2] = [5672, 5671];
 /// The parts of an AMQP URI.
 #[derive(Clone)]
 pub(crate) struct Uri {
-    /// Without the login and the query, which may have secrets.
+    /// The URI for display, without the login and the query, which may have secrets.
     pub shown: String,
     pub vhost: Name,
-    /// `None` runs without a login and without permissions.
+    /// `None` if the shovel connects without a login, so that no permissions are checked.
     pub user: Option<Name>,
     /// Only a URI without a host may name a user without a password.
     pub password: Option<Vec<u8>>,
@@ -28,7 +28,7 @@ impl std::fmt::Debug for Uri {
 }
 
 impl Uri {
-    /// The error quotes nothing of the URI.
+    /// Parses a URI. The error never quotes it, because it may have a password.
     pub fn parse(text: &str) -> Result<Self, &'static str> {
         let (scheme, rest) = text
             .split_once("://")
@@ -39,13 +39,15 @@ impl Uri {
         {
             return Err("it must begin with amqp:// or amqps://");
         }
-        // Otherwise a part of a password with such a character would be shown as the host.
+
+        // Refuse these characters in a login, or a part of the password could be shown as the host.
         if rest
             .rsplit_once('@')
             .is_some_and(|(login, _)| login.contains(['/', '?']))
         {
             return Err("a '/' or '?' in the login, and an '@' after it, must be percent-encoded");
         }
+
         let (login, rest) = rest
             .rsplit_once('@')
             .map_or((None, rest), |(login, rest)| (Some(login), rest));
@@ -59,6 +61,7 @@ impl Uri {
             Some((host, port)) => (host, Some(port.parse().or(Err("the port is not valid"))?)),
             None => (address, None),
         };
+
         let (user, password) = match login.map(|login| login.split_once(':').ok_or(login)) {
             Some(Ok((user, password))) => (Some(user), Some(password)),
             Some(Err(user)) => (Some(user), None),
@@ -93,8 +96,8 @@ impl Uri {
                 .is_none_or(|port| STANDARD_PORTS.contains(&port) || ports.contains(&port))
     }
 
-    /// True if it has no secret, so that the rights of the shovel's author count. A port may have
-    /// disabled the default login.
+    /// True if it has no secret, so that the rights of the shovel's author apply. guest/guest
+    /// counts as no secret, because a port may have disabled that login.
     pub fn is_anonymous(&self) -> bool {
         self.password
             .as_ref()

@@ -6,15 +6,15 @@ use crate::entry::QueueId;
 /// The queues that have changed since `JobQueue::take_changes`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Changes {
-    /// False until somebody opens jobs, because nothing would empty the list.
+    /// False until a job queue is opened, because nothing would drain `queues` before then.
     pub is_on: bool,
-    /// It may have a queue several times.
+    /// The changed queues, possibly with duplicates.
     pub queues: Vec<QueueId>,
     pub has_deleted_definition: bool,
 }
 
 impl Changes {
-    /// The counts or the pause of a queue may have changed.
+    /// Notes that the counts or the pause of a queue may have changed.
     pub fn note(&mut self, queue: QueueId) {
         if self.is_on && self.queues.last() != Some(&queue) {
             self.queues.push(queue);

@@ -34,7 +34,7 @@ pub enum Op {
     Unused,
     Progress,
     Listen,
-    /// With a `status` for some time, and otherwise until `Resume`.
+    /// Pauses for some time if the request has a `status`, and otherwise until `Resume`.
     Pause,
     Resume,
     Counts,
@@ -54,17 +54,17 @@ pub struct Request {
     pub ids: Vec<String>,
     /// The delivery, or for `Failed`, the last message that was listed.
     pub tag: u64,
-    /// Of the job that is claimed or done, or of the last one that was listed.
+    /// When a job was added: the one that is claimed or done, or the last one that was listed.
     pub added: u64,
     pub state: Option<u8>,
     /// The messages whose contents the client has, sorted.
     pub known: Vec<u64>,
     pub count: u32,
-    /// In ms. Without it, a job has failed for good, and a pause lasts for a backoff.
+    /// In ms. If it is absent, a job has failed for good, or a pause lasts for the backoff.
     pub delay: Option<u32>,
     /// In ms.
     pub backoff: u32,
-    /// Of an HTTP response.
+    /// The status of an HTTP response.
     pub status: Option<u16>,
     pub pause: PauseFacts,
     pub is_quiet: bool,
@@ -74,8 +74,8 @@ pub struct Request {
     pub content_type: String,
     pub files: Option<String>,
     pub has_pieces: bool,
-    /// A job with this id may exist: the program has chosen it, or an earlier connection may have
-    /// carried this out.
+    /// True if a job with this id may exist: the program has chosen the id, or an earlier
+    /// connection may have carried this request out.
     pub is_repeat: bool,
     /// The client wants progress, results, and a sign of each change.
     pub listens: bool,
@@ -126,7 +126,7 @@ pub enum Response<'a> {
     Rows {
         call: u64,
         rows: &'a [JobRow],
-        /// Of all jobs, which bounds a list while jobs are being added.
+        /// The number of all jobs, which bounds a listing while jobs are being added.
         total: u64,
     },
     /// A part of a reply.
@@ -138,7 +138,7 @@ pub enum Response<'a> {
         added: u64,
         tag: u64,
     },
-    /// A failed job has kept another one from being added.
+    /// A job was not added, because a failed one has the same id.
     Kept {
         id: &'a str,
     },

@@ -5,13 +5,13 @@ use tabmq_protocol::ErrorCode;
 use crate::JOURNAL_TOPIC;
 use crate::partition::Failure;
 
-/// Ends an error about a journal that can't be read.
+/// The advice at the end of an error about a journal that can't be read.
 pub const SALVAGE: &str = "Its records are unchanged. To save all that is readable, run `tabmq salvage DIR OUT.zip`, or call salvage() in a browser.";
 
 /// An error after which the server can't use its journal, and ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FatalError {
-    /// The journal no longer is what the server has in memory. A new server can load it.
+    /// The journal no longer matches what the server has in memory. A new server can load it.
     Fenced,
     /// The journal can't be used, for this reason.
     Failed(String),
